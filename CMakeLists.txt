@@ -17,7 +17,6 @@ kontiki_module(env)
 kontiki_module(raft)
 kontiki_module(storage LIBS xxhash)
 kontiki_module(kafka LIBS zlib zstd lz4 snappy)
-kontiki_batch(kafka messages)  # files of one line each
 kontiki_module(sasl LIBS openssl)
 kontiki_module(share)
 kontiki_module(partition)

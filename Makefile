@@ -12,7 +12,7 @@ STATES ?= 60000000
 FILES ?= $(wildcard src tests bench)
 PRESET ?= release
 # ON: a file that you edit is compiled by itself, not in a batch (docs/hacking.md).
-EDITED_ALONE ?= OFF
+EDITED_ALONE ?= ON
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean

@@ -4,7 +4,7 @@
 # KONTIKI_EDITED_ALONE  compiles each file that you edit by itself, so that a change to one file is built in seconds. A
 #   file is edited if CMake once found it changed against git's HEAD; the build directory remembers it.
 
-set(KONTIKI_BATCH 12 CACHE STRING "about how many files are compiled together; 1: each by itself")
+set(KONTIKI_BATCH 24 CACHE STRING "about how many files are compiled together; 1: each by itself")
 option(KONTIKI_EDITED_ALONE "compile each file by itself that differs from git's HEAD" OFF)
 
 if(KONTIKI_EDITED_ALONE)
@@ -24,6 +24,8 @@ endif()
 function(kontiki_batches out target)
   math(EXPR enough "${KONTIKI_BATCH} * 2 / 3")
   math(EXPR most "${KONTIKI_BATCH} * 4 / 3")
+  math(EXPR few "${KONTIKI_BATCH} / 3 + 1")  # a smaller rest joins the last batch
+  list(LENGTH ARGN left)
   set(number 0)
   set(count 0)
   foreach(source IN LISTS ARGN)
@@ -31,7 +33,8 @@ function(kontiki_batches out target)
     list(APPEND batch_${number} ${name})
     math(EXPR count "${count} + 1")
     string(MD5 hash "${name}")
-    if(count EQUAL most OR (count GREATER_EQUAL enough AND hash MATCHES "^[0-3]"))
+    math(EXPR left "${left} - 1")
+    if(left GREATER_EQUAL few AND (count GREATER_EQUAL most OR (count GREATER_EQUAL enough AND hash MATCHES "^[0-2]")))
       math(EXPR number "${number} + 1")
       set(count 0)
     endif()
