@@ -5,6 +5,7 @@
 #include "base/fnv.h"
 #include "base/log.h"
 #include "multiraft/node.h"
+#include "multiraft/shard_parts.h"
 
 #include <fmt/format.h>
 
@@ -66,7 +67,7 @@ void Founding::met_cluster(const Uuid& id) {
   // From here on it is a doubt like any other. That is durable before anything that the others send: with it,
   // a restarted seed that hears nobody could take itself for the founder of what it has received.
   Shard& shard = node_.shard(node_.shard_of(group_));
-  shard.step(*group(), raft::Founding{shard.new_token(group_)});
+  shard.parts().loop.step(*group(), raft::Founding{shard.parts().repairs.new_token(group_)});
 }
 
 void Founding::told(NodeId slot, std::uint64_t token) {
@@ -123,14 +124,14 @@ void Founding::advance() {
       if (!seed.incarnation) return;
       folders.emplace_back(seed.slot, *seed.incarnation);
     }
-    shard.step(group, raft::Founding{name_of(std::move(folders))});
+    shard.parts().loop.step(group, raft::Founding{name_of(std::move(folders))});
   }
   const std::uint64_t own = group.core().hard_state().doubt.token;
   if (!seeds_.empty() && token() != own) return;  // not durable yet
   const bool agreed =
       std::all_of(seeds_.begin(), seeds_.end(), [&](const Seed& s) { return s.token == own; });
   if (!agreed) return;
-  shard.step(group, raft::Founded{own});
+  shard.parts().loop.step(group, raft::Founded{own});
   is_whole_ = true;
   node_.server_->set_whole();
   const bool first = std::all_of(seeds_.begin(), seeds_.end(),
@@ -144,14 +145,14 @@ void Founding::tick() {
     ticks_ = 0;
     return;
   }
-  const Shard& shard = node_.shard(node_.shard_of(group_));
+  Shard& shard = node_.shard(node_.shard_of(group_));
   const std::string dir = node_.options().dir;
   const std::string kept = fmt::format(
       "{}/shard-{}{}", dir, shard.number(),
-      shard.store_->set_aside() ? std::string(".damaged") : fmt::format("/damaged/{}", group_.value));
+      shard.parts().store->set_aside() ? std::string(".damaged") : fmt::format("/damaged/{}", group_.value));
   const bool is_new = is_founding(group()->core().hard_state().doubt);
   // Nobody will ever come. Only once the doubt is on the disk: the next start must know of it too.
-  if (!node_.options().listen && !is_new && !shard.store_->has_staged())
+  if (!node_.options().listen && !is_new && !shard.parts().store->has_staged())
     fatal(Reason::kDataDamaged,
           fmt::format("The cluster's metadata was damaged or lost, and no other broker has it. Nothing was "
                       "deleted: what was left of it is kept in {}. Restore the whole data folder {} from a "

@@ -1,6 +1,6 @@
 #include "multiraft/group.h"
 
-#include "multiraft/shard.h"
+#include "multiraft/shard_parts.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,42 +10,42 @@ namespace kontiki::multiraft {
 // A broker may have a hundred thousand, and the allocator's next size is 768.
 static_assert(sizeof(Group) <= 640, "what few groups need belongs into a Lazy");
 
-Group::Group(Shard& shard, GroupId id, const raft::Options& options, const raft::Restored& restored,
+Group::Group(ShardParts& shard, GroupId id, const raft::Options& options, const raft::Restored& restored,
              Prng prng, StateMachine& machine)
-    : shard_(shard), id_(id), core_(options, restored, prng), machine_(machine) {}
+    : state{raft::Core(options, restored, prng), machine}, shard_(shard), id_(id) {}
 
 void Group::restart(const raft::Restored& restored, Prng prng) {
-  core_ = raft::Core(core_.options(), restored, prng);
-  notices_.clear();
-  notices_.push_back(raft::RoleChange{raft::Role::kFollower, core_.term(), kNoNode});
-  snapshot_applied_ = Index(0);
-  snapshot_under_way_ = false;
-  damaged_ = false;
-  apply_paused_ = false;
-  is_snapshot_found_ = false;
-  told_ = {};
+  state.core = raft::Core(state.core.options(), restored, prng);
+  state.notices.clear();
+  state.notices.push_back(raft::RoleChange{raft::Role::kFollower, state.core.term(), kNoNode});
+  state.snapshot_applied = Index(0);
+  state.snapshot_under_way = false;
+  state.damaged = false;
+  state.apply_paused = false;
+  state.is_snapshot_found = false;
+  state.introduced = {};
 }
 
 Offset Group::next_offset() const {
-  return shard_.store_->next_offset(id_);
+  return shard_.store->next_offset(id_);
 }
 LogStart Group::log_start() const {
-  return shard_.store_->start(id_);
+  return shard_.store->start(id_);
 }
 std::uint64_t Group::size_bytes() const {
-  return shard_.store_->size_bytes(id_);
+  return shard_.store->size_bytes(id_);
 }
 void Group::set_segment_bytes(std::size_t bytes) {
-  shard_.store_->set_segment_bytes(id_, bytes);
+  shard_.store->set_segment_bytes(id_, bytes);
 }
 
 bool Group::is_busy() const {
-  return proposed_bytes_ > shard_.options_.uncommitted_bytes_max;
+  return state.proposed_bytes > shard_.options.uncommitted_bytes_max;
 }
 
 bool Group::is_disk_behind() const {
-  const std::size_t waiting = shard_.proposed_bytes_ + shard_.flushing_bytes_;
-  return waiting > shard_.options_.storage.wal_bytes_max && core_.persisted() < core_.last_index();
+  const std::size_t waiting = shard_.loop.unflushed_bytes();
+  return waiting > shard_.options.storage.wal_bytes_max && state.core.persisted() < state.core.last_index();
 }
 
 Result<Index, ProposeError> Group::propose(std::span<const Proposal> proposals) {
@@ -55,7 +55,7 @@ Result<Index, ProposeError> Group::propose(std::span<const Proposal> proposals) 
 
   std::vector<Entry> entries(proposals.size());
   Offset next = next_offset();
-  const Index first = core_.last_index() + 1;
+  const Index first = state.core.last_index() + 1;
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < proposals.size(); ++i) {
     const Proposal& proposal = proposals[i];
@@ -70,45 +70,46 @@ Result<Index, ProposeError> Group::propose(std::span<const Proposal> proposals) 
     next = header.next_offset();
     bytes += proposal.payload.size();
   }
-  const Index last_before = core_.last_index();
-  shard_.step(*this, raft::Propose{static_cast<std::uint32_t>(proposals.size())}, entries);
-  if (core_.last_index() == last_before)
+  const Index last_before = state.core.last_index();
+  shard_.loop.step(*this, raft::Propose{static_cast<std::uint32_t>(proposals.size())}, entries);
+  if (state.core.last_index() == last_before)
     return unexpected(ProposeError::kNotLeader);  // handing its lead over
-  proposed_.push_back({core_.last_index(), bytes, shard_.clock_.monotonic_us()});
-  proposed_bytes_ += bytes;
+  state.proposed.push_back({state.core.last_index(), bytes, shard_.clock.monotonic_us()});
+  state.proposed_bytes += bytes;
   return first;
 }
 
 // Damage that a reader finds ends this replica's part as well as any other.
 template <class T>
 Result<T, storage::Error> Group::noticed(Result<T, storage::Error> read) {
-  if (!read && read.error().code != storage::ErrorCode::kNotCached) shard_.cannot_read(*this, read.error());
+  if (!read && read.error().code != storage::ErrorCode::kNotCached)
+    shard_.repairs.cannot_read(*this, read.error());
   return read;
 }
 
 Result<std::vector<Entry>, storage::Error> Group::read_from_offset(Offset from, std::size_t bytes_max,
                                                                    storage::Wait wait) {
-  return noticed(shard_.store_->read_from_offset(id_, from, applied_, bytes_max, wait));
+  return noticed(shard_.store->read_from_offset(id_, from, state.applied, bytes_max, wait));
 }
 
 void Group::load(const storage::Piece& piece, env::Task done) {
-  shard_.store_->load(piece, std::move(done));
+  shard_.store->load(piece, std::move(done));
 }
 
 Result<std::optional<storage::TimestampOffset>, storage::Error> Group::find_timestamp(
     std::int64_t timestamp_ms, Offset from) {
-  return noticed(shard_.store_->find_timestamp(id_, timestamp_ms, from, applied_));
+  return noticed(shard_.store->find_timestamp(id_, timestamp_ms, from, state.applied));
 }
 
 Result<std::optional<storage::TimestampOffset>, storage::Error> Group::find_max_timestamp(Offset from) {
-  return noticed(shard_.store_->find_max_timestamp(id_, from, applied_));
+  return noticed(shard_.store->find_max_timestamp(id_, from, state.applied));
 }
 
 void Group::confirm_lead(Confirmed done) {
   if (!is_leader()) return done(false);
-  const std::uint64_t read = ++shard_.last_read_;
+  const std::uint64_t read = ++shard_.last_read;
   reads_.emplace_back(read, std::move(done));
-  if (!shard_.step(*this, raft::ReadIndex{read})) confirmed_or_not(read, false);
+  if (!shard_.loop.step(*this, raft::ReadIndex{read})) confirmed_or_not(read, false);
 }
 
 void Group::confirmed_or_not(std::uint64_t read, bool leads) {
@@ -125,7 +126,31 @@ void Group::refuse_reads() {
 }
 
 void Group::campaign() {
-  shard_.step(*this, raft::Campaign{});
+  shard_.loop.step(*this, raft::Campaign{});
+}
+
+Result<void, ProposeError> Group::change_configuration(const Configuration& next) {
+  if (!is_leader()) return unexpected(ProposeError::kNotLeader);
+  const Index before = state.core.configuration_index();
+  shard_.loop.step(*this, raft::ProposeConfiguration{next});
+  if (state.core.configuration_index() == before) return unexpected(ProposeError::kBusy);
+  return {};
+}
+
+bool Group::is_in_step(NodeId member) const {
+  const auto peers = state.core.peers();
+  const auto peer = std::ranges::find(peers, member, &raft::PeerStatus::peer);
+  return peer != peers.end() && shard_.leaders.keeps_up(*peer, Leaders::kInStepUs);
+}
+
+bool Group::transfer_leader(NodeId to) {
+  const bool has_less_room =
+      state.machine.holds_messages() && shard_.rooms.room_of(to) > shard_.rooms.room_of(state.core.self());
+  return is_leader() && is_in_step(to) && !has_less_room && shard_.loop.step(*this, raft::TransferLeader{to});
+}
+
+bool Group::finds_room() {
+  return shard_.rooms.finds_room(*this);
 }
 
 }  // namespace kontiki::multiraft

@@ -3,9 +3,9 @@
 // Shard::remove_group.
 #pragma once
 
-#include "base/queue.h"
 #include "base/result.h"
 #include "model/entry.h"
+#include "multiraft/replica_state.h"
 #include "multiraft/state_machine.h"
 #include "raft/core.h"
 #include "storage/store.h"
@@ -17,12 +17,11 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace kontiki::multiraft {
 
-class Shard;
+struct ShardParts;
 
 // An entry to be appended; index, term and base offset are given by the group.
 struct Proposal {
@@ -47,15 +46,15 @@ struct Seat {
 
 class Group {
  public:
-  Group(Shard& shard, GroupId id, const raft::Options& options, const raft::Restored& restored, Prng prng,
-        StateMachine& machine);
+  Group(ShardParts& shard, GroupId id, const raft::Options& options, const raft::Restored& restored,
+        Prng prng, StateMachine& machine);
 
   GroupId id() const { return id_; }
-  const raft::Core& core() const { return core_; }
-  bool is_leader() const { return core_.role() == raft::Role::kLeader && !damaged_; }
-  Term term() const { return core_.term(); }
-  NodeId leader() const { return core_.leader(); }
-  Index applied() const { return applied_; }
+  const raft::Core& core() const { return state.core; }
+  bool is_leader() const { return state.core.role() == raft::Role::kLeader && !state.damaged; }
+  Term term() const { return state.core.term(); }
+  NodeId leader() const { return state.core.leader(); }
+  Index applied() const { return state.applied; }
   // Log end offset, uncommitted entries included: the base offset of the next kData proposal.
   Offset next_offset() const;
   LogStart log_start() const;
@@ -106,52 +105,24 @@ class Group {
   // Starts an election now instead of after a timeout; for the preferred leader of a new group.
   void campaign();
   void set_segment_bytes(std::size_t bytes);
-  void set_retention(const storage::Retention& retention) { retention_ = retention; }
-  const storage::Retention& retention() const { return retention_; }
+  void set_retention(const storage::Retention& retention) { state.retention = retention; }
+  const storage::Retention& retention() const { return state.retention; }
 
- private:
-  friend class Shard;
-  template <class T>
-  Result<T, storage::Error> noticed(Result<T, storage::Error> read);
-  // The log begins anew; what the machine has applied stays.
+  // ---- for the parts of the shard
+  // The log begins anew. The machine keeps the entries that it has applied.
   void restart(const raft::Restored& restored, Prng prng);
   void confirmed_or_not(std::uint64_t read, bool leads);
   void refuse_reads();
-  // What the state machine is yet to be told, in order.
-  using Notice = std::variant<raft::RoleChange, raft::CommitRange, raft::ReadState>;
+  ReplicaState state;
 
-  struct Proposed {  // by this leader, not applied yet
-    Index last;
-    std::size_t bytes = 0;
-    std::int64_t at_us = 0;
-  };
+ private:
+  template <class T>
+  Result<T, storage::Error> noticed(Result<T, storage::Error> read);
 
-  Shard& shard_;
+  ShardParts& shard_;
   const GroupId id_;
-  raft::Core core_;
-  StateMachine& machine_;
-  storage::Retention retention_;
-  Queue<Notice> notices_;
-  Index applied_;  // by the state machine
-  Queue<Proposed> proposed_;
-  std::size_t proposed_bytes_ = 0;
-  // Not confirmed yet, by number, rising; bounded by raft::Options::pending_reads_max.
+  // Calls of confirm_lead() that wait, by rising number. raft::Options::pending_reads_max bounds them.
   std::vector<std::pair<std::uint64_t, Confirmed>> reads_;
-  std::size_t bytes_since_snapshot_ = 0;  // that were applied
-  Index snapshot_applied_;                // the log may be cut up to here: a snapshot stands for it
-  std::uint16_t state_mib_ = 0;           // size of the last snapshot since the start, rounded down
-  bool snapshot_under_way_ : 1 = false;
-  bool damaged_ : 1 = false;            // must not vote or serve: steps nothing any more
-  bool apply_paused_ : 1 = false;       // a read failed: tried again after a while
-  bool apply_timed_ : 1 = false;        // the timer for that runs
-  bool is_snapshot_found_ : 1 = false;  // at the start; its name may not be durable yet
-  // Is in one of the shard's lists of groups:
-  bool active_ : 1 = false;       // to tick
-  bool notified_ : 1 = false;     // with notices
-  bool unfed_ : 1 = false;        // whose peers wait for entries from segments
-  bool untold_ : 1 = false;       // that wait for PeerNews
-  std::uint32_t news_heard_ = 0;  // number of the next piece of PeerNews
-  Configuration told_;            // of whose members the core was told whether they are up
 };
 
 }  // namespace kontiki::multiraft

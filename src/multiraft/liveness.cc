@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "multiraft/node.h"
+#include "multiraft/shard_parts.h"
 
 #include <algorithm>
 #include <utility>
@@ -36,7 +37,7 @@ void Liveness::beat() {
   Shard& shard = *node_.shards_[0];
   node_.founding_->tick();
   for (const Peer& peer : peers_)
-    shard.transport().send_frame(peer.slot, Heartbeat{node_.founding_->token()});
+    shard.parts().transport.send_frame(peer.slot, Heartbeat{node_.founding_->token()});
   timer_ = node_.executors_[0]->schedule(node_.options_.heartbeat_us, [this] { beat(); });
   // Behind what has come from them and is yet to be told here.
   node_.executors_[0]->post([this] { look_who_is_silent(); });
@@ -64,7 +65,7 @@ void Liveness::look_who_is_silent() {
 void Liveness::abandon(NodeId slot) {
   node_.server_->abandon(slot);
   for (auto& shard : node_.shards_)
-    shard->executor().post([&shard = *shard, slot] { shard.peer_silent(slot); });
+    shard->executor().post([&shard = *shard, slot] { shard.parts().links.abandon(slot); });
 }
 
 void Liveness::greeted(const Hello& hello) {
@@ -119,7 +120,7 @@ Liveness::Peer* Liveness::add(NodeId broker, const env::Address& address) {
   peer->address = address;
   for (auto& shard : node_.shards_)
     shard->executor().post(
-        [&shard = *shard, known = PeerAddress{broker, address}] { shard.add_peer(known); });
+        [&shard = *shard, known = PeerAddress{broker, address}] { shard.parts().links.add(known); });
   return peer;
 }
 
@@ -155,7 +156,7 @@ void Liveness::remove(NodeId broker) {
   node_.server_->remove_joined(broker);
   std::erase_if(peers_, [broker](const Peer& one) { return one.slot == broker; });
   for (auto& shard : node_.shards_)
-    shard->executor().post([&shard = *shard, broker] { shard.remove_peer(broker); });
+    shard->executor().post([&shard = *shard, broker] { shard.parts().links.remove(broker); });
 }
 
 void Liveness::is_foreign(NodeId broker) {
@@ -177,7 +178,8 @@ void Liveness::bind(Peer& peer, NodeId broker) {
   peer.broker = broker;
   for (std::size_t i = 0; i < node_.shards_.size(); ++i) {
     Shard* shard = node_.shards_[i].get();
-    node_.executors_[i]->post([shard, slot = peer.slot, broker] { shard->peer_met(slot, broker); });
+    node_.executors_[i]->post(
+        [shard, slot = peer.slot, broker] { shard->parts().links.set_broker(slot, broker); });
   }
   node_.events_.nodes_changed();
 }
@@ -200,7 +202,8 @@ void Liveness::set_alive(Peer& peer, bool alive) {
   log(LogLevel::kInfo, "node {} is {}", peer.broker.value, alive ? "up" : "down");
   for (std::size_t i = 0; i < node_.shards_.size(); ++i) {
     Shard* shard = node_.shards_[i].get();
-    node_.executors_[i]->post([shard, slot = peer.slot, alive] { shard->peer_alive(slot, alive); });
+    node_.executors_[i]->post(
+        [shard, slot = peer.slot, alive] { shard->parts().links.set_alive(slot, alive); });
   }
   node_.events_.nodes_changed();
   if (!alive) node_.fail_calls(peer.slot);  // whose callers find it gone

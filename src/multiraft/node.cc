@@ -1,5 +1,7 @@
 #include "multiraft/node.h"
 
+#include "multiraft/shard_parts.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -93,7 +95,8 @@ void Node::set_cluster_id(const Uuid& id) {
   if (id == cluster_id_ || id.is_zero()) return;  // while the log is applied again it has none at first
   cluster_id_ = id;
   server_->set_cluster_id(id);
-  for (auto& shard : shards_) shard->executor().post([&shard = *shard, id] { shard.set_cluster_id(id); });
+  for (auto& shard : shards_)
+    shard->executor().post([&shard = *shard, id] { shard.parts().transport.set_cluster_id(id); });
 }
 
 void Node::set_broker(NodeId slot, NodeId broker) {
@@ -102,13 +105,13 @@ void Node::set_broker(NodeId slot, NodeId broker) {
 
 void Node::set_room(NodeId broker, DiskRoom room) {
   for (auto& shard : shards_)
-    shard->executor().post([&shard = *shard, broker, room] { shard.set_room(broker, room); });
+    shard->executor().post([&shard = *shard, broker, room] { shard.parts().rooms.set(broker, room); });
 }
 
 void Node::look_for_waiting_logs(const std::function<void()>& found) {
   for (auto& shard : shards_)
     shard->executor().post([this, &shard = *shard, found] {
-      if (shard.waits_for_room()) executors_[0]->post(found);
+      if (shard.parts().store->waits_for_room()) executors_[0]->post(found);
     });
 }
 
@@ -131,7 +134,7 @@ void Node::call(NodeId node, const Slice& request, std::int64_t timeout_us, Call
   const NodeId slot = liveness_->slot_of(node);
   const std::uint64_t id = next_call_++;
   if (slot == kNoNode || calls_.size() >= kCallsMax ||
-      !shards_[0]->transport().send_frame(slot, Call{id, request})) {
+      !shards_[0]->parts().transport.send_frame(slot, Call{id, request})) {
     executors_[0]->post([done = std::move(done)]() mutable { done(std::nullopt); });
     return;
   }
@@ -144,7 +147,7 @@ void Node::call(NodeId node, const Slice& request, std::int64_t timeout_us, Call
 void Node::called(NodeId slot, const Call& call) {
   const NodeId from = liveness_->broker_of(slot);
   events_.call(from, call.request, [this, slot, id = call.id](const Slice& answer) {
-    shards_[0]->transport().send_frame(slot, Answer{id, answer});
+    shards_[0]->parts().transport.send_frame(slot, Answer{id, answer});
   });
 }
 

@@ -9,11 +9,13 @@
 #include "env/clock.h"
 #include "env/disk.h"
 #include "env/network.h"
+#include "multiraft/disk_room.h"
 #include "multiraft/founding.h"
 #include "multiraft/leader_table.h"
 #include "multiraft/liveness.h"
 #include "multiraft/peer_server.h"
 #include "multiraft/shard.h"
+#include "multiraft/transport.h"
 
 #include <cstdint>
 #include <functional>

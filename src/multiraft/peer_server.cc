@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "multiraft/node.h"
+#include "multiraft/shard_parts.h"
 
 #include <algorithm>
 #include <utility>
@@ -240,7 +241,7 @@ bool PeerServer::greet(Incoming& from, const Hello& hello) {
     node_.liveness_->greeted(hello);
   });
   for (auto& shard : node_.shards_)
-    shard->executor().post([&shard = *shard, slot = hello.slot] { shard.peer_greeted(slot); });
+    shard->executor().post([&shard = *shard, slot = hello.slot] { shard.parts().links.reconnected(slot); });
   from.reported_us = node_.clock_.monotonic_us();
   const std::size_t home = hello.shard % places_.size();
   if (home == from.executor) return true;
@@ -288,17 +289,19 @@ bool PeerServer::handle(Incoming& from, Frame&& frame) {
     deliver(std::move(*messages), from.executor);
   } else if (auto* leaderships = std::get_if<Leaderships>(&frame)) {
     for (auto& shard : node_.shards_)
-      shard->executor().post([&shard = *shard, news = leaderships->news] { shard.announced(news); });
+      shard->executor().post(
+          [&shard = *shard, news = leaderships->news] { shard.parts().leaders.announced(news); });
   } else if (auto* snapshot = std::get_if<SnapshotTransfer>(&frame)) {
     Shard& shard = node_.shard(node_.shard_of(snapshot->group));
-    shard.executor().post(
-        [&shard, snapshot = std::move(*snapshot)]() mutable { shard.receive_snapshot(std::move(snapshot)); });
+    shard.executor().post([&shard, snapshot = std::move(*snapshot)]() mutable {
+      shard.parts().transfers.receive(std::move(snapshot));
+    });
   } else if (auto* wanted = std::get_if<SnapshotWanted>(&frame)) {
     Shard& shard = node_.shard(node_.shard_of(wanted->group));
-    shard.executor().post([&shard, wanted = *wanted] { shard.snapshot_wanted(wanted); });
+    shard.executor().post([&shard, wanted = *wanted] { shard.parts().transfers.piece_wanted(wanted); });
   } else if (auto* done = std::get_if<SnapshotDone>(&frame)) {
     Shard& shard = node_.shard(node_.shard_of(done->group));
-    shard.executor().post([&shard, done = *done] { shard.snapshot_done(done); });
+    shard.executor().post([&shard, done = *done] { shard.parts().transfers.answered(done); });
   } else if (auto* call = std::get_if<Call>(&frame)) {
     node_.executors_[0]->post(
         [this, slot = from.slot, call = std::move(*call)] { node_.called(slot, call); });
@@ -322,10 +325,11 @@ void PeerServer::deliver(GroupMessages&& frame, std::size_t executor) {
     if (by_shard[i].empty()) continue;
     Shard& shard = *node_.shards_[i];
     if (i == executor) {
-      shard.receive(std::move(by_shard[i]));
+      shard.parts().loop.receive(std::move(by_shard[i]));
     } else {
-      shard.executor().post(
-          [&shard, messages = std::move(by_shard[i])]() mutable { shard.receive(std::move(messages)); });
+      shard.executor().post([&shard, messages = std::move(by_shard[i])]() mutable {
+        shard.parts().loop.receive(std::move(messages));
+      });
     }
   }
 }

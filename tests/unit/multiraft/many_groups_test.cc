@@ -1,6 +1,6 @@
 // A shard deals with a few groups at a time, so that heartbeats run in between. What comes of it must be what
 // came of dealing with all at once.
-#include "multiraft/peer_news.h"
+#include "multiraft/peer_changes.h"
 #include "world.h"
 
 #include <gtest/gtest.h>
@@ -21,23 +21,23 @@ bool all_are_led(World& world) {
   return std::ranges::all_of(world.group_ids, [&](GroupId group) { return world.leader(group) != 0; });
 }
 
-TEST(PeerNews, AreKeptUntilEveryGroupHasHeardThem) {
-  PeerNews news;
-  const auto wait = [&](std::uint64_t group) { news.wait(GroupId(group)); };
+TEST(PeerChanges, AreKeptUntilEveryGroupHasGotThem) {
+  PeerChanges changes;
+  const auto wait = [&](std::uint64_t group) { changes.wait(GroupId(group)); };
   wait(1), wait(2);
-  news.add({.slot = NodeId(-2), .broker = NodeId(7), .up = false});
-  EXPECT_EQ(news.end(), 1u);
-  news.next_is_told();
+  changes.add({.slot = NodeId(-2), .broker = NodeId(7), .up = false});
+  EXPECT_EQ(changes.end(), 1u);
+  changes.next_is_done();
   wait(1);  // 2 waits already
-  news.add({.slot = NodeId(-2), .broker = NodeId(7), .up = true});
-  EXPECT_EQ(news.next(), GroupId(2));
-  EXPECT_FALSE(news.at(0).up);
-  EXPECT_TRUE(news.at(1).up);
-  news.next_is_told();
-  EXPECT_TRUE(news.at(1).up) << "group 1 lacks it";
-  news.next_is_told();
-  EXPECT_TRUE(news.all_told());
-  EXPECT_EQ(news.end(), 2u) << "numbers go on";
+  changes.add({.slot = NodeId(-2), .broker = NodeId(7), .up = true});
+  EXPECT_EQ(changes.next(), GroupId(2));
+  EXPECT_FALSE(changes.at(0).up);
+  EXPECT_TRUE(changes.at(1).up);
+  changes.next_is_done();
+  EXPECT_TRUE(changes.at(1).up) << "group 1 lacks it";
+  changes.next_is_done();
+  EXPECT_TRUE(changes.all_delivered());
+  EXPECT_EQ(changes.end(), 2u) << "numbers go on";
 }
 
 TEST(ManyGroups, AllGetNewLeadersWhenANodeDies) {

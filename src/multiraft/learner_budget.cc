@@ -1,0 +1,54 @@
+#include "multiraft/learner_budget.h"
+
+#include "multiraft/node.h"
+#include "multiraft/shard_parts.h"
+
+#include <algorithm>
+
+namespace kontiki::multiraft {
+namespace {
+
+// A learner's share of time: what is not used up is saved for so long.
+constexpr std::int64_t kBurstUs = 250'000;
+constexpr std::int64_t kSecondUs = 1'000'000;
+// More is not saved for learners that are down or slow: they get the rest as evenly as what is old.
+constexpr std::int64_t kOwedBytesMax = 64 << 20;
+
+}  // namespace
+
+// What is written meanwhile is added to the bucket. Otherwise a group that is written to faster than the
+// bucket fills up would leave its learners ever further behind.
+void LearnerBudget::add_proposed(const Group& group, std::span<const Entry> entries) {
+  const std::size_t learners = group.core().configuration().learners.size();
+  if (learners == 0 || group.id() == kMetadataGroup) return;
+  const std::size_t bytes = payload_bytes(entries);
+  if (learner_bytes_ < kOwedBytesMax) learner_bytes_ += static_cast<std::int64_t>(bytes * learners);
+}
+
+// The learners of the metadata are brokers that do not vote on it: they stay what they are, and must not wait
+// for what others are filled with.
+bool LearnerBudget::is_being_filled(const Group& group, NodeId peer) {
+  return group.id() != kMetadataGroup && Configuration::has(group.core().configuration().learners, peer);
+}
+
+bool LearnerBudget::may_fill(const Group& group, NodeId peer) {
+  if (!is_being_filled(group, peer)) return true;
+  const std::int64_t now = shard_.clock.monotonic_us();
+  const auto rate =
+      static_cast<std::int64_t>(shard_.options.learner_bytes_per_second / shard_.node.shard_count());
+  const std::int64_t passed = std::min(now - learner_at_us_, kBurstUs);
+  const std::int64_t burst = std::max<std::int64_t>(1, rate * kBurstUs / kSecondUs);
+  // Whole microseconds of the rate; the rest stays for the next call.
+  const std::int64_t gained = rate * passed / kSecondUs;
+  if (gained > 0 || passed == kBurstUs) {
+    if (learner_bytes_ < burst) learner_bytes_ = std::min(learner_bytes_ + gained, burst);
+    learner_at_us_ = now;
+  }
+  return learner_bytes_ > 0;
+}
+
+void LearnerBudget::charge(const Group& group, NodeId peer, std::uint64_t bytes) {
+  if (is_being_filled(group, peer)) learner_bytes_ -= static_cast<std::int64_t>(bytes);
+}
+
+}  // namespace kontiki::multiraft

@@ -1,0 +1,29 @@
+// LearnerBudget: a token bucket for the entries and snapshots that learners get. A new replica may have to copy
+// a whole disk, and no client waits for it. One of the ShardParts.
+#pragma once
+
+#include "multiraft/group.h"
+
+#include <cstdint>
+#include <span>
+
+namespace kontiki::multiraft {
+
+class LearnerBudget {
+ public:
+  explicit LearnerBudget(ShardParts& shard) : shard_(shard) {}
+
+  void add_proposed(const Group& group, std::span<const Entry> entries);
+  // Both do nothing for a voter.
+  bool may_fill(const Group& group, NodeId peer);
+  void charge(const Group& group, NodeId peer, std::uint64_t bytes);
+
+ private:
+  static bool is_being_filled(const Group& group, NodeId peer);
+
+  ShardParts& shard_;
+  std::int64_t learner_bytes_ = 0;  // may be sent now; below 0: were sent in advance
+  std::int64_t learner_at_us_ = 0;  // when the bucket was last filled
+};
+
+}  // namespace kontiki::multiraft

@@ -1,0 +1,39 @@
+// PeerLinks: turns the events of links and liveness into PeerUp and PeerDown events of the raft cores.
+// One of the ShardParts.
+#pragma once
+
+#include "multiraft/group.h"
+#include "multiraft/peer_changes.h"
+#include "multiraft/peer_table.h"
+
+namespace kontiki::multiraft {
+
+class PeerLinks {
+ public:
+  explicit PeerLinks(ShardParts& shard) : shard_(shard) {}
+
+  // Adds a broker that is no seed, or changes its address.
+  void add(const PeerAddress& peer);
+  void remove(NodeId slot);
+  void set_link(NodeId slot, bool up);
+  void set_alive(NodeId slot, bool alive);
+  void set_broker(NodeId slot, NodeId broker);
+  void reconnected(NodeId slot);
+  void abandon(NodeId slot);
+
+  // Queues the state of the peer for all replicas.
+  void update_groups(const Peer& peer);
+  void deliver_changes(Group& group);
+  // A new replica needs no change before this number.
+  std::uint32_t next_change() const { return changes_.end(); }
+  void introduce_members(Group& group);
+
+ private:
+  void changed(Peer& peer, bool was_up);
+  void update_next_groups();
+
+  ShardParts& shard_;
+  PeerChanges changes_;
+};
+
+}  // namespace kontiki::multiraft

@@ -1,0 +1,58 @@
+// Repairs: handles replicas whose entries cannot be read. Such a replica tries again, or is set aside and
+// refilled by its peers. It goes on with its readable entries while the peers have no majority without it.
+// See docs/design/membership-and-doubt.md. One of the ShardParts.
+#pragma once
+
+#include "multiraft/group.h"
+
+#include <cstdint>
+#include <unordered_map>
+#include <vector>
+
+namespace kontiki::multiraft {
+
+class Repairs {
+ public:
+  explicit Repairs(ShardParts& shard) : shard_(shard) {}
+
+  void cannot_read(Group& group, const storage::Error& error);
+  // These pause applying and sending after a failed read.
+  void apply_later(Group& group);
+  void fill_later(const Group& group);
+  bool may_fill_from(const Group& group, Index first) const;
+  // The replica stops, and starts again empty and in doubt.
+  void set_aside(Group& group, const storage::Error& error);
+  // Once in each upkeep.
+  void release_needed();
+  void forget(GroupId id) { needed_.erase(id); }
+
+  // A token names one period of doubt.
+  std::uint64_t new_token(GroupId id);
+  static HardState doubt(const HardState& known, std::uint64_t token);
+  std::size_t groups_in_doubt() const;
+
+ private:
+  // A piece that the device failed to read, and since when.
+  struct Refused {
+    storage::Piece piece;
+    std::int64_t since_us = 0;
+  };
+  // A replica that has lost entries, but that the others need for a majority.
+  struct Needed {
+    storage::Error lost;
+    std::int64_t offer_us = 0;  // when it offers its leadership again
+    std::int64_t fill_us = 0;   // when it reads entries for peers again
+  };
+  bool is_lost(const storage::Piece& piece);
+  bool can_be_missed(const Group& group) const;
+  bool is_its_turn(const Group& group) const;
+  void begin_doubt(Group& group);
+
+  ShardParts& shard_;
+  std::unordered_map<GroupId, Needed> needed_;  // Invariant: these replicas exist, and are not set aside
+  std::vector<Refused> refused_;
+  std::int64_t warned_of_reads_us_ = 0;
+  std::uint64_t tokens_ = 0;
+};
+
+}  // namespace kontiki::multiraft

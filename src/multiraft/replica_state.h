@@ -1,0 +1,56 @@
+// ReplicaState: the fields that the parts of a shard keep for one replica. They share one struct because a
+// broker may have 100,000 replicas. The broker does not use them.
+#pragma once
+
+#include "base/queue.h"
+#include "multiraft/state_machine.h"
+#include "raft/core.h"
+
+#include <cstdint>
+#include <variant>
+
+namespace kontiki::multiraft {
+
+struct ReplicaState {
+  using Notice = std::variant<raft::RoleChange, raft::CommitRange, raft::ReadState>;
+  // Entries that this leader has proposed and not applied yet.
+  struct Proposed {
+    Index last;
+    std::size_t bytes = 0;
+    std::int64_t at_us = 0;
+  };
+
+  raft::Core core;
+  StateMachine& machine;
+
+  // Applier
+  Queue<Notice> notices{};  // for the machine, in order
+  Index applied{};
+  Queue<Proposed> proposed{};
+  std::size_t proposed_bytes = 0;
+
+  // LogUpkeep and SnapshotTransfers
+  storage::Retention retention{};
+  std::size_t bytes_since_snapshot = 0;
+  Index snapshot_applied{};     // a snapshot stands for the log up to here
+  std::uint16_t state_mib = 0;  // size of the last snapshot since the start, rounded down
+  bool snapshot_under_way : 1 = false;
+  bool is_snapshot_found : 1 = false;  // at the start; its name may not be durable yet
+
+  // Repairs
+  bool damaged : 1 = false;       // the core gets no more events
+  bool apply_paused : 1 = false;  // after a failed read
+  bool apply_timed : 1 = false;   // the timer that ends the pause runs
+
+  // The replica is in the list of:
+  bool active : 1 = false;               // the Ticker
+  bool notified : 1 = false;             // the Applier
+  bool unfed : 1 = false;                // the Sender
+  bool awaits_peer_changes : 1 = false;  // PeerChanges
+
+  // PeerLinks
+  std::uint32_t next_peer_change = 0;
+  Configuration introduced{};  // the core has got PeerUp or PeerDown for these members
+};
+
+}  // namespace kontiki::multiraft

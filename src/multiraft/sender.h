@@ -1,0 +1,29 @@
+// Sender: fills the messages of raft cores with entries and passes them to the transport.
+// One of the ShardParts.
+#pragma once
+
+#include "base/queue.h"
+#include "multiraft/log_reader.h"
+
+#include <vector>
+
+namespace kontiki::multiraft {
+
+class Sender {
+ public:
+  explicit Sender(ShardParts& shard) : shard_(shard), reader_(shard) {}
+
+  // Drops the message if the link to its receiver is down.
+  void send(Group& group, raft::Message message);
+  // Once a turn.
+  void feed_peers();
+
+ private:
+  bool fill(Group& group, raft::AppendRequest& request, std::vector<Entry>& entries);
+
+  ShardParts& shard_;
+  LogReader reader_;
+  Queue<GroupId> unfed_;  // replicas whose peers wait for entries from segments
+};
+
+}  // namespace kontiki::multiraft

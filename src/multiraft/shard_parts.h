@@ -1,0 +1,76 @@
+// ShardParts: the parts of a Shard and the state that they share. Each part keeps its own fields private, and
+// reaches the other parts through this struct. Only files of this module include it.
+//
+// Owned by the Shard, used on its executor only.
+#pragma once
+
+#include "env/clock.h"
+#include "env/executor.h"
+#include "multiraft/applier.h"
+#include "multiraft/disk_rooms.h"
+#include "multiraft/early_messages.h"
+#include "multiraft/leaders.h"
+#include "multiraft/learner_budget.h"
+#include "multiraft/log_upkeep.h"
+#include "multiraft/peer_links.h"
+#include "multiraft/peer_table.h"
+#include "multiraft/ready_loop.h"
+#include "multiraft/repairs.h"
+#include "multiraft/sender.h"
+#include "multiraft/snapshot_transfers.h"
+#include "multiraft/ticker.h"
+#include "multiraft/transport.h"
+
+#include <cstdint>
+#include <memory>
+#include <unordered_map>
+#include <unordered_set>
+
+namespace kontiki::multiraft {
+
+class Node;
+
+struct ShardParts {
+  Node& node;
+  const std::size_t number;
+  env::Clock& clock;
+  env::Executor& executor;
+  const NodeOptions& options;
+  const std::unique_ptr<storage::Store> store;
+  Transport transport;
+  NodeEvents& events;
+  const std::uint64_t process;  // differs for each start of the node
+
+  std::unordered_map<GroupId, std::unique_ptr<Group>> groups{};
+  std::unordered_map<GroupId, storage::RecoveredGroup> recovered{};  // found at open, not created yet
+  std::unordered_set<GroupId> leaving{};                             // removed, but not durably yet
+  std::uint64_t last_read = 0;                                       // number of the last raft::ReadIndex
+  bool complete = false;                                             // see Shard::groups_complete()
+  bool closed = false;
+
+  ReadyLoop loop{*this};
+  Sender sender{*this};
+  Applier applier{*this};
+  Ticker ticker{*this};
+  PeerTable peers{options};
+  PeerLinks links{*this};
+  Leaders leaders{*this};
+  EarlyMessages early{};
+  LearnerBudget learners{*this};
+  DiskRooms rooms{*this};
+  SnapshotTransfers transfers{*this};
+  LogUpkeep upkeep{*this};
+  Repairs repairs{*this};
+
+  Group* find(GroupId id) const {
+    const auto at = groups.find(id);
+    return at == groups.end() ? nullptr : at->second.get();
+  }
+  // Whether a read from `first` on counts as slow. Reads of the metadata never do: its log is short, and a
+  // starting node can do nothing without it.
+  bool may_wait_for_device(const Group& group, Index first) const {
+    return group.id() != kMetadataGroup && first < store->first_in_memory(group.id());
+  }
+};
+
+}  // namespace kontiki::multiraft

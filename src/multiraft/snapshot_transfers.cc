@@ -1,0 +1,201 @@
+#include "multiraft/snapshot_transfers.h"
+
+#include "base/log.h"
+#include "multiraft/configuration_codec.h"
+#include "multiraft/saved_members.h"
+#include "multiraft/shard_parts.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+namespace kontiki::multiraft {
+namespace {
+
+constexpr std::int64_t kPiecesUs = 10'000'000;  // for the next piece of a state, or for who wants it
+
+// Of the same state, from where the last one ended.
+bool follows(const std::vector<SnapshotTransfer>& pieces, const SnapshotTransfer& next) {
+  if (pieces.empty()) return next.at == 0 && next.state.size() < next.bytes;
+  const SnapshotTransfer& last = pieces.back();
+  return next.from == last.from && next.term == last.term && next.number == last.number &&
+         next.bytes == last.bytes && next.at == last.at + last.state.size() && !next.state.empty() &&
+         next.state.size() <= next.bytes - next.at;
+}
+
+SnapshotTransfer joined(const std::vector<SnapshotTransfer>& pieces) {
+  Buffer state(pieces.back().bytes);
+  for (const SnapshotTransfer& piece : pieces)
+    std::memcpy(state.data() + piece.at, piece.state.data(), piece.state.size());
+  SnapshotTransfer whole = pieces.front();
+  whole.state = Slice(state);
+  return whole;
+}
+
+}  // namespace
+
+void SnapshotTransfers::expire(std::int64_t now_us) {
+  std::erase_if(received_snapshots_, [&](const auto& entry) { return entry.second.until_us <= now_us; });
+  std::erase_if(sent_snapshots_, [&](const auto& entry) {
+    if (entry.second.until_us > now_us) return false;
+    const auto& [group, to] = entry.first;
+    if (Group* sender = shard_.find(group)) send_later(*sender, to);  // the answer was lost
+    return true;
+  });
+}
+
+// A disk that does not answer now may do so later. The core asks again, after a while.
+void SnapshotTransfers::send_later(Group& group, NodeId to) {
+  shard_.executor.post([this, id = group.id(), to] {
+    if (Group* again = shard_.find(id)) shard_.loop.step(*again, raft::SnapshotSent{to, false});
+  });
+}
+
+void SnapshotTransfers::send(Group& group, NodeId to) {
+  const Peer* peer = shard_.peers.of(to);
+  const auto sent = sent_snapshots_.find({group.id(), to});
+  if (sent != sent_snapshots_.end() && sent->second.whole.term == group.term() &&
+      sent->second.whole.start == shard_.store->start(group.id()))
+    return;  // the core has asked the member how far it is, which is still getting it
+  auto snapshot = shard_.store->load_snapshot(group.id());
+  if (!snapshot) {
+    if (snapshot.error().is_damage()) {
+      shard_.upkeep.save_anew(group, snapshot.error());
+    } else {
+      shard_.repairs.cannot_read(group, snapshot.error());
+    }
+    return send_later(group, to);
+  }
+  if (peer == nullptr) return;
+  CHECK(snapshot->has_value(), "the log was cut without a snapshot");
+  auto saved = decode_saved_state((*snapshot)->state);
+  if (!saved)
+    return shard_.repairs.set_aside(
+        group, {storage::ErrorCode::kDamaged, "the snapshot's configurations cannot be read"});
+  SnapshotTransfer transfer;
+  transfer.group = group.id();
+  transfer.from = group.core().self();
+  transfer.to = to;
+  transfer.term = group.term();
+  transfer.start = shard_.store->start(group.id());
+  transfer.applied = (*snapshot)->applied;
+  transfer.configuration = group.core().configuration_at(transfer.start.index);
+  transfer.number = ++last_snapshot_;
+  transfer.bytes = saved->state.size();
+  transfer.state = std::move(saved->state);
+  CHECK(transfer.applied >= transfer.start.index, "retention went past the newest snapshot");
+  log(LogLevel::kInfo, "group {}: sending a snapshot at {} to node {}", group.id().value,
+      transfer.applied.value, peer->broker.value);
+  send_piece(group, transfer, 0);
+  if (transfer.bytes <= shard_.options.snapshot_piece_bytes) transfer.state = {};
+  sent_snapshots_[{group.id(), to}] = {std::move(transfer), shard_.clock.monotonic_us() + kPiecesUs};
+}
+
+void SnapshotTransfers::send_piece(const Group& group, const SnapshotTransfer& whole, std::uint64_t at) {
+  SnapshotTransfer piece = whole;
+  piece.at = at;
+  piece.state =
+      whole.state.sub(at, std::min<std::uint64_t>(shard_.options.snapshot_piece_bytes, whole.bytes - at));
+  shard_.learners.charge(group, piece.to, piece.state.size());
+  shard_.transport.send_frame(shard_.peers.of(piece.to)->slot, piece);
+}
+
+void SnapshotTransfers::piece_wanted(const SnapshotWanted& wanted) {
+  Group* group = shard_.find(wanted.group);
+  const auto sent = sent_snapshots_.find({wanted.group, wanted.from});
+  if (group == nullptr || sent == sent_snapshots_.end()) return;
+  auto& [whole, until_us] = sent->second;
+  if (whole.number != wanted.number || wanted.at >= whole.state.size()) return;
+  until_us = shard_.clock.monotonic_us() + kPiecesUs;
+  send_piece(*group, whole, wanted.at);
+}
+
+void SnapshotTransfers::answered(const SnapshotDone& done) {
+  Group* group = shard_.find(done.group);
+  const auto sent = sent_snapshots_.find({done.group, done.from});
+  if (group == nullptr || sent == sent_snapshots_.end() || sent->second.whole.number != done.number) return;
+  sent_snapshots_.erase(sent);
+  shard_.loop.step(*group, raft::SnapshotSent{done.from, done.installed});
+}
+
+// Every offer is answered, or the leader would wait for ever: it asks for no progress while a snapshot is on
+// its way. And like any other request of a leader it tells a term and is told a newer one (Raft paper 7), as
+// an append of nothing: a leader that sends snapshots sends nothing else, and would never hear that it is
+// outdated.
+void SnapshotTransfers::receive(SnapshotTransfer piece) {
+  Group* group = shard_.find(piece.group);
+  if (group != nullptr)
+    shard_.loop.receive({{piece.group, {piece.from, piece.to, piece.term, raft::AppendRequest{}}, {}}});
+  const bool wanted = group != nullptr && !group->state.damaged && piece.to == group->core().self() &&
+                      piece.term >= group->term() && !group->state.snapshot_under_way;
+  if (!wanted || reaches(*group, piece.start)) return answer(piece, wanted);
+  if (piece.state.size() == piece.bytes) return install(*group, piece);
+
+  auto& [pieces, until_us] = received_snapshots_[piece.group];
+  if (piece.at == 0) pieces.clear();
+  if (!follows(pieces, piece)) return answer(piece, false);
+  until_us = shard_.clock.monotonic_us() + kPiecesUs;
+  pieces.push_back(std::move(piece));
+  const SnapshotTransfer& last = pieces.back();
+  if (const std::uint64_t end = last.at + last.state.size(); end < last.bytes) {
+    if (Peer* peer = shard_.peers.of(last.from))
+      shard_.transport.send_frame(peer->slot,
+                                  SnapshotWanted{last.group, last.to, last.from, last.number, end});
+    return;
+  }
+  const SnapshotTransfer whole = joined(pieces);
+  received_snapshots_.erase(whole.group);
+  install(*group, whole);
+}
+
+void SnapshotTransfers::install(Group& group, const SnapshotTransfer& snapshot) {
+  const bool newer = snapshot.applied > group.state.applied;
+  // What cannot be read must not take the place of what can.
+  if (newer && !group.state.machine.can_restore(snapshot.state)) return answer(snapshot, false);
+  group.state.snapshot_under_way = true;
+  // The state is durable before the log is dropped: a crash in between leaves the old log with a newer state,
+  // which skips what it has. After such a crash our own state may be newer than what is offered: then it
+  // stays.
+  const Index applied = newer ? snapshot.applied : group.state.applied;
+  shard_.upkeep.forget_applied(group);
+  const Slice state = newer ? snapshot.state : group.state.machine.snapshot();
+  shard_.store->save_snapshot(snapshot.group, applied, state_to_install(group, snapshot, state),
+                              [this, snapshot] { installed(snapshot); });
+}
+
+void SnapshotTransfers::installed(const SnapshotTransfer& snapshot) {
+  Group* group = shard_.find(snapshot.group);
+  if (group == nullptr) return answer(snapshot, false);
+  group->state.snapshot_under_way = false;
+  // Configurations between the new start and the state's index did not come with it, so the log may not be
+  // cut there before a snapshot of our own holds them.
+  group->state.snapshot_applied = std::min(snapshot.start.index, group->state.applied);
+  group->state.is_snapshot_found = false;
+  if (group->state.damaged || reaches(*group, snapshot.start)) return answer(snapshot, !group->state.damaged);
+  if (snapshot.applied > group->state.applied)
+    CHECK(group->state.machine.restore(snapshot.state), "it was tried before it was saved");
+  group->state.applied = std::max(group->state.applied, snapshot.applied);
+  shard_.store->reset(snapshot.group, snapshot.start);
+  shard_.loop.step(
+      *group, raft::SnapshotInstalled{snapshot.start.index, snapshot.start.term, snapshot.configuration});
+  group->state.machine.log_start_moved(snapshot.start);
+  shard_.loop.after_persist(
+      {snapshot.group,
+       0,
+       {},
+       SnapshotDone{snapshot.group, snapshot.to, snapshot.from, snapshot.number, true}});
+  shard_.loop.schedule_turn();
+}
+
+// The log goes on from `start` as it is, so appends can, and nothing must be dropped.
+bool SnapshotTransfers::reaches(const Group& group, const LogStart& start) {
+  return group.core().commit() >= start.index || group.core().term_at(start.index) == start.term;
+}
+
+void SnapshotTransfers::answer(const SnapshotTransfer& snapshot, bool installed) {
+  if (Peer* peer = shard_.peers.of(snapshot.from))
+    shard_.transport.send_frame(
+        peer->slot, SnapshotDone{snapshot.group, snapshot.to, snapshot.from, snapshot.number, installed});
+}
+
+}  // namespace kontiki::multiraft

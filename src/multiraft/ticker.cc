@@ -1,0 +1,51 @@
+#include "multiraft/ticker.h"
+
+#include "multiraft/shard_parts.h"
+
+#include <utility>
+
+namespace kontiki::multiraft {
+namespace {
+
+constexpr std::int64_t kTickRestUs = 1'000;  // between two parts of a tick of many groups
+
+}  // namespace
+
+void Ticker::set_active(Group& group) {
+  if (group.state.active) return;
+  group.state.active = true;
+  active_.push_back(group.id());
+  if (tick_timer_ == env::TimerId::kNone)
+    tick_timer_ = shard_.executor.schedule(shard_.options.tick_us, [this] { tick(); });
+}
+
+// Where very many groups need ticks, each gets fewer: they wait longer before they try anything again, so that
+// what they have tried can come to its end.
+void Ticker::tick() {
+  if (ticking_.empty())
+    for (const GroupId id : std::exchange(active_, {})) ticking_.push_back(id);
+  for (std::size_t left = shard_.options.groups_at_once; left > 0 && !ticking_.empty(); --left) {
+    const GroupId id = ticking_.front();
+    ticking_.pop_front();
+    tick(id);
+  }
+  tick_timer_ = env::TimerId::kNone;
+  if (ticking_.empty() && active_.empty()) return;
+  tick_timer_ =
+      shard_.executor.schedule(ticking_.empty() ? shard_.options.tick_us : kTickRestUs, [this] { tick(); });
+}
+
+void Ticker::tick(GroupId id) {
+  Group* group = shard_.find(id);
+  if (group == nullptr) return;
+  group->state.active = false;
+  if (group->state.damaged) return;
+  shard_.loop.step(*group, raft::Tick{});
+  if (group->is_leader()) shard_.leaders.refresh_in_sync(*group);
+}
+
+void Ticker::stop() {
+  shard_.executor.cancel(std::exchange(tick_timer_, env::TimerId::kNone));
+}
+
+}  // namespace kontiki::multiraft
