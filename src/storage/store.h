@@ -141,6 +141,8 @@ struct TimestampOffset {
   Slice batch;                  // its bytes, so that the caller can find the very record
 };
 
+struct StoreParts;
+
 class Store {
  public:
   // Opens or creates the store in folder `dir`, recovering every group. `executor` is the shard's. Where
@@ -149,129 +151,129 @@ class Store {
   static Result<std::unique_ptr<Store>, Error> open(env::Disk& disk, env::Executor& executor,
                                                     env::Clock& clock, std::string dir,
                                                     const Options& options);
-  virtual ~Store() = default;
+  ~Store();
 
   // Differs between stores: what another one held is not here.
-  virtual const Uuid& id() const = 0;
+  const Uuid& id() const;
   // Why an earlier store of this folder was set aside, unless it was dropped since. What it held is kept for
   // the case that too few replicas are left elsewhere.
-  virtual const std::optional<std::string>& set_aside() const = 0;
-  virtual void drop_set_aside() = 0;
+  const std::optional<std::string>& set_aside() const;
+  void drop_set_aside();
 
   // What was found at open, sorted by group; call once.
-  virtual std::vector<RecoveredGroup> take_recovered() = 0;
+  std::vector<RecoveredGroup> take_recovered();
 
   // ---- staging: in memory at once, durable after the next flush
   // An empty log; must not exist. A removed one may be created again once a flush after the removal is done:
   // its files are gone then.
-  virtual void create(GroupId group) = 0;
-  virtual void remove(GroupId group) = 0;  // the log and its files; fine if it does not exist
-  virtual bool has(GroupId group) const = 0;
+  void create(GroupId group);
+  void remove(GroupId group);  // the log and its files; fine if it does not exist
+  bool has(GroupId group) const;
   // Cuts away every entry from entries.front().header.index on, then appends. Indexes follow on one by one,
   // and the first is at most last + 1. Committed entries are never cut (CHECK).
-  virtual void append(GroupId group, std::span<const Entry> entries) = 0;
-  virtual void set_hard_state(GroupId group, const HardState& state) = 0;
+  void append(GroupId group, std::span<const Entry> entries);
+  void set_hard_state(GroupId group, const HardState& state);
   // A snapshot was installed: the whole log is dropped and starts anew after `start`.
-  virtual void reset(GroupId group, const LogStart& start) = 0;
+  void reset(GroupId group, const LogStart& start);
 
   // What is here of the group cannot be trusted: all of it is set aside (DIR/damaged/<group>) until the doubt
   // of `state`, which is open, is settled. Its log starts anew, empty. The tasks of snapshots on their way
   // never run.
-  virtual void discard(GroupId group, const HardState& state) = 0;
+  void discard(GroupId group, const HardState& state);
 
   // Makes everything staged before the call durable, then runs `done` on the executor. One flush is in flight
   // at a time; calling while in_flight() is a programmer's error. With nothing staged `done` still runs
   // (soon, no fsync).
-  virtual void flush(env::Task done) = 0;
-  virtual bool in_flight() const = 0;
+  void flush(env::Task done);
+  bool in_flight() const;
   // True while anything is staged and not durable yet: also what the store flushes by itself at the moment.
   // Then an answer that depends on it must wait for a flush().
-  virtual bool has_staged() const = 0;
+  bool has_staged() const;
   // The flush under way finds no room on the disk. It goes on by itself when there is some.
-  virtual bool waits_for_room() const = 0;
+  bool waits_for_room() const;
   // The disk is nearly full: what the write-ahead log does not need is given back soon. Until it is said that
   // it is not.
-  virtual void set_nearly_full(bool is_nearly_full) = 0;
+  void set_nearly_full(bool is_nearly_full);
 
   // ---- the log of a group
-  virtual void set_committed(GroupId group, Index committed) = 0;
-  virtual LogStart start(GroupId group) const = 0;
-  virtual Index last(GroupId group) const = 0;
-  virtual Offset next_offset(GroupId group) const = 0;  // log end offset, uncommitted entries included
-  virtual std::optional<Term> term_at(GroupId group, Index index) = 0;
+  void set_committed(GroupId group, Index committed);
+  LogStart start(GroupId group) const;
+  Index last(GroupId group) const;
+  Offset next_offset(GroupId group) const;  // log end offset, uncommitted entries included
+  std::optional<Term> term_at(GroupId group, Index index);
   // Entries from here on are in memory. Those before stand in segments: to read them may mean to wait for the
   // device.
-  virtual Index first_in_memory(GroupId group) const = 0;
+  Index first_in_memory(GroupId group) const;
 
   // Entries [first, ...] up to `last`, at most `bytes_max` of payload but at least one entry. Shares the
   // cached bytes.
-  virtual Result<std::vector<Entry>, Error> read(GroupId group, Index first, Index last,
-                                                 std::size_t bytes_max) = 0;
+  Result<std::vector<Entry>, Error> read(GroupId group, Index first, Index last, std::size_t bytes_max);
   // kData entries from the one that holds `from` on (it may begin below), with index <= `last`, at most
   // `bytes_max` of payload but at least one entry if there is any. Empty when `from` is at the end. kNotFound
   // when below the start. With Wait::kNo it gives what is in memory, and kNotCached if that is nothing.
-  virtual Result<std::vector<Entry>, Error> read_from_offset(GroupId group, Offset from, Index last,
-                                                             std::size_t bytes_max,
-                                                             Wait wait = Wait::kForDevice) = 0;
+  Result<std::vector<Entry>, Error> read_from_offset(GroupId group, Offset from, Index last,
+                                                     std::size_t bytes_max, Wait wait = Wait::kForDevice);
   // Brings a piece into memory without waiting for it; `done` runs on the executor, whatever came of it.
-  virtual void load(const Piece& piece, env::Task done) = 0;
+  void load(const Piece& piece, env::Task done);
   // Both look at batches that end after offset `from`, up to index `last`; none if there is no such batch.
   // The first with max_timestamp >= `timestamp_ms`.
-  virtual Result<std::optional<TimestampOffset>, Error> find_timestamp(GroupId group,
-                                                                       std::int64_t timestamp_ms, Offset from,
-                                                                       Index last) = 0;
+  Result<std::optional<TimestampOffset>, Error> find_timestamp(GroupId group, std::int64_t timestamp_ms,
+                                                               Offset from, Index last);
   // The one with the largest max_timestamp (the first of equals).
-  virtual Result<std::optional<TimestampOffset>, Error> find_max_timestamp(GroupId group, Offset from,
-                                                                           Index last) = 0;
-  virtual std::uint64_t size_bytes(
-      GroupId group) const = 0;  // payload on disk and in the tail, for retention and metrics
+  Result<std::optional<TimestampOffset>, Error> find_max_timestamp(GroupId group, Offset from, Index last);
+  // The payload on disk and in the tail, for retention and metrics.
+  std::uint64_t size_bytes(GroupId group) const;
 
   // ---- snapshots of the group's state machine
-  // Replaces the group's snapshot file with
-  // the state as of `applied`, off the turn; `done` on the executor when durable. The newest one is kept.
-  virtual void save_snapshot(GroupId group, Index applied, const Slice& state, env::Task done) = 0;
+  // Replaces the group's snapshot file with the state as of `applied`, off the turn.
+  // `done` runs on the executor when the file is durable. The newest one is kept.
+  void save_snapshot(GroupId group, Index applied, const Slice& state, env::Task done);
   struct Snapshot {
     Index applied;
     Slice state;
   };
-  virtual Result<std::optional<Snapshot>, Error> load_snapshot(GroupId group) = 0;
+  Result<std::optional<Snapshot>, Error> load_snapshot(GroupId group);
   // One that was found at the start may have been written by a process that died before it was durable.
   // Blocks.
-  virtual void sync_snapshot(GroupId group) = 0;
+  void sync_snapshot(GroupId group);
 
   // ---- upkeep
-  virtual void set_segment_bytes(GroupId group, std::size_t bytes) = 0;
+  void set_segment_bytes(GroupId group, std::size_t bytes);
   // Drops what `retention` no longer wants, never past `up_to` (the applied index of the newest durable
   // snapshot): whole old segments, and, when these are gone, committed entries that never got into one, if
   // they are half of what there is or as much as a segment. Deleted records (Retention::below) go with their
   // segment or when they have expired. Returns the (new) start of the log, which is staged; the files go
   // after the flush that makes it durable.
-  virtual LogStart retain(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to) = 0;
+  LogStart retain(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to);
   // True if retain() with a larger `up_to` would drop more: time for a newer snapshot.
-  virtual bool retention_due(GroupId group, const Retention& retention, std::int64_t wall_ms,
-                             Index up_to) const = 0;
+  bool retention_due(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
   // A segment is complete when it is full, or by complete_segment(), which moves what is committed to it, and
   // blocks. That is due when there is as much behind the last complete one as a segment takes, also if it
   // stands in the WAL only; or when there have been records for `age_ms`, the later the more segments there
   // are. Both say how it is by the time of the call only, so ask now and then.
-  virtual bool is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t steady_ms) = 0;
-  virtual void complete_segment(GroupId group) = 0;
-  virtual CompactionShare compaction_share(GroupId group, const CompactionReach& reach) const = 0;
+  bool is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t steady_ms);
+  void complete_segment(GroupId group);
+  CompactionShare compaction_share(GroupId group, const CompactionReach& reach) const;
   // Up to here all segments are compacted.
-  virtual Offset clean_below(GroupId group) const = 0;
+  Offset clean_below(GroupId group) const;
   // Rewrites the segments within reach in small steps beside everything else, one log at a time
   // (is_compacting()). Every entry stays, with its header; only payloads change. `done` says what could not
   // be read or written, which is left as it was; it does not run if the group goes.
-  virtual void compact(GroupId group, const CompactionReach& reach, std::int64_t wall_ms,
-                       std::unique_ptr<Compaction> compaction, CompactionDone done) = 0;
-  virtual bool is_compacting() const = 0;
+  void compact(GroupId group, const CompactionReach& reach, std::int64_t wall_ms,
+               std::unique_ptr<Compaction> compaction, CompactionDone done);
+  bool is_compacting() const;
   // Called by the shard when it is idle and about once a second: seals the WAL's end, moves entries on.
-  virtual void upkeep() = 0;
+  void upkeep();
   // For a clean stop: flushes, moves the committed entries of groups that hold many in memory to their
   // segments, and seals the WAL, all blocking. The tasks of flushes and snapshots on their way still run if
   // the executor does.
-  virtual void close() = 0;
-  virtual Stats stats() const = 0;
+  void close();
+  Stats stats() const;
+
+ private:
+  explicit Store(std::unique_ptr<StoreParts> parts);
+
+  const std::unique_ptr<StoreParts> parts_;
 };
 
 }  // namespace kontiki::storage

@@ -1,6 +1,6 @@
-// StoreImpl: reading a group's log over its segments and its tail.
+// Store: reading a group's log over its segments and its tail.
 #include "storage/codec.h"
-#include "storage/store_impl.h"
+#include "storage/store_parts.h"
 
 #include <fmt/format.h>
 
@@ -29,19 +29,19 @@ Error broken(const Group& group) {
 
 }  // namespace
 
-bool StoreImpl::Collect::is_full(const EntryHeader& header, std::size_t payload_bytes) const {
+bool StoreParts::Collect::is_full(const EntryHeader& header, std::size_t payload_bytes) const {
   return header.index > last || (!entries.empty() && bytes + payload_bytes > bytes_max);
 }
 
-bool StoreImpl::Collect::add(const EntryHeader& header, const Slice& payload) {
+bool StoreParts::Collect::add(const EntryHeader& header, const Slice& payload) {
   if (is_full(header, payload.size())) return false;
   bytes += payload.size();
   entries.push_back({header, payload});
   return true;
 }
 
-Result<bool, Error> StoreImpl::read_segments(Group& group, Index first, Collect& out) {
-  group.read_at = wal_.staging_file();
+Result<bool, Error> StoreParts::read_segments(Group& group, Index first, Collect& out) {
+  group.read_at = wal.staging_file();
   const auto begin = std::ranges::lower_bound(group.segments, first, {}, &Segment::last);
   for (auto segment = begin; segment != group.segments.end(); ++segment) {
     if (segment->first() > out.last) return false;
@@ -60,8 +60,8 @@ Result<bool, Error> StoreImpl::read_segments(Group& group, Index first, Collect&
     const Segments::How how{.chunk_bytes = chunk_for(out.bytes_max), .stops = stops};
     Segments::Place end{hint.next, hint.position};
     const auto read =
-        hinted ? segments_.scan(group, *segment, how, end, visit)
-               : segments_.scan_after(
+        hinted ? segments.scan(group, *segment, how, end, visit)
+               : segments.scan_after(
                      group, *segment, [&](const IndexEntry& block) { return block.index <= first; }, how, end,
                      visit);
     if (!read) return unexpected(read.error());
@@ -71,18 +71,17 @@ Result<bool, Error> StoreImpl::read_segments(Group& group, Index first, Collect&
   return true;
 }
 
-Result<std::vector<Entry>, Error> StoreImpl::read(GroupId group, Index first, Index last,
-                                                  std::size_t bytes_max) {
-  Group& log = find(group);
+Result<std::vector<Entry>, Error> Store::read(GroupId group, Index first, Index last, std::size_t bytes_max) {
+  Group& log = parts_->find(group);
   if (first <= log.start.index || first > log.last()) {
     return unexpected(
         not_found(group, "entry", first.value, log.start.index.value + 1, log.last().value + 1));
   }
-  Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max};
+  StoreParts::Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max};
   const Index in_segments = log.segments_end().index;
   if (first <= in_segments) {
     if (log.damage) return unexpected(broken(log));
-    const auto more = read_segments(log, first, out);
+    const auto more = parts_->read_segments(log, first, out);
     if (!more) return unexpected(more.error());
     if (!*more) return std::move(out.entries);
   }
@@ -93,21 +92,21 @@ Result<std::vector<Entry>, Error> StoreImpl::read(GroupId group, Index first, In
   return std::move(out.entries);
 }
 
-Result<std::vector<Entry>, Error> StoreImpl::read_from_offset(GroupId group, Offset from, Index last,
-                                                              std::size_t bytes_max, Wait wait) {
-  Group& log = find(group);
+Result<std::vector<Entry>, Error> Store::read_from_offset(GroupId group, Offset from, Index last,
+                                                          std::size_t bytes_max, Wait wait) {
+  Group& log = parts_->find(group);
   if (from < log.start.next_offset || from > log.next_offset()) {
     return unexpected(
         not_found(group, "offset", from.value, log.start.next_offset.value, log.next_offset().value));
   }
-  Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max};
+  StoreParts::Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max};
   const auto wanted = [&](const EntryHeader& header) {
     return header.kind == EntryKind::kData && header.next_offset() > from;
   };
   const LogStart end = log.segments_end();
   if (from < end.next_offset) {
     if (log.damage) return unexpected(broken(log));
-    log.read_at = wal_.staging_file();
+    log.read_at = parts_->wal.staging_file();
     const auto begin = std::ranges::upper_bound(log.segments, from, {}, &Segment::next_offset);
     for (auto segment = begin; segment != log.segments.end() && segment->first() <= out.last; ++segment) {
       bool full = false;
@@ -127,8 +126,8 @@ Result<std::vector<Entry>, Error> StoreImpl::read_from_offset(GroupId group, Off
       const Segments::How how{.chunk_bytes = chunk_for(bytes_max), .wait = wait, .stops = stops};
       Segments::Place place{hint.next, hint.position};
       const auto read =
-          hinted ? segments_.scan(log, *segment, how, place, visit)
-                 : segments_.scan_after(
+          hinted ? parts_->segments.scan(log, *segment, how, place, visit)
+                 : parts_->segments.scan_after(
                        log, *segment, [&](const IndexEntry& block) { return block.offset <= from; }, how,
                        place, visit);
       const bool cut_short = !read && read.error().code == ErrorCode::kNotCached && !out.entries.empty();
@@ -155,22 +154,26 @@ Result<std::vector<Entry>, Error> StoreImpl::read_from_offset(GroupId group, Off
   return std::move(out.entries);
 }
 
-void StoreImpl::load(const Piece& piece, env::Task done) {
-  const auto file = files_.get(piece.path, env::OpenMode::kRead);
-  if (!file) return executor_.post(std::move(done));  // the next read says why
-  Loaded& loaded = segments_.loaded();
-  Buffer into = loaded.expect(piece.path, piece.at, piece.payload_bytes);
-  auto finished = [&loaded, alive = std::weak_ptr(alive_), path = piece.path, at = piece.at,
-                   is_expected = into.size() != 0, done = std::move(done)](Slice payload) mutable {
-    if (is_expected && !alive.expired()) loaded.arrived(path, at, std::move(payload));
-    done();
-  };
-  (*file)->cache_async(piece.at, piece.bytes, std::move(into), executor_, std::move(finished));
+void Store::load(const Piece& piece, env::Task done) {
+  parts_->load(piece, std::move(done));
 }
 
-Result<std::optional<TimestampOffset>, Error> StoreImpl::first_in_segment(Group& group, Segment& segment,
-                                                                          std::int64_t timestamp_ms,
-                                                                          Span span) {
+void StoreParts::load(const Piece& piece, env::Task done) {
+  const auto file = files.get(piece.path, env::OpenMode::kRead);
+  if (!file) return executor.post(std::move(done));  // the next read says why
+  Loaded& loaded = segments.loaded();
+  Buffer into = loaded.expect(piece.path, piece.at, piece.payload_bytes);
+  auto finished = [&loaded, weak = std::weak_ptr(alive), path = piece.path, at = piece.at,
+                   is_expected = into.size() != 0, done = std::move(done)](Slice payload) mutable {
+    if (is_expected && !weak.expired()) loaded.arrived(path, at, std::move(payload));
+    done();
+  };
+  (*file)->cache_async(piece.at, piece.bytes, std::move(into), executor, std::move(finished));
+}
+
+Result<std::optional<TimestampOffset>, Error> StoreParts::first_in_segment(Group& group, Segment& segment,
+                                                                           std::int64_t timestamp_ms,
+                                                                           Span span) {
   std::optional<TimestampOffset> found;
   const auto visit = [&](const EntryHeader& header, const Slice& payload) {
     if (header.index > span.last) return false;
@@ -183,21 +186,20 @@ Result<std::optional<TimestampOffset>, Error> StoreImpl::first_in_segment(Group&
   };
   Segments::Place place;
   const auto read =
-      segments_.scan_after(group, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
+      segments.scan_after(group, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
   if (!read) return unexpected(read.error());
   return found;
 }
 
-Result<std::optional<TimestampOffset>, Error> StoreImpl::find_timestamp(GroupId group,
-                                                                        std::int64_t timestamp_ms,
-                                                                        Offset from, Index last) {
-  Group& log = find(group);
+Result<std::optional<TimestampOffset>, Error> Store::find_timestamp(GroupId group, std::int64_t timestamp_ms,
+                                                                    Offset from, Index last) {
+  Group& log = parts_->find(group);
   if (log.damage) return unexpected(broken(log));
-  const Span span{from, std::min(last, log.last())};
+  const StoreParts::Span span{from, std::min(last, log.last())};
   for (auto& segment : log.segments) {
     if (segment.first() > last) return std::nullopt;
     if (segment.max_timestamp < timestamp_ms || segment.next_offset <= from) continue;
-    auto found = first_in_segment(log, segment, timestamp_ms, span);
+    auto found = parts_->first_in_segment(log, segment, timestamp_ms, span);
     if (!found || *found) return found;
   }
   for (Index i = log.segments_end().index + 1; i <= span.last; ++i) {
@@ -209,7 +211,7 @@ Result<std::optional<TimestampOffset>, Error> StoreImpl::find_timestamp(GroupId 
 }
 
 // The largest timestamp of the data of `span` within the segment; kNoTimestamp if there is none.
-Result<std::int64_t, Error> StoreImpl::max_timestamp_in(Group& group, Segment& segment, Span span) {
+Result<std::int64_t, Error> StoreParts::max_timestamp_in(Group& group, Segment& segment, Span span) {
   std::int64_t best = kNoTimestamp;
   // What the index says of the entries before a block holds for the whole segment up to there. If the span
   // begins with the segment that is an answer. If it begins later and ends with the segment, as after a
@@ -238,16 +240,16 @@ Result<std::int64_t, Error> StoreImpl::max_timestamp_in(Group& group, Segment& s
   };
   Segments::Place place;
   const auto read =
-      segments_.scan_after(group, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
+      segments.scan_after(group, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
   if (!read) return unexpected(read.error());
   return before_block >= 0 ? std::max(best, before_block) : best;
 }
 
-Result<std::optional<TimestampOffset>, Error> StoreImpl::find_max_timestamp(GroupId group, Offset from,
-                                                                            Index last) {
-  Group& log = find(group);
+Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(GroupId group, Offset from,
+                                                                        Index last) {
+  Group& log = parts_->find(group);
   if (log.damage) return unexpected(broken(log));
-  const Span span{from, std::min(last, log.last())};
+  const StoreParts::Span span{from, std::min(last, log.last())};
   std::int64_t best = kNoTimestamp;
   const Entry* in_tail = nullptr;
   for (Index i = log.segments_end().index + 1; i <= span.last; ++i) {
@@ -271,7 +273,7 @@ Result<std::optional<TimestampOffset>, Error> StoreImpl::find_max_timestamp(Grou
       if (is_whole != whole || !has_data || !is_better(segment, segment.max_timestamp)) continue;
       std::int64_t largest = segment.max_timestamp;
       if (!whole) {
-        const auto part = max_timestamp_in(log, segment, span);
+        const auto part = parts_->max_timestamp_in(log, segment, span);
         if (!part) return unexpected(part.error());
         largest = *part;
       }
@@ -280,7 +282,7 @@ Result<std::optional<TimestampOffset>, Error> StoreImpl::find_max_timestamp(Grou
       holder = &segment;
     }
   }
-  if (holder != nullptr) return first_in_segment(log, *holder, best, span);
+  if (holder != nullptr) return parts_->first_in_segment(log, *holder, best, span);
   if (in_tail == nullptr) return std::nullopt;
   return TimestampOffset{best, in_tail->header, in_tail->payload};
 }

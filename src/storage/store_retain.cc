@@ -1,8 +1,8 @@
-// StoreImpl: retention. Whole segments go, oldest first, and behind the last of them what the write-ahead log
+// Store: retention. Whole segments go, oldest first, and behind the last of them what the write-ahead log
 // alone has. The new start is staged like everything else, and the files are removed after the flush that
 // makes it durable: a crash in between leaves files that recovery removes.
 #include "storage/codec.h"
-#include "storage/store_impl.h"
+#include "storage/store_parts.h"
 
 #include <algorithm>
 
@@ -70,8 +70,8 @@ Index surplus_in(const Tail& tail, Index last, const Retention& retention, std::
 }  // namespace
 
 // The last entry that may go; the one before the log if there is none.
-Index StoreImpl::droppable(const Group& group, const Retention& retention, std::int64_t wall_ms,
-                           Index up_to) const {
+Index StoreParts::droppable(const Group& group, const Retention& retention, std::int64_t wall_ms,
+                            Index up_to) const {
   std::uint64_t bytes = group.segment_payload_bytes() + group.tail.bytes();
   Index end = group.start.index;
   for (const auto& segment : group.segments) {
@@ -88,19 +88,19 @@ Index StoreImpl::droppable(const Group& group, const Retention& retention, std::
   const Index last = std::min({group.rested, group.committed, group.last()});
   if (group.tail.empty() || last < group.tail.first()) return end;
   const Index in_tail = std::max(expired_in(group.tail, last, retention, wall_ms),
-                                 surplus_in(group.tail, last, retention, segment_bytes_of(group, options_)));
+                                 surplus_in(group.tail, last, retention, segment_bytes_of(group, options)));
   return in_tail <= up_to ? std::max(end, in_tail) : end;
 }
 
-bool StoreImpl::is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t steady_ms) {
+bool Store::is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t steady_ms) {
   constexpr std::int64_t kPerSegmentMs = 20'000;
-  Group& log = find(group);
+  Group& log = parts_->find(group);
   const Offset complete_to = log.complete_to();
   const Index last = std::min(log.committed, log.last());
   const bool has_more = log.next_offset() > complete_to && (log.is_open() || last > log.segments_end().index);
   if (log.damage || log.cleaning || !has_more) return false;
   const std::uint64_t in_segment = log.is_open() ? log.segments.back().bytes : 0;
-  if (in_segment + log.tail.bytes() >= segment_bytes_of(log, options_)) return true;
+  if (in_segment + log.tail.bytes() >= segment_bytes_of(log, parts_->options)) return true;
   // Since when, is known from the first look on.
   if (log.incomplete_from != complete_to) {
     log.incomplete_from = complete_to;
@@ -110,26 +110,27 @@ bool StoreImpl::is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t 
   return steady_ms - log.incomplete_since_ms >= std::max(age_ms, kPerSegmentMs * complete);
 }
 
-bool StoreImpl::retention_due(GroupId group, const Retention& retention, std::int64_t wall_ms,
-                              Index up_to) const {
-  const Group& log = find(group);
+bool Store::retention_due(GroupId group, const Retention& retention, std::int64_t wall_ms,
+                          Index up_to) const {
+  const Group& log = parts_->find(group);
   if (log.damage) return false;
-  return droppable(log, retention, wall_ms, log.last()) > droppable(log, retention, wall_ms, up_to);
+  return parts_->droppable(log, retention, wall_ms, log.last()) >
+         parts_->droppable(log, retention, wall_ms, up_to);
 }
 
-LogStart StoreImpl::retain(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to) {
-  Group& log = find(group);
+LogStart Store::retain(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to) {
+  Group& log = parts_->find(group);
   if (log.damage || log.cleaning) return log.start;
-  let_rest(log, options_.retention_rest_ms, clock_.monotonic_us() / 1000);
+  let_rest(log, parts_->options.retention_rest_ms, parts_->clock.monotonic_us() / 1000);
   if (!log.segments.empty()) {
     const Segment& newest = log.segments.back();
     if (!newest.sealed && newest.last == log.durable.last.index && is_expired(newest, retention, wall_ms)) {
       Unsynced unsynced;  // only its index is written, which can be made anew
       // Without room for that the next start would make it anew, if the segment is still there.
-      if (!segments_.seal(log, unsynced)) log.segments.back().sealed = true;
+      if (!parts_->segments.seal(log, unsynced)) log.segments.back().sealed = true;
     }
   }
-  const Index end = droppable(log, retention, wall_ms, up_to);
+  const Index end = parts_->droppable(log, retention, wall_ms, up_to);
   if (end == log.start.index) return log.start;
   LogStart start;
   std::vector<Index> firsts;
@@ -148,12 +149,12 @@ LogStart StoreImpl::retain(GroupId group, const Retention& retention, std::int64
   log.drop_terms(start.index);
   log.hint = {};
   if (log.segments.empty()) log.durable = {.last = start, .first = Index(0), .bytes = 0};
-  stage_state(log);
-  after_flush([this, group, firsts = std::move(firsts), to = start.index, epoch = log.epoch] {
-    const auto it = groups_.find(group);
-    if (it == groups_.end() || it->second->epoch != epoch) return;  // a later step removes them all
-    for (const Index first : firsts) segments_.remove_files(group, first);
-    kept_.release(group, to);
+  parts_->stage_state(log);
+  parts_->after_flush([this, group, firsts = std::move(firsts), to = start.index, epoch = log.epoch] {
+    const auto it = parts_->groups.find(group);
+    if (it == parts_->groups.end() || it->second->epoch != epoch) return;  // a later step removes them all
+    for (const Index first : firsts) parts_->segments.remove_files(group, first);
+    parts_->kept.release(group, to);
   });
   return log.start;
 }

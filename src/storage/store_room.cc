@@ -1,5 +1,5 @@
-// StoreImpl: what the write-ahead log takes of a disk that is nearly full.
-#include "storage/store_impl.h"
+// Store: what the write-ahead log takes of a disk that is nearly full.
+#include "storage/store_parts.h"
 
 namespace kontiki::storage {
 namespace {
@@ -8,29 +8,29 @@ constexpr std::uint64_t kWalBytesPerGroup = 256;
 
 }  // namespace
 
-std::uint64_t StoreImpl::tail_bytes() const {
+std::uint64_t StoreParts::tail_bytes() const {
   std::uint64_t bytes = 0;
-  for (const auto& [id, group] : groups_) bytes += group->tail.bytes();
+  for (const auto& [id, group] : groups) bytes += group->tail.bytes();
   return bytes;
 }
 
 // What is moved at the end stands in the log as well until the next start has looked at it, which needs room,
 // too. Other shards do the same now.
-bool StoreImpl::has_room_to_move() const {
-  const auto space = disk_.space(dir_);
+bool StoreParts::has_room_to_move() const {
+  const auto space = disk.space(dir);
   return !space || space->usable_bytes / 4 > tail_bytes();
 }
 
-void StoreImpl::set_nearly_full(bool is_nearly_full) {
-  is_nearly_full_ = is_nearly_full;
-  wal_.set_gives_back(is_nearly_full);
+void Store::set_nearly_full(bool is_nearly_full) {
+  parts_->is_nearly_full = is_nearly_full;
+  parts_->wal.set_gives_back(is_nearly_full);
 }
 
 // Its files stay until the log is as long as it may be, whatever was deleted since. That gives back little
 // while most of them is in use: what is in memory, and a record of each group.
-bool StoreImpl::is_wal_wasteful() const {
-  const std::uint64_t used = tail_bytes() + kWalBytesPerGroup * groups_.size();
-  return wal_.bytes() > used + used / 4 + options_.wal_file_bytes / 2;
+bool StoreParts::is_wal_wasteful() const {
+  const std::uint64_t used = tail_bytes() + kWalBytesPerGroup * groups.size();
+  return wal.bytes() > used + used / 4 + options.wal_file_bytes / 2;
 }
 
 }  // namespace kontiki::storage

@@ -1,0 +1,346 @@
+#include "storage/store.h"
+
+#include "storage/codec.h"
+#include "storage/store_parts.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace kontiki::storage {
+namespace {
+
+// close() moves what would make the next start slow; a few entries stay in the WAL, or a clean stop of a
+// hundred thousand quiet groups would take minutes.
+constexpr std::size_t kCloseMovesBytesMin = 256u << 10;
+constexpr std::int64_t kShrinkUs = 5'000;
+constexpr std::int64_t kCloseMovesUs = 3'000'000;  // then the next start reads the rest from the WAL
+// Between two pieces by which the log is lengthened: what comes meanwhile waits for one of them at most.
+constexpr std::int64_t kLengthenPauseUs = 40'000;
+
+}  // namespace
+
+Store::Store(std::unique_ptr<StoreParts> parts) : parts_(std::move(parts)) {}
+
+Store::~Store() = default;
+
+Mover::Hooks StoreParts::mover_hooks() {
+  return {.stage_state = [this](Group& group) { stage_state(group); }, .flush = [this] { flush_soon(); }};
+}
+
+Compactor::Hooks StoreParts::compactor_hooks() {
+  const auto when_durable = [this](env::Task task) {
+    after_flush(std::move(task));
+    flush_soon();
+  };
+  return {.load = [this](const Piece& piece, env::Task done) { load(piece, std::move(done)); },
+          .when_durable = when_durable,
+          .written_bytes = [this] { return wal.synced_bytes(); }};
+}
+
+Group& StoreParts::find(GroupId group) const {
+  const auto it = groups.find(group);
+  CHECK(it != groups.end(), "no such group");
+  return *it->second;
+}
+
+void StoreParts::stage_state(Group& group, RecordType type) {
+  CHECK(group.durable.last.index >= group.start.index, "the log starts within what is durable in segments");
+  wal.stage_state(type, group.id, group.state());
+  group.state_file = wal.staging_file();
+}
+
+void Store::create(GroupId group) {
+  // A replica that was here before has left a snapshot: a power loss must not bring it back for this one.
+  if (std::exchange(parts_->may_come_back, false))
+    require(parts_->disk.sync_dir(parts_->dir + "/groups"), "sync the folder", parts_->dir + "/groups");
+  auto made = std::make_unique<Group>();
+  made->id = group;
+  made->epoch = ++parts_->lives << 32;
+  Group& placed = *made;
+  CHECK(parts_->groups.emplace(group, std::move(made)).second, "the group exists");
+  parts_->stage_state(placed);
+}
+
+void Store::remove(GroupId group) {
+  const auto it = parts_->groups.find(group);
+  if (it == parts_->groups.end()) return;
+  parts_->wal.stage_remove(group);
+  const bool folder = it->second->folder;
+  const bool doubtful = it->second->hard.doubt.open;
+  parts_->groups.erase(it);
+  parts_->after_flush([this, group] {
+    if (!has(group)) parts_->kept.release(group, Index(std::numeric_limits<std::uint64_t>::max()));
+  });
+  parts_->snapshots.forget(group);
+  if (folder)
+    parts_->after_flush([this, path = parts_->segments.folder_of(group)] { parts_->remove_folder(path); });
+  if (doubtful) parts_->drop_damaged(group);
+}
+
+void StoreParts::remove_folder(const std::string& path) {
+  files.forget_all(path);
+  discarded.take(path);
+  may_come_back = true;
+}
+
+void Store::append(GroupId group, std::span<const Entry> entries) {
+  if (entries.empty()) return;
+  Group& to = parts_->find(group);
+  const Index first = entries.front().header.index;
+  CHECK(first > to.committed && first > to.segments_end().index, "a committed entry is never cut");
+  CHECK(first <= to.last() + 1, "an append must follow on the log");
+  if (first <= to.last()) {
+    to.tail.cut(first);
+    to.cut_terms(first);
+  }
+  Index next = first;
+  for (const auto& entry : entries) {
+    CHECK(entry.header.index == next, "indexes follow on one by one");
+    parts_->wal.stage_append(RecordType::kAppend, group, entry.header, entry.payload);
+    parts_->mover.count_fresh(kEntryHeaderBytes + entry.payload.size());
+    to.push_term(entry.header.term, next);
+    // Now, while the payload is in the processor's cache: when its file is emptied it would have to come
+    // from memory once more, only for this.
+    std::optional<std::uint32_t> kept_crc;
+    if (entry.payload.size() >= parts_->options.kept_payload_bytes_min)
+      kept_crc = kept_entry_crc(group, entry.header, entry.payload);
+    to.tail.push({entry, parts_->wal.staging_file(), kept_crc});
+    ++next;
+  }
+}
+
+void Store::set_hard_state(GroupId group, const HardState& state) {
+  Group& to = parts_->find(group);
+  const bool settled = to.hard.doubt.open && !state.doubt.open;
+  to.hard = state;
+  parts_->stage_state(to);
+  if (settled) parts_->drop_damaged(group);
+}
+
+void Store::reset(GroupId group, const LogStart& start) {
+  Group& to = parts_->find(group);
+  parts_->restart_log(to, start);
+  to.cleaning = to.folder;
+  parts_->after_flush([this, group, until = start.index, epoch = to.epoch] {
+    const auto it = parts_->groups.find(group);
+    if (it == parts_->groups.end() || it->second->epoch != epoch) return;  // a later step cleans
+    if (std::exchange(it->second->cleaning, false)) parts_->segments.remove_all_files(group);
+    parts_->kept.release(group, until);
+  });
+}
+
+void StoreParts::restart_log(Group& to, const LogStart& start) {
+  to.tail.cut(Index(0));
+  to.terms.clear();
+  to.segments.clear();
+  to.start = start;
+  to.durable = {.last = start, .first = Index(0), .bytes = 0};
+  to.committed = start.index;
+  to.rested = {};
+  to.resting = {};
+  to.damage.reset();
+  to.hint = {};
+  to.cleaning = false;
+  ++to.epoch;
+  stage_state(to, RecordType::kReset);
+}
+
+void Store::flush(env::Task done) {
+  CHECK(!in_flight(), "one flush at a time");
+  // The bound on the WAL: emptying goes on beside the load, but when it cannot keep up the load waits for it.
+  if (parts_->mover.is_due(2 * parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2))
+    parts_->mover.empty_oldest_now();
+  parts_->waiting = std::move(done);
+  if (!parts_->io) parts_->start_flush();
+}
+
+void StoreParts::flush_soon() {
+  flush_wanted = true;
+  if (!io) start_flush();
+}
+
+void StoreParts::start_flush() {
+  io = true;
+  flush_wanted = false;
+  flushing = std::move(waiting);
+  waiting = nullptr;
+  flushing_cleanups = std::move(cleanups);
+  cleanups.clear();
+  if (wal.has_staged()) {
+    wal.flush([this] { flush_done(); });
+    return;
+  }
+  executor.post([this, weak = std::weak_ptr(alive)] {
+    if (!weak.expired()) flush_done();
+  });
+}
+
+void StoreParts::flush_done() {
+  io = false;
+  mover.flushed();
+  run_cleanups(std::move(flushing_cleanups));
+  flushing_cleanups.clear();
+  if (!closed) mover.start_if_due(options.wal_bytes_max, options.wal_file_bytes / 2);
+  env::Task done = std::move(flushing);
+  flushing = nullptr;
+  if (waiting != nullptr || flush_wanted) start_flush();
+  if (done != nullptr) done();
+}
+
+void StoreParts::run_cleanups(std::vector<env::Task> tasks) {
+  for (auto& cleanup : tasks) cleanup();
+  discarded.empty();
+}
+
+void Store::set_committed(GroupId group, Index committed) {
+  Group& to = parts_->find(group);
+  to.committed = std::max(to.committed, std::min(committed, to.last()));
+}
+
+std::uint64_t Store::size_bytes(GroupId group) const {
+  const Group& log = parts_->find(group);
+  return log.segment_payload_bytes() + log.tail.bytes();
+}
+
+void Store::save_snapshot(GroupId group, Index applied, const Slice& state, env::Task done) {
+  CHECK(has(group), "no such group");
+  parts_->snapshots.save(group, applied, state, std::move(done));
+}
+
+Result<std::optional<Store::Snapshot>, Error> Store::load_snapshot(GroupId group) {
+  CHECK(has(group), "no such group");
+  return parts_->snapshots.load(group);
+}
+
+void Store::upkeep() {
+  if (!parts_->wal.has_staged()) parts_->wal.seal();
+  parts_->wal.look_ahead();
+  if (parts_->lengthening == env::TimerId::kNone) parts_->lengthen_wal();
+  // As many as a second of full speed makes, but the shard has others to serve.
+  const std::int64_t until_us = parts_->clock.monotonic_us() + kShrinkUs;
+  while (parts_->kept.shrink_one() && parts_->clock.monotonic_us() < until_us) {
+  }
+  parts_->segments.loaded().drop_old();
+  parts_->mover.go_on_idle();
+  parts_->mover.start_if_due(parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2);
+  if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->mover.start_if_due(0, 0);
+}
+
+void StoreParts::lengthen_wal() {
+  lengthening = env::TimerId::kNone;
+  if (!wal.lengthen()) return;
+  lengthening = executor.schedule(kLengthenPauseUs, [this, weak = std::weak_ptr(alive)] {
+    if (!weak.expired()) lengthen_wal();
+  });
+}
+
+void Store::close() {
+  parts_->closed = true;
+  parts_->compactor.stop();
+  parts_->executor.cancel(std::exchange(parts_->lengthening, env::TimerId::kNone));
+  // What the disk has no room for was not acknowledged.
+  if (!parts_->wal.flush_now()) return;
+  const std::int64_t until_us = parts_->clock.monotonic_us() + kCloseMovesUs;
+  if (parts_->has_room_to_move())
+    parts_->mover.move_all_now(kCloseMovesBytesMin, [&] { return parts_->clock.monotonic_us() < until_us; });
+  if (!parts_->wal.flush_now()) return;
+  parts_->mover.flushed();
+  parts_->run_cleanups(std::move(parts_->flushing_cleanups));
+  parts_->run_cleanups(std::move(parts_->cleanups));
+  parts_->flushing_cleanups.clear();
+  parts_->cleanups.clear();
+  parts_->wal.seal();
+  parts_->wal.flush_now();
+}
+
+Stats Store::stats() const {
+  return {.wal_bytes = parts_->wal.bytes(),
+          .wal_files = parts_->wal.files().size(),
+          .kept_files = parts_->kept.size(),
+          .kept_bytes = parts_->kept.bytes(),
+          .flushes = parts_->wal.syncs(),
+          .flushed_bytes = parts_->wal.synced_bytes(),
+          .open_files = parts_->files.size(),
+          .tail_bytes = parts_->tail_bytes()};
+}
+
+const Uuid& Store::id() const {
+  return parts_->store_id;
+}
+
+const std::optional<std::string>& Store::set_aside() const {
+  return parts_->set_aside_reason;
+}
+
+std::vector<RecoveredGroup> Store::take_recovered() {
+  return std::move(parts_->recovered);
+}
+
+bool Store::has(GroupId group) const {
+  return parts_->groups.contains(group);
+}
+
+bool Store::in_flight() const {
+  return parts_->waiting != nullptr || parts_->flushing != nullptr;
+}
+
+// Records that the store's own flush has taken are not durable before that flush ends.
+bool Store::has_staged() const {
+  return parts_->io || parts_->wal.has_staged();
+}
+
+bool Store::waits_for_room() const {
+  return parts_->wal.waits_for_room();
+}
+
+LogStart Store::start(GroupId group) const {
+  return parts_->find(group).start;
+}
+
+Index Store::last(GroupId group) const {
+  return parts_->find(group).last();
+}
+
+Offset Store::next_offset(GroupId group) const {
+  return parts_->find(group).next_offset();
+}
+
+std::optional<Term> Store::term_at(GroupId group, Index index) {
+  return parts_->find(group).term_at(index);
+}
+
+Index Store::first_in_memory(GroupId group) const {
+  return parts_->find(group).segments_end().index + 1;
+}
+
+void Store::sync_snapshot(GroupId group) {
+  parts_->snapshots.sync_name(group);
+}
+
+void Store::set_segment_bytes(GroupId group, std::size_t bytes) {
+  parts_->find(group).segment_bytes = bytes;
+}
+
+void Store::complete_segment(GroupId group) {
+  parts_->mover.complete_segment(parts_->find(group));
+}
+
+CompactionShare Store::compaction_share(GroupId group, const CompactionReach& reach) const {
+  return parts_->compactor.share(parts_->find(group), reach);
+}
+
+Offset Store::clean_below(GroupId group) const {
+  return Compactor::clean_below(parts_->find(group));
+}
+
+void Store::compact(GroupId group, const CompactionReach& reach, std::int64_t wall_ms,
+                    std::unique_ptr<Compaction> compaction, CompactionDone done) {
+  parts_->compactor.start(parts_->find(group), reach, wall_ms, std::move(compaction), std::move(done));
+}
+
+bool Store::is_compacting() const {
+  return parts_->compactor.active();
+}
+
+}  // namespace kontiki::storage

@@ -1,0 +1,233 @@
+// Store: opens a folder, recovers its logs, and sets damaged data aside.
+#include "base/crc32c.h"
+#include "base/log.h"
+#include "storage/codec.h"
+#include "storage/store_parts.h"
+#include "storage/wal_scan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::storage {
+namespace {
+
+std::string aside_of(const std::string& dir) {
+  return dir + ".damaged";
+}
+
+std::string parent_of(const std::string& dir) {
+  const auto slash = dir.rfind('/');
+  return slash == std::string::npos || slash == 0 ? dir : dir.substr(0, slash);
+}
+
+// Gone at the next start, if its removal is interrupted.
+std::string discarded_of(const std::string& aside) {
+  return aside + ".discarded";
+}
+
+// `from` goes to `to`. What stands there already is older, so it holds more: then `from` is a repair that was
+// not finished, and goes. As a whole: some of its files could pass for a store that has forgotten the rest.
+void set_aside(env::Disk& disk, const std::string& from, const std::string& to) {
+  const bool is_wanted = !disk.list(to);
+  const std::string place = is_wanted ? to : discarded_of(to);
+  require(disk.make_dirs(parent_of(place)), "create", parent_of(place));
+  require(disk.rename(from, place), "rename", from);
+  require(disk.sync_dir(parent_of(place)), "sync the folder", parent_of(place));
+  require(disk.sync_dir(parent_of(from)), "sync the folder", parent_of(from));
+  if (!is_wanted) require(disk.remove_all(place), "remove", place);
+}
+
+Result<std::unique_ptr<StoreParts>, Error> try_open(env::Disk& disk, env::Executor& executor,
+                                                    env::Clock& clock, const std::string& dir,
+                                                    const Options& options) {
+  const auto identity = load_or_create_identity(disk, clock, dir, options.seed);
+  if (!identity) return unexpected(identity.error());
+  std::unique_ptr<StoreParts> store(new StoreParts{disk, executor, clock, dir, options, *identity});
+  if (auto recovered = store->recover(); !recovered) return unexpected(recovered.error());
+  return store;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Store>, Error> Store::open(env::Disk& disk, env::Executor& executor, env::Clock& clock,
+                                                  std::string dir, const Options& options) {
+  const std::string discarded = discarded_of(aside_of(dir));
+  require(disk.remove_all(discarded), "remove", discarded);
+  auto store = try_open(disk, executor, clock, dir, options);
+  if (!store && store.error().code == ErrorCode::kNoSpace) {
+    // What the process before had no time to give back may be what is missing.
+    require(disk.remove_all(discarded_in(dir)), "remove", discarded_in(dir));
+    store = try_open(disk, executor, clock, dir, options);
+  }
+  std::string why = fmt::format("{} holds damaged data that is not replaced yet", aside_of(dir));
+  // A store that takes the place of one that was set aside is deleted if it is damaged, too: for that it is
+  // not enough that the device refuses it now.
+  const bool is_spared =
+      !store && store.error().code == ErrorCode::kUnreadable && disk.list(aside_of(dir)).has_value();
+  if (!store && store.error().is_damage() && !is_spared) {
+    log(LogLevel::kError, "{}; setting all of {} aside, to be repaired from the other replicas",
+        store.error().message, dir);
+    why = store.error().message;
+    Options other = options;  // the clock alone may not have moved on since the store before was made
+    other.seed ^= std::uint64_t{crc32c(as_bytes(why))} << 32;
+    if (const auto identity = read_whole_file(disk, dir + "/store")) {
+      other.seed ^= std::uint64_t{crc32c(identity->bytes())} << 16;
+    }
+    storage::set_aside(disk, dir, aside_of(dir));
+    store = try_open(disk, executor, clock, dir, other);
+  }
+  if (!store) return unexpected(store.error());
+  if (disk.list(aside_of(dir))) (*store)->set_aside_reason = std::move(why);
+  return std::unique_ptr<Store>(new Store(std::move(*store)));
+}
+
+void Store::drop_set_aside() {
+  parts_->drop_aside(aside_of(parts_->dir));
+  parts_->discarded.empty();
+  parts_->set_aside_reason.reset();
+}
+
+Result<void, Error> StoreParts::recover() {
+  discarded.start();
+  Replay replayed;
+  std::map<std::uint64_t, WalFile> seen;
+  const auto visit = [&](std::uint64_t file, WalRecord&& record) {
+    seen[file].groups.insert(record.group);
+    const std::size_t bytes = record.entry.payload.size();
+    if (bytes >= options.kept_payload_bytes_min) {
+      seen[file].large.push_back(
+          {record.group, record.entry.header.index, record.payload_at, static_cast<std::uint32_t>(bytes)});
+    }
+    replay(replayed, file, std::move(record));
+  };
+  auto scanned = recover_wal(disk, dir + "/wal", store_id, visit);
+  if (!scanned) return unexpected(scanned.error());
+  for (auto& [number, file] : scanned->files) {
+    file.groups = std::move(seen[number].groups);
+    file.large = std::move(seen[number].large);
+  }
+  wal.start(scanned->position, std::move(scanned->files));
+  if (auto found = kept.find(); !found) return found;
+
+  // A group's state stands in the WAL as long as the group lives; a folder without one is left from a
+  // removal.
+  const std::string folder = dir + "/groups";
+  const auto names = disk.list(folder);
+  if (!names) return unexpected(io_error("list", folder, names.error()));
+  // A folder that was made just before a crash may not have its name durable yet; from here on it is relied
+  // upon.
+  if (!names->empty())
+    if (auto synced = disk.sync_dir(folder); !synced)
+      return unexpected(io_error("sync", folder, synced.error()));
+  std::unordered_set<std::string> folders(names->begin(), names->end());
+  for (auto& [id, from] : replayed) {
+    const bool has_folder = folders.erase(std::to_string(id.value)) != 0;
+    if (auto done = recover_group(id, from, has_folder); !done) return done;
+  }
+  kept.settle();
+  remove_stale_damaged();
+  for (const auto& name : folders) {
+    const bool number = !name.empty() && name.find_first_not_of("0123456789") == std::string::npos;
+    if (number) remove_folder(folder + "/" + name);
+  }
+  discarded.empty();
+  return {};
+}
+
+// What was set aside and is not wanted any more: its removal was interrupted.
+void StoreParts::remove_stale_damaged() {
+  const auto names = disk.list(dir + "/damaged");
+  if (!names) return;
+  for (const auto& name : *names) {
+    const auto wanted = [&](const auto& entry) {
+      return std::to_string(entry.first.value) == name &&
+             (entry.second->hard.doubt.open || entry.second->damage);
+    };
+    if (std::ranges::any_of(groups, wanted)) continue;
+    discarded.take(dir + "/damaged/" + name);
+  }
+}
+
+Result<void, Error> StoreParts::recover_group(GroupId id, ReplayedGroup& from, bool folder) {
+  if (!from.known) {
+    return unexpected(damaged(dir + "/wal", 0, fmt::format("the state of group {} is missing", id.value)));
+  }
+  if (from.state.end.last.index < from.state.start.index) {
+    return unexpected(
+        damaged(dir + "/wal", 0, fmt::format("the state of group {} contradicts itself", id.value)));
+  }
+  auto group = std::make_unique<Group>();
+  group->id = id;
+  group->hard = from.state.hard;
+  group->start = from.state.start;
+  group->durable = from.state.end;
+  group->committed = group->durable.last.index;
+  group->state_file = from.state_file;
+  group->folder = folder;
+  RecoveredGroup found;
+  if (folder) snapshots.remove_leftover(id);
+  if (folder || group->durable.last.index > group->start.index) {
+    if (auto done = segments.recover(*group, found.configurations); !done) return done;
+  }
+  if (auto done = adopt_tail(*group, from, dir + "/wal"); !done) return done;
+  for (Index i = group->segments_end().index + 1; i <= group->last(); ++i) {
+    const EntryHeader& header = group->tail.at(i).entry.header;
+    if (header.kind == EntryKind::kConfiguration) found.configurations.push_back(header);
+  }
+  found.group = id;
+  found.hard_state = group->hard;
+  found.start = group->start;
+  found.terms = group->terms;
+  found.last = group->last();
+  found.next_offset = group->next_offset();
+  found.committed = group->committed;
+  found.damage = group->damage;
+  recovered.push_back(std::move(found));
+  groups.emplace(id, std::move(group));
+  return {};
+}
+
+// As a whole: the rest of a removal that was cut off would be kept for more than it is when there is damage
+// again.
+void StoreParts::drop_aside(const std::string& aside) {
+  if (discarded.take(aside)) require(disk.sync_dir(parent_of(aside)), "sync the folder", parent_of(aside));
+}
+
+void StoreParts::drop_damaged(GroupId group) {
+  after_flush([this, group] {
+    const auto it = groups.find(group);
+    const bool in_doubt_again = it != groups.end() && it->second->hard.doubt.open;
+    if (in_doubt_again) return;
+    drop_aside(damaged_folder_of(group));
+    if (it != groups.end()) kept.release_files(group, it->second->begun_in);
+  });
+}
+
+void Store::discard(GroupId group, const HardState& state) {
+  CHECK(state.doubt.open, "without its data a member is in doubt");
+  Group& to = parts_->find(group);
+  if (to.folder) {
+    const std::string folder = parts_->segments.folder_of(group);
+    parts_->files.forget_all(folder);
+    parts_->mover.forget(folder);
+    parts_->snapshots.forget(group);
+    // The doubt before is settled, though perhaps not durably yet: what is here now replaced what was set
+    // aside.
+    const std::string aside = parts_->damaged_folder_of(group);
+    if (!to.hard.doubt.open && !to.damage) parts_->drop_aside(aside);
+    if (parts_->disk.list(aside)) {  // it holds more than this repair, which was not finished
+      parts_->discarded.take(folder);
+      require(parts_->disk.sync_dir(parent_of(folder)), "sync the folder", parent_of(folder));
+    } else {
+      storage::set_aside(parts_->disk, folder, aside);
+    }
+    to.folder = false;
+  }
+  to.hard = state;
+  to.begun_in = parts_->wal.staging_file();
+  parts_->restart_log(to, {});
+}
+
+}  // namespace kontiki::storage

@@ -1,0 +1,114 @@
+// StoreParts: the table of logs and the parts of a Store: Wal (writing), Segments (files of committed entries),
+// Mover (from the one to the other), Snapshots, Compactor. Only the files of Store include this.
+// Owned by the Store, used on its shard only.
+#pragma once
+
+#include "storage/compactor.h"
+#include "storage/discarded.h"
+#include "storage/file_cache.h"
+#include "storage/group.h"
+#include "storage/kept_files.h"
+#include "storage/mover.h"
+#include "storage/recovery.h"
+#include "storage/segments.h"
+#include "storage/snapshots.h"
+#include "storage/store.h"
+#include "storage/wal.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace kontiki::storage {
+
+inline std::string discarded_in(const std::string& dir) {
+  return dir + "/discarded";
+}
+
+struct StoreParts {
+  // Once, before anything else.
+  Result<void, Error> recover();
+  Mover::Hooks mover_hooks();
+  Compactor::Hooks compactor_hooks();
+  void load(const Piece& piece, env::Task done);
+
+  struct Collect {  // the entries of a read, up to its limits
+    Index last;
+    std::size_t bytes_max = 0;
+    std::vector<Entry> entries{};
+    std::size_t bytes = 0;
+    bool is_full(const EntryHeader& header, std::size_t payload_bytes) const;  // for this entry
+    bool add(const EntryHeader& header, const Slice& payload);                 // false if it is
+  };
+  Group& find(GroupId group) const;
+  std::string damaged_folder_of(GroupId group) const {
+    return dir + "/damaged/" + std::to_string(group.value);
+  }
+  Result<void, Error> recover_group(GroupId id, ReplayedGroup& from, bool folder);
+  void remove_folder(const std::string& path);  // of a group that is not here any more
+  void drop_aside(const std::string& aside);    // what was set aside there has been replaced
+  void drop_damaged(GroupId group);
+  void remove_stale_damaged();
+  void restart_log(Group& group, const LogStart& start);
+  void stage_state(Group& group, RecordType type = RecordType::kState);
+  void after_flush(env::Task cleanup) { cleanups.push_back(std::move(cleanup)); }
+  void flush_soon();
+  void start_flush();
+  void flush_done();
+  void run_cleanups(std::vector<env::Task> tasks);
+  std::uint64_t tail_bytes() const;
+  bool has_room_to_move() const;
+  bool is_wal_wasteful() const;
+  void lengthen_wal();  // piece by piece, with pauses
+
+  // store_read.cc
+  Result<bool, Error> read_segments(Group& group, Index first, Collect& out);  // false: full before their end
+  // The data entries among which a lookup by timestamp chooses.
+  struct Span {
+    Offset from;  // below the end of the first
+    Index last;
+    bool has(const EntryHeader& header) const {
+      return header.kind == EntryKind::kData && header.next_offset() > from && header.index <= last;
+    }
+  };
+  Result<std::optional<TimestampOffset>, Error> first_in_segment(Group& group, Segment& segment,
+                                                                 std::int64_t timestamp_ms, Span span);
+  Result<std::int64_t, Error> max_timestamp_in(Group& group, Segment& segment, Span span);
+  // store_retain.cc
+  Index droppable(const Group& group, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
+
+  env::Disk& disk;
+  env::Executor& executor;
+  env::Clock& clock;
+  const std::string dir;
+  const Options options;
+  const Uuid store_id;
+
+  GroupTable groups{};
+  Wal wal{disk, executor, dir + "/wal", store_id, options};
+  FileCache files{disk, options.open_files_max};
+  Discarded discarded{disk, discarded_in(dir)};
+  KeptFiles kept{disk, files, discarded, dir + "/wal", groups};
+  Segments segments{disk, files, kept, discarded, dir + "/groups", options};
+  Snapshots snapshots{disk, executor, dir + "/groups", groups};
+  Mover mover{executor, groups, wal, segments, kept, mover_hooks()};
+  Compactor compactor{disk, executor, clock, options, groups, segments, kept, compactor_hooks()};
+  std::vector<RecoveredGroup> recovered{};
+  std::optional<std::string> set_aside_reason{};
+
+  // One flush is on its way at a time: the caller's, the mover's, or both in one.
+  bool io = false;
+  bool flush_wanted = false;          // by the mover
+  env::Task waiting{};                // of a flush() that came while the mover's own was on its way
+  env::Task flushing{};               // of the flush on its way
+  std::vector<env::Task> cleanups{};  // to run when what is staged is durable
+  std::vector<env::Task> flushing_cleanups{};
+  bool is_nearly_full = false;  // the disk
+  bool may_come_back = false;   // a folder was removed, and its name since then not for good
+  env::TimerId lengthening = env::TimerId::kNone;  // for the next piece
+  bool closed = false;                             // no file is emptied any more
+  std::uint64_t lives = 0;                         // groups created since the start; see Group::epoch
+  std::shared_ptr<bool> alive = std::make_shared<bool>(true);
+};
+
+}  // namespace kontiki::storage
