@@ -64,10 +64,8 @@ Offset PartitionHost::log_start() const {
 }
 
 void PartitionHost::upkeep(std::int64_t steady_ms) {
-  if (Rare* rare = rare_.find()) {
-    std::erase_if(rare->refused, [this](const auto& one) { return is_over(one.first, one.second); });
-    if (rare->is_empty()) rare_.reset();
-  }
+  order_.expire(order_now());
+  if (rare_->is_empty()) rare_.reset();
   // Once it was asked for, a command is due again only a whole period later.
   if (partition_.can_produce() && (!serves() || group_->is_busy())) return;
   const auto command = partition_.due_command(steady_ms);
@@ -105,14 +103,13 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
   if (Rare* rare = rare_.find()) {
     rare->astray.clear();
     rare->emptied.clear();
-    for (auto& [producer, refused] : rare->refused) refused.is_judged = false;
   }
+  order_.role_changed(leads_now, shard_.clock().monotonic_us());
   stop_sharing();
   partition_.step_down();
   fail_all(kafka::ErrorCode::kNotLeaderOrFollower);
   if (leads_now) {
     led_term_ = change.term;
-    led_since_us_ = shard_.clock().monotonic_us();
     partition_.become_leader(change.term);
   }
   wake();

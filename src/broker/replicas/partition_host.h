@@ -4,7 +4,9 @@
 
 #include "base/lazy.h"
 #include "base/queue.h"
+#include "broker/replicas/cold_loads.h"
 #include "broker/replicas/missing.h"
+#include "broker/replicas/producer_order.h"
 #include "broker/replicas/purgatory.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/share_host.h"
@@ -134,19 +136,13 @@ class PartitionHost final : public ReplicaHost {
   void log_start_moved(const LogStart& start) override;
 
  private:
-  // Which batch of which producer.
-  struct Turn {
-    ProducerId producer = kNoProducer;
-    std::int16_t epoch = 0;
-    std::int32_t sequence = 0;
-  };
   // A batch that was proposed here.
   struct Pending {
     Index index;
     Term term;
     Offset base_offset;
     std::int64_t log_append_time_ms;
-    Turn turn;
+    BatchSequence sequence;
     ProduceDone done;
   };
   // A retry of a batch that is not committed yet.
@@ -178,20 +174,9 @@ class PartitionHost final : public ReplicaHost {
     ToldDone done;
   };
 
-  // The earliest batch of a producer that was refused for a reason that passes: later ones wait for it.
-  struct Refused {
-    std::int16_t epoch = 0;
-    std::int32_t sequence = 0;
-    std::int64_t until_us = 0;         // monotonic; then it is given up
-    std::int64_t until_judged_us = 0;  // itself, if what comes before it is missing; 0: that never was
-    bool is_judged = false;            // was called out of order in the end: so are those behind it, at once
-  };
-  static Turn turn_of(const Slice& batch);
-  // What is noted of the batch's producer now; null if that is nothing.
-  Refused* note_refused(const Turn& turn);
-  bool is_over(ProducerId producer, const Refused& refused) const;
+  ProducerOrder::Now order_now() const;
+  void note_refused(const BatchSequence& batch) { order_.note_refused(batch, order_now()); }
   bool must_wait(const Slice& batch, bool lacks_earlier);
-  void note_judged(const Turn& turn);
 
   // For another batch.
   bool has_room() const { return !group_->is_busy() && !group_->is_disk_behind(); }
@@ -199,7 +184,7 @@ class PartitionHost final : public ReplicaHost {
   bool try_produce(Queued& next);
   void hold(Queued next);
   void try_held();
-  void refuse(const partition::Admission& admission, const Turn& turn, ProduceDone done);
+  void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
   // The refusal, if a consumer could not read it or the topic does not take it; else sets what only the
   // records tell.
   std::optional<ProduceResult> look_into(const Slice& batch, partition::Admission& admission) const;
@@ -231,15 +216,7 @@ class PartitionHost final : public ReplicaHost {
   Offset last_stable_offset() const;
   Offset behind_emptied(Offset offset) const;
   void note_emptied(Offset from, Offset to);
-  bool load_ahead(Offset offset, const storage::Piece& piece);  // false: too many are under way
-  // A load under way of what only the device has, and who waits for it.
-  struct Load {
-    Offset offset;  // that was to be read
-    storage::Piece piece;
-    std::vector<env::Task> waiting;
-  };
-  std::shared_ptr<Load> load_of(const storage::Piece& piece) const;
-  std::shared_ptr<Load> begin_load(Offset offset, const storage::Piece& piece);
+  std::shared_ptr<ColdLoads::Load> begin_load(Offset offset, const storage::Piece& piece);
 
   // Of a topic that is compacted.
   struct Compacted {
@@ -249,8 +226,8 @@ class PartitionHost final : public ReplicaHost {
 
   partition::Partition partition_;
   std::unique_ptr<const Compacted> compacted_;  // null: the topic is not
-  std::optional<Term> led_term_;   // that the partition was told to lead in; raft may know better already
-  std::int64_t led_since_us_ = 0;  // monotonic; of the latest such term
+  std::optional<Term> led_term_;  // that the partition was told to lead in; raft may know better already
+  ProducerOrder order_;
 
   Queue<Pending> pending_;  // Invariant: indexes rise; bounded by the group's uncommitted bytes
   Queue<Repeat> repeats_;   // bounded by the shard's budget for requests, as is
@@ -262,31 +239,23 @@ class PartitionHost final : public ReplicaHost {
   std::uint64_t news_ = 0;
 
   // What only few partitions have at a time.
-  static constexpr std::size_t kRefusedMax = 4096;  // producers, of some 100 bytes each
   static constexpr std::size_t kAstrayMax = 64;
   static constexpr std::size_t kEmptiedMax = 64;
-  static constexpr std::size_t kLoadsAheadMax = 2;    // beside those that fetches wait for
   static constexpr std::int64_t kSureUs = 1'000'000;  // for so long a confirmed lead counts
-  static constexpr std::size_t kLoadCountsMax = 64;
-  static constexpr unsigned kLoadsInARowMax = 16;  // index, place and payload are three
   struct Rare {
     std::vector<Commanded> commands;  // Invariant: indexes rise; bounded by the shard's budget for requests
     std::deque<News> news;            // bounded by the calls of coordinators, which come again after a while
-    std::map<ProducerId, Refused> refused;
-    std::vector<Queued> held;  // for a moment, until an earlier batch comes; bounded as the queue is
+    std::vector<Queued> held;         // for a moment, until an earlier batch comes; bounded as the queue is
     // Offsets that were asked for and are not this log's; when the lead was confirmed since.
     std::map<Offset, std::optional<std::int64_t>> astray;
-    std::vector<std::shared_ptr<Load>> loads;
-    // How many loads in a row were begun for a fetch from an offset. After so many, what is loaded is taken
-    // from memory again, or cannot be kept there, and the shard waits for the device.
-    std::map<Offset, unsigned> loads_in_a_row;
+    ColdLoads loads;
     // From which offset to which compaction has left no records: who reads on there goes on behind it.
     std::map<Offset, Offset> emptied;
     std::unique_ptr<ShareHost> share;  // while this leads
 
     bool is_empty() const {
-      return commands.empty() && news.empty() && refused.empty() && held.empty() && astray.empty() &&
-             loads.empty() && loads_in_a_row.empty() && emptied.empty() && share == nullptr;
+      return commands.empty() && news.empty() && held.empty() && astray.empty() && loads.is_empty() &&
+             emptied.empty() && share == nullptr;
     }
   };
   Lazy<Rare> rare_;

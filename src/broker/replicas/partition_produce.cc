@@ -39,11 +39,6 @@ kafka::ErrorCode error_of(partition::AdmitError error) {
   return kafka::ErrorCode::kUnknownServerError;
 }
 
-// A batch that may have overtaken another is held for so long. Its producer hears of it then, and has as long
-// again to send the other one.
-constexpr std::int64_t kHeldUs = 250'000;
-constexpr std::int64_t kUntilJudgedUs = 2 * kHeldUs;
-
 }  // namespace
 
 void PartitionHost::produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done) {
@@ -59,7 +54,7 @@ bool PartitionHost::try_produce(Queued& next) {
     // Elected, but the entry that opens the term is not applied yet: that takes one flush. Clients know
     // already that we lead, and one that asks for no acknowledgement cannot be told to try again.
     if (leads()) return false;
-    note_refused(turn_of(batch));
+    note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
     return true;
   }
@@ -67,7 +62,7 @@ bool PartitionHost::try_produce(Queued& next) {
   const bool has_new_sequence = admission.verdict == partition::Admission::Verdict::kAppend ||
                                 admission.error == partition::AdmitError::kOutOfOrderSequence;
   if (has_new_sequence && !group_->finds_room()) {
-    note_refused(turn_of(batch));
+    note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotEnoughReplicas,
                  "the disks of too many brokers are nearly full: delete topics, or keep less of them"));
     return true;
@@ -81,7 +76,7 @@ bool PartitionHost::try_produce(Queued& next) {
   }
   switch (admission.verdict) {
     case partition::Admission::Verdict::kRefused:
-      refuse(admission, turn_of(batch), std::move(done));
+      refuse(admission, sequence_of(batch), std::move(done));
       return true;
     case partition::Admission::Verdict::kDuplicate:
       if (admission.pending && partition_.high_watermark() <= admission.last_offset)
@@ -101,74 +96,18 @@ bool PartitionHost::try_produce(Queued& next) {
   return true;
 }
 
-// Producers send several batches before they hear of the first. If the first does not get here, or is refused
-// for a reason that passes, a later one may come when it could be taken:
-//   1. batch 0 comes, is refused: not the leader
-//   2. this broker is elected
-//   3. batch 1 comes
-// It must not be taken, as it would be of a producer that was never heard of, since that may begin with any
-// sequence: batch 0, when it comes again, is then out of order, which ends the producer. And to call batch 1
-// out of order is right, but costs more than it should. librdkafka begins a new epoch in all partitions, and
-// sends again in it what others have, but had no time to acknowledge (its issue 4953), or ends the producer.
-// So batch 1 is held for a moment, and then refused like batch 0, until that has come again. It is the same with a batch that was
-// proposed here and went with the lead, and with one that found no room in time.
-PartitionHost::Refused* PartitionHost::note_refused(const Turn& turn) {
-  constexpr std::int64_t kUntilItComesAgainUs = 30'000'000;
-  if (turn.producer <= kNoProducer || partition_.is_past(turn.producer, turn.epoch, turn.sequence))
-    return nullptr;
-  const std::int64_t until_us = shard_.clock().monotonic_us() + kUntilItComesAgainUs;
-  auto& refused = rare_.edit().refused;
-  const auto known = refused.find(turn.producer);
-  if (known != refused.end() && known->second.epoch == turn.epoch && !is_over(turn.producer, known->second)) {
-    // As long as the first comes again and again, the others are behind it.
-    if (!partition::sequence_precedes(known->second.sequence, turn.sequence)) {
-      known->second.sequence = turn.sequence;
-      known->second.until_us = until_us;
-    }
-    known->second.is_judged = false;
-    return &known->second;
-  }
-  if (known == refused.end() && refused.size() >= kRefusedMax) {
-    std::erase_if(refused, [&](const auto& one) { return is_over(one.first, one.second); });
-    if (refused.size() >= kRefusedMax) return nullptr;
-  }
-  return &(refused[turn.producer] = {.epoch = turn.epoch, .sequence = turn.sequence, .until_us = until_us});
+ProducerOrder::Now PartitionHost::order_now() const {
+  return {partition_, shard_.clock().monotonic_us()};
 }
 
-bool PartitionHost::is_over(ProducerId producer, const Refused& refused) const {
-  return partition_.is_past(producer, refused.epoch, refused.sequence) ||
-         shard_.clock().monotonic_us() >= refused.until_us;
-}
-
-// What the leader before this one did not answer comes here, but perhaps not first: librdkafka may send what
-// waited behind it before it has put it back into its queue. So a batch that lacks an earlier one is held for
-// a moment, then refused, and judged as it is when it comes again.
 bool PartitionHost::must_wait(const Slice& batch, bool lacks_earlier) {
-  constexpr std::int64_t kElectedLatelyUs = 120'000'000;  // as long as producers try by default
-  if (rare_->refused.empty() && !lacks_earlier) return false;
-  const Turn turn = turn_of(batch);
-  const std::int64_t now = shard_.clock().monotonic_us();
-  if (const auto known = rare_->refused.find(turn.producer);
-      known != rare_->refused.end() && known->second.is_judged && known->second.epoch == turn.epoch)
-    return false;
-  if (lacks_earlier && now - led_since_us_ < kElectedLatelyUs)
-    if (Refused* first = note_refused(turn); first != nullptr && first->until_judged_us == 0)
-      first->until_judged_us = now + kUntilJudgedUs;
-  auto& refused = rare_.edit().refused;
-  const auto at = refused.find(turn.producer);
-  if (at == refused.end()) return false;
-  const Refused& first = at->second;
-  if (turn.epoch != first.epoch || is_over(turn.producer, first)) {
-    refused.erase(at);
-    return false;
-  }
-  return partition::sequence_precedes(first.sequence, turn.sequence) ||
-         (lacks_earlier && now < first.until_judged_us);
+  return (lacks_earlier || !order_.is_empty()) &&
+         order_.must_wait(sequence_of(batch), lacks_earlier, order_now());
 }
 
 void PartitionHost::hold(Queued next) {
   const std::int64_t now = shard_.clock().monotonic_us();
-  if (next.held_until_us == 0) next.held_until_us = now + kHeldUs;
+  if (next.held_until_us == 0) next.held_until_us = now + ProducerOrder::kHeldUs;
   if (now >= next.held_until_us || !has_queue_room(next.batch))
     return next.done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
   count_queued(static_cast<std::int64_t>(next.batch.size()));
@@ -184,23 +123,11 @@ void PartitionHost::try_held() {
   }
 }
 
-// Nothing that comes again will make good what its producer was told now.
-void PartitionHost::note_judged(const Turn& turn) {
-  if (rare_->refused.empty() || partition_.is_past(turn.producer, turn.epoch, turn.sequence)) return;
-  const auto known = rare_.edit().refused.find(turn.producer);
-  if (known != rare_->refused.end() && known->second.epoch == turn.epoch) known->second.is_judged = true;
-}
-
-PartitionHost::Turn PartitionHost::turn_of(const Slice& batch) {
-  const auto view = RecordBatchView::parse(batch.bytes());
-  if (!view || view->is_control()) return {};
-  return {view->producer_id(), view->producer_epoch(), view->base_sequence()};
-}
-
 // What a producer may have written elsewhere is known to whoever leads now. A leader that was replaced
 // without knowing it must not say that something is missing, which ends a producer, when it is itself behind.
 // Nor that there is no such transaction.
-void PartitionHost::refuse(const partition::Admission& admission, const Turn& turn, ProduceDone done) {
+void PartitionHost::refuse(const partition::Admission& admission, const BatchSequence& sequence,
+                           ProduceDone done) {
   const kafka::ErrorCode error = error_of(admission.error);
   const bool is_about_the_past = admission.error == partition::AdmitError::kOutOfOrderSequence ||
                                  admission.error == partition::AdmitError::kInvalidProducerEpoch ||
@@ -211,8 +138,9 @@ void PartitionHost::refuse(const partition::Admission& admission, const Turn& tu
     return done(std::move(refusal));
   }
   group_->confirm_lead(
-      [this, error, turn, message = admission.message, done = std::move(done)](bool leads) mutable {
-        if (leads && error == kafka::ErrorCode::kOutOfOrderSequenceNumber) note_judged(turn);
+      [this, error, sequence, message = admission.message, done = std::move(done)](bool leads) mutable {
+        if (leads && error == kafka::ErrorCode::kOutOfOrderSequenceNumber)
+          order_.note_judged(sequence, order_now());
         done(leads ? failure(error, std::move(message)) : failure(kafka::ErrorCode::kNotLeaderOrFollower));
       });
 }
@@ -275,15 +203,15 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   const Term term = group_->term();
   const auto index = group_->propose({&proposal, 1});
   if (!index) {
-    note_refused(turn_of(batch));
+    note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
     return true;
   }
   const auto view = RecordBatchView::parse(batch.bytes());
   CHECK(view.has_value(), "an admitted batch parses");
   partition_.appended(*view, admission.base_offset, term);
-  pending_.push_back(
-      {*index, term, admission.base_offset, admission.log_append_time_ms, turn_of(batch), std::move(done)});
+  pending_.push_back({*index, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),
+                      std::move(done)});
   shard_.early_expiry().note(name_.topic, admission.max_timestamp, group_->retention().time_ms);
   shard_.metrics().produce_bytes += batch.size();
   ++shard_.metrics().produce_batches;
@@ -301,7 +229,7 @@ bool PartitionHost::has_queue_room(const Slice& batch) const {
 
 void PartitionHost::enqueue(Queued next) {
   if (!has_queue_room(next.batch)) {
-    note_refused(turn_of(next.batch));
+    note_refused(sequence_of(next.batch));
     next.done(
         failure(kafka::ErrorCode::kRequestTimedOut, "the partition commits slower than it is written to"));
     return;
@@ -333,7 +261,7 @@ void PartitionHost::drain() {
     Queued next = std::move(queue_.front());
     const std::size_t bytes = next.batch.size();
     if (next.deadline_us <= now) {
-      note_refused(turn_of(next.batch));
+      note_refused(sequence_of(next.batch));
       next.done(failure(kafka::ErrorCode::kRequestTimedOut));
     } else if (!rare_->news.empty() || !has_room() || !try_produce(next)) {  // judging reads all of it
       queue_.front() = std::move(next);
@@ -383,7 +311,7 @@ void PartitionHost::settle(const EntryHeader& applied) {
     if (pending.index == applied.index && pending.term == applied.term) {
       pending.done(success(pending.base_offset, pending.log_append_time_ms));
     } else {
-      note_refused(pending.turn);
+      note_refused(pending.sequence);
       pending.done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
     }
   }
@@ -410,12 +338,12 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
     for (Queued& held : std::exchange(rare->held, {})) queue.push_back(std::move(held));
   }
   for (Pending& p : pending) {
-    note_refused(p.turn);
+    note_refused(p.sequence);
     p.done(failure(error));
   }
   for (Repeat& r : repeats) r.done(failure(error));
   for (Queued& q : queue) {
-    note_refused(turn_of(q.batch));
+    note_refused(sequence_of(q.batch));
     q.done(failure(error));
   }
 }

@@ -222,23 +222,22 @@ void PartitionHost::read(const kafka::FetchRequest::Partition& want, const Fetch
   answer.more = true;
   if (limit == 0 && !limits.whole_first) return;
   const Offset from = behind_emptied(offset);
-  const auto& loads_in_a_row = rare_->loads_in_a_row;
-  const auto loads = loads_in_a_row.find(offset);
-  const bool keeps = loads == loads_in_a_row.end() || loads->second < kLoadsInARowMax;
-  const auto& under_way = rare_->loads;
-  const auto same = std::ranges::find(under_way, offset, [](const auto& load) { return load->offset; });
-  if (keeps && same != under_way.end()) {  // to look again costs as much as to read
-    answer.missing = Missing{(*same)->piece, true};
+  const bool keeps = !rare_->loads.is_futile(offset);
+  if (const auto same = rare_->loads.for_offset(offset);
+      keeps && same) {  // to look again costs as much as to read
+    answer.missing = Missing{same->piece, true};
     return;
   }
   auto entries = group_->read_from_offset(from, std::min(limit, limits.step_bytes),
                                           keeps ? storage::Wait::kNo : storage::Wait::kForDevice);
   if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
-    const bool is_loading = load_ahead(offset, *entries.error().piece);
-    answer.missing = Missing{std::move(*entries.error().piece), is_loading};
+    storage::Piece& piece = *entries.error().piece;
+    auto load = rare_->loads.covering(piece);
+    if (load == nullptr && rare_->loads.may_load_ahead()) load = begin_load(offset, piece);
+    answer.missing = Missing{std::move(piece), load != nullptr};
     return;
   }
-  if (Rare* rare = rare_.find()) rare->loads_in_a_row.erase(offset);
+  if (Rare* rare = rare_.find()) rare->loads.was_read(offset);
   if (!entries) {
     // The log's start may have moved between the check and the read.
     const bool gone = entries.error().code == storage::ErrorCode::kNotFound;
@@ -290,38 +289,17 @@ void PartitionHost::note_emptied(Offset from, Offset to) {
   emptied.emplace(from, to);
 }
 
-bool PartitionHost::load_ahead(Offset offset, const storage::Piece& piece) {
-  if (load_of(piece) != nullptr) return true;
-  if (rare_->loads.size() >= kLoadsAheadMax) return false;
-  begin_load(offset, piece);
-  return true;
-}
-
 void PartitionHost::load(Offset offset, const Missing& missing, env::Task then) {
-  std::shared_ptr<Load> load = load_of(missing.piece);
+  auto load = rare_->loads.covering(missing.piece);
   if (load == nullptr && missing.is_loading) return then();  // it has come in the meantime
   if (load == nullptr) load = begin_load(offset, missing.piece);
   load->waiting.push_back(std::move(then));
 }
 
-// The load under way that brings what the piece begins with, if there is one.
-std::shared_ptr<PartitionHost::Load> PartitionHost::load_of(const storage::Piece& piece) const {
-  for (const auto& load : rare_->loads) {
-    const storage::Piece& other = load->piece;
-    if (other.path == piece.path && other.at <= piece.at && piece.at < other.at + other.bytes) return load;
-  }
-  return nullptr;
-}
-
-std::shared_ptr<PartitionHost::Load> PartitionHost::begin_load(Offset offset, const storage::Piece& piece) {
-  Rare& rare = rare_.edit();
-  auto& in_a_row = rare.loads_in_a_row;
-  if (in_a_row.size() >= kLoadCountsMax && !in_a_row.contains(offset)) in_a_row.erase(in_a_row.begin());
-  ++in_a_row[offset];
-  auto load = std::make_shared<Load>(offset, piece);
-  rare.loads.push_back(load);
+std::shared_ptr<ColdLoads::Load> PartitionHost::begin_load(Offset offset, const storage::Piece& piece) {
+  auto load = rare_.edit().loads.begin(offset, piece);
   group_->load(piece, [&shard = shard_, id = id_, load] {
-    if (PartitionHost* host = shard.host(id)) std::erase(host->rare_.edit().loads, load);
+    if (PartitionHost* host = shard.host(id)) host->rare_.edit().loads.end(load);
     for (env::Task& task : load->waiting) task();  // also if the partition is gone
   });
   return load;
