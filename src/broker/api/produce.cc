@@ -20,7 +20,6 @@ namespace kontiki::broker {
 namespace {
 
 constexpr std::int32_t kTimeoutMsMax = 300'000;
-constexpr std::size_t kUnknownPartitionsMax = 10'000;  // in one request: deleted ones, perhaps
 
 // A batch on its way to its partition.
 struct Delivery {
@@ -124,74 +123,6 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
                             batches = std::move(deliveries)](RequestShard& at) mutable {
       deliver(at, home, run_id, deadline_us, std::move(batches));
     });
-}
-
-bool is_far_too_wide(const kafka::ProduceRequest& request, const metadata::Cluster& cluster) {
-  std::size_t count = 0;
-  for (const auto& topic : request.topic_data) count += std::max<std::size_t>(topic.partition_data.size(), 1);
-  return count > cluster.partition_count() + kUnknownPartitionsMax;
-}
-
-Slice for_log(Slice batch, std::size_t buffer_bytes) {
-  const bool is_nearly_all = buffer_bytes - batch.size() <= buffer_bytes / 8;
-  return is_nearly_all ? std::move(batch) : Slice::copy_of(batch.bytes());
-}
-
-// ---- ProduceRun -----------------------------------------------------------------------------------------
-
-ProduceRun::ProduceRun(RequestShard& shard, std::int16_t acks, std::string remote,
-                       Respond<kafka::ProduceResponse> respond)
-    : shard_(shard), acks_(acks), remote_(std::move(remote)), respond_(std::move(respond)) {}
-
-std::size_t ProduceRun::add(const std::string& topic, bool new_topic, std::int32_t partition) {
-  auto& topics = response_.responses;
-  if (new_topic) topics.push_back({.name = topic, .partition_responses = {}});
-  auto& partitions = topics.back().partition_responses;
-  auto& added = partitions.emplace_back();
-  added.index = partition;
-  added.error_code = kafka::ErrorCode::kRequestTimedOut;  // unless somebody answers
-  added.base_offset = -1;
-  places_.push_back({topics.size() - 1, partitions.size() - 1});
-  return places_.size() - 1;
-}
-
-void ProduceRun::answer(std::size_t place, ProduceResult result) {
-  Place& answered = places_[place];
-  if (std::exchange(answered.answered, true)) return;
-  --open_;
-  auto& partition = at(answered);
-  partition.error_code = result.error;
-  partition.base_offset = result.base_offset;
-  partition.log_append_time_ms = result.log_append_time_ms;
-  partition.log_start_offset = result.log_start_offset;
-  for (const std::int32_t record : result.bad_records)
-    partition.record_errors.push_back({record, result.message});
-  if (!result.message.empty()) partition.error_message = std::move(result.message);
-  if (result.leader != kNoNode) partition.current_leader = {result.leader.value, result.leader_epoch};
-}
-
-void ProduceRun::finish() {
-  shard_.deadlines().cancel(timer_);
-  kafka::ErrorCode worst = kafka::ErrorCode::kNone;
-  for (const auto& topic : response_.responses)
-    for (const auto& partition : topic.partition_responses) {
-      shard_.count_error(partition.error_code);
-      const bool timed_out = partition.error_code == kafka::ErrorCode::kRequestTimedOut;
-      if (partition.error_code != kafka::ErrorCode::kNone && !timed_out) worst = partition.error_code;
-    }
-  if (acks_ != 0) {
-    name_leaders();
-    return respond_(response_);
-  }
-  if (worst == kafka::ErrorCode::kNone) return respond_.none();
-  respond_.close("a message produced with acks=0 was refused: " + kafka::to_string(worst));
-}
-
-void ProduceRun::name_leaders() {
-  for (const auto& topic : response_.responses)
-    for (const auto& partition : topic.partition_responses)
-      name_leader(shard_.cluster(), respond_.listener(), partition.current_leader.leader_id,
-                  response_.node_endpoints);
 }
 
 }  // namespace kontiki::broker

@@ -9,6 +9,7 @@
 
 #include "base/slice.h"
 #include "broker/api/permissions.h"
+#include "broker/api/reply.h"
 #include "kafka/codec.h"
 #include "metadata/types.h"
 
@@ -22,7 +23,6 @@
 
 namespace kontiki::broker {
 
-class Connection;
 class RequestShard;
 
 // Valid during the call of the handler only: copy what is needed later. `shard` outlives every handler.
@@ -37,30 +37,6 @@ struct RequestContext {
   std::shared_ptr<void>& companion;
   const CallerRef& caller;  // null if the client may do everything; handlers need not look at it
   std::int16_t version() const { return header.api_version; }
-};
-
-// The place of one answer in the order of its connection. Move-only; lives on the connection's shard.
-class Reply {
- public:
-  Reply() = default;
-  Reply(std::weak_ptr<Connection> connection, std::uint64_t slot)
-      : connection_(std::move(connection)), slot_(slot) {}
-  Reply(Reply&&) = default;
-  Reply& operator=(Reply&&) = default;
-
-  bool wanted() const { return !connection_.expired(); }
-  // Whether the client has not taken its earlier answers yet.
-  bool is_behind() const;
-  // Whether answers of the same client wait for one before them, and take memory meanwhile.
-  bool has_answers_behind() const;
-  metadata::Listener listener() const;
-  void send(std::vector<Slice> frame);
-  void none();                       // this request gets no answer (acks=0)
-  void close(std::string_view why);  // the connection ends, with one line in the log unless `why` is empty
-
- private:
-  std::weak_ptr<Connection> connection_;
-  std::uint64_t slot_ = 0;
 };
 
 template <class Response>

@@ -6,7 +6,6 @@
 #include "broker/api/request.h"
 #include "broker/connections/client_shard.h"
 #include "broker/connections/door.h"
-#include "broker/shard/remote_host.h"
 #include "kafka/frame.h"
 #include "kafka/messages/api_versions.h"
 
@@ -27,7 +26,6 @@ constexpr std::int64_t kStalledUs = 5'000'000;
 constexpr std::int64_t kLittleStalledUs = 30'000'000;
 constexpr std::size_t kWorkToMove = 32;        // requests in a row
 constexpr std::int64_t kLoginUs = 30'000'000;  // from the first byte of TLS on: others want the place
-constexpr std::int64_t kRefusalUs = 100'000;   // Kafka's connection.failed.authentication.delay.ms
 
 // What a request may take in memory, per byte of it: a batch may be copied on its way to the log; what a
 // fetch remembers of a partition, and what anything else is decoded to, is larger than the words for it.
@@ -61,45 +59,7 @@ bool skips_the_lane(kafka::ApiKey key) {
   }
 }
 
-// As rules name it: without brackets, and an IPv4 address as such, also if it came by an IPv6 socket.
-std::string plain_host(std::string host) {
-  constexpr std::string_view kMapped = "::ffff:";
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return host.starts_with(kMapped) && host.contains('.') ? host.substr(kMapped.size()) : host;
-}
-
 }  // namespace
-
-// ---- Reply ----------------------------------------------------------------------------------------------
-
-metadata::Listener Reply::listener() const {
-  const auto connection = connection_.lock();
-  return connection == nullptr ? metadata::Listener::kMain : connection->listener();
-}
-
-bool Reply::is_behind() const {
-  const auto connection = connection_.lock();
-  return connection != nullptr && connection->owes();
-}
-
-bool Reply::has_answers_behind() const {
-  const auto connection = connection_.lock();
-  return connection != nullptr && connection->holds_answers();
-}
-
-void Reply::send(std::vector<Slice> frame) {
-  if (const auto connection = connection_.lock()) connection->answer(slot_, std::move(frame));
-}
-
-void Reply::none() {
-  if (const auto connection = connection_.lock()) connection->answer(slot_, {});
-}
-
-void Reply::close(std::string_view why) {
-  if (const auto connection = connection_.lock()) connection->close(why);
-}
-
-// ---- Connection -----------------------------------------------------------------------------------------
 
 Connection::Connection(ClientShard& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
                        Visitor visitor, std::optional<Incoming> incoming)
@@ -149,66 +109,6 @@ void Connection::close(std::string_view why) {
   dead->close();
   shard_.executor().post([dead = std::move(dead)] {});
   shard_.connections().forget(id_);
-}
-
-// ---- logging in -----------------------------------------------------------------------------------------
-
-void Connection::read_login() {
-  reading_ = true;
-  connection_->read_exactly(kafka::kFrameSizeBytes, reader(&Connection::start_login));
-}
-
-void Connection::start_login(const Slice& size) {
-  const auto bytes = kafka::frame_size(size.bytes(), Authenticator::kFrameBytesMax);
-  if (!bytes) return close(fmt::format("before it has logged in: {}", kafka::to_string(bytes.error())));
-  reading_ = true;
-  connection_->read_exactly(*bytes, reader(&Connection::login_read));
-}
-
-void Connection::login_read(const Slice& frame) {
-  shard_.metrics().bytes_in += kafka::kFrameSizeBytes + frame.size();
-  reading_ = true;  // until it is answered
-  shard_.connections().login_lane().enter([weak = weak_from_this(), frame] {
-    const auto self = weak.lock();
-    if (self != nullptr && self->connection_ != nullptr) self->answer_login(frame);
-  });
-}
-
-void Connection::answer_login(const Slice& frame) {
-  auto answer = authenticator_->take(frame);
-  if (!answer.refusal.empty()) return refuse_login(std::move(answer.frame), answer.refusal);
-  if (authenticator_->is_done()) {
-    visitor_.user = authenticator_->user();
-    know_user();
-    authenticator_.reset();
-    active_us_ = shard_.clock().monotonic_us();
-  }
-  shard_.metrics().bytes_out += kafka::total_bytes(answer.frame);
-  connection_->send(std::move(answer.frame));
-  // Who does not take its answers is not read from.
-  connection_->when_unsent_at_most(0, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self == nullptr || self->connection_ == nullptr) return;
-    self->reading_ = false;
-    self->read_next();
-  });
-}
-
-void Connection::know_user() {
-  if (!shard_.options().acls || visitor_.user.empty() || shard_.given_users().contains(visitor_.user)) return;
-  caller_ = std::make_shared<const Caller>(shard_, visitor_.user, plain_host(host_of(remote_)));
-}
-
-// Late, so that guessing takes its time.
-void Connection::refuse_login(std::vector<Slice> answer, const std::string& why) {
-  shard_.deadlines().after(kRefusalUs, [weak = weak_from_this(), answer = std::move(answer), why]() mutable {
-    const auto self = weak.lock();
-    if (self == nullptr || self->connection_ == nullptr) return;
-    self->connection_->send(std::move(answer));
-    self->connection_->when_unsent_at_most(0, [weak, why] {
-      if (const auto still = weak.lock()) still->close(why);
-    });
-  });
 }
 
 // ---- reading --------------------------------------------------------------------------------------------

@@ -12,6 +12,7 @@
 #pragma once
 
 #include "broker/api/permissions.h"
+#include "broker/api/reply.h"
 #include "broker/connections/authenticator.h"
 #include "broker/connections/reply_queue.h"
 #include "broker/shard/deadlines.h"
@@ -47,31 +48,28 @@ struct Visitor {
   std::string user = {};  // empty until it has logged in, if it has to
 };
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public ReplySink, public std::enable_shared_from_this<Connection> {
  public:
   // `incoming` is the request whose start was read on another shard, if it comes from there.
   Connection(ClientShard& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
              Visitor visitor, std::optional<Incoming> incoming = std::nullopt);
-  ~Connection();
+  ~Connection() override;
 
   void start();
   // The shard has budget again.
   void budget_freed();
   // Whether the client has not taken its answers for so long that somebody else may have their memory.
   bool is_stalled() const;
-  bool owes() const { return owed_ > 0; }
-  // Whether answers that take memory wait behind one that is not ready.
-  bool holds_answers() const;
   // Whether memory has been taken for a request that the client has begun and does not send.
   bool is_slow() const;
-  // Ends the connection; a reason other than empty is what the client did wrong.
-  void close(std::string_view why);
-
   const std::string& remote() const { return remote_; }
-  metadata::Listener listener() const { return visitor_.listener; }
 
-  // For Reply.
-  void answer(std::uint64_t place, std::vector<Slice> pieces);
+  // ReplySink
+  void answer(std::uint64_t place, std::vector<Slice> pieces) override;
+  void close(std::string_view why) override;
+  bool owes() const override { return owed_ > 0; }
+  bool holds_answers() const override;
+  metadata::Listener listener() const override { return visitor_.listener; }
 
  private:
   struct InService {

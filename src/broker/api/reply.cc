@@ -1,0 +1,32 @@
+#include "broker/api/reply.h"
+
+namespace kontiki::broker {
+
+metadata::Listener Reply::listener() const {
+  const auto connection = connection_.lock();
+  return connection == nullptr ? metadata::Listener::kMain : connection->listener();
+}
+
+bool Reply::is_behind() const {
+  const auto connection = connection_.lock();
+  return connection != nullptr && connection->owes();
+}
+
+bool Reply::has_answers_behind() const {
+  const auto connection = connection_.lock();
+  return connection != nullptr && connection->holds_answers();
+}
+
+void Reply::send(std::vector<Slice> frame) {
+  if (const auto connection = connection_.lock()) connection->answer(slot_, std::move(frame));
+}
+
+void Reply::none() {
+  if (const auto connection = connection_.lock()) connection->answer(slot_, {});
+}
+
+void Reply::close(std::string_view why) {
+  if (const auto connection = connection_.lock()) connection->close(why);
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,82 @@
+// Connection: reads and answers one small frame at a time until the client has logged in.
+
+#include "broker/connections/client_shard.h"
+#include "broker/connections/connection.h"
+#include "broker/shard/remote_host.h"
+#include "kafka/frame.h"
+
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kRefusalUs = 100'000;  // Kafka's connection.failed.authentication.delay.ms
+
+// As rules name it: without brackets, and an IPv4 address as such, also if it came by an IPv6 socket.
+std::string plain_host(std::string host) {
+  constexpr std::string_view kMapped = "::ffff:";
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  return host.starts_with(kMapped) && host.contains('.') ? host.substr(kMapped.size()) : host;
+}
+
+}  // namespace
+
+void Connection::read_login() {
+  reading_ = true;
+  connection_->read_exactly(kafka::kFrameSizeBytes, reader(&Connection::start_login));
+}
+
+void Connection::start_login(const Slice& size) {
+  const auto bytes = kafka::frame_size(size.bytes(), Authenticator::kFrameBytesMax);
+  if (!bytes) return close(fmt::format("before it has logged in: {}", kafka::to_string(bytes.error())));
+  reading_ = true;
+  connection_->read_exactly(*bytes, reader(&Connection::login_read));
+}
+
+void Connection::login_read(const Slice& frame) {
+  shard_.metrics().bytes_in += kafka::kFrameSizeBytes + frame.size();
+  reading_ = true;  // until it is answered
+  shard_.connections().login_lane().enter([weak = weak_from_this(), frame] {
+    const auto self = weak.lock();
+    if (self != nullptr && self->connection_ != nullptr) self->answer_login(frame);
+  });
+}
+
+void Connection::answer_login(const Slice& frame) {
+  auto answer = authenticator_->take(frame);
+  if (!answer.refusal.empty()) return refuse_login(std::move(answer.frame), answer.refusal);
+  if (authenticator_->is_done()) {
+    visitor_.user = authenticator_->user();
+    know_user();
+    authenticator_.reset();
+    active_us_ = shard_.clock().monotonic_us();
+  }
+  shard_.metrics().bytes_out += kafka::total_bytes(answer.frame);
+  connection_->send(std::move(answer.frame));
+  // Who does not take its answers is not read from.
+  connection_->when_unsent_at_most(0, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr || self->connection_ == nullptr) return;
+    self->reading_ = false;
+    self->read_next();
+  });
+}
+
+void Connection::know_user() {
+  if (!shard_.options().acls || visitor_.user.empty() || shard_.given_users().contains(visitor_.user)) return;
+  caller_ = std::make_shared<const Caller>(shard_, visitor_.user, plain_host(host_of(remote_)));
+}
+
+// Late, so that guessing takes its time.
+void Connection::refuse_login(std::vector<Slice> answer, const std::string& why) {
+  shard_.deadlines().after(kRefusalUs, [weak = weak_from_this(), answer = std::move(answer), why]() mutable {
+    const auto self = weak.lock();
+    if (self == nullptr || self->connection_ == nullptr) return;
+    self->connection_->send(std::move(answer));
+    self->connection_->when_unsent_at_most(0, [weak, why] {
+      if (const auto still = weak.lock()) still->close(why);
+    });
+  });
+}
+
+}  // namespace kontiki::broker
