@@ -19,8 +19,12 @@ function(kontiki_load_generator target folder)
       list(FILTER sources EXCLUDE REGEX "/driver_${name}\\.cc$")
     endif()
   endforeach()
+  # Drivers and limits have helpers of the same names, and drivers the headers of their libraries.
+  set(alone ${sources})
+  list(FILTER alone INCLUDE REGEX "/(driver|limits)_[^/]*$")
+  list(REMOVE_ITEM sources ${alone})
   kontiki_batches(sources ${target} ${sources})
-  add_executable(${target} ${sources})
+  add_executable(${target} ${sources} ${alone})
   kontiki_link(${target} PRIVATE kontiki_flags kontiki_client ${arg_LIBS} kontiki_lib_jemalloc)
 endfunction()
 
