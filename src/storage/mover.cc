@@ -26,7 +26,8 @@ void Mover::start_if_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min)
   if (active()) post_step();
 }
 
-void Mover::go_on_idle() {
+void Mover::go_on_idle(bool is_urgent) {
+  is_urgent_ = is_urgent;
   is_full_ = false;
   if (!active() || !waiting_) return;
   credit_ = std::max(credit_, kStepBytesMax);
@@ -158,6 +159,7 @@ void Mover::synced() {
   unsynced_.files.clear();
   record();
   if (todo_.empty()) return release();
+  if (is_urgent_) credit_ = kStepBytesMax;
   if (credit_ >= 0 && !is_full_) return post_step();
   waiting_ = true;
 }

@@ -40,9 +40,10 @@ class Mover {
   // last time. Goes on with one that waits until more is appended.
   void start_if_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min);
   // Called about once a second: goes on also when nothing is appended, or when there was no room.
-  void go_on_idle();
+  // `is_urgent`: the tails take too much memory, so the mover does not wait for appends until the next call.
+  void go_on_idle(bool is_urgent);
   bool is_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min) const {
-    return wal_.bytes() > bytes_max && fresh_bytes_ >= fresh_bytes_min && !is_full_;
+    return wal_.backlog() > bytes_max && (fresh_bytes_ >= fresh_bytes_min || is_urgent_) && !is_full_;
   }
   bool active() const { return file_ != 0; }
   // A flush is durable: if it was the one that released the file, that goes.
@@ -95,8 +96,9 @@ class Mover {
   std::uint64_t run_ = 0;  // numbers the runs and steps: a callback of an older one is void
   std::uint64_t fresh_bytes_ = 0;
   std::int64_t credit_ = 0;  // bytes that may be moved now; below 0: the last step took more
-  bool waiting_ = false;     // for credit
-  bool is_full_ = false;     // the disk is: the next second comes
+  bool is_urgent_ = false;
+  bool waiting_ = false;  // for credit
+  bool is_full_ = false;  // the disk is: the next second comes
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -98,7 +98,7 @@ void Store::append(GroupId group, std::span<const Entry> entries) {
   for (const auto& entry : entries) {
     CHECK(entry.header.index == next, "indexes follow on one by one");
     parts_->wal.stage_append(RecordType::kAppend, group, entry.header, entry.payload);
-    parts_->mover.count_fresh(kEntryHeaderBytes + entry.payload.size());
+    parts_->mover.count_fresh(kEntryHeaderBytes + parts_->options.entry_memory_bytes + entry.payload.size());
     to.push_term(entry.header.term, next);
     // Now, while the payload is in the processor's cache: when its file is emptied it would have to come
     // from memory once more, only for this.
@@ -222,7 +222,7 @@ void Store::upkeep() {
   while (parts_->kept.shrink_one() && parts_->clock.monotonic_us() < until_us) {
   }
   parts_->segments.loaded().drop_old();
-  parts_->mover.go_on_idle();
+  parts_->mover.go_on_idle(parts_->holds_too_much());
   parts_->mover.start_if_due(parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2);
   if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->mover.start_if_due(0, 0);
 }
@@ -255,6 +255,8 @@ void Store::close() {
 }
 
 Stats Store::stats() const {
+  std::uint64_t memory = 0;
+  for (const auto& [id, group] : parts_->groups) memory += parts_->memory_of(group->tail);
   return {.wal_bytes = parts_->wal.bytes(),
           .wal_files = parts_->wal.files().size(),
           .kept_files = parts_->kept.size(),
@@ -262,7 +264,8 @@ Stats Store::stats() const {
           .flushes = parts_->wal.syncs(),
           .flushed_bytes = parts_->wal.synced_bytes(),
           .open_files = parts_->files.size(),
-          .tail_bytes = parts_->tail_bytes()};
+          .tail_bytes = parts_->tail_bytes(),
+          .tail_memory_bytes = memory};
 }
 
 const Uuid& Store::id() const {

@@ -32,6 +32,8 @@ struct Options {
   std::size_t wal_file_bytes = 64u << 20;       // a WAL file is closed at about this size
   std::size_t wal_bytes_max = 256u << 20;       // backlog at which the oldest file is emptied into segments
   std::size_t wal_batch_bytes_max = 16u << 20;  // a larger flush is several batches, still with one sync
+  // An entry takes this much memory beside its payload until it is in a segment. It counts towards the backlog.
+  std::size_t entry_memory_bytes = 192;
   // A payload of at least this size is not copied to its segment if half of its WAL file is such: the file is
   // kept. At least 20.
   std::size_t kept_payload_bytes_min = 64u << 10;
@@ -95,7 +97,8 @@ struct Stats {                  // of the shard
   std::uint64_t flushes = 0;     // fsyncs of the WAL
   std::uint64_t flushed_bytes = 0;
   std::uint64_t open_files = 0;
-  std::uint64_t tail_bytes = 0;  // entry bytes held in memory
+  std::uint64_t tail_bytes = 0;         // of the payloads that are in memory
+  std::uint64_t tail_memory_bytes = 0;  // the same, with Options::entry_memory_bytes for each entry
 };
 
 struct Retention {            // of a group; < 0 = unlimited

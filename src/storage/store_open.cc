@@ -95,6 +95,7 @@ Result<void, Error> StoreParts::recover() {
   std::map<std::uint64_t, WalFile> seen;
   const auto visit = [&](std::uint64_t file, WalRecord&& record) {
     seen[file].groups.insert(record.group);
+    if (record.type == RecordType::kAppend || record.type == RecordType::kCarry) ++seen[file].entries;
     const std::size_t bytes = record.entry.payload.size();
     if (bytes >= options.kept_payload_bytes_min) {
       seen[file].large.push_back(
@@ -106,6 +107,7 @@ Result<void, Error> StoreParts::recover() {
   if (!scanned) return unexpected(scanned.error());
   for (auto& [number, file] : scanned->files) {
     file.groups = std::move(seen[number].groups);
+    file.entries = seen[number].entries;
     file.large = std::move(seen[number].large);
   }
   wal.start(scanned->position, std::move(scanned->files));

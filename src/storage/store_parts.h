@@ -57,6 +57,10 @@ struct StoreParts {
   void flush_done();
   void run_cleanups(std::vector<env::Task> tasks);
   std::uint64_t tail_bytes() const;
+  std::uint64_t memory_of(const Tail& tail) const {
+    return tail.bytes() + tail.size() * options.entry_memory_bytes;
+  }
+  bool holds_too_much() const;
   bool has_room_to_move() const;
   bool is_wal_wasteful() const;
   void lengthen_wal();  // piece by piece, with pauses

@@ -1,4 +1,4 @@
-// Store: what the write-ahead log takes of a disk that is nearly full.
+// Store: bounds the write-ahead log when memory or the disk is short.
 #include "storage/store_parts.h"
 
 namespace kontiki::storage {
@@ -12,6 +12,22 @@ std::uint64_t StoreParts::tail_bytes() const {
   std::uint64_t bytes = 0;
   for (const auto& [id, group] : groups) bytes += group->tail.bytes();
   return bytes;
+}
+
+// The mover empties one file for each half file of appends. It falls behind when entries are larger than files, and
+// after a start with a smaller bound. Tails that cannot move do not count: the mover would copy them for ever.
+bool StoreParts::holds_too_much() const {
+  const std::uint64_t bound = options.wal_bytes_max + options.wal_bytes_max / 16;
+  if (wal.backlog() <= bound) return false;
+  std::uint64_t movable = 0;
+  for (const auto& [id, group] : groups) {
+    if (group->damage || group->cleaning || group->tail.empty() || group->tail.first() > group->committed)
+      continue;
+    movable += memory_of(group->tail);
+    for (Index i = group->committed + 1; i <= group->tail.last(); ++i)
+      movable -= group->tail.at(i).entry.payload.size() + options.entry_memory_bytes;
+  }
+  return movable > bound;
 }
 
 // What is moved at the end stands in the log as well until the next start has looked at it, which needs room,

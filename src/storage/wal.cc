@@ -37,6 +37,7 @@ Wal::Wal(env::Disk& disk, env::Executor& executor, std::string dir, const Uuid& 
       file_bytes_(options.wal_file_bytes),
       batch_bytes_max_(options.wal_batch_bytes_max),
       large_bytes_min_(options.kept_payload_bytes_min),
+      entry_memory_bytes_(options.entry_memory_bytes),
       zeros_(Slice::copy_of(std::string(kPageBytes, '\0'))) {
   CHECK(large_bytes_min_ >= kKeptPlaceBytes, "what is kept is no smaller than its place");
 }
@@ -60,7 +61,10 @@ bool Wal::create_file(env::Disk& disk, const std::string& dir, const WalFileHead
 
 void Wal::start(const WalPosition& position, std::map<std::uint64_t, WalFile> files) {
   files_ = std::move(files);
-  for (const auto& [number, file] : files_) bytes_ += file.bytes;
+  for (const auto& [number, file] : files_) {
+    bytes_ += file.bytes;
+    entries_ += file.entries;
+  }
   sequence_ = position.sequence;
   synced_below_ = position.sequence;
   previous_crc_ = position.previous_crc;
@@ -89,7 +93,10 @@ void Wal::count_staged(std::size_t before) {
 }
 
 void Wal::stage_append(RecordType type, GroupId group, const EntryHeader& header, const Slice& payload) {
-  files_[staging_file_].groups.insert(group);
+  WalFile& file = files_[staging_file_];
+  file.groups.insert(group);
+  ++file.entries;
+  ++entries_;
   Staged& to = staging();
   const std::size_t before = to.batch.body_bytes();
   const std::size_t at = to.batch.append(type, group, header, payload);
@@ -328,6 +335,7 @@ std::vector<std::uint64_t> Wal::drop_files() {
         disk_fatal("remove", path, removed.error());
     }
     bytes_ -= oldest->second.bytes;
+    entries_ -= oldest->second.entries;
     files_.erase(oldest);
   }
   return kept;

@@ -32,6 +32,7 @@ struct WalFile {
   std::unordered_set<GroupId> groups;  // that have a record in it
   std::vector<WalPayload> large{};     // payloads that are worth to be left where they are, in order
   bool is_kept = false;                // it has a list, and segments may point to it (kept_files.h)
+  std::uint64_t entries = 0;
 };
 
 // Where writing goes on after recovery, or begins.
@@ -91,6 +92,8 @@ class Wal {
 
   const std::map<std::uint64_t, WalFile>& files() const { return files_; }
   std::uint64_t bytes() const { return bytes_ + staged_bytes_; }
+  // The bytes, and the memory that the entries take beside them. At least what the tails take in memory.
+  std::uint64_t backlog() const { return bytes() + entries_ * entry_memory_bytes_; }
   std::uint64_t syncs() const { return syncs_; }
   std::uint64_t synced_bytes() const { return synced_bytes_; }
 
@@ -123,6 +126,7 @@ class Wal {
   const std::size_t file_bytes_;
   const std::size_t batch_bytes_max_;
   const std::size_t large_bytes_min_;
+  const std::size_t entry_memory_bytes_;
   const Slice zeros_;  // up to the end of a page, so that its old bytes need not be read before it is written
 
   std::deque<Staged> staged_;       // all but the last one full
@@ -141,6 +145,7 @@ class Wal {
   bool gives_back_ = false;
   std::map<std::uint64_t, WalFile> files_;
   std::uint64_t bytes_ = 0;       // of all files
+  std::uint64_t entries_ = 0;     // in all files, and staged
   std::uint64_t first_file_ = 1;  // as the newest batch says
   std::uint64_t released_ = 1;    // as the last batch of the next flush will say
 
