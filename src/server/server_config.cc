@@ -282,6 +282,7 @@ constexpr std::array kKeys{
               "the largest request; a client that announces a larger one is cut off (default 104857600)",
               false,
               [](ServerConfig& c, const std::string& v) {
+                c.limits.request_memory_max = broker::BrokerLimits().request_memory_max;
                 return set_number(c.limits.request_size_max, v, kRequestSizeMin, kRequestSizeMax);
               }},
     ServerKey{"queued.max.request.bytes", "N",
@@ -432,6 +433,7 @@ Result<ServerConfig, std::string> make_server_config(const std::optional<std::st
   for (std::size_t* budget : {&config.limits.request_bytes_max, &config.limits.answer_bytes_max,
                               &config.limits.compaction_bytes_max})
     *budget = std::max(at_most_an_eighth_of_memory(*budget), kBudgetBytesMin);
+  config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
   if (file) {
     if (auto read = read_config_file(*file, config); !read) return unexpected(read.error());
   }

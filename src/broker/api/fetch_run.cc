@@ -51,7 +51,12 @@ FetchAnswer empty(const FetchRead& read) {
 }
 
 // One step. True if the partition may give more.
-bool read_from(PartitionHost& host, FetchPass& pass, FetchRead& read) {
+bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, FetchRead& read) {
+  if (pass.nothing_yet && !budget.has_room()) {
+    pass.lost_grant = true;
+    pass.nothing_yet = false;
+    pass.bytes_left = 0;
+  }
   FetchAnswer& answer = read.answer;
   const std::size_t begun = answer.batches.size();
   kafka::FetchRequest::Partition want = read.want;
@@ -65,6 +70,11 @@ bool read_from(PartitionHost& host, FetchPass& pass, FetchRead& read) {
   FetchAnswer step =
       host.fetch(want, pass.isolation_level,
                  {.step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet});
+  if (step.bytes > pass.bytes_left) {
+    pass.overdrawn_bytes = step.bytes - pass.bytes_left;
+    pass.overdrawn_shard = read.shard;
+    budget.overdraw(pass.overdrawn_bytes);
+  }
   pass.bytes_left -= std::min(pass.bytes_left, step.bytes);
   pass.work += step.bytes + step.skipped_bytes;
   if (step.bytes != 0) pass.nothing_yet = false;
@@ -99,7 +109,7 @@ bool visit(RequestShard& shard, FetchPass& pass, FetchRead& read) {
   const FetchWaiter waiter{pass.home, pass.run};
   switch (pass.kind) {
     case FetchPass::Kind::kRead:
-      if (host != nullptr) return read_from(*host, pass, read);
+      if (host != nullptr) return read_from(shard.answer_budget(), *host, pass, read);
       read.answer = elsewhere(shard, read);
       return false;
     case FetchPass::Kind::kLoad:
@@ -129,6 +139,12 @@ void load(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
              [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
 
+void come_home(RequestShard& home, std::unique_ptr<FetchPass> pass) {
+  const std::size_t bytes = pass->overdrawn_bytes, shard = pass->overdrawn_shard;
+  if (FetchRun* run = home.fetch_run(pass->run)) run->returned(std::move(pass));
+  if (bytes > 0) home.to_shard(shard, [bytes](RequestShard& at) { at.answer_budget().give_back(bytes); });
+}
+
 void go_on_later(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
   shard.executor().post([&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
@@ -147,8 +163,7 @@ void advance(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
   if (over && pass->kind == FetchPass::Kind::kUnwatch) return;
   const std::size_t to = over ? pass->home : pass->reads[pass->next].shard;
   shard.to_shard(to, [over, pass = std::move(pass)](RequestShard& at) mutable {
-    if (!over) return advance(at, std::move(pass));
-    if (FetchRun* run = at.fetch_run(pass->run)) run->returned(std::move(pass));
+    over ? come_home(at, std::move(pass)) : advance(at, std::move(pass));
   });
 }
 
@@ -268,6 +283,7 @@ void FetchRun::send(FetchPass::Kind kind, std::size_t bytes_max) {
 
 void FetchRun::returned(std::unique_ptr<FetchPass> pass) {
   reads_ = std::move(pass->reads);
+  if (pass->lost_grant) has_room_ = false;
   shard_.answer_budget().give_back(std::exchange(granted_, 0));
   if (!respond_.wanted()) return shard_.end_fetch(id_);
   if (pass->kind == FetchPass::Kind::kRead) return read_returned();

@@ -46,6 +46,10 @@ struct FetchPass {
   std::size_t bytes_left = 0;
   bool nothing_yet = true;  // no partition has given anything
   bool news = false;        // kWatch: a partition has changed since it was read
+  bool lost_grant = false;  // a large batch of another fetch has taken the memory
+  // The first batch exceeded the grant by so much. The budget of the shard that read it pays until the answer.
+  std::size_t overdrawn_bytes = 0;
+  std::size_t overdrawn_shard = 0;
   std::vector<FetchRead> reads;
   std::size_t next = 0;
   std::size_t work = 0;  // since others had their turn, in bytes read

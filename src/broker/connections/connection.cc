@@ -8,6 +8,7 @@
 #include "broker/connections/door.h"
 #include "kafka/frame.h"
 #include "kafka/messages/api_versions.h"
+#include "kafka/produce_outline.h"
 
 #include <algorithm>
 #include <utility>
@@ -20,6 +21,8 @@ constexpr std::int64_t kSlowFrameUs = 10'000'000;
 constexpr std::size_t kFixedHeaderBytes = 8;  // API, version and correlation id are in every header,
 constexpr std::size_t kHeaderBytesMin = kFixedHeaderBytes + 2;   // as is the length of the client's name
 constexpr std::size_t kStartBytes = kafka::kFrameSizeBytes + 4;  // the size, the API and its version
+constexpr std::size_t kSkippedPieceBytes = 64u << 10;
+constexpr std::size_t kOutlineMemoryPerByte = 24;
 constexpr std::size_t kSmallAnswerBytes = 16u << 10;
 constexpr std::size_t kProgressBytes = 1u << 20;
 constexpr std::int64_t kStalledUs = 5'000'000;
@@ -154,7 +157,12 @@ void Connection::start_read(const Slice& bytes) {
                     .charge = kServiceBytes + *size * memory_per_byte(start.api_key)};
   if (const std::string why = why_refused(incoming); !why.empty()) return close(why);
   if (!is_quiet()) work_in_a_row_ = 0;
-  if (should_move(incoming)) return move_to_work(incoming);
+  if (incoming.charge - kServiceBytes > shard_.options().limits.request_memory_max) {
+    outline_ = std::make_unique<kafka::ProduceOutline>(incoming.version);
+    incoming.charge = kafka::ProduceOutline::kBytesMax * kOutlineMemoryPerByte;
+  } else if (should_move(incoming)) {
+    return move_to_work(incoming);
+  }
   incoming_ = incoming;
   read_rest();
 }
@@ -163,6 +171,9 @@ std::string Connection::why_refused(const Incoming& incoming) const {
   const bool is_produce = incoming.key == kafka::ApiKey::kProduce;
   if (!is_produce && incoming.bytes > limits::kPlainRequestBytesMax)
     return fmt::format("{} of {} bytes is too large", kafka::to_string(incoming.key), incoming.bytes);
+  if (!is_produce && incoming.charge - kServiceBytes > shard_.options().limits.request_memory_max)
+    return fmt::format("{} of {} bytes is too large for the memory of this broker",
+                       kafka::to_string(incoming.key), incoming.bytes);
   const kafka::ApiInfo* api = kafka::find_api(incoming.key);
   const bool served =
       api != nullptr && find_handler(incoming.key) != nullptr && api->serves(incoming.version);
@@ -181,7 +192,46 @@ void Connection::read_rest() {
     reserved_us_ = shard_.clock().monotonic_us();
   }
   reading_ = true;
-  connection_->read_exactly(incoming_->bytes, reader(&Connection::rest_read));
+  if (outline_ == nullptr) return connection_->read_exactly(incoming_->bytes, reader(&Connection::rest_read));
+  connection_->read_exactly(std::min(incoming_->bytes - incoming_->skipped_bytes, kSkippedPieceBytes),
+                            reader(&Connection::skip_piece));
+}
+
+void Connection::skip_piece(const Slice& piece) {
+  shard_.metrics().bytes_in += piece.size();
+  incoming_->skipped_bytes += piece.size();
+  const bool is_last = incoming_->skipped_bytes == incoming_->bytes;
+  if (!outline_->take(piece) || (is_last && !outline_->is_complete()))
+    return close(
+        fmt::format("Produce of {} bytes is too large, and its partitions cannot be read", incoming_->bytes));
+  is_last ? refuse_too_large() : read_rest();
+}
+
+void Connection::refuse_too_large() {
+  const std::string why = fmt::format(
+      "the request has {} bytes, and the memory of this broker allows {}. Send smaller requests "
+      "(max.request.size), or give the broker more memory",
+      incoming_->bytes, shard_.options().limits.request_memory_max / memory_per_byte(incoming_->key));
+  const auto outline = std::move(outline_);
+  if (outline->request().acks == 0) return close(why);
+  log(LogLevel::kWarning, "Refused the records of {} with MESSAGE_TOO_LARGE: {}.", remote_, why);
+  kafka::ProduceResponse response;
+  for (const auto& topic : outline->request().topic_data) {
+    auto& refusals = response.responses.emplace_back();
+    refusals.name = topic.name;
+    for (const auto& partition : topic.partition_data) {
+      auto& refusal = refusals.partition_responses.emplace_back();
+      refusal.index = partition.index;
+      refusal.error_code = kafka::ErrorCode::kMessageTooLarge;
+      refusal.base_offset = -1;
+      refusal.error_message = why;
+      shard_.count_error(refusal.error_code);
+    }
+  }
+  const Incoming incoming = *std::exchange(incoming_, std::nullopt);
+  active_us_ = shard_.clock().monotonic_us();
+  answer(begin_service(incoming.key, incoming.charge),
+         kafka::encode_response(outline->correlation_id(), response, incoming.version));
 }
 
 void Connection::budget_freed() {
@@ -220,16 +270,21 @@ void Connection::enter_lane(Request request) {
   });
 }
 
+std::uint64_t Connection::begin_service(kafka::ApiKey key, std::size_t charge) {
+  const std::uint64_t place = replies_.open();
+  in_service_.emplace(place, InService{key, active_us_, charge});
+  if (key == kafka::ApiKey::kProduce) {
+    ++produces_;
+    produce_bytes_ += charge;
+  }
+  return place;
+}
+
 void Connection::serve(const Request& request) {
   const kafka::RequestHeader& header = request.header;
   const kafka::ApiInfo* api = kafka::find_api(header.api_key);
-  const std::uint64_t place = replies_.open();
+  const std::uint64_t place = begin_service(header.api_key, request.charge);
   const std::int64_t since_us = shard_.clock().monotonic_us();
-  in_service_.emplace(place, InService{header.api_key, active_us_, request.charge});
-  if (header.api_key == kafka::ApiKey::kProduce) {
-    ++produces_;
-    produce_bytes_ += request.charge;
-  }
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
   std::size_t work_shard = shard_.number();

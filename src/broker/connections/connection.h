@@ -29,6 +29,10 @@
 #include <unordered_map>
 #include <vector>
 
+namespace kontiki::kafka {
+class ProduceOutline;
+}
+
 namespace kontiki::broker {
 
 class ClientShard;
@@ -37,9 +41,10 @@ class ClientShard;
 struct Incoming {
   kafka::ApiKey key{};
   std::int16_t version = 0;
-  std::size_t bytes = 0;     // that follow
-  std::size_t charge = 0;    // what it may take in memory
-  bool is_reserved = false;  // of the shard's budget
+  std::size_t bytes = 0;          // that follow
+  std::size_t charge = 0;         // what it may take in memory
+  bool is_reserved = false;       // of the shard's budget
+  std::size_t skipped_bytes = 0;  // of a request that is too large
 };
 
 // How a client comes, and who it is.
@@ -100,6 +105,10 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void start_read(const Slice& bytes);
   void read_rest();
   void rest_read(const Slice& rest);
+  // A Produce request that is too large for the memory is read in pieces, dropped and refused.
+  void skip_piece(const Slice& piece);
+  void refuse_too_large();
+  std::uint64_t begin_service(kafka::ApiKey key, std::size_t charge);  // returns the place of the answer
   // What is wrong with a request that claims to be this; empty if nothing is.
   std::string why_refused(const Incoming& incoming) const;
   void enter_lane(Request request);
@@ -133,6 +142,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::size_t produces_ = 0;                                 // of in_service_
   std::size_t produce_bytes_ = 0;                            // that they are charged with
   std::optional<Incoming> incoming_;
+  std::unique_ptr<kafka::ProduceOutline> outline_;  // of incoming_, if that is too large
   std::int64_t reserved_us_ = 0;  // when memory was taken for it; meaningful while it is reserved
   bool started_ = false;
   bool reading_ = false;          // a read is under way

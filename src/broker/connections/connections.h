@@ -59,6 +59,8 @@ class Connections final : public AnswerBudget {
   // 0 if there are too few, or others wait for them. The second half is for clients that have taken their
   // earlier answers.
   std::size_t grant(std::size_t bytes, bool is_behind) override;
+  void overdraw(std::size_t bytes) override { granted_bytes_ += bytes; }
+  bool has_room() override;
   void give_back(std::size_t bytes) override { granted_bytes_ -= bytes; }
   void await_grant(std::uint64_t fetch) override;
   Lane& lane() { return lane_; }
@@ -81,7 +83,6 @@ class Connections final : public AnswerBudget {
   std::size_t request_bytes() const { return small_bytes_ + large_bytes_; }
   void wake(Waiting& waiting);
   std::size_t answer_room() const;
-  bool has_room();
   void close_stalled();
   std::size_t take(std::size_t bytes, bool is_behind);
   void serve_fetches_later();

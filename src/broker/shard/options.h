@@ -30,6 +30,9 @@ struct BrokerLimits {
   std::int64_t connection_idle_us = 600'000'000;       // (connections.max.idle.ms)
   std::size_t connection_unsent_bytes_max = 8u << 20;  // reading stops above, and goes on below half of it
   std::size_t request_size_max = limits::kRequestBytesMax;  // (socket.request.max.bytes); above, the end
+  // The memory that one request may take. Above it, Produce gets MESSAGE_TOO_LARGE and other requests end their
+  // connection. A Produce request counts twice its size.
+  std::size_t request_memory_max = std::numeric_limits<std::size_t>::max();
   // (queued.max.request.bytes) What requests may take in memory. Each shard has its part; reading of large
   // requests stops above, of small ones a quarter later.
   std::size_t request_bytes_max = 512u << 20;
