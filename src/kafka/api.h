@@ -20,7 +20,7 @@
   API(0, Produce, 0, 11, 3, 11, 9)                     \
   API(1, Fetch, 4, 12, 4, 16, 12)                      \
   API(2, ListOffsets, 1, 11, 1, 11, 6)                 \
-  API(3, Metadata, 0, 12, 0, 12, 9)                    \
+  API(3, Metadata, 0, 13, 0, 13, 9)                    \
   API(8, OffsetCommit, 1, 9, 1, 9, 8)                  \
   API(9, OffsetFetch, 1, 9, 1, 9, 6)                   \
   API(10, FindCoordinator, 0, 5, 0, 5, 3)              \
@@ -40,6 +40,7 @@
   API(24, AddPartitionsToTxn, 0, 3, 0, 3, 3)           \
   API(25, AddOffsetsToTxn, 0, 4, 0, 4, 3)              \
   API(26, EndTxn, 0, 4, 0, 4, 3)                       \
+  API(27, WriteTxnMarkers, 1, 1, 1, 1, 1)              \
   API(28, TxnOffsetCommit, 0, 4, 0, 4, 3)              \
   API(29, DescribeAcls, 1, 3, 1, 3, 2)                 \
   API(30, CreateAcls, 1, 3, 1, 3, 2)                   \

@@ -29,6 +29,8 @@ void count_errors(RequestShard& shard, const Response& response) {
     count(response.topics);
   else if constexpr (requires { response.groups; })
     count(response.groups);
+  else if constexpr (requires { response.markers; })
+    for (const auto& marker : response.markers) count(marker.topics);
   else
     count(response.responses);
 }

@@ -22,6 +22,7 @@
 #include "kafka/messages/incremental_alter_configs.h"
 #include "kafka/messages/list_partition_reassignments.h"
 #include "kafka/messages/unregister_broker.h"
+#include "kafka/messages/write_txn_markers.h"
 #include "metadata/cluster.h"
 
 #include <limits>
@@ -187,6 +188,23 @@ Permit<kafka::ElectLeadersResponse> permit(const CallerRef& caller, kafka::Elect
     refused.topic = topic.topic;
     for (const std::int32_t partition : topic.partitions)
       refused.partition_result.push_back({partition, ErrorCode::kClusterAuthorizationFailed, kRefused});
+  }
+  return permit;
+}
+
+Permit<kafka::WriteTxnMarkersResponse> permit(const CallerRef& caller,
+                                              kafka::WriteTxnMarkersRequest& request) {
+  Permit<kafka::WriteTxnMarkersResponse> permit;
+  if (caller->may_cluster(AclOperation::kAlter)) return permit;
+  auto& refusal = permit.refusal.emplace();
+  for (const auto& marker : request.markers) {
+    refusal.markers.push_back({marker.producer_id, {}});
+    for (const auto& topic : marker.topics) {
+      auto& refused = refusal.markers.back().topics.emplace_back();
+      refused.name = topic.name;
+      for (const std::int32_t partition : topic.partition_indexes)
+        refused.partitions.push_back({partition, ErrorCode::kClusterAuthorizationFailed});
+    }
   }
   return permit;
 }

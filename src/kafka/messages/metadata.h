@@ -110,6 +110,7 @@ struct MetadataResponse {
   std::vector<Topic> topics;
   std::int32_t cluster_authorized_operations =
       std::numeric_limits<std::int32_t>::min();  // the minimum: not asked for
+  ErrorCode error_code = ErrorCode::kNone;
 
   friend bool operator==(const MetadataResponse&, const MetadataResponse&) = default;
   template <class V>
@@ -120,6 +121,7 @@ struct MetadataResponse {
     v("controller_id", controller_id, since(1));
     v("topics", topics);
     v("cluster_authorized_operations", cluster_authorized_operations, between(8, 10));
+    v("error_code", error_code, since(13));
   }
 };
 

@@ -307,6 +307,7 @@ TEST_F(AclTest, NoApiIsForgotten) {
   refuses<kafka::ListPartitionReassignmentsRequest>(nothing);
   refuses<kafka::ElectLeadersRequest>(nothing);
   refuses<kafka::DescribeLogDirsRequest>(nothing);
+  refuses<kafka::WriteTxnMarkersRequest>([](auto& r) { r.markers.emplace_back().topics = {{"t", {0}}}; });
   refuses<kafka::DescribeQuorumRequest>(nothing);
   refuses<kafka::UnregisterBrokerRequest>(nothing);
   refuses<kafka::DescribeClientQuotasRequest>(nothing);

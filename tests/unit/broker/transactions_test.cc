@@ -16,6 +16,7 @@
 #include "kafka/messages/offset_commit.h"
 #include "kafka/messages/offset_fetch.h"
 #include "kafka/messages/txn_offset_commit.h"
+#include "kafka/messages/write_txn_markers.h"
 #include "world.h"
 
 #include <gmock/gmock.h>
@@ -429,6 +430,30 @@ TEST_F(TransactionsTest, BadRequestsAreRefused) {
   init.transactional_id = "";
   init.transaction_timeout_ms = 1000;
   EXPECT_EQ(coordinator("a").call(init, 4).error_code, ErrorCode::kInvalidRequest);
+}
+
+TEST_F(TransactionsTest, AnAdministratorAbortsATransactionInOnePartition) {
+  Producer producer = begin("a");
+  EXPECT_EQ(add(producer, 0), ErrorCode::kNone);
+  EXPECT_EQ(write(producer, 0, "hangs"), ErrorCode::kNone);
+  const std::size_t leader = *world.leader("t", 0);
+  const auto mark = [&](std::size_t broker, std::int16_t epoch, bool commits) {
+    const kafka::WriteTxnMarkersRequest request{{{producer.producer.value, epoch, commits, {{"t", {0}}}, 0}}};
+    return world.client(broker).call(request, 1).markers.at(0).topics.at(0).partitions.at(0).error_code;
+  };
+  EXPECT_EQ(mark(other_than(leader), producer.epoch, false), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(mark(leader, producer.epoch + 1, false), ErrorCode::kInvalidProducerEpoch);
+  EXPECT_EQ(mark(leader, producer.epoch, true), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(latest(1), 0);
+  for (int again = 0; again < 2; ++again) EXPECT_EQ(mark(leader, producer.epoch, false), ErrorCode::kNone);
+  EXPECT_EQ(latest(1), 2) << "one record and one marker";
+  EXPECT_EQ(write(producer, 0, "late"), ErrorCode::kInvalidTxnState);
+
+  EXPECT_EQ(end(producer, false), ErrorCode::kNone);
+  EXPECT_EQ(add(producer, 0), ErrorCode::kNone);
+  EXPECT_EQ(write(producer, 0, "next"), ErrorCode::kNone);
+  EXPECT_EQ(end(producer, true), ErrorCode::kNone);
+  EXPECT_THAT(read(0), ElementsAre("next"));
 }
 
 }  // namespace
