@@ -90,8 +90,8 @@ class Connection {
 };
 
 // The partitions of one leader.
-struct Lane {
-  explicit Lane(const std::string& address) : connection(address) {}
+struct RequestQueue {
+  explicit RequestQueue(const std::string& address) : connection(address) {}
   Connection connection;
   kafka::FetchRequest request;
 };
@@ -114,52 +114,53 @@ class FetchConsumer : public Consumer {
         asked == options.settings.end() ? kPartitionBytesDefault : std::atoi(asked->second.c_str());
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       const std::int32_t leader = info->partitions.at(static_cast<std::size_t>(partitions[i])).leader;
-      Lane& lane = lane_of(leader, *brokers);
+      RequestQueue& request_queue = lane_of(leader, *brokers);
       kafka::FetchRequest::Partition wanted;
       wanted.partition = partitions[i];
       wanted.fetch_offset = offsets[i];
       wanted.partition_max_bytes = partition_bytes;
-      lane.request.topics.front().partitions.push_back(wanted);
+      request_queue.request.topics.front().partitions.push_back(wanted);
     }
   }
 
   void poll(std::chrono::microseconds timeout) override {
-    for (auto& [leader, lane] : lanes_) {
-      lane->request.max_wait_ms = static_cast<std::int32_t>(timeout.count() / 1000);
-      lane->connection.send(kafka::encode_request(1, "kontiki_bench", lane->request, kFetchVersion));
+    for (auto& [leader, request_queue] : lanes_) {
+      request_queue->request.max_wait_ms = static_cast<std::int32_t>(timeout.count() / 1000);
+      request_queue->connection.send(
+          kafka::encode_request(1, "kontiki_bench", request_queue->request, kFetchVersion));
     }
-    for (auto& [leader, lane] : lanes_) take(*lane);
+    for (auto& [leader, request_queue] : lanes_) take(*request_queue);
   }
 
  private:
-  Lane& lane_of(std::int32_t leader, const std::vector<client::BrokerInfo>& brokers) {
-    auto& lane = lanes_[leader];
-    if (lane) return *lane;
+  RequestQueue& lane_of(std::int32_t leader, const std::vector<client::BrokerInfo>& brokers) {
+    auto& request_queue = lanes_[leader];
+    if (request_queue) return *request_queue;
     for (const client::BrokerInfo& broker : brokers) {
-      if (broker.id == leader) lane = std::make_unique<Lane>(broker.address);
+      if (broker.id == leader) request_queue = std::make_unique<RequestQueue>(broker.address);
     }
-    if (!lane) fail(fmt::format("broker {}, a leader, is not known", leader));
-    lane->request.min_bytes = 1;
-    lane->request.max_bytes = kAnswerBytesMax;
-    lane->request.topics.emplace_back().topic = topic_;
-    return *lane;
+    if (!request_queue) fail(fmt::format("broker {}, a leader, is not known", leader));
+    request_queue->request.min_bytes = 1;
+    request_queue->request.max_bytes = kAnswerBytesMax;
+    request_queue->request.topics.emplace_back().topic = topic_;
+    return *request_queue;
   }
 
-  void take(Lane& lane) {
+  void take(RequestQueue& request_queue) {
     Slice body;
     const auto id = kafka::parse_response_header(
-        lane.connection.receive(), kafka::MessageOf<kafka::FetchRequest>::kKey, kFetchVersion, body);
+        request_queue.connection.receive(), kafka::MessageOf<kafka::FetchRequest>::kKey, kFetchVersion, body);
     const auto answer = kafka::decode<kafka::FetchResponse>(body, kFetchVersion);
     if (!id || !answer) fail("the answer to a fetch cannot be read");
     for (const auto& topic : answer->responses) {
-      for (const auto& partition : topic.partitions) take(lane, partition);
+      for (const auto& partition : topic.partitions) take(request_queue, partition);
     }
     // A broker fills an answer in the order of the request: the first come last the next time.
-    auto& wanted = lane.request.topics.front().partitions;
+    auto& wanted = request_queue.request.topics.front().partitions;
     std::rotate(wanted.begin(), wanted.begin() + 1, wanted.end());
   }
 
-  void take(Lane& lane, const kafka::FetchResponse::Partition& partition) {
+  void take(RequestQueue& request_queue, const kafka::FetchResponse::Partition& partition) {
     if (partition.error_code != kafka::ErrorCode::kNone) {
       fail(fmt::format("fetch of partition {}: error {}", partition.partition_index,
                        static_cast<int>(partition.error_code)));
@@ -167,7 +168,7 @@ class FetchConsumer : public Consumer {
     if (!partition.records || partition.records->empty()) return;
     const Slice records = partition.records->whole();
     on_message_(records.text(), partition.partition_index);
-    for (auto& wanted : lane.request.topics.front().partitions) {
+    for (auto& wanted : request_queue.request.topics.front().partitions) {
       if (wanted.partition == partition.partition_index) wanted.fetch_offset = end_of(records.bytes());
     }
   }
@@ -184,7 +185,7 @@ class FetchConsumer : public Consumer {
 
   std::string topic_;
   OnMessage on_message_;
-  std::map<std::int32_t, std::unique_ptr<Lane>> lanes_;
+  std::map<std::int32_t, std::unique_ptr<RequestQueue>> lanes_;
 };
 
 class FetchDriver : public Driver {

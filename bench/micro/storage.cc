@@ -53,11 +53,11 @@ class OwnLoop : public env::Executor {
 // A store with one group, in a folder that goes with it.
 class OwnStore {
  public:
-  static constexpr GroupId kGroup{7};
+  static constexpr LogId kLog{7};
 
   OwnStore(bool in_memory, storage::Options options) : folder_(make_folder(in_memory)), options_(options) {
     open();
-    store_->create(kGroup);
+    store_->create(kLog);
     flush();
   }
   ~OwnStore() {
@@ -83,25 +83,25 @@ class OwnStore {
       last_ = entry.header.index;
       next_ = entry.header.next_offset();
     }
-    store_->append(kGroup, all);
+    store_->append(kLog, all);
   }
   // Durable, and committed.
   void flush() {
     bool done = false;
     store_->flush([&done] { done = true; });
     loop_.run_until(done);
-    store_->set_committed(kGroup, last_);
+    store_->set_committed(kLog, last_);
   }
   // A clean stop moves all that is committed to segments.
   void restart() {
     store_->close();
     store_.reset();
     open();
-    store_->set_committed(kGroup, last_);
+    store_->set_committed(kLog, last_);
   }
   // Everything goes: so that a long benchmark does not fill the disk.
   void empty() {
-    store_->reset(kGroup, {.index = last_, .term = Term(1), .next_offset = next_});
+    store_->reset(kLog, {.index = last_, .term = Term(1), .next_offset = next_});
     flush();
   }
   Index last() const { return last_; }
@@ -139,7 +139,7 @@ void append_and_flush(benchmark::State& state, bool in_memory) {
   for (auto _ : state) {
     own.append(static_cast<std::size_t>(state.range(0)), 1, batch);
     own.flush();
-    if (own.store().size_bytes(OwnStore::kGroup) > kLogBytesMax) {
+    if (own.store().size_bytes(OwnStore::kLog) > kLogBytesMax) {
       state.PauseTiming();
       own.empty();
       state.ResumeTiming();
@@ -174,7 +174,7 @@ void read_segment(benchmark::State& state) {
   Index next{1};
   for (auto _ : state) {
     const auto read =
-        own.store().read(OwnStore::kGroup, next, own.last(), static_cast<std::size_t>(state.range(0)));
+        own.store().read(OwnStore::kLog, next, own.last(), static_cast<std::size_t>(state.range(0)));
     CHECK(read.has_value() && !read->empty());
     bytes += static_cast<std::int64_t>(read->size() * batch.size());
     next = next + read->size();

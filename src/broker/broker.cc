@@ -68,7 +68,7 @@ Result<metadata::Seeds, Problem> apply_seeds(BrokerOptions& options) {
 
 Broker::Broker(env::Clock& clock, env::Disk& disk, BrokerOptions options)
     : ClusterNode(clock, disk, std::move(options)),
-      door_(options_.limits.connections_max, options_.limits.connections_per_host_max) {
+      quota_(options_.limits.connections_max, options_.limits.connections_per_host_max) {
   // No two starts may draw the same tokens and ids: the log would take a new command for an old one's
   // repetition.
   Prng mixed(options_.seed ^ static_cast<std::uint64_t>(clock.wall_ms()) * 0x9E3779B97F4A7C15ull);
@@ -85,7 +85,7 @@ Result<std::unique_ptr<Broker>, Problem> Broker::start(env::Clock& clock, env::D
   CHECK(!executors.empty());
   std::unique_ptr<Broker> broker(new Broker(clock, disk, std::move(options)));
   if (auto opened = broker->open(network, executors); !opened) return unexpected(opened.error());
-  if (auto created = broker->create_metadata_group(); !created) return unexpected(created.error());
+  if (auto created = broker->create_metadata_replica(); !created) return unexpected(created.error());
   if (auto started = broker->node_->start(); !started)
     return unexpected(listen_problem("peer", broker->options_.peer, started.error()));
   using metadata::Listener;
@@ -130,26 +130,26 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
   node_ = std::move(*node);
   controller_ = std::make_unique<Controller>(*this);
   for (std::size_t i = 0; i < node_->shard_count(); ++i)
-    shards_.push_back(owned_shards_.emplace_back(std::make_unique<ShardBroker>(*this, door_, i)).get());
+    shards_.push_back(owned_shards_.emplace_back(std::make_unique<ShardBroker>(*this, quota_, i)).get());
   return {};
 }
 
-Result<void, Problem> Broker::create_metadata_group() {
+Result<void, Problem> Broker::create_metadata_replica() {
   using multiraft::Origin;
-  auto group = node_->shard(0).create_group(
-      kMetadataGroup, options_.node.self_slot, seeds_.configuration(), *controller_,
+  auto replica = node_->shard(0).create_replica(
+      kMetadataLog, options_.node.self_slot, seeds_.configuration(), *controller_,
       options_.node.may_found && !joins() ? Origin::kFounding : Origin::kLost);
-  if (!group) {
-    Problem problem = storage_problem(group.error());
+  if (!replica) {
+    Problem problem = storage_problem(replica.error());
     problem.message = "The cluster's metadata on this broker cannot be used: " + problem.message;
     return unexpected(std::move(problem));
   }
-  controller_->set_group(*group);
-  (*group)->set_segment_bytes(options_.state_log_bytes / 4);
-  (*group)->set_retention({.bytes = static_cast<std::int64_t>(options_.state_log_bytes), .time_ms = -1});
+  controller_->set_replica(*replica);
+  (*replica)->set_segment_bytes(options_.state_log_bytes / 4);
+  (*replica)->set_retention({.bytes = static_cast<std::int64_t>(options_.state_log_bytes), .time_ms = -1});
   if (joins()) return {};
-  node_->founding().begin(kMetadataGroup);
-  if (options_.is_alone) (*group)->campaign();
+  node_->founding().begin(kMetadataLog);
+  if (options_.is_alone) (*replica)->campaign();
   return {};
 }
 
@@ -176,7 +176,7 @@ void Broker::begin() {
                             .peer_address = options_.peer.text(),
                             .seed_slot = metadata::Seeds::slot(options_.node.self_slot),
                             .rack = options_.rack,
-                            .first_group = {},
+                            .first_log_id = {},
                             .external = external};
   for (auto& shard : owned_shards_) shard->executor().post([&shard = *shard] { shard.begin(); });
   shards_[0]->executor().post([this, self] {
@@ -246,10 +246,10 @@ void Broker::collect(std::move_only_function<void(Metrics)> done) {
 
 // ---- NodeEvents -----------------------------------------------------------------------------------------
 
-void Broker::leadership_changed(std::size_t shard, const multiraft::Leadership& news) {
+void Broker::leadership_changed(std::size_t shard, const multiraft::Leadership& leadership) {
   if (shard >= owned_shards_.size()) return;
-  if (news.group == kMetadataGroup && shard == 0) controller_->nodes_changed();
-  owned_shards_[shard]->leadership_changed(news);
+  if (leadership.log_id == kMetadataLog && shard == 0) controller_->nodes_changed();
+  owned_shards_[shard]->leadership_changed(leadership);
 }
 
 void Broker::nodes_changed() {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/connections/door.h"
+#include "broker/connections/connection_quota.h"
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
 #include "broker/shard_broker.h"
@@ -64,21 +64,21 @@ class Broker final : public ClusterNode {
   ShardBroker& shard(std::size_t number) { return *owned_shards_[number]; }
 
   // multiraft::NodeEvents
-  void leadership_changed(std::size_t shard, const multiraft::Leadership& news) override;
+  void leadership_changed(std::size_t shard, const multiraft::Leadership& leadership) override;
   void nodes_changed() override;
   void call(NodeId from, const Slice& request, Reply reply) override;
 
  private:
   Broker(env::Clock& clock, env::Disk& disk, BrokerOptions options);
   Result<void, Problem> open(env::Network& network, std::vector<env::Executor*> executors);
-  Result<void, Problem> create_metadata_group();
+  Result<void, Problem> create_metadata_replica();
   Result<std::unique_ptr<env::Listener>, env::NetworkError> listen(env::Network& network,
                                                                    const env::Address& address,
                                                                    std::vector<env::Executor*> executors,
                                                                    metadata::Listener listener);
   void begin();
 
-  Door door_;
+  ConnectionQuota quota_;
   std::vector<std::unique_ptr<ShardBroker>> owned_shards_;
   std::unique_ptr<env::Listener> listener_;
   std::unique_ptr<env::Listener> external_listener_;  // null if there is none

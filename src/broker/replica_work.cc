@@ -18,11 +18,11 @@ constexpr std::int64_t kCrowdedLookUs = 5'000;
 }  // namespace
 
 void ReplicaWork::start(const TopicId& topic) {
-  begin({.topic = topic, .next = 0, .groups = {}});
+  begin({.topic = topic, .next = 0, .log_ids = {}});
 }
 
-void ReplicaWork::remove(std::vector<GroupId> groups) {
-  if (!groups.empty()) begin({.topic = {}, .next = 0, .groups = std::move(groups)});
+void ReplicaWork::remove(std::vector<LogId> log_ids) {
+  if (!log_ids.empty()) begin({.topic = {}, .next = 0, .log_ids = std::move(log_ids)});
 }
 
 void ReplicaWork::when_done(env::Task done) {
@@ -34,7 +34,7 @@ void ReplicaWork::when_done(env::Task done) {
 // metadata is one task, however many topics it is about.
 void ReplicaWork::begin(Job job) {
   if (!std::exchange(is_time_given_, true)) {
-    left_ = shard_.options().node.groups_at_once;
+    left_ = shard_.options().node.replicas_at_once;
     shard_.executor().post([this] { is_time_given_ = false; });
   }
   const bool goes_on = !jobs_.empty();
@@ -44,15 +44,15 @@ void ReplicaWork::begin(Job job) {
 }
 
 bool ReplicaWork::is_done_with(Job& job) {
-  return job.groups.empty() ? start_some(job) : remove_some(job.groups);
+  return job.log_ids.empty() ? start_some(job) : remove_some(job.log_ids);
 }
 
-bool ReplicaWork::remove_some(std::vector<GroupId>& groups) {
-  for (; left_ > 0 && !groups.empty(); --left_) {
-    shard_.remove_partition(groups.back());
-    groups.pop_back();
+bool ReplicaWork::remove_some(std::vector<LogId>& log_ids) {
+  for (; left_ > 0 && !log_ids.empty(); --left_) {
+    shard_.remove_partition(log_ids.back());
+    log_ids.pop_back();
   }
-  return groups.empty();
+  return log_ids.empty();
 }
 
 bool ReplicaWork::start_some(Job& job) {
@@ -66,14 +66,14 @@ bool ReplicaWork::start_some(Job& job) {
     if (started == ShardBroker::Started::kNothing) continue;
     --left_;
     if (started == ShardBroker::Started::kNew)
-      electing_.emplace_back(topic->partitions[static_cast<std::size_t>(job.next)].group, until_us);
+      electing_.emplace_back(topic->partitions[static_cast<std::size_t>(job.next)].log_id, until_us);
   }
   return job.next == partitions;
 }
 
 void ReplicaWork::go_on() {
   if (is_crowded()) return later(kCrowdedLookUs);
-  left_ = shard_.options().node.groups_at_once;
+  left_ = shard_.options().node.replicas_at_once;
   while (left_ > 0 && !jobs_.empty()) {
     Job job = std::move(jobs_.front());
     jobs_.pop_front();
@@ -87,10 +87,10 @@ void ReplicaWork::go_on() {
 bool ReplicaWork::is_crowded() {
   const std::int64_t now = shard_.clock().monotonic_us();
   std::erase_if(electing_, [&](const auto& one) {
-    multiraft::Group* group = shard_.raft_.find(one.first);
-    return group == nullptr || group->leader() != kNoNode || now >= one.second;
+    multiraft::Replica* replica = shard_.raft_.find(one.first);
+    return replica == nullptr || replica->leader() != kNoNode || now >= one.second;
   });
-  return electing_.size() >= kElectingMax * shard_.options().node.groups_at_once;
+  return electing_.size() >= kElectingMax * shard_.options().node.replicas_at_once;
 }
 
 void ReplicaWork::later(std::int64_t delay_us) {

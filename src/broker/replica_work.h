@@ -24,21 +24,21 @@ class ReplicaWork {
 
   // Those of the topic's partitions that are missing here. The first few at once.
   void start(const TopicId& topic);
-  void remove(std::vector<GroupId> groups);
+  void remove(std::vector<LogId> log_ids);
   // `done` when all of that is done, perhaps before this returns.
   void when_done(env::Task done);
 
  private:
   struct Job {
     TopicId topic;
-    std::int32_t next = 0;        // partition to look at
-    std::vector<GroupId> groups;  // to be removed; otherwise the topic's are started
+    std::int32_t next = 0;       // partition to look at
+    std::vector<LogId> log_ids;  // to be removed; otherwise the topic's are started
   };
   void begin(Job job);
   // False while something is left of it.
   bool is_done_with(Job& job);
   bool start_some(Job& job);
-  bool remove_some(std::vector<GroupId>& groups);
+  bool remove_some(std::vector<LogId>& log_ids);
   void go_on();
   bool is_crowded();
   void later(std::int64_t delay_us);
@@ -49,7 +49,7 @@ class ReplicaWork {
   bool is_time_given_ = false;   // for the running task
   std::vector<env::Task> done_;  // wait for the end
   // New groups that had no leader at the last look, and until when that counts.
-  std::vector<std::pair<GroupId, std::int64_t>> electing_;
+  std::vector<std::pair<LogId, std::int64_t>> electing_;
 };
 
 }  // namespace kontiki::broker

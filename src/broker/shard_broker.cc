@@ -10,9 +10,9 @@
 
 namespace kontiki::broker {
 
-ShardBroker::ShardBroker(ClusterNode& broker, Door& door, std::size_t number)
-    : ClientShard(broker, door, number) {
-  for (const GroupId group : raft_.orphans()) recovered_.insert(group);
+ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_t number)
+    : ClientShard(broker, quota, number) {
+  for (const LogId log_id : raft_.orphans()) recovered_.insert(log_id);
 }
 
 ShardBroker::~ShardBroker() = default;
@@ -42,8 +42,8 @@ Metrics ShardBroker::collect() {
   connections().count(all);
   all.fetch_waiters = fetches_under_way();
   all.fetch_sessions = sessions().size();
-  all.groups = raft_.group_count();
-  all.groups_in_doubt = raft_.groups_in_doubt();
+  all.groups = raft_.replica_count();
+  all.replicas_in_doubt = raft_.replicas_in_doubt();
   for (const auto& [id, host] : hosts_) {
     const multiraft::Leadership* known = leaders().find(id);
     if (leader_of(id).node == kNoNode) ++all.partitions_offline;

@@ -27,14 +27,14 @@ namespace kontiki::broker {
 
 class ShardBroker final : public ClientShard {
  public:
-  ShardBroker(ClusterNode& broker, Door& door, std::size_t number);
+  ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_t number);
   ~ShardBroker();
 
   void begin();  // upkeep; on the shard
   Metrics collect();
   // Closes every connection and stops the groups of the shard.
   void stop();
-  void leadership_changed(const multiraft::Leadership& news);
+  void leadership_changed(const multiraft::Leadership& leadership);
 
   // ClusterShard
   void apply_metadata(std::span<const Entry> entries) override;
@@ -51,16 +51,16 @@ class ShardBroker final : public ClientShard {
   enum class Started : std::uint8_t { kNothing, kKnown, kNew };
   Started ensure_partition(const metadata::Topic& topic, std::int32_t partition,
                            const metadata::TopicSettings& settings);
-  void ensure_later(GroupId group, std::int64_t delay_us);
-  void remove_partition(GroupId group);
+  void ensure_later(LogId log_id, std::int64_t delay_us);
+  void remove_partition(LogId log_id);
   void follow_replicas(const metadata::ReplicasChanged& change);
-  void drop_replica(GroupId group, kafka::ErrorCode why);
+  void drop_replica(LogId log_id, kafka::ErrorCode why);
   bool is_replica(const metadata::PartitionInfo& info) const { return metadata::has(info.replicas, self()); }
   void configure(const metadata::Topic& topic);
   void reconcile();
   void remove_orphans();
   void upkeep();
-  Hosted make_host(const metadata::Topic& topic, std::int32_t partition, GroupId group,
+  Hosted make_host(const metadata::Topic& topic, std::int32_t partition, LogId log_id,
                    const metadata::TopicSettings& settings);
   void topic_deleted(const metadata::Topic& topic);
 
@@ -68,8 +68,8 @@ class ShardBroker final : public ClientShard {
   std::vector<metadata::Change> changes_;  // not followed yet; a task that follows them is posted
   bool restored_ = false;                  // likewise: everything has to be compared
   bool follow_posted_ = false;
-  std::unordered_set<GroupId> recovered_;  // groups of the store that nobody has started yet
-  std::unordered_set<GroupId> retries_;    // groups that could not be started, each with a deadline
+  std::unordered_set<LogId> recovered_;  // groups of the store that nobody has started yet
+  std::unordered_set<LogId> retries_;    // groups that could not be started, each with a deadline
   ReplicaWork replica_work_{*this};
 
   CatchUp catch_up_{*this};

@@ -27,15 +27,16 @@ Configuration configuration_of(const metadata::PartitionInfo& info) {
   return configuration;
 }
 
-multiraft::Seat seat_of(const metadata::PartitionInfo& info, NodeId node) {
-  const metadata::Seat* seat = info.seat(node);
-  return seat == nullptr ? multiraft::Seat{} : multiraft::Seat{seat->since, seat->term};
+multiraft::Membership membership_of(const metadata::PartitionInfo& info, NodeId node) {
+  const metadata::Membership* membership = info.membership(node);
+  return membership == nullptr ? multiraft::Membership{}
+                               : multiraft::Membership{membership->since, membership->term};
 }
 
 // The partition was wished elsewhere, and here again, since: its leader heard of that before this broker
 // does, and may count on the replica. What follows from the later wish follows when it is known here.
 bool is_ahead(ReplicaHost& replica, const metadata::PartitionInfo& info) {
-  return replica.group() != nullptr && replica.group()->core().configuration().epoch > info.reassignments;
+  return replica.replica() != nullptr && replica.replica()->core().configuration().epoch > info.reassignments;
 }
 
 constexpr std::int64_t kLeavingRetryUs = 10'000;
@@ -67,7 +68,7 @@ void ShardBroker::metadata_caught_up() {
   executor().post([this] {
     replica_work_.when_done([this] {
       connections().open();
-      std::vector<GroupId> replicas;
+      std::vector<LogId> replicas;
       for (const auto& [id, host] : hosts_) replicas.push_back(id);
       catch_up_.begin(std::move(replicas));
       to_shard(0, [](ShardBroker& at) { at.broker().shard_opened(); });
@@ -108,7 +109,7 @@ void ShardBroker::follow() {
 void ShardBroker::configure(const metadata::Topic& topic) {
   const auto settings = metadata::topic_settings(topic.configs);
   for (const auto& partition : topic.partitions)
-    if (ReplicaHost* host = replica(partition.group)) host->set_settings(settings);
+    if (ReplicaHost* host = replica(partition.log_id)) host->set_settings(settings);
 }
 
 void ShardBroker::reconcile() {
@@ -116,7 +117,7 @@ void ShardBroker::reconcile() {
     configure(topic);
     replica_work_.start(topic.id);
   }
-  std::vector<GroupId> deleted, moved;
+  std::vector<LogId> deleted, moved;
   for (const auto& [id, host] : hosts_) {
     const auto ref = cluster_.partition(id);
     if (!ref)
@@ -125,22 +126,22 @@ void ShardBroker::reconcile() {
       moved.push_back(id);
   }
   replica_work_.remove(std::move(deleted));
-  for (const GroupId id : moved) drop_replica(id, kafka::ErrorCode::kNotLeaderOrFollower);
+  for (const LogId id : moved) drop_replica(id, kafka::ErrorCode::kNotLeaderOrFollower);
   replica_work_.when_done([this] { remove_orphans(); });
 }
 
 // What the store has beyond all that there should be.
 void ShardBroker::remove_orphans() {
-  for (const GroupId id : raft_.orphans()) {
+  for (const LogId id : raft_.orphans()) {
     const auto ref = cluster_.partition(id);
-    if (id == kMetadataGroup || (ref && is_replica(ref->info()))) continue;
+    if (id == kMetadataLog || (ref && is_replica(ref->info()))) continue;
     log(LogLevel::kInfo, "Deleting the data of group {}: {}.", id.value,
         ref ? "this broker is no replica of it any more" : "its topic was deleted");
-    raft_.remove_group(id);
+    raft_.remove_replica(id);
     recovered_.erase(id);
   }
-  raft_.groups_complete();
-  for (const GroupId id : coordinators()) coordinator(id)->forget_deleted_topics();
+  raft_.replicas_complete();
+  for (const LogId id : coordinators()) coordinator(id)->forget_deleted_topics();
 }
 
 void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
@@ -151,70 +152,70 @@ void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
     ensure_partition(*topic, change.partition, metadata::topic_settings(topic->configs));
     return;
   }
-  if (shard_of(info.group) != number_) return;
-  if (ReplicaHost* host = replica(info.group); host != nullptr && is_ahead(*host, info)) return;
-  if (hosts_.contains(info.group))
+  if (shard_of(info.log_id) != number_) return;
+  if (ReplicaHost* host = replica(info.log_id); host != nullptr && is_ahead(*host, info)) return;
+  if (hosts_.contains(info.log_id))
     log(LogLevel::kInfo, "Partition {}-{} is on other brokers now: deleting its data here.", topic->name,
         change.partition);
-  drop_replica(info.group, kafka::ErrorCode::kNotLeaderOrFollower);
+  drop_replica(info.log_id, kafka::ErrorCode::kNotLeaderOrFollower);
 }
 
 ShardBroker::Started ShardBroker::ensure_partition(const metadata::Topic& topic, std::int32_t partition,
                                                    const metadata::TopicSettings& settings) {
   const metadata::PartitionInfo& info = topic.partitions[static_cast<std::size_t>(partition)];
-  if (shard_of(info.group) != number_ || hosts_.contains(info.group) || !is_replica(info))
+  if (shard_of(info.log_id) != number_ || hosts_.contains(info.log_id) || !is_replica(info))
     return Started::kNothing;
-  if (raft_.is_leaving(info.group)) {
+  if (raft_.is_leaving(info.log_id)) {
     // It was here until a moment ago, and that it left is not on the disk yet.
-    ensure_later(info.group, kLeavingRetryUs);
+    ensure_later(info.log_id, kLeavingRetryUs);
     return Started::kKnown;
   }
 
-  Hosted host = make_host(topic, partition, info.group, settings);
+  Hosted host = make_host(topic, partition, info.log_id, settings);
   const metadata::Node* own = cluster_.node(self());
   const bool is_younger =
-      own != nullptr && own->incarnation == node_.incarnation() && info.group >= own->first_group;
-  const auto group = raft_.create_group(info.group, self(), configuration_of(info), *host.replica,
-                                        is_younger ? multiraft::Origin::kNew : multiraft::Origin::kLost,
-                                        seat_of(info, self()));
-  if (!group) {
+      own != nullptr && own->incarnation == node_.incarnation() && info.log_id >= own->first_log_id;
+  const auto created = raft_.create_replica(info.log_id, self(), configuration_of(info), *host.replica,
+                                            is_younger ? multiraft::Origin::kNew : multiraft::Origin::kLost,
+                                            membership_of(info, self()));
+  if (!created) {
     log(LogLevel::kError, "Partition {}-{} (group {}) is not served by this broker: {}; trying again",
-        topic.name, partition, info.group.value, group.error().message);
-    ensure_later(info.group, kUnreadableRetryUs);
+        topic.name, partition, info.log_id.value, created.error().message);
+    ensure_later(info.log_id, kUnreadableRetryUs);
     return Started::kKnown;
   }
-  const bool is_recovered = recovered_.erase(info.group) != 0;
-  host.replica->set_group(*group);
+  const bool is_recovered = recovered_.erase(info.log_id) != 0;
+  host.replica->set_replica(*created);
   host.replica->set_settings(settings);
-  hosts_.emplace(info.group, std::move(host));
+  hosts_.emplace(info.log_id, std::move(host));
   // The preferred leader of a new partition need not wait for the others to miss one.
   const bool is_alone = info.replicas.size() == 1;
   const bool is_preferred = !is_recovered && info.reassignments == 0 && info.replicas.front() == self();
-  if (is_alone || is_preferred) (*group)->campaign();
+  if (is_alone || is_preferred) (*created)->campaign();
   return is_recovered ? Started::kKnown : Started::kNew;
 }
 
 // Once, however often it fails or is asked for meanwhile.
-void ShardBroker::ensure_later(GroupId group, std::int64_t delay_us) {
-  if (!retries_.insert(group).second) return;
-  deadlines_.after(delay_us, [this, group] {
-    retries_.erase(group);
-    if (const auto ref = cluster_.partition(group))
+void ShardBroker::ensure_later(LogId log_id, std::int64_t delay_us) {
+  if (!retries_.insert(log_id).second) return;
+  deadlines_.after(delay_us, [this, log_id] {
+    retries_.erase(log_id);
+    if (const auto ref = cluster_.partition(log_id))
       ensure_partition(*ref->topic, ref->partition, metadata::topic_settings(ref->topic->configs));
   });
 }
 
-ShardBroker::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::int32_t partition,
-                                           GroupId group, const metadata::TopicSettings& settings) {
+ShardBroker::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::int32_t partition, LogId log_id,
+                                           const metadata::TopicSettings& settings) {
   TopicPartition name{topic.name, partition};
   Hosted hosted;
   if (topic.name == metadata::kGroupsTopic) {
-    hosted.replica = std::make_unique<CoordinatorHost>(*this, group, std::move(name), options().groups,
+    hosted.replica = std::make_unique<CoordinatorHost>(*this, log_id, std::move(name), options().groups,
                                                        Prng(prng_.next()));
   } else if (topic.name == metadata::kTransactionsTopic) {
-    hosted.replica = std::make_unique<TransactionHost>(*this, group, std::move(name));
+    hosted.replica = std::make_unique<TransactionHost>(*this, log_id, std::move(name));
   } else {
-    auto made = std::make_unique<PartitionHost>(*this, group, std::move(name), settings);
+    auto made = std::make_unique<PartitionHost>(*this, log_id, std::move(name), settings);
     hosted.partition = made.get();
     hosted.replica = std::move(made);
   }
@@ -222,33 +223,33 @@ ShardBroker::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::in
 }
 
 void ShardBroker::topic_deleted(const metadata::Topic& topic) {
-  std::vector<GroupId> groups;
-  for (const auto& partition : topic.partitions) groups.push_back(partition.group);
-  replica_work_.remove(std::move(groups));
-  for (const GroupId id : coordinators()) coordinator(id)->topic_deleted(topic.name, topic.id);
+  std::vector<LogId> log_ids;
+  for (const auto& partition : topic.partitions) log_ids.push_back(partition.log_id);
+  replica_work_.remove(std::move(log_ids));
+  for (const LogId id : coordinators()) coordinator(id)->topic_deleted(topic.name, topic.id);
 }
 
-void ShardBroker::remove_partition(GroupId group) {
-  raft_.forget_leader(group);
-  if (shard_of(group) == number_) drop_replica(group, kafka::ErrorCode::kUnknownTopicOrPartition);
+void ShardBroker::remove_partition(LogId log_id) {
+  raft_.forget_leader(log_id);
+  if (shard_of(log_id) == number_) drop_replica(log_id, kafka::ErrorCode::kUnknownTopicOrPartition);
 }
 
 // Deletes what this broker has of a partition.
-void ShardBroker::drop_replica(GroupId group, kafka::ErrorCode why) {
-  recovered_.erase(group);
-  auto host = hosts_.extract(group);
+void ShardBroker::drop_replica(LogId log_id, kafka::ErrorCode why) {
+  recovered_.erase(log_id);
+  auto host = hosts_.extract(log_id);
   if (host.empty()) {
     // Data of a partition that was not started; the store knows it as an orphan.
-    if (raft_.is_orphan(group)) raft_.remove_group(group);
+    if (raft_.is_orphan(log_id)) raft_.remove_replica(log_id);
     return;
   }
   host.mapped().replica->gone(why);
-  raft_.remove_group(group);
+  raft_.remove_replica(log_id);
 }
 
-void ShardBroker::leadership_changed(const multiraft::Leadership& news) {
+void ShardBroker::leadership_changed(const multiraft::Leadership& leadership) {
   // Whoever waits to read here may have to look elsewhere: the host knows when its own role changes.
-  if (std::ranges::binary_search(alive_, news.leader)) elections().led(news.group);
+  if (std::ranges::binary_search(alive_, leadership.leader)) elections().led(leadership.log_id);
 }
 
 }  // namespace kontiki::broker

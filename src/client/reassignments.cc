@@ -19,7 +19,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr int kWishSeconds = 15;  // a majority of the metadata's brokers has to agree
+constexpr int kReassignSeconds = 15;  // a majority of the metadata's brokers has to agree
 
 Failure refusal(const ReassignOptions& options, kafka::ErrorCode error,
                 const std::optional<std::string>& message) {
@@ -53,13 +53,13 @@ int run_topic_reassign(Io& io, const ReassignOptions& options) {
   if (!client) return fail(io, client.error());
   const std::size_t before = replicas_of(**client, options);
   kafka::AlterPartitionReassignmentsRequest request;
-  request.timeout_ms = (kWishSeconds - 2) * 1000;
+  request.timeout_ms = (kReassignSeconds - 2) * 1000;
   auto& topic = request.topics.emplace_back();
   topic.name = options.topic;
   auto& partition = topic.partitions.emplace_back();
   partition.partition_index = options.partition;
   if (!options.replicas.empty()) partition.replicas = options.replicas;
-  const auto answer = ask(**client, request, 0, kWishSeconds);
+  const auto answer = ask(**client, request, 0, kReassignSeconds);
   if (!answer || answer->responses.empty() || answer->responses.front().partitions.empty())
     return fail(io, unanswered(**client,
                                "no broker answered to the reassignment; ask `kontiki cluster` whether it "

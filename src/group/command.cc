@@ -63,7 +63,7 @@ void write(ByteWriter& out, const StageOffsets& command) {
   write_offsets(out, command.offsets);
 }
 void write(ByteWriter& out, const TellTransaction& command) {
-  write_news(out, command.news);
+  write_event(out, command.event);
 }
 void write(ByteWriter& out, const ChangeConsumers& command) {
   out.text(command.group);
@@ -137,7 +137,7 @@ bool read(ByteReader& in, StageOffsets& command) {
   return read_offsets(in, command.offsets);
 }
 bool read(ByteReader& in, TellTransaction& command) {
-  return read_news(in, command.news);
+  return read_event(in, command.event);
 }
 bool read(ByteReader& in, ChangeConsumers& command) {
   command.group = in.text();

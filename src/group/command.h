@@ -98,7 +98,7 @@ struct StageOffsets {
 
 // A transaction has begun or ended. At its end the offsets that it staged are committed, or forgotten.
 struct TellTransaction {
-  TransactionNews news;
+  TransactionEvent event;
   friend bool operator==(const TellTransaction&, const TellTransaction&) = default;
 };
 

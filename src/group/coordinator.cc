@@ -21,8 +21,7 @@ ListAnswer refused(const ListAnswer& answer, Error error) {
 
 }  // namespace
 
-// ---- the lead
-// -------------------------------------------------------------------------------------------------------
+// ---- the lead -------------------------------------------------------------------------------------------
 
 void Coordinator::become_leader(Term term, std::int64_t now_ms) {
   if (term <= newest_term_) return;  // given up before: commands of that time may still be on their way
@@ -102,8 +101,7 @@ void Coordinator::applied(const Entry& entry, std::int64_t now_ms) {
     settle(name);
 }
 
-// ---- groups and commands
-// --------------------------------------------------------------------------------------------
+// ---- groups and commands --------------------------------------------------------------------------------
 
 Error Coordinator::check_serving() const {
   if (serving_) return Error::kNone;
@@ -158,9 +156,9 @@ void Coordinator::propose(const std::optional<std::string>& group, const Command
   if (const auto* commit = std::get_if<CommitOffsets>(&command)) added.offsets = commit->offsets.size();
   if (const auto* stage = std::get_if<StageOffsets>(&command)) added.offsets = stage->offsets.size();
   const auto* told = std::get_if<TellTransaction>(&command);
-  if (told != nullptr && !told->news.is_begin() &&
-      groups_.transactions().judge(told->news) == Participation::Verdict::kNews)
-    ending_.insert(added.ending.emplace(told->news.producer, told->news.epoch));
+  if (told != nullptr && !told->event.is_begin() &&
+      groups_.transactions().judge(told->event) == Participation::Verdict::kNew)
+    ending_.insert(added.ending.emplace(told->event.producer, told->event.epoch));
   proposals_.push_back(added.payload);
   if (group) newest_[*group] = first_in_flight_ + in_flight_.size() - 1;
 }
@@ -186,8 +184,7 @@ void Coordinator::settle(const std::string& name) {
   if (first_ms != kNever) timers_.emplace(first_ms, name);
 }
 
-// ---- time
-// ----------------------------------------------------------------------------------------------------------
+// ---- time -----------------------------------------------------------------------------------------------
 
 std::int64_t Coordinator::next_deadline_ms() const {
   return timers_.empty() ? next_expiry_ms_ : std::min(next_expiry_ms_, timers_.begin()->first);

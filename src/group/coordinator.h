@@ -87,7 +87,7 @@ class Coordinator {
   // `creates`: it is now.
   void free_share_group(RequestToken token, const std::string& group, bool creates, std::int64_t now_ms);
   // A transaction in which offsets are committed has begun or ended. kCoordinatorNotAvailable: not yet.
-  void tell(RequestToken token, const TransactionNews& news);
+  void tell(RequestToken token, const TransactionEvent& event);
   // A topic was deleted; without an answer, and without effect where this replica does not lead.
   void delete_topic_offsets(const std::string& topic, const TopicId& id);
 

@@ -53,8 +53,7 @@ class Expiry {
 
 }  // namespace
 
-// ---- queries
-// --------------------------------------------------------------------------------------------------------
+// ---- queries --------------------------------------------------------------------------------------------
 
 const Group* Groups::find(std::string_view name) const {
   const auto it = groups_.find(name);
@@ -118,8 +117,7 @@ std::set<std::pair<std::string, TopicId>> Groups::topics() const {
   return topics;
 }
 
-// ---- the log
-// --------------------------------------------------------------------------------------------------------
+// ---- the log --------------------------------------------------------------------------------------------
 
 void Groups::apply(const Entry& entry) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
@@ -270,10 +268,10 @@ void Groups::execute(StageOffsets&& command) {
 }
 
 void Groups::execute(TellTransaction&& command) {
-  if (!transactions_.take(command.news) || command.news.is_begin()) return;
-  auto staged = staged_.extract(command.news.producer);
+  if (!transactions_.take(command.event) || command.event.is_begin()) return;
+  auto staged = staged_.extract(command.event.producer);
   if (staged.empty()) return;
-  const bool commits = command.news.kind == TransactionNews::Kind::kCommit;
+  const bool commits = command.event.kind == TransactionEvent::Kind::kCommit;
   for (auto& [name, offsets] : staged.mapped()) {
     bytes_ -= bytes_of_staged(name);
     for (auto& [partition, committed] : offsets) {

@@ -64,21 +64,21 @@ Error Coordinator::check_transaction(const CommitRequest::Transaction& transacti
   return is_open ? Error::kNone : Error::kInvalidTxnState;
 }
 
-void Coordinator::tell(RequestToken token, const TransactionNews& news) {
+void Coordinator::tell(RequestToken token, const TransactionEvent& event) {
   Error error = check_capacity();
   const Participation& known = groups_.transactions();
-  const auto verdict = known.judge(news);
-  const bool is_full = verdict == Participation::Verdict::kNews && news.is_begin() && known.is_full();
+  const auto verdict = known.judge(event);
+  const bool is_full = verdict == Participation::Verdict::kNew && event.is_begin() && known.is_full();
   if (error == Error::kNone && (verdict == Participation::Verdict::kNotYet || is_full)) {
     error = Error::kCoordinatorNotAvailable;
     // Opened by news that came very late: all have heard of its end before another one begins.
-    if (const auto left = known.left_open_before(news)) propose(std::nullopt, TellTransaction{*left});
+    if (const auto left = known.left_open_before(event)) propose(std::nullopt, TellTransaction{*left});
   }
   if (error != Error::kNone) return answers_.push_back({token, ErrorAnswer{error}});
   // Also what is known: who asks wants to be sure.
   std::vector<Answer> answers;
   answers.push_back({token, ErrorAnswer{}});
-  propose(std::nullopt, TellTransaction{news}, std::move(answers));
+  propose(std::nullopt, TellTransaction{event}, std::move(answers));
 }
 
 void Coordinator::commit_offsets(RequestToken token, const CommitRequest& request, std::int64_t now_ms) {

@@ -112,7 +112,7 @@ void show_cluster(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_groups", "Raft groups that this broker is a member of.", metrics.groups);
   page.gauge("kontiki_groups_in_doubt",
              "Raft groups whose data on this broker was damaged or lost, and is not repaired yet.",
-             metrics.groups_in_doubt);
+             metrics.replicas_in_doubt);
   page.gauge("kontiki_consumer_groups", "Consumer groups that this broker coordinates.",
              metrics.consumer_groups);
   page.gauge("kontiki_partitions_led", "Partitions that this broker leads.", metrics.partitions_led);

@@ -85,8 +85,7 @@ const char* to_string(Error error) {
   return "?";
 }
 
-// ---- queries
-// --------------------------------------------------------------------------------------------------------
+// ---- queries --------------------------------------------------------------------------------------------
 
 const Node* Cluster::node(NodeId id) const {
   const auto it = nodes_.find(id);
@@ -110,9 +109,9 @@ const Topic* Cluster::topic(const TopicId& id) const {
   return it == names_.end() ? nullptr : topic(it->second);
 }
 
-std::optional<PartitionRef> Cluster::partition(GroupId group) const {
-  const auto it = groups_.find(group);
-  if (it == groups_.end()) return std::nullopt;
+std::optional<PartitionRef> Cluster::partition(LogId log_id) const {
+  const auto it = places_.find(log_id);
+  if (it == places_.end()) return std::nullopt;
   return PartitionRef{topic(it->second.topic), it->second.partition};
 }
 
@@ -134,8 +133,7 @@ std::optional<Outcome> Cluster::outcome(const Uuid& token) const {
   return it == outcomes_.end() ? std::nullopt : std::optional(it->second);
 }
 
-// ---- the log
-// --------------------------------------------------------------------------------------------------------
+// ---- the log --------------------------------------------------------------------------------------------
 
 ApplyResult Cluster::apply(const Entry& entry) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
@@ -175,8 +173,7 @@ void Cluster::remember(const Uuid& token, const Outcome& outcome) {
   tokens_.pop_front();
 }
 
-// ---- cluster and nodes
-// ----------------------------------------------------------------------------------------------
+// ---- cluster and nodes ----------------------------------------------------------------------------------
 
 Error Cluster::check_command(const SetClusterId& command) const {
   if (command.id.is_zero()) return Error::kInvalidRequest;
@@ -224,7 +221,7 @@ void Cluster::execute(const RegisterNode& command, ApplyResult& result) {
   const auto [it, is_new] = nodes_.try_emplace(command.node.id);
   Node node = command.node;
   const bool same_folder = !is_new && it->second.incarnation == node.incarnation;
-  node.first_group = same_folder ? it->second.first_group : next_group_;
+  node.first_log_id = same_folder ? it->second.first_log_id : next_log_id_;
   if (it->second == node) return;
   it->second = node;
   result.changes.push_back(NodeChanged{command.node.id});
@@ -255,8 +252,7 @@ void Cluster::execute(const AllocateProducerIds& command, ApplyResult& result) {
   next_producer_id_ = next_producer_id_ + std::int64_t{command.count};
 }
 
-// ---- users
-// ----------------------------------------------------------------------------------------------------------
+// ---- users ----------------------------------------------------------------------------------------------
 
 Error Cluster::check_command(const SetUserCredentials& command) const {
   if (command.user.empty() || !is_short(command.user)) return Error::kInvalidCredential;
@@ -289,8 +285,7 @@ void Cluster::execute(const ChangeAcls& command, ApplyResult&) {
   for (const Acl& acl : command.add) acls_.add(acl);
 }
 
-// ---- levels and share groups
-// ----------------------------------------------------------------------------------------------------------
+// ---- levels and share groups ----------------------------------------------------------------------------
 
 Error Cluster::check_command(const RaiseLevel& command) const {
   return command.level > level_ ? Error::kNone : Error::kInvalidRequest;
@@ -317,8 +312,7 @@ void Cluster::execute(const SetGroupConfigs& command, ApplyResult&) {
     group_configs_[command.group] = std::move(configs);
 }
 
-// ---- topics
-// ---------------------------------------------------------------------------------------------------------
+// ---- topics ---------------------------------------------------------------------------------------------
 
 // `replication_factor` 0: any, the same for all.
 Error Cluster::check_replicas(const std::vector<Replicas>& partitions, std::size_t replication_factor) const {
@@ -331,7 +325,7 @@ Error Cluster::check_replicas(const std::vector<Replicas>& partitions, std::size
     for (const NodeId node : replicas)
       if (!nodes_.contains(node)) return Error::kInvalidAssignment;
   }
-  return groups_.size() + partitions.size() <= limits::kPartitionsMax ? Error::kNone : Error::kLimit;
+  return places_.size() + partitions.size() <= limits::kPartitionsMax ? Error::kNone : Error::kLimit;
 }
 
 Error Cluster::check_command(const CreateTopic& command) const {
@@ -360,8 +354,8 @@ Error Cluster::check_command(const DeleteTopic& command) const {
 void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
   const auto it = topics_.find(names_.at(command.id));
   for (const PartitionInfo& partition : it->second.partitions) {
-    groups_.erase(partition.group);
-    reassigning_.erase(partition.group);
+    places_.erase(partition.log_id);
+    reassigning_.erase(partition.log_id);
   }
   collisions_.erase(collision_key(it->first));
   names_.erase(command.id);
@@ -406,8 +400,8 @@ Topic& Cluster::topic_for_change(const TopicId& id) {
 
 void Cluster::add_partitions(Topic& topic, const std::vector<Replicas>& partitions) {
   for (const Replicas& replicas : partitions) {
-    topic.partitions.push_back({.group = next_group_, .replicas = replicas, .founders = replicas});
-    ++next_group_;
+    topic.partitions.push_back({.log_id = next_log_id_, .replicas = replicas, .founders = replicas});
+    ++next_log_id_;
   }
 }
 
@@ -415,8 +409,8 @@ void Cluster::index_topic(const Topic& topic) {
   names_[topic.id] = topic.name;
   collisions_[collision_key(topic.name)] = topic.name;
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-    groups_[topic.partitions[i].group] = {topic.id, static_cast<std::int32_t>(i)};
-    if (topic.partitions[i].reassignment) reassigning_.insert(topic.partitions[i].group);
+    places_[topic.partitions[i].log_id] = {topic.id, static_cast<std::int32_t>(i)};
+    if (topic.partitions[i].reassignment) reassigning_.insert(topic.partitions[i].log_id);
   }
 }
 

@@ -101,10 +101,10 @@ class Cluster {
   const std::map<std::string, Topic, std::less<>>& topics() const { return topics_; }  // by name
   const Topic* topic(std::string_view name) const;
   const Topic* topic(const TopicId& id) const;
-  std::optional<PartitionRef> partition(GroupId group) const;
+  std::optional<PartitionRef> partition(LogId log_id) const;
   const PartitionInfo* partition(std::string_view topic, std::int32_t partition) const;
   // Partitions for which other replicas are wished.
-  const std::set<GroupId>& reassigning() const { return reassigning_; }
+  const std::set<LogId>& reassigning() const { return reassigning_; }
   // Who clients may log in as, beside those that each broker is told of at its start.
   const std::map<std::string, ScramCredentials, std::less<>>& users() const { return users_; }
   const Acls& acls() const { return acls_; }
@@ -113,8 +113,8 @@ class Cluster {
   // Settings of share groups, by group; without those that have none of their own.
   const std::map<std::string, Configs, std::less<>>& group_configs() const { return group_configs_; }
   const Configs& configs_of_group(std::string_view group) const;
-  std::size_t partition_count() const { return groups_.size(); }  // of all topics
-  GroupId next_group() const { return next_group_; }
+  std::size_t partition_count() const { return places_.size(); }  // of all topics
+  LogId next_log_id() const { return next_log_id_; }
   ProducerId next_producer_id() const { return next_producer_id_; }
   // The outcome of a command that was applied with this token, while it is remembered.
   std::optional<Outcome> outcome(const Uuid& token) const;
@@ -187,7 +187,7 @@ class Cluster {
   Uuid cluster_id_;
   std::map<NodeId, Node> nodes_;
   std::map<std::string, Topic, std::less<>> topics_;
-  GroupId next_group_{1};  // Invariant: above every group ever given.
+  LogId next_log_id_{1};  // Invariant: above every group ever given.
   ProducerId next_producer_id_{0};
   std::deque<Uuid> tokens_;  // oldest first; bounded by limits::kMetadataTokensRemembered
   std::map<std::string, ScramCredentials, std::less<>>
@@ -201,8 +201,8 @@ class Cluster {
   std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_
   std::unordered_map<TopicId, std::string> names_;           // topic id -> name
   std::unordered_map<std::string, std::string> collisions_;  // name with '.' as '_' -> name
-  std::unordered_map<GroupId, Place> groups_;
-  std::set<GroupId> reassigning_;
+  std::unordered_map<LogId, Place> places_;
+  std::set<LogId> reassigning_;
 };
 
 }  // namespace kontiki::metadata

@@ -45,9 +45,10 @@ Replicas PartitionInfo::removing() const {
   return reassignment ? without(replicas, reassignment->target) : Replicas();
 }
 
-const Seat* PartitionInfo::seat(NodeId node) const {
-  const auto found = std::find_if(seats.begin(), seats.end(), [&](const Seat& s) { return s.node == node; });
-  return found == seats.end() ? nullptr : &*found;
+const Membership* PartitionInfo::membership(NodeId node) const {
+  const auto found = std::find_if(memberships.begin(), memberships.end(),
+                                  [&](const Membership& s) { return s.node == node; });
+  return found == memberships.end() ? nullptr : &*found;
 }
 
 const PartitionInfo* Cluster::partition(const TopicId& id, std::int32_t number) const {
@@ -82,11 +83,11 @@ void Cluster::execute(const ReassignPartition& command, ApplyResult& result) {
   }
   ++info.reassignments;
   for (const NodeId node : without(target, info.replicas))
-    info.seats.push_back({.node = node, .since = info.reassignments, .term = info.term});
+    info.memberships.push_back({.node = node, .since = info.reassignments, .term = info.term});
   const Replicas before = info.reassignment ? info.reassignment->before : info.replicas;
   info.replicas = both(target, info.replicas);
   info.reassignment = Reassignment{before, target};
-  reassigning_.insert(info.group);
+  reassigning_.insert(info.log_id);
 }
 
 Error Cluster::check_command(const FinishReassignment& command) const {
@@ -100,9 +101,10 @@ void Cluster::execute(const FinishReassignment& command, ApplyResult& result) {
   PartitionInfo& info = partition_for_change(command.id, command.partition);
   info.replicas = std::move(info.reassignment->target);
   info.reassignment.reset();
-  std::erase_if(info.seats, [&](const Seat& seat) { return !has(info.replicas, seat.node); });
+  std::erase_if(info.memberships,
+                [&](const Membership& membership) { return !has(info.replicas, membership.node); });
   info.term = std::max(info.term, command.term);
-  reassigning_.erase(info.group);
+  reassigning_.erase(info.log_id);
   result.changes.push_back(ReplicasChanged{command.id, command.partition});
 }
 

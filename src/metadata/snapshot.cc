@@ -23,11 +23,11 @@ constexpr std::uint16_t kVersionMax = kVersionOfLevels;
 void write_partition(ByteWriter& out, const PartitionInfo& partition) {
   write_replicas(out, partition.replicas);
   write_replicas(out, partition.founders);
-  out.fixed(static_cast<std::uint32_t>(partition.seats.size()));
-  for (const Seat& seat : partition.seats) {
-    out.fixed(seat.node.value);
-    out.fixed(seat.since);
-    out.fixed(seat.term.value);
+  out.fixed(static_cast<std::uint32_t>(partition.memberships.size()));
+  for (const Membership& membership : partition.memberships) {
+    out.fixed(membership.node.value);
+    out.fixed(membership.since);
+    out.fixed(membership.term.value);
   }
   out.fixed(partition.reassignments);
   out.fixed(partition.term.value);
@@ -40,18 +40,18 @@ void write_partition(ByteWriter& out, const PartitionInfo& partition) {
 void read_partition(ByteReader& in, PartitionInfo& partition) {
   partition.replicas = read_replicas(in);
   partition.founders = read_replicas(in);
-  partition.seats.resize(in.count(4 + 8 + 8));
-  for (Seat& seat : partition.seats) {
-    seat.node = NodeId(in.fixed<std::int32_t>());
-    seat.since = in.fixed<std::uint64_t>();
-    seat.term = Term(in.fixed<std::uint64_t>());
+  partition.memberships.resize(in.count(4 + 8 + 8));
+  for (Membership& membership : partition.memberships) {
+    membership.node = NodeId(in.fixed<std::int32_t>());
+    membership.since = in.fixed<std::uint64_t>();
+    membership.term = Term(in.fixed<std::uint64_t>());
   }
   partition.reassignments = in.fixed<std::uint64_t>();
   partition.term = Term(in.fixed<std::uint64_t>());
   if (in.fixed<std::uint8_t>() == 0) return;
-  Reassignment& wish = partition.reassignment.emplace();
-  wish.before = read_replicas(in);
-  wish.target = read_replicas(in);
+  Reassignment& reassignment = partition.reassignment.emplace();
+  reassignment.before = read_replicas(in);
+  reassignment.target = read_replicas(in);
 }
 
 // What a reassignment ends in must be a partition too.
@@ -70,7 +70,7 @@ void write_topic(ByteWriter& out, const Topic& topic) {
   write_configs(out, topic.configs);
   out.fixed(static_cast<std::uint32_t>(topic.partitions.size()));
   for (const PartitionInfo& partition : topic.partitions) {
-    out.fixed(partition.group.value);
+    out.fixed(partition.log_id.value);
     write_partition(out, partition);
   }
 }
@@ -83,7 +83,7 @@ Topic read_topic(ByteReader& in) {
   const std::size_t partitions = in.count(8 + 4);
   for (std::size_t i = 0; i < partitions && in.ok(); ++i) {
     PartitionInfo& partition = topic.partitions.emplace_back();
-    partition.group = GroupId(in.fixed<std::uint64_t>());
+    partition.log_id = LogId(in.fixed<std::uint64_t>());
     read_partition(in, partition);
   }
   return topic;
@@ -124,7 +124,7 @@ Slice Cluster::snapshot() const {
 void Cluster::write_state(ByteWriter& out) const {
   out.fixed(applied_.value);
   out.uuid(cluster_id_);
-  out.fixed(next_group_.value);
+  out.fixed(next_log_id_.value);
   out.fixed(next_producer_id_.value);
   out.fixed(static_cast<std::uint32_t>(nodes_.size()));
   for (const auto& [id, node] : nodes_) write_node(out, node);
@@ -169,7 +169,7 @@ Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
 bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
   applied_ = Index(in.fixed<std::uint64_t>());
   cluster_id_ = in.uuid();
-  next_group_ = GroupId(in.fixed<std::uint64_t>());
+  next_log_id_ = LogId(in.fixed<std::uint64_t>());
   next_producer_id_ = ProducerId(in.fixed<std::int64_t>());
   return read_nodes(in) && read_topics(in) && read_tokens(in) &&
          (version < kVersionOfUsers || read_users_and_endpoints(in)) &&
@@ -196,9 +196,9 @@ bool Cluster::read_topics(ByteReader& in) {
     if (!in.ok() || !is_valid_topic_name(topic.name) || topic.partitions.empty()) return false;
     if (names_.contains(topic.id) || collisions_.contains(collision_key(topic.name))) return false;
     for (const PartitionInfo& partition : topic.partitions) {
-      if (!is_sound(partition) || partition.group == kMetadataGroup || partition.group >= next_group_)
+      if (!is_sound(partition) || partition.log_id == kMetadataLog || partition.log_id >= next_log_id_)
         return false;
-      if (!groups_.try_emplace(partition.group).second) return false;
+      if (!places_.try_emplace(partition.log_id).second) return false;
     }
     index_topic(topic);
     std::string name = topic.name;

@@ -35,7 +35,7 @@ struct Node {
   std::string rack;                  // empty: none
   // Groups below are older than the data folder: what this node once had of them it may have forgotten. Given
   // by the cluster when the folder is registered.
-  GroupId first_group{0};
+  LogId first_log_id{0};
   std::optional<Endpoint> external =
       {};  // what clients of the external listener are told; none: as the others
 
@@ -49,11 +49,11 @@ using Replicas = std::vector<NodeId>;  // the first is the preferred leader
 bool has(const Replicas& replicas, NodeId node);
 
 // A replica that was not there when its partition was created.
-struct Seat {
+struct Membership {
   NodeId node;
   std::uint64_t since = 0;  // number of the reassignment that added it
   Term term;                // PartitionInfo::term at that time: where an empty replica starts
-  friend bool operator==(const Seat&, const Seat&) = default;
+  friend bool operator==(const Membership&, const Membership&) = default;
 };
 
 // A wish for other replicas that has not come true yet.
@@ -64,20 +64,20 @@ struct Reassignment {
 };
 
 struct PartitionInfo {
-  GroupId group;
+  LogId log_id;
   // Every node that may hold data: during a reassignment those wished, then those to be removed. Whoever is
   // not among them deletes what it has.
   Replicas replicas;
-  Replicas founders = {};           // the replicas at its creation: the group's first members
-  std::vector<Seat> seats = {};     // of the replicas that were added later
-  std::uint64_t reassignments = 0;  // so many were wished; the number of the newest
-  Term term = {};                   // in which the newest that came true was known to be committed
+  Replicas founders = {};                    // the replicas at its creation: the group's first members
+  std::vector<Membership> memberships = {};  // of the replicas that were added later
+  std::uint64_t reassignments = 0;           // so many were wished; the number of the newest
+  Term term = {};                            // in which the newest that came true was known to be committed
   std::optional<Reassignment> reassignment = {};
 
   const Replicas& target() const { return reassignment ? reassignment->target : replicas; }
   Replicas adding() const;    // wished, and not there before
   Replicas removing() const;  // not wished any more
-  const Seat* seat(NodeId node) const;
+  const Membership* membership(NodeId node) const;
   friend bool operator==(const PartitionInfo&, const PartitionInfo&) = default;
 };
 

@@ -15,8 +15,9 @@ namespace kontiki {
 // A broker (Kafka's node id, >= 0). Ids below -1 name the seed slots that vote in the metadata group:
 // see metadata/seeds.h. kNoNode means none.
 using NodeId = StrongId<struct NodeIdTag, std::int32_t>;
-// A raft group. 0 is the cluster metadata; ids are given by it, rising, never reused.
-using GroupId = StrongId<struct GroupIdTag, std::uint64_t>;
+// A raft log; files and metrics call it a group. Log 0 is the cluster's metadata, which gives out the other ids,
+// rising and never twice.
+using LogId = StrongId<struct LogIdTag, std::uint64_t>;
 using Term = StrongId<struct TermTag, std::uint64_t>;
 // Position in a raft log, from 1. 0 = before the first entry.
 using Index = StrongId<struct IndexTag, std::uint64_t>;
@@ -26,7 +27,7 @@ using ProducerId = StrongId<struct ProducerIdTag, std::int64_t>;
 using TopicId = Uuid;
 
 inline constexpr NodeId kNoNode{-1};
-inline constexpr GroupId kMetadataGroup{0};
+inline constexpr LogId kMetadataLog{0};
 inline constexpr ProducerId kNoProducer{-1};
 inline constexpr Offset kNoOffset{-1};
 

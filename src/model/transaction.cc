@@ -29,72 +29,72 @@ T get(Bytes bytes, std::size_t at) {
 
 }  // namespace
 
-void write_news(ByteWriter& out, const TransactionNews& news) {
-  out.fixed(static_cast<std::uint8_t>(news.kind));
-  out.fixed(news.producer.value);
-  out.fixed(news.epoch);
-  out.fixed(news.number);
-  out.fixed(news.coordinator_epoch);
+void write_event(ByteWriter& out, const TransactionEvent& event) {
+  out.fixed(static_cast<std::uint8_t>(event.kind));
+  out.fixed(event.producer.value);
+  out.fixed(event.epoch);
+  out.fixed(event.number);
+  out.fixed(event.coordinator_epoch);
 }
 
-bool read_news(ByteReader& in, TransactionNews& news) {
+bool read_event(ByteReader& in, TransactionEvent& event) {
   const auto kind = in.fixed<std::uint8_t>();
-  news.kind = static_cast<TransactionNews::Kind>(kind);
-  news.producer = ProducerId(in.fixed<std::int64_t>());
-  news.epoch = in.fixed<std::int16_t>();
-  news.number = in.fixed<std::uint64_t>();
-  news.coordinator_epoch = in.fixed<std::int32_t>();
+  event.kind = static_cast<TransactionEvent::Kind>(kind);
+  event.producer = ProducerId(in.fixed<std::int64_t>());
+  event.epoch = in.fixed<std::int16_t>();
+  event.number = in.fixed<std::uint64_t>();
+  event.coordinator_epoch = in.fixed<std::int32_t>();
   return in.ok() && kind >= 1 && kind <= 3;
 }
 
-Slice build_end_marker(const TransactionNews& news, std::int64_t now_ms) {
+Slice build_end_marker(const TransactionEvent& event, std::int64_t now_ms) {
   std::string key;
   put(key, kMarkerVersion);
-  put(key, news.kind == TransactionNews::Kind::kCommit ? kCommitType : kAbortType);
+  put(key, event.kind == TransactionEvent::Kind::kCommit ? kCommitType : kAbortType);
   std::string value;
   put(value, kMarkerVersion);
-  put(value, news.coordinator_epoch);
-  put(value, news.number);
+  put(value, event.coordinator_epoch);
+  put(value, event.number);
   const RecordToBuild record{.key = std::move(key), .value = std::move(value), .timestamp_ms = now_ms};
-  return build_batch({&record, 1}, {.id = news.producer, .epoch = news.epoch, .base_sequence = -1},
+  return build_batch({&record, 1}, {.id = event.producer, .epoch = event.epoch, .base_sequence = -1},
                      kTransactionalBatch | kControlBatch);
 }
 
-std::optional<TransactionNews> read_end_marker(const RecordBatchView& batch) {
+std::optional<TransactionEvent> read_end_marker(const RecordBatchView& batch) {
   if (!batch.is_control()) return std::nullopt;
-  std::optional<TransactionNews> news;
+  std::optional<TransactionEvent> event;
   batch.for_each([&](const RecordBatchView::Record& record) {
     if (!record.key || !record.value) return false;
     if (record.key->size() != kKeyBytes || record.value->size() != kValueBytes) return false;
     const auto type = get<std::int16_t>(*record.key, 2);
     if (type != kAbortType && type != kCommitType) return false;
-    news = {.kind = type == kCommitType ? TransactionNews::Kind::kCommit : TransactionNews::Kind::kAbort,
-            .producer = batch.producer_id(),
-            .epoch = batch.producer_epoch(),
-            .number = get<std::uint64_t>(*record.value, 6),
-            .coordinator_epoch = get<std::int32_t>(*record.value, 2)};
+    event = {.kind = type == kCommitType ? TransactionEvent::Kind::kCommit : TransactionEvent::Kind::kAbort,
+             .producer = batch.producer_id(),
+             .epoch = batch.producer_epoch(),
+             .number = get<std::uint64_t>(*record.value, 6),
+             .coordinator_epoch = get<std::int32_t>(*record.value, 2)};
     return false;
   });
-  return news;
+  return event;
 }
 
-Participation::Verdict Participation::judge(const TransactionNews& news) const {
-  const Newest* newest = find(news.producer);
-  if (newest == nullptr) return Verdict::kNews;
-  if (news.number == newest->number)
-    return newest->is_open && !news.is_begin() ? Verdict::kNews : Verdict::kKnown;
-  if (news.number < newest->number) return Verdict::kKnown;
-  return newest->is_open ? Verdict::kNotYet : Verdict::kNews;
+Participation::Verdict Participation::judge(const TransactionEvent& event) const {
+  const Newest* newest = find(event.producer);
+  if (newest == nullptr) return Verdict::kNew;
+  if (event.number == newest->number)
+    return newest->is_open && !event.is_begin() ? Verdict::kNew : Verdict::kKnown;
+  if (event.number < newest->number) return Verdict::kKnown;
+  return newest->is_open ? Verdict::kNotYet : Verdict::kNew;
 }
 
-bool Participation::take(const TransactionNews& news) {
-  if (judge(news) != Verdict::kNews) return false;
-  Newest& newest = newest_[news.producer];
+bool Participation::take(const TransactionEvent& event) {
+  if (judge(event) != Verdict::kNew) return false;
+  Newest& newest = newest_[event.producer];
   ended_.erase(newest.place);
-  newest = {.epoch = news.epoch, .number = news.number, .is_open = news.is_begin()};
+  newest = {.epoch = event.epoch, .number = event.number, .is_open = event.is_begin()};
   if (newest.is_open) return true;
   newest.place = next_place_++;
-  ended_.emplace(newest.place, news.producer);
+  ended_.emplace(newest.place, event.producer);
   if (ended_.size() > limits::kTransactionsRemembered) {
     newest_.erase(ended_.begin()->second);
     ended_.erase(ended_.begin());
@@ -102,11 +102,11 @@ bool Participation::take(const TransactionNews& news) {
   return true;
 }
 
-std::optional<TransactionNews> Participation::left_open_before(const TransactionNews& news) const {
-  const Newest* newest = find(news.producer);
-  if (newest == nullptr || !newest->is_open || newest->number >= news.number) return std::nullopt;
-  TransactionNews end = news;
-  end.kind = TransactionNews::Kind::kAbort;
+std::optional<TransactionEvent> Participation::left_open_before(const TransactionEvent& event) const {
+  const Newest* newest = find(event.producer);
+  if (newest == nullptr || !newest->is_open || newest->number >= event.number) return std::nullopt;
+  TransactionEvent end = event;
+  end.kind = TransactionEvent::Kind::kAbort;
   end.number = newest->number;
   return end;
 }

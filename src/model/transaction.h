@@ -16,7 +16,7 @@
 namespace kontiki {
 
 // It may come late, again, or from a coordinator that was replaced: the number tells what is news.
-struct TransactionNews {
+struct TransactionEvent {
   enum class Kind : std::uint8_t { kBegin = 1, kCommit = 2, kAbort = 3 };  // never renumber
   Kind kind = Kind::kBegin;
   ProducerId producer = kNoProducer;
@@ -25,15 +25,15 @@ struct TransactionNews {
   std::int32_t coordinator_epoch = 0;
 
   bool is_begin() const { return kind == Kind::kBegin; }
-  friend bool operator==(const TransactionNews&, const TransactionNews&) = default;
+  friend bool operator==(const TransactionEvent&, const TransactionEvent&) = default;
 };
-void write_news(ByteWriter& out, const TransactionNews& news);
-bool read_news(ByteReader& in, TransactionNews& news);  // false on bytes that write_news() does not make
+void write_event(ByteWriter& out, const TransactionEvent& event);
+bool read_event(ByteReader& in, TransactionEvent& event);  // false on bytes that write_event() does not make
 
 // The control batch with one record (Kafka's EndTxnMarker, and our number behind it).
-Slice build_end_marker(const TransactionNews& news, std::int64_t now_ms);
+Slice build_end_marker(const TransactionEvent& event, std::int64_t now_ms);
 // None if the batch is no such marker.
-std::optional<TransactionNews> read_end_marker(const RecordBatchView& batch);
+std::optional<TransactionEvent> read_end_marker(const RecordBatchView& batch);
 
 // Participation: the newest transaction of each producer in which a raft group takes part. A function of the
 // news in its log. Bounded: of those that have ended, the ones that did so first are forgotten.
@@ -47,16 +47,16 @@ class Participation {
     friend bool operator==(const Newest&, const Newest&) = default;
   };
   enum class Verdict : std::uint8_t {
-    kNews,
+    kNew,
     kKnown,   // it stands in the log already, or is of an earlier transaction
     kNotYet,  // an earlier one is still open
   };
-  Verdict judge(const TransactionNews& news) const;
+  Verdict judge(const TransactionEvent& event) const;
   // The end of an earlier one that is open where `news` says that it cannot be; none if there is no such
   // thing.
-  std::optional<TransactionNews> left_open_before(const TransactionNews& news) const;
+  std::optional<TransactionEvent> left_open_before(const TransactionEvent& event) const;
   // From the log. False, and without effect, unless it is news.
-  bool take(const TransactionNews& news);
+  bool take(const TransactionEvent& event);
 
   const Newest* find(ProducerId producer) const;
   bool is_open(ProducerId producer, std::int16_t epoch) const;

@@ -7,46 +7,46 @@
 namespace kontiki::multiraft {
 namespace {
 
-// Applied of a group in one go; then others get their turn. What stands in segments may have to come from the
+// Applied of a replica in one go; then others get their turn. What stands in segments may have to come from the
 // device, and everything else on the shard, heartbeats included, waits meanwhile: of that, it is for all
-// groups together.
+// replicas together.
 constexpr std::size_t kApplyBytes = 4u << 20;
 
 }  // namespace
 
-void Applier::notify(Group& group) {
-  if (!group.state.notified) notified_.push_back(group.id());
-  group.state.notified = true;
+void Applier::notify(Replica& replica) {
+  if (!replica.state.notified) notified_.push_back(replica.id());
+  replica.state.notified = true;
   shard_.loop.schedule_turn();
 }
 
-// What is left for later turns: groups that got nothing in this one go first, and before all others those
+// What is left for later turns: replicas that got nothing in this one go first, and before all others those
 // that are led here, since clients wait for them.
 void Applier::deliver_notices() {
   reader_.refill(kApplyBytes);
-  std::vector<GroupId> served;
-  std::size_t left = shard_.options.groups_at_once;
-  for (GroupId id : std::exchange(notified_, {})) {
-    Group* group = shard_.find(id);
-    if (group == nullptr) continue;
+  std::vector<LogId> served;
+  std::size_t left = shard_.options.replicas_at_once;
+  for (LogId id : std::exchange(notified_, {})) {
+    Replica* replica = shard_.find(id);
+    if (replica == nullptr) continue;
     if (left == 0) {
       notified_.push_back(id);
       continue;
     }
-    const Index before = group->state.applied;
-    if (!group->state.apply_paused) deliver_notices(*group);
-    group = shard_.find(id);
-    if (group == nullptr) continue;
-    group->state.notified = !group->state.notices.empty() && !group->state.apply_paused;
-    if (group->state.notified) (group->state.applied == before ? notified_ : served).push_back(id);
-    if (!group->state.notified || group->state.applied != before) --left;
+    const Index before = replica->state.applied;
+    if (!replica->state.apply_paused) deliver_notices(*replica);
+    replica = shard_.find(id);
+    if (replica == nullptr) continue;
+    replica->state.notified = !replica->state.notices.empty() && !replica->state.apply_paused;
+    if (replica->state.notified) (replica->state.applied == before ? notified_ : served).push_back(id);
+    if (!replica->state.notified || replica->state.applied != before) --left;
   }
   notified_.insert(notified_.end(), served.begin(), served.end());
   if (notified_.empty()) return;
-  std::vector<GroupId> led, others;
-  for (GroupId id : notified_) {
-    const Group* group = shard_.find(id);
-    (group != nullptr && group->is_leader() ? led : others).push_back(id);
+  std::vector<LogId> led, others;
+  for (LogId id : notified_) {
+    const Replica* replica = shard_.find(id);
+    (replica != nullptr && replica->is_leader() ? led : others).push_back(id);
   }
   notified_ = std::move(led);
   notified_.insert(notified_.end(), others.begin(), others.end());
@@ -54,58 +54,58 @@ void Applier::deliver_notices() {
 }
 
 // As far as it goes in this turn.
-void Applier::deliver_notices(Group& group) {
-  while (!group.state.notices.empty()) {
-    if (const auto* range = std::get_if<raft::CommitRange>(&group.state.notices.front())) {
-      if (!apply(group, range->to)) return;
-      // Meanwhile the range may have grown, or the group been given up.
-      const auto* done = group.state.notices.empty()
+void Applier::deliver_notices(Replica& replica) {
+  while (!replica.state.notices.empty()) {
+    if (const auto* range = std::get_if<raft::CommitRange>(&replica.state.notices.front())) {
+      if (!apply(replica, range->to)) return;
+      // Meanwhile the range may have grown, or the replica been given up.
+      const auto* done = replica.state.notices.empty()
                              ? nullptr
-                             : std::get_if<raft::CommitRange>(&group.state.notices.front());
-      if (done != nullptr && done->to <= group.state.applied) group.state.notices.pop_front();
+                             : std::get_if<raft::CommitRange>(&replica.state.notices.front());
+      if (done != nullptr && done->to <= replica.state.applied) replica.state.notices.pop_front();
       continue;
     }
-    if (const auto* read = std::get_if<raft::ReadState>(&group.state.notices.front())) {
+    if (const auto* read = std::get_if<raft::ReadState>(&replica.state.notices.front())) {
       const std::uint64_t context = read->context;
-      group.state.notices.pop_front();
-      group.confirmed_or_not(context, true);
+      replica.state.notices.pop_front();
+      replica.confirmed_or_not(context, true);
       continue;
     }
-    const auto change = std::get<raft::RoleChange>(group.state.notices.front());
-    group.state.notices.pop_front();
+    const auto change = std::get<raft::RoleChange>(replica.state.notices.front());
+    replica.state.notices.pop_front();
     if (change.role != raft::Role::kLeader) {
-      group.state.proposed.clear();
-      group.state.proposed_bytes = 0;
-      shard_.leaders.withdraw(group.id());
-      group.refuse_reads();
+      replica.state.proposed.clear();
+      replica.state.proposed_bytes = 0;
+      shard_.leaders.withdraw(replica.id());
+      replica.refuse_reads();
     }
-    group.state.machine.role_changed(change);
+    replica.state.machine.role_changed(change);
     // The lead may have been lost again since: then this is no news, and its term would be a newer leader's.
-    if (change.role == raft::Role::kLeader && group.is_leader() && group.term() == change.term)
-      shard_.leaders.refresh_in_sync(group);
+    if (change.role == raft::Role::kLeader && replica.is_leader() && replica.term() == change.term)
+      shard_.leaders.refresh_in_sync(replica);
   }
 }
 
 // Applies the next entries up to `to`; true when all of them are applied.
-bool Applier::apply(Group& group, Index to) {
-  if (to <= group.state.applied) return true;
-  if (!reader_.may_read(group, group.state.applied + 1)) return false;
-  auto read = reader_.read(group, group.state.applied + 1, to, kApplyBytes);
+bool Applier::apply(Replica& replica, Index to) {
+  if (to <= replica.state.applied) return true;
+  if (!reader_.may_read(replica, replica.state.applied + 1)) return false;
+  auto read = reader_.read(replica, replica.state.applied + 1, to, kApplyBytes);
   if (!read) {
-    shard_.repairs.cannot_read(group, read.error());
-    if (!group.state.damaged) shard_.repairs.apply_later(group);
+    shard_.repairs.cannot_read(replica, read.error());
+    if (!replica.state.damaged) shard_.repairs.apply_later(replica);
     return false;
   }
-  group.state.machine.apply(*read);
-  group.state.applied = read->back().header.index;
+  replica.state.machine.apply(*read);
+  replica.state.applied = read->back().header.index;
   const std::int64_t now = shard_.clock.monotonic_us();
-  while (!group.state.proposed.empty() && group.state.proposed.front().last <= group.state.applied) {
-    commit_times_.record(now - group.state.proposed.front().at_us);
-    group.state.proposed_bytes -= group.state.proposed.front().bytes;
-    group.state.proposed.pop_front();
+  while (!replica.state.proposed.empty() && replica.state.proposed.front().last <= replica.state.applied) {
+    commit_times_.record(now - replica.state.proposed.front().at_us);
+    replica.state.proposed_bytes -= replica.state.proposed.front().bytes;
+    replica.state.proposed.pop_front();
   }
-  shard_.upkeep.count_applied(group, payload_bytes(*read));
-  return group.state.applied >= to;
+  shard_.upkeep.count_applied(replica, payload_bytes(*read));
+  return replica.state.applied >= to;
 }
 
 }  // namespace kontiki::multiraft

@@ -14,19 +14,19 @@ class Applier {
   explicit Applier(ShardParts& shard) : shard_(shard), reader_(shard) {}
 
   // The replica has notices for the next turn.
-  void notify(Group& group);
+  void notify(Replica& replica);
   // Once a turn.
   void deliver_notices();
   // From the proposal of an entry until it is applied.
   const Histogram& commit_times() const { return commit_times_; }
 
  private:
-  void deliver_notices(Group& group);
-  bool apply(Group& group, Index to);
+  void deliver_notices(Replica& replica);
+  bool apply(Replica& replica, Index to);
 
   ShardParts& shard_;
   LogReader reader_;
-  std::vector<GroupId> notified_;  // replicas with notices
+  std::vector<LogId> notified_;  // replicas with notices
   Histogram commit_times_;
 };
 

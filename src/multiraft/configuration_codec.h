@@ -1,4 +1,4 @@
-// How a group's configuration is written: in peer frames, as the payload of its entry, and beside the state
+// How a replica's configuration is written: in peer frames, as the payload of its entry, and beside the state
 // machine's state in a snapshot file (docs/format/configuration.md). Pure functions; the readers take hostile
 // bytes.
 #pragma once
@@ -24,7 +24,7 @@ Configuration read_configuration(ByteReader& in);  // unspecified unless in.ok()
 
 // The payload of an entry of EntryKind::kConfiguration.
 Slice encode_configuration(const Configuration& configuration);
-// None if it is damaged, of an unknown version, or no group can run on it.
+// None if it is damaged, of an unknown version, or no replica can run on it.
 std::optional<Configuration> decode_configuration(Bytes bytes);
 
 using Configurations = std::vector<std::pair<Index, Configuration>>;  // by index of their entries, rising

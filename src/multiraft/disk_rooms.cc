@@ -19,7 +19,7 @@ void DiskRooms::set(NodeId broker, DiskRoom room) {
   const bool is_served_otherwise = (before == DiskRoom::kNone) != (room == DiskRoom::kNone);
   const Peer* peer = broker == shard_.options.self ? nullptr : shard_.peers.of(broker);
   if (is_served_otherwise && peer != nullptr && peer->up() && !shard_.closed)
-    shard_.links.update_groups(*peer);
+    shard_.links.update_replicas(*peer);
 }
 
 DiskRoom DiskRooms::room_of(NodeId member) const {
@@ -28,8 +28,8 @@ DiskRoom DiskRooms::room_of(NodeId member) const {
   return known == room_.end() ? DiskRoom::kEnough : known->second;
 }
 
-bool DiskRooms::takes_messages(const Group& group, NodeId member) const {
-  return room_of(member) != DiskRoom::kNone || !group.state.machine.holds_messages();
+bool DiskRooms::takes_messages(const Replica& replica, NodeId member) const {
+  return room_of(member) != DiskRoom::kNone || !replica.state.machine.holds_messages();
 }
 
 // Leaves what stands before the first message.
@@ -42,27 +42,27 @@ void DiskRooms::drop_messages(raft::AppendRequest& request, std::vector<Entry>& 
 
 // A leader of an older version sends messages all the same, and one that has not heard yet. True if nothing
 // is left of this one: it is not answered, since the leader would send it again at once.
-bool DiskRooms::finds_no_room(const Group& group, GroupMessage& received) const {
+bool DiskRooms::finds_no_room(const Replica& replica, RaftMessage& received) const {
   auto* request = std::get_if<raft::AppendRequest>(&received.message.body);
   if (request == nullptr || request->count == 0) return false;
-  if (takes_messages(group, shard_.options.self) &&
-      !(shard_.store->waits_for_room() && group.state.machine.holds_messages()))
+  if (takes_messages(replica, shard_.options.self) &&
+      !(shard_.store->waits_for_room() && replica.state.machine.holds_messages()))
     return false;
   drop_messages(*request, received.entries);
-  const bool is_news = received.message.term != group.term() || received.message.from != group.leader();
+  const bool is_news = received.message.term != replica.term() || received.message.from != replica.leader();
   return request->count == 0 && !is_news;
 }
 
-bool DiskRooms::finds_room(Group& group) {
+bool DiskRooms::finds_room(Replica& replica) {
   if (room_.empty() && !shard_.store->waits_for_room()) return true;
   const auto takes_more = [&](NodeId member) {
-    if (member == group.core().self()) return room_of(member) == DiskRoom::kEnough;
+    if (member == replica.core().self()) return room_of(member) == DiskRoom::kEnough;
     const Peer* peer = shard_.peers.of(member);
     return peer != nullptr && peer->up() && room_of(member) == DiskRoom::kEnough;
   };
-  const bool is_majority = raft::is_quorum(group.core().configuration(), takes_more);
-  if (takes_more(group.core().self()) && !shard_.store->waits_for_room()) return is_majority;
-  if (is_majority) shard_.leaders.hand_over(group);
+  const bool is_majority = raft::is_quorum(replica.core().configuration(), takes_more);
+  if (takes_more(replica.core().self()) && !shard_.store->waits_for_room()) return is_majority;
+  if (is_majority) shard_.leaders.hand_over(replica);
   return false;
 }
 

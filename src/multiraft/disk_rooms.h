@@ -5,7 +5,7 @@
 
 #include "multiraft/disk_room.h"
 #include "multiraft/frame.h"
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <map>
 #include <vector>
@@ -18,12 +18,12 @@ class DiskRooms {
 
   void set(NodeId broker, DiskRoom room);
   DiskRoom room_of(NodeId member) const;
-  bool takes_messages(const Group& group, NodeId member) const;
+  bool takes_messages(const Replica& replica, NodeId member) const;
   static void drop_messages(raft::AppendRequest& request, std::vector<Entry>& entries);
   // On a follower.
-  bool finds_no_room(const Group& group, GroupMessage& received) const;
-  // On the leader: see Group::finds_room().
-  bool finds_room(Group& group);
+  bool finds_no_room(const Replica& replica, RaftMessage& received) const;
+  // On the leader: see Replica::finds_room().
+  bool finds_room(Replica& replica);
 
  private:
   ShardParts& shard_;

@@ -13,17 +13,17 @@ namespace kontiki::multiraft {
 
 class EarlyMessages {
  public:
-  void keep(GroupMessage message, std::int64_t now_us);
-  std::vector<GroupMessage> take(GroupId id);
+  void keep(RaftMessage message, std::int64_t now_us);
+  std::vector<RaftMessage> take(LogId id);
   void forget(const Peer& peer);
   void expire(std::int64_t now_us);
 
  private:
   struct Early {
-    std::vector<GroupMessage> messages;  // without entries
+    std::vector<RaftMessage> messages;  // without entries
     std::int64_t until_us = 0;
   };
-  std::unordered_map<GroupId, Early> early_;
+  std::unordered_map<LogId, Early> early_;
   std::size_t early_messages_ = 0;  // Invariant: the number of all messages in early_
 };
 

@@ -46,8 +46,8 @@ Founding::Founding(Node& node) : node_(node) {
     seeds_.push_back({.slot = peer.slot, .address = peer.address, .incarnation = std::nullopt});
 }
 
-void Founding::begin(GroupId group) {
-  group_ = group;
+void Founding::begin(LogId log_id) {
+  log_id_ = log_id;
   begun_ = true;
   advance();
 }
@@ -62,12 +62,12 @@ void Founding::met_cluster(const Uuid& id) {
   if (id.is_zero()) return;
   // Who has forgotten its cluster belongs to the first that greets it, never to two.
   if (!node_.options().may_found && node_.cluster_id_.is_zero()) node_.set_cluster_id(id);
-  if (!is_open() || !is_founding(group()->core().hard_state().doubt)) return;
+  if (!is_open() || !is_founding(replica()->core().hard_state().doubt)) return;
   lost_cluster_ = id;
   // From here on it is a doubt like any other. That is durable before anything that the others send: with it,
   // a restarted seed that hears nobody could take itself for the founder of what it has received.
-  Shard& shard = node_.shard(node_.shard_of(group_));
-  shard.parts().loop.step(*group(), raft::Founding{shard.parts().repairs.new_token(group_)});
+  Shard& shard = node_.shard(node_.shard_of(log_id_));
+  shard.parts().loop.step(*replica(), raft::Founding{shard.parts().repairs.new_token(log_id_)});
 }
 
 void Founding::told(NodeId slot, std::uint64_t token) {
@@ -78,7 +78,7 @@ void Founding::told(NodeId slot, std::uint64_t token) {
 
 std::vector<env::Address> Founding::unheard() {
   std::vector<env::Address> found;
-  if (!is_open() || !node_.options().may_found || !is_founding(group()->core().hard_state().doubt))
+  if (!is_open() || !node_.options().may_found || !is_founding(replica()->core().hard_state().doubt))
     return found;
   for (const Seed& seed : seeds_)
     if (!seed.incarnation) found.push_back(seed.address);
@@ -86,25 +86,25 @@ std::vector<env::Address> Founding::unheard() {
 }
 
 std::uint64_t Founding::token() {
-  const Group* group = this->group();
-  if (group == nullptr || !group->core().is_hard_state_durable()) return 0;
-  const std::uint64_t token = group->core().hard_state().doubt.token;
+  const Replica* replica = this->replica();
+  if (replica == nullptr || !replica->core().is_hard_state_durable()) return 0;
+  const std::uint64_t token = replica->core().hard_state().doubt.token;
   return token == kUnnamed ? 0 : token;
 }
 
-Group* Founding::group() {
-  return begun_ ? node_.shard(node_.shard_of(group_)).find(group_) : nullptr;
+Replica* Founding::replica() {
+  return begun_ ? node_.shard(node_.shard_of(log_id_)).find(log_id_) : nullptr;
 }
 
 bool Founding::is_open() {
-  const Group* group = this->group();
-  return group != nullptr && group->core().in_doubt();
+  const Replica* replica = this->replica();
+  return replica != nullptr && replica->core().in_doubt();
 }
 
 void Founding::advance() {
   if (!is_open()) {
     // Once all is applied that was committed when it was last here, the cluster's id with it.
-    const Group* known = is_whole_ ? nullptr : group();
+    const Replica* known = is_whole_ ? nullptr : replica();
     if (known == nullptr) return;
     const Index commit = known->core().commit();
     if (commit == Index(0) || known->applied() < commit) return;
@@ -112,31 +112,31 @@ void Founding::advance() {
     node_.server_->set_whole();
     return;
   }
-  Shard& shard = node_.shard(node_.shard_of(group_));
-  Group& group = *this->group();
-  if (!node_.options().may_found || !is_founding(group.core().hard_state().doubt)) return;
+  Shard& shard = node_.shard(node_.shard_of(log_id_));
+  Replica& replica = *this->replica();
+  if (!node_.options().may_found || !is_founding(replica.core().hard_state().doubt)) return;
   // Who has heard of a term has met others.
-  const bool had_time = !node_.options().listen || (ticks_ >= kTicksAlone && group.term() == Term(0));
+  const bool had_time = !node_.options().listen || (ticks_ >= kTicksAlone && replica.term() == Term(0));
   if (seeds_.empty() && !had_time) return;
-  if (group.core().hard_state().doubt.token == kUnnamed) {
+  if (replica.core().hard_state().doubt.token == kUnnamed) {
     std::vector<std::pair<NodeId, Uuid>> folders = {{node_.options().self_slot, node_.incarnation()}};
     for (const Seed& seed : seeds_) {
       if (!seed.incarnation) return;
       folders.emplace_back(seed.slot, *seed.incarnation);
     }
-    shard.parts().loop.step(group, raft::Founding{name_of(std::move(folders))});
+    shard.parts().loop.step(replica, raft::Founding{name_of(std::move(folders))});
   }
-  const std::uint64_t own = group.core().hard_state().doubt.token;
+  const std::uint64_t own = replica.core().hard_state().doubt.token;
   if (!seeds_.empty() && token() != own) return;  // not durable yet
   const bool agreed =
       std::all_of(seeds_.begin(), seeds_.end(), [&](const Seed& s) { return s.token == own; });
   if (!agreed) return;
-  shard.parts().loop.step(group, raft::Founded{own});
+  shard.parts().loop.step(replica, raft::Founded{own});
   is_whole_ = true;
   node_.server_->set_whole();
   const bool first = std::all_of(seeds_.begin(), seeds_.end(),
                                  [&](const Seed& s) { return node_.options().self_slot > s.slot; });
-  if (first) group.campaign();
+  if (first) replica.campaign();
 }
 
 void Founding::tick() {
@@ -145,12 +145,12 @@ void Founding::tick() {
     ticks_ = 0;
     return;
   }
-  Shard& shard = node_.shard(node_.shard_of(group_));
+  Shard& shard = node_.shard(node_.shard_of(log_id_));
   const std::string dir = node_.options().dir;
   const std::string kept = fmt::format(
       "{}/shard-{}{}", dir, shard.number(),
-      shard.parts().store->set_aside() ? std::string(".damaged") : fmt::format("/damaged/{}", group_.value));
-  const bool is_new = is_founding(group()->core().hard_state().doubt);
+      shard.parts().store->set_aside() ? std::string(".damaged") : fmt::format("/damaged/{}", log_id_.value));
+  const bool is_new = is_founding(replica()->core().hard_state().doubt);
   // Nobody will ever come. Only once the doubt is on the disk: the next start must know of it too.
   if (!node_.options().listen && !is_new && !shard.parts().store->has_staged())
     fatal(Reason::kDataDamaged,

@@ -1,8 +1,8 @@
 // Founding: the seeds of a new cluster agree that all of them are new, so that none can have forgotten a
-// vote. Each starts the metadata's group in doubt. The doubt is named by the data folders of all seeds, and
+// vote. Each starts the metadata's replica in doubt. The doubt is named by the data folders of all seeds, and
 // settled when every seed has sent the same name. See "Founding" in docs/design/membership-and-doubt.md.
 //
-// Owned by Node; runs on shard 0, where the group is. PeerServer reports peers to it, and Liveness asks it.
+// Owned by Node; runs on shard 0, where the replica is. PeerServer reports peers to it, and Liveness asks it.
 #pragma once
 
 #include "base/uuid.h"
@@ -16,7 +16,7 @@
 namespace kontiki::multiraft {
 
 class Node;
-class Group;
+class Replica;
 
 class Founding {
  public:
@@ -25,8 +25,8 @@ class Founding {
 
   explicit Founding(Node& node);
 
-  // The group, if this node has it; it may have been founded long ago.
-  void begin(GroupId group);
+  // The replica, if this node has it; it may have been founded long ago.
+  void begin(LogId log_id);
   // A seed has this data folder.
   void met(NodeId slot, const Uuid& incarnation);
   // Another broker belongs to a cluster. So that is there, and a seed without data has lost it.
@@ -47,13 +47,13 @@ class Founding {
     std::optional<Uuid> incarnation;
     std::uint64_t token = 0;
   };
-  Group* group();
+  Replica* replica();
   bool is_open();
   void advance();
 
   Node& node_;
   std::vector<Seed> seeds_;  // the others
-  GroupId group_ = GroupId(0);
+  LogId log_id_ = LogId(0);
   bool begun_ = false;
   bool is_whole_ = false;  // and the peer server was told so
   Uuid lost_cluster_;      // zero: none is known

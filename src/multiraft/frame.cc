@@ -5,7 +5,7 @@
 #include "base/limits.h"
 #include "multiraft/configuration_codec.h"
 #include "multiraft/frame_fields.h"
-#include "multiraft/group_messages.h"
+#include "multiraft/raft_messages.h"
 #include "raft/quorum.h"
 
 #include <utility>
@@ -17,7 +17,7 @@ enum class Type : std::uint8_t {
   kHello = 1,
   kHelloReply,
   kHeartbeat,
-  kGroupMessages,
+  kRaftMessages,
   kLeaderships,
   kSnapshotTransfer,
   kSnapshotDone,
@@ -58,14 +58,14 @@ struct FrameWriter {
     meta.fixed(f.founding);
     return Type::kHeartbeat;
   }
-  Type operator()(const GroupMessages& f) const {
-    write_group_messages(meta, f, payload);
-    return Type::kGroupMessages;
+  Type operator()(const RaftMessages& f) const {
+    write_raft_messages(meta, f, payload);
+    return Type::kRaftMessages;
   }
   Type operator()(const Leaderships& f) const {
-    meta.fixed(static_cast<std::uint32_t>(f.news.size()));
-    for (const Leadership& l : f.news) {
-      put(meta, l.group);
+    meta.fixed(static_cast<std::uint32_t>(f.leaderships.size()));
+    for (const Leadership& l : f.leaderships) {
+      put(meta, l.log_id);
       put(meta, l.term);
       put(meta, l.leader);
       put(meta, l.in_sync);
@@ -73,7 +73,7 @@ struct FrameWriter {
     return Type::kLeaderships;
   }
   Type operator()(const SnapshotTransfer& f) const {
-    put(meta, f.group);
+    put(meta, f.log_id);
     put(meta, f.from);
     put(meta, f.to);
     put(meta, f.term);
@@ -89,7 +89,7 @@ struct FrameWriter {
     return Type::kSnapshotTransfer;
   }
   Type operator()(const SnapshotWanted& f) const {
-    put(meta, f.group);
+    put(meta, f.log_id);
     put(meta, f.from);
     put(meta, f.to);
     meta.fixed(f.number);
@@ -97,7 +97,7 @@ struct FrameWriter {
     return Type::kSnapshotWanted;
   }
   Type operator()(const SnapshotDone& f) const {
-    put(meta, f.group);
+    put(meta, f.log_id);
     put(meta, f.from);
     put(meta, f.to);
     meta.fixed(f.number);
@@ -139,9 +139,9 @@ Hello take_hello(ByteReader& in) {
 // Entries' headers stand in the meta section, their bytes one after the other in `payload`.
 Leaderships take_leaderships(ByteReader& in) {
   Leaderships f;
-  f.news.resize(in.count(8 + 8 + 4 + 4));
-  for (Leadership& l : f.news) {
-    l.group = take_group(in);
+  f.leaderships.resize(in.count(8 + 8 + 4 + 4));
+  for (Leadership& l : f.leaderships) {
+    l.log_id = take_log_id(in);
     l.term = take_term(in);
     l.leader = take_node(in);
     l.in_sync = read_nodes(in);
@@ -151,7 +151,7 @@ Leaderships take_leaderships(ByteReader& in) {
 
 SnapshotTransfer take_snapshot_transfer(ByteReader& in, const Slice& payload) {
   SnapshotTransfer f;
-  f.group = take_group(in);
+  f.log_id = take_log_id(in);
   f.from = take_node(in);
   f.to = take_node(in);
   f.term = take_term(in);
@@ -180,9 +180,9 @@ Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& pay
     }
     case Type::kHeartbeat:
       return Heartbeat{in.fixed<std::uint64_t>()};
-    case Type::kGroupMessages: {
-      GroupMessages f;
-      if (!read_group_messages(in, payload, f)) return unexpected(FrameError::kMalformed);
+    case Type::kRaftMessages: {
+      RaftMessages f;
+      if (!read_raft_messages(in, payload, f)) return unexpected(FrameError::kMalformed);
       return f;
     }
     case Type::kLeaderships:
@@ -194,7 +194,7 @@ Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& pay
     }
     case Type::kSnapshotWanted: {
       SnapshotWanted f;
-      f.group = take_group(in);
+      f.log_id = take_log_id(in);
       f.from = take_node(in);
       f.to = take_node(in);
       f.number = in.fixed<std::uint64_t>();
@@ -203,7 +203,7 @@ Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& pay
     }
     case Type::kSnapshotDone: {
       SnapshotDone f;
-      f.group = take_group(in);
+      f.log_id = take_log_id(in);
       f.from = take_node(in);
       f.to = take_node(in);
       f.number = in.fixed<std::uint64_t>();

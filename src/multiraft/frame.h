@@ -1,5 +1,5 @@
 // The peer protocol: the frames between brokers. Little-endian; exact bytes in docs/format/peer.md. A frame
-// carries the messages of many groups at once. The bytes of entries follow the frame's meta section unchanged
+// carries the messages of many replicas at once. The bytes of entries follow the frame's meta section unchanged
 // and are shared, not copied, on both sides. Frames come from the network: every length is checked before
 // use.
 #pragma once
@@ -37,7 +37,7 @@ struct Hello {
   Uuid incarnation;           // of the data folder
   std::uint64_t process = 0;  // differs for every start of the process
   std::uint64_t seeds_hash = 0;
-  std::uint32_t shard = 0;  // of the sender: whose groups' messages come on this link
+  std::uint32_t shard = 0;  // of the sender: whose replicas' messages come on this link
   // Where it is reached, if it is no seed.
   env::Address address = {};
 };
@@ -48,24 +48,23 @@ struct HelloReply {
   std::string reason;  // why it was refused
 };
 struct Heartbeat {
-  std::uint64_t founding =
-      0;  // what the sender calls the founding of the group of all seeds; 0 = nothing yet
+  std::uint64_t founding = 0;  // what the sender calls the founding of the log of all seeds; 0 = nothing yet
 };
 // A raft message and the entries that an AppendRequest among them names.
-struct GroupMessage {
-  GroupId group;
+struct RaftMessage {
+  LogId log_id;
   raft::Message message;
   std::vector<Entry> entries;
 };
-struct GroupMessages {
-  std::vector<GroupMessage> messages;
+struct RaftMessages {
+  std::vector<RaftMessage> messages;
 };
 struct Leaderships {
-  std::vector<Leadership> news;
+  std::vector<Leadership> leaderships;
 };
 // A piece of the state that a member needs whose next entry lies before the log's start.
 struct SnapshotTransfer {
-  GroupId group;
+  LogId log_id;
   NodeId from;
   NodeId to;
   Term term;       // the leader's
@@ -79,14 +78,14 @@ struct SnapshotTransfer {
 };
 // The answer to every piece but the last.
 struct SnapshotWanted {
-  GroupId group;
+  LogId log_id;
   NodeId from;
   NodeId to;
   std::uint64_t number = 0;
   std::uint64_t at = 0;  // where the next piece begins
 };
 struct SnapshotDone {
-  GroupId group;
+  LogId log_id;
   NodeId from;
   NodeId to;
   std::uint64_t number = 0;
@@ -101,7 +100,7 @@ struct Answer {
   Slice answer;
 };
 
-using Frame = std::variant<Hello, HelloReply, Heartbeat, GroupMessages, Leaderships, SnapshotTransfer,
+using Frame = std::variant<Hello, HelloReply, Heartbeat, RaftMessages, Leaderships, SnapshotTransfer,
                            SnapshotDone, Call, Answer, SnapshotWanted>;
 
 // The frame as pieces to send, header included.

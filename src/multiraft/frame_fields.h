@@ -15,8 +15,8 @@ namespace kontiki::multiraft {
 inline void put(ByteWriter& out, NodeId node) {
   out.fixed(node.value);
 }
-inline void put(ByteWriter& out, GroupId group) {
-  out.fixed(group.value);
+inline void put(ByteWriter& out, LogId log_id) {
+  out.fixed(log_id.value);
 }
 inline void put(ByteWriter& out, Term term) {
   out.fixed(term.value);
@@ -31,8 +31,8 @@ inline void put(ByteWriter& out, bool v) {
 inline NodeId take_node(ByteReader& in) {
   return NodeId(in.fixed<std::int32_t>());
 }
-inline GroupId take_group(ByteReader& in) {
-  return GroupId(in.fixed<std::uint64_t>());
+inline LogId take_log_id(ByteReader& in) {
+  return LogId(in.fixed<std::uint64_t>());
 }
 inline Term take_term(ByteReader& in) {
   return Term(in.fixed<std::uint64_t>());

@@ -1,4 +1,4 @@
-// LeaderTable: the leader of each group, as far as this shard knows. Every leader announces itself to every
+// LeaderTable: the leader of each log, as far as this shard knows. Every leader announces itself to every
 // broker, so that any broker can answer Kafka's Metadata. One copy per shard; announcements of an older term
 // are dropped.
 #pragma once
@@ -12,7 +12,7 @@
 namespace kontiki::multiraft {
 
 struct Leadership {
-  GroupId group;
+  LogId log_id;
   Term term;
   NodeId leader = kNoNode;
   std::vector<NodeId> in_sync;  // replicas that keep up with the leader, itself included; sorted
@@ -22,20 +22,20 @@ struct Leadership {
 class LeaderTable {
  public:
   // True if this was news.
-  bool update(const Leadership& news) {
-    auto& known = table_[news.group];
-    if (news.term < known.term || (news.term == known.term && known == news)) return false;
-    known = news;
+  bool update(const Leadership& leadership) {
+    auto& known = table_[leadership.log_id];
+    if (leadership.term < known.term || (leadership.term == known.term && known == leadership)) return false;
+    known = leadership;
     return true;
   }
-  const Leadership* find(GroupId group) const {
-    const auto at = table_.find(group);
+  const Leadership* find(LogId log_id) const {
+    const auto at = table_.find(log_id);
     return at == table_.end() ? nullptr : &at->second;
   }
-  void forget(GroupId group) { table_.erase(group); }
+  void forget(LogId log_id) { table_.erase(log_id); }
 
  private:
-  std::unordered_map<GroupId, Leadership> table_;
+  std::unordered_map<LogId, Leadership> table_;
 };
 
 }  // namespace kontiki::multiraft

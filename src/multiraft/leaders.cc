@@ -20,82 +20,82 @@ bool Leaders::keeps_up(const raft::PeerStatus& peer, std::int64_t lag_us) const 
          peer.lag_ticks * shard_.options.tick_us <= lag_us;
 }
 
-// Announces the group if this node leads it and its set of replicas in step has changed.
-void Leaders::refresh_in_sync(Group& group) {
-  const Leadership* known = table_.find(group.id());
-  Leadership news{group.id(), group.term(), shard_.options.self, {shard_.options.self}};
-  for (const raft::PeerStatus& peer : group.core().peers()) {
+// Announces the replica if this node leads it and its set of replicas in step has changed.
+void Leaders::refresh_in_sync(Replica& replica) {
+  const Leadership* known = table_.find(replica.id());
+  Leadership leadership{replica.id(), replica.term(), shard_.options.self, {shard_.options.self}};
+  for (const raft::PeerStatus& peer : replica.core().peers()) {
     const NodeId broker = shard_.peers.broker_of(peer.peer);
-    if (broker == kNoNode || !group.core().configuration().is_voter(peer.peer)) continue;
+    if (broker == kNoNode || !replica.core().configuration().is_voter(peer.peer)) continue;
     const bool is_in_step = known != nullptr && std::ranges::binary_search(known->in_sync, broker);
-    if (keeps_up(peer, is_in_step ? kOutOfStepUs : kInStepUs)) news.in_sync.push_back(broker);
+    if (keeps_up(peer, is_in_step ? kOutOfStepUs : kInStepUs)) leadership.in_sync.push_back(broker);
   }
-  std::sort(news.in_sync.begin(), news.in_sync.end());
-  if (known == nullptr || (known->term <= news.term && *known != news)) announce(news);
+  std::sort(leadership.in_sync.begin(), leadership.in_sync.end());
+  if (known == nullptr || (known->term <= leadership.term && *known != leadership)) announce(leadership);
 }
 
-// This node leads the group no more: neither it nor its peers may tell clients that it does. Whoever is cut
+// This node leads the log no more: neither it nor its peers may tell clients that it does. Whoever is cut
 // off from the next leader hears of no other, and clients that ask there would be sent here again and again.
-void Leaders::withdraw(GroupId group) {
-  const Leadership* known = table_.find(group);
+void Leaders::withdraw(LogId log_id) {
+  const Leadership* known = table_.find(log_id);
   if (known == nullptr || known->leader != shard_.options.self) return;
-  announce({group, known->term, kNoNode, {}});
+  announce({log_id, known->term, kNoNode, {}});
 }
 
-void Leaders::announce(const Leadership& news) {
-  learn_on_all(news);
-  to_announce_.push_back(news);
+void Leaders::announce(const Leadership& leadership) {
+  learn_on_all(leadership);
+  to_announce_.push_back(leadership);
   shard_.loop.schedule_turn();
 }
 
 void Leaders::send_announcements() {
-  const std::vector<Leadership> news = std::exchange(to_announce_, {});
-  for (const Peer& peer : shard_.peers.all()) send(peer.slot, news);
+  const std::vector<Leadership> leadership = std::exchange(to_announce_, {});
+  for (const Peer& peer : shard_.peers.all()) send(peer.slot, leadership);
 }
 
 void Leaders::send_all(NodeId slot) {
   std::vector<Leadership> all;
-  for (const auto& [id, group] : shard_.groups)
+  for (const auto& [id, replica] : shard_.replicas)
     if (const Leadership* known = table_.find(id);
-        known != nullptr && group->is_leader() && known->leader == shard_.options.self)
+        known != nullptr && replica->is_leader() && known->leader == shard_.options.self)
       all.push_back(*known);
   send(slot, all);
 }
 
 // Sends several frames, because the receiver handles each frame in one task.
-void Leaders::send(NodeId slot, std::span<const Leadership> news) {
-  while (!news.empty()) {
-    const auto next = news.first(std::min(news.size(), shard_.options.groups_at_once));
+void Leaders::send(NodeId slot, std::span<const Leadership> leadership) {
+  while (!leadership.empty()) {
+    const auto next = leadership.first(std::min(leadership.size(), shard_.options.replicas_at_once));
     shard_.transport.send_frame(slot, Leaderships{{next.begin(), next.end()}});
-    news = news.subspan(next.size());
+    leadership = leadership.subspan(next.size());
   }
 }
 
-void Leaders::learn_on_all(const Leadership& news) {
+void Leaders::learn_on_all(const Leadership& leadership) {
   for (std::size_t i = 0; i < shard_.node.shard_count(); ++i) {
     if (i == shard_.number) continue;
     ShardParts& other = shard_.node.shard(i).parts();
-    other.executor.post([&other, news] { other.leaders.learn(news); });
+    other.executor.post([&other, leadership] { other.leaders.learn(leadership); });
   }
-  learn(news);
+  learn(leadership);
 }
 
-void Leaders::announced(const std::vector<Leadership>& news) {
-  for (const Leadership& one : news) learn(one);
+void Leaders::announced(const std::vector<Leadership>& leadership) {
+  for (const Leadership& one : leadership) learn(one);
 }
 
-void Leaders::learn(const Leadership& news) {
-  if (table_.update(news)) shard_.events.leadership_changed(shard_.number, news);
+void Leaders::learn(const Leadership& leadership) {
+  if (table_.update(leadership)) shard_.events.leadership_changed(shard_.number, leadership);
 }
 
-// Whom it asks first differs by group, so that not all leads go to one peer, and from time to time, since one
+// Whom it asks first differs by replica, so that not all leads go to one peer, and from time to time, since one
 // may not take it.
-bool Leaders::hand_over(Group& group) {
-  const auto peers = group.core().peers();
-  const std::size_t first = group.id().value / shard_.node.shard_count() +
+bool Leaders::hand_over(Replica& replica) {
+  const auto peers = replica.core().peers();
+  const std::size_t first = replica.id().value / shard_.node.shard_count() +
                             static_cast<std::size_t>(shard_.clock.monotonic_us() / kNextPeerUs);
   for (std::size_t i = 0; i < peers.size(); ++i)
-    if (group.transfer_leader(peers[(first + i) % peers.size()].peer)) return true;
+    if (replica.transfer_leader(peers[(first + i) % peers.size()].peer)) return true;
   return false;
 }
 
@@ -103,9 +103,9 @@ bool Leaders::hand_over(Group& group) {
 // would wait, for as long as it takes, once their backlog is as large as it may become.
 void Leaders::hand_over_stalled() {
   std::size_t count = 0;
-  for (auto& [id, group] : shard_.groups) {
-    if (!group->is_leader() || group->core().commit() <= group->core().persisted()) continue;
-    if (hand_over(*group)) ++count;
+  for (auto& [id, replica] : shard_.replicas) {
+    if (!replica->is_leader() || replica->core().commit() <= replica->core().persisted()) continue;
+    if (hand_over(*replica)) ++count;
   }
   if (count != 0)
     log(LogLevel::kWarning,
@@ -114,8 +114,8 @@ void Leaders::hand_over_stalled() {
 }
 
 // Whether a lead would be of use to this replica.
-bool Leaders::can_serve(const Group& group) const {
-  return !group.state.apply_paused && !shard_.loop.is_disk_stalled();
+bool Leaders::can_serve(const Replica& replica) const {
+  return !replica.state.apply_paused && !shard_.loop.is_disk_stalled();
 }
 
 }  // namespace kontiki::multiraft

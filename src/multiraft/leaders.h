@@ -2,9 +2,9 @@
 // announcements, and hands leadership over when another replica serves better. One of the ShardParts.
 #pragma once
 
-#include "multiraft/group.h"
 #include "multiraft/leader_table.h"
 #include "multiraft/options.h"
+#include "multiraft/replica.h"
 
 #include <cstdint>
 #include <span>
@@ -22,24 +22,24 @@ class Leaders {
   LeaderTable& table() { return table_; }
   // The peer takes entries as they come, and lacks none that is older than `lag_us`.
   bool keeps_up(const raft::PeerStatus& peer, std::int64_t lag_us) const;
-  void refresh_in_sync(Group& group);
-  void withdraw(GroupId group);
+  void refresh_in_sync(Replica& replica);
+  void withdraw(LogId log_id);
   // Once a turn.
   void send_announcements();
   // For a new link: announces every replica that leads here.
   void send_all(NodeId slot);
-  void announced(const std::vector<Leadership>& news);
+  void announced(const std::vector<Leadership>& leadership);
 
   // Returns false if no peer keeps up.
-  bool hand_over(Group& group);
+  bool hand_over(Replica& replica);
   void hand_over_stalled();
-  bool can_serve(const Group& group) const;
+  bool can_serve(const Replica& replica) const;
 
  private:
-  void announce(const Leadership& news);
-  void send(NodeId slot, std::span<const Leadership> news);
-  void learn_on_all(const Leadership& news);
-  void learn(const Leadership& news);
+  void announce(const Leadership& leadership);
+  void send(NodeId slot, std::span<const Leadership> leadership);
+  void learn_on_all(const Leadership& leadership);
+  void learn(const Leadership& leadership);
 
   ShardParts& shard_;
   LeaderTable table_;

@@ -16,23 +16,23 @@ constexpr std::int64_t kOwedBytesMax = 64 << 20;
 
 }  // namespace
 
-// What is written meanwhile is added to the bucket. Otherwise a group that is written to faster than the
+// What is written meanwhile is added to the bucket. Otherwise a replica that is written to faster than the
 // bucket fills up would leave its learners ever further behind.
-void LearnerBudget::add_proposed(const Group& group, std::span<const Entry> entries) {
-  const std::size_t learners = group.core().configuration().learners.size();
-  if (learners == 0 || group.id() == kMetadataGroup) return;
+void LearnerBudget::add_proposed(const Replica& replica, std::span<const Entry> entries) {
+  const std::size_t learners = replica.core().configuration().learners.size();
+  if (learners == 0 || replica.id() == kMetadataLog) return;
   const std::size_t bytes = payload_bytes(entries);
   if (learner_bytes_ < kOwedBytesMax) learner_bytes_ += static_cast<std::int64_t>(bytes * learners);
 }
 
 // The learners of the metadata are brokers that do not vote on it: they stay what they are, and must not wait
 // for what others are filled with.
-bool LearnerBudget::is_being_filled(const Group& group, NodeId peer) {
-  return group.id() != kMetadataGroup && Configuration::has(group.core().configuration().learners, peer);
+bool LearnerBudget::is_being_filled(const Replica& replica, NodeId peer) {
+  return replica.id() != kMetadataLog && Configuration::has(replica.core().configuration().learners, peer);
 }
 
-bool LearnerBudget::may_fill(const Group& group, NodeId peer) {
-  if (!is_being_filled(group, peer)) return true;
+bool LearnerBudget::may_fill(const Replica& replica, NodeId peer) {
+  if (!is_being_filled(replica, peer)) return true;
   const std::int64_t now = shard_.clock.monotonic_us();
   const auto rate =
       static_cast<std::int64_t>(shard_.options.learner_bytes_per_second / shard_.node.shard_count());
@@ -47,8 +47,8 @@ bool LearnerBudget::may_fill(const Group& group, NodeId peer) {
   return learner_bytes_ > 0;
 }
 
-void LearnerBudget::charge(const Group& group, NodeId peer, std::uint64_t bytes) {
-  if (is_being_filled(group, peer)) learner_bytes_ -= static_cast<std::int64_t>(bytes);
+void LearnerBudget::charge(const Replica& replica, NodeId peer, std::uint64_t bytes) {
+  if (is_being_filled(replica, peer)) learner_bytes_ -= static_cast<std::int64_t>(bytes);
 }
 
 }  // namespace kontiki::multiraft

@@ -2,7 +2,7 @@
 // a whole disk, and no client waits for it. One of the ShardParts.
 #pragma once
 
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <cstdint>
 #include <span>
@@ -13,13 +13,13 @@ class LearnerBudget {
  public:
   explicit LearnerBudget(ShardParts& shard) : shard_(shard) {}
 
-  void add_proposed(const Group& group, std::span<const Entry> entries);
+  void add_proposed(const Replica& replica, std::span<const Entry> entries);
   // Both do nothing for a voter.
-  bool may_fill(const Group& group, NodeId peer);
-  void charge(const Group& group, NodeId peer, std::uint64_t bytes);
+  bool may_fill(const Replica& replica, NodeId peer);
+  void charge(const Replica& replica, NodeId peer, std::uint64_t bytes);
 
  private:
-  static bool is_being_filled(const Group& group, NodeId peer);
+  static bool is_being_filled(const Replica& replica, NodeId peer);
 
   ShardParts& shard_;
   std::int64_t learner_bytes_ = 0;  // may be sent now; below 0: were sent in advance

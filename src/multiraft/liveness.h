@@ -1,9 +1,9 @@
-// Liveness: which other brokers answer. One heartbeat per pair of brokers and direction, however many groups
+// Liveness: which other brokers answer. One heartbeat per pair of brokers and direction, however many replicas
 // they share; any frame counts as one, and so does a part of a large one. A broken connection means "down" at
 // once; so does silence after `peer_silence_us`, and the hello of a new process. Runs on shard 0 and reports
-// to every shard, whose groups get PeerUp and PeerDown.
+// to every shard, whose replicas get PeerUp and PeerDown.
 //
-// Why groups need no heartbeats of their own: links keep order and lose nothing silently (transport.h). So a
+// Why replicas need no heartbeats of their own: links keep order and lose nothing silently (transport.h). So a
 // follower whose leader's broker lives has everything that the leader sent. A leader that stops leading says
 // so (NotLeader, or a vote in a newer term) over the same links. Whatever got lost, got lost with a link,
 // which is a PeerDown.

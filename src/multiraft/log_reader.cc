@@ -17,15 +17,15 @@ std::size_t payload_bytes(std::span<const Entry> entries) {
   return bytes;
 }
 
-bool LogReader::may_read(const Group& group, Index first) const {
-  return bytes_left_ > 0 || !shard_.may_wait_for_device(group, first);
+bool LogReader::may_read(const Replica& replica, Index first) const {
+  return bytes_left_ > 0 || !shard_.may_wait_for_device(replica, first);
 }
 
-Result<std::vector<Entry>, storage::Error> LogReader::read(const Group& group, Index first, Index last,
+Result<std::vector<Entry>, storage::Error> LogReader::read(const Replica& replica, Index first, Index last,
                                                            std::size_t bytes_max) {
-  if (!shard_.may_wait_for_device(group, first))
-    return shard_.store->read(group.id(), first, last, bytes_max);
-  auto read = shard_.store->read(group.id(), first, last, std::min(bytes_max, bytes_left_));
+  if (!shard_.may_wait_for_device(replica, first))
+    return shard_.store->read(replica.id(), first, last, bytes_max);
+  auto read = shard_.store->read(replica.id(), first, last, std::min(bytes_max, bytes_left_));
   const std::size_t bytes = std::max(kReadBytesMin, read ? payload_bytes(*read) : 0);
   bytes_left_ -= std::min(bytes_left_, bytes);
   return read;

@@ -2,7 +2,7 @@
 // included, so only such reads count. The Sender and the Applier each own one.
 #pragma once
 
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <span>
 #include <vector>
@@ -17,8 +17,8 @@ class LogReader {
 
   void refill(std::size_t bytes) { bytes_left_ = bytes; }
   bool has_budget() const { return bytes_left_ > 0; }
-  bool may_read(const Group& group, Index first) const;
-  Result<std::vector<Entry>, storage::Error> read(const Group& group, Index first, Index last,
+  bool may_read(const Replica& replica, Index first) const;
+  Result<std::vector<Entry>, storage::Error> read(const Replica& replica, Index first, Index last,
                                                   std::size_t bytes_max);
 
  private:

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/settled_clock.h"
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <cstdint>
 #include <unordered_map>
@@ -20,32 +20,32 @@ class LogUpkeep {
   // Once in each upkeep: fixes the time that retention uses until the next one.
   void read_clock(std::int64_t now_us) { retention_now_ms_ = now_us / 1000 + wall_ahead().expiring_ms; }
   // Visits the next replicas of the round.
-  void look_after_groups();
+  void visit_next_replicas();
 
   // A start would replay these bytes. Saves a snapshot when they are many.
-  void count_applied(Group& group, std::size_t bytes);
+  void count_applied(Replica& replica, std::size_t bytes);
   // A start need not replay the applied entries of this replica any more.
-  void forget_applied(Group& group);
-  void save_anew(Group& group, const storage::Error& error);
+  void forget_applied(Replica& replica);
+  void save_anew(Replica& replica, const storage::Error& error);
 
  private:
   // Returns false if nothing is new, or if the snapshot has to wait.
-  bool save_snapshot(Group& group);
-  bool is_snapshot_due(const Group& group) const;
-  bool retain(Group& group, bool may_save = true);
-  bool compact(Group& group, bool may_complete);
+  bool save_snapshot(Replica& replica);
+  bool is_snapshot_due(const Replica& replica) const;
+  bool retain(Replica& replica, bool may_save = true);
+  bool compact(Replica& replica, bool may_complete);
 
   ShardParts& shard_;
   SettledClock settled_clock_;
   std::int64_t retention_now_ms_ = 0;
-  std::vector<GroupId> upkeep_queue_;  // the rest of this round
+  std::vector<LogId> upkeep_queue_;  // the rest of this round
   bool first_round_ = true;
   std::size_t replay_bytes_ = 0;  // Invariant: the sum of bytes_since_snapshot of all replicas
   // Logs are compacted in turn. These logs wait until a whole round has started no compaction.
-  std::unordered_set<GroupId> had_compaction_;
+  std::unordered_set<LogId> had_compaction_;
   bool began_compaction_ = false;  // in this round
   // The compaction of these logs failed, and pauses until the given time.
-  std::unordered_map<GroupId, std::int64_t> compacted_from_us_;
+  std::unordered_map<LogId, std::int64_t> compacted_from_us_;
 };
 
 }  // namespace kontiki::multiraft

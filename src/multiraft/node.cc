@@ -127,8 +127,7 @@ NodeId Node::broker_of(NodeId member) const {
   return liveness_->broker_of(member);
 }
 
-// ---- calls between nodes
-// --------------------------------------------------------------------------------------------
+// ---- calls between nodes --------------------------------------------------------------------------------
 
 void Node::call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done) {
   const NodeId slot = liveness_->slot_of(node);

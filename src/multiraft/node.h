@@ -1,5 +1,5 @@
 // Node: the raft side of one broker: its shards, the peer listener, and the messages between brokers beside
-// raft (liveness, leader announcements, calls). The broker talks to groups through Shard and to other brokers
+// raft (liveness, leader announcements, calls). The broker talks to replicas through Shard and to other brokers
 // through Node.
 //
 // Owned by the broker. Built before the executors run; each Shard is then used on its own executor only.
@@ -39,14 +39,14 @@ class Node {
   const NodeOptions& options() const { return options_; }
   // Of this node's data: differs from any other node's, and from its own before any part of it was lost.
   const Uuid& incarnation() const { return incarnation_; }
-  // The group that all seeds begin together was created; see Origin::kFounding.
+  // The log that all seeds begin together was created; see Origin::kFounding.
   Founding& founding() { return *founding_; }
   std::size_t shard_count() const { return shards_.size(); }
   Shard& shard(std::size_t i) { return *shards_[i]; }
   // Callable from everywhere.
-  std::size_t shard_of(GroupId group) const { return static_cast<std::size_t>(group.value % shards_.size()); }
+  std::size_t shard_of(LogId log_id) const { return static_cast<std::size_t>(log_id.value % shards_.size()); }
 
-  // Begins to listen for peers (kAddressInUse...) and to connect to them. Call once the groups that exist are
+  // Begins to listen for peers (kAddressInUse...) and to connect to them. Call once the replicas that exist are
   // created.
   Result<void, env::NetworkError> start();
 

@@ -52,18 +52,18 @@ struct NodeOptions {
   std::string dir;               // data folder; shard i keeps its store in <dir>/shard-<i>
   std::uint64_t seed = 1;        // of every choice by chance
   storage::Options storage;
-  std::int64_t tick_us = 25'000;           // of raft groups that need ticks
+  std::int64_t tick_us = 25'000;           // of replicas that need ticks
   std::int64_t heartbeat_us = 100'000;     // between each pair of nodes
   std::int64_t peer_silence_us = 500'000;  // silent for so long = down
   std::int64_t upkeep_us = 1'000'000;      // retention and the store's upkeep
   std::int64_t clock_window_ms = 300'000;  // what the wall clock says counts once it has lasted for so long
   std::int64_t known_time_ms = 0;          // that an earlier run has settled for: settled_clock.h
-  // That one task of a shard deals with: heartbeats and all other groups' work run between two. A group takes
+  // That one task of a shard deals with: heartbeats and all other replicas' work run between two. A replica takes
   // some microseconds, and who is silent for peer_silence_us is given up.
-  std::size_t groups_at_once = 256;
+  std::size_t replicas_at_once = 256;
   std::size_t link_bytes_max =
       64u << 20;  // unsent to one peer by one shard; raft messages beyond are dropped
-  std::size_t uncommitted_bytes_max = 64u << 20;  // per group; proposals beyond get kBusy
+  std::size_t uncommitted_bytes_max = 64u << 20;  // per replica; proposals beyond get kBusy
   // To replicas that are being filled, all together; what is written meanwhile comes on top.
   std::size_t learner_bytes_per_second = 64u << 20;
   std::size_t snapshot_bytes = 64u << 20;  // state machines are saved after so many applied bytes
@@ -77,7 +77,7 @@ class NodeEvents {
  public:
   virtual ~NodeEvents() = default;
   // On every shard, for its copy of the table: a leader was announced.
-  virtual void leadership_changed(std::size_t shard, const Leadership& news) = 0;
+  virtual void leadership_changed(std::size_t shard, const Leadership& leadership) = 0;
   // On shard 0: a node came or went, or its broker id became known.
   virtual void nodes_changed() = 0;
   // On shard 0: another node calls. `reply` may be used later, once, on shard 0.

@@ -27,7 +27,7 @@ class PeerChanges {
     return changes_[number - first_].change;
   }
 
-  void wait(GroupId id) {
+  void wait(LogId id) {
     waiting_.push_back(id);
     ++came_;
   }
@@ -41,7 +41,7 @@ class PeerChanges {
   }
 
   bool all_delivered() const { return waiting_.empty(); }
-  GroupId next() const { return waiting_.front(); }
+  LogId next() const { return waiting_.front(); }
   // The next replica has got all changes, or is gone.
   void next_is_done() {
     waiting_.pop_front();
@@ -55,7 +55,7 @@ class PeerChanges {
     std::uint64_t until = 0;  // it is dropped when so many replicas are done
   };
   Queue<Kept> changes_;
-  Queue<GroupId> waiting_;
+  Queue<LogId> waiting_;
   std::uint32_t first_ = 0;  // number of the first of changes_
   std::uint64_t came_ = 0;   // calls of wait() since the start
 };

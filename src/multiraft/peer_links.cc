@@ -35,21 +35,21 @@ void PeerLinks::set_alive(NodeId slot, bool alive) {
 void PeerLinks::set_broker(NodeId slot, NodeId broker) {
   Peer* peer = shard_.peers.at(slot);
   peer->broker = broker;
-  // Groups whose members are named by broker id could not be told of it before.
+  // Replicas whose members are named by broker id could not be told of it before.
   if (peer->up()) changed(*peer, false);
 }
 
 void PeerLinks::changed(Peer& peer, bool was_up) {
   if (peer.up() == was_up || shard_.closed) return;
   if (!peer.up()) shard_.early.forget(peer);
-  update_groups(peer);
+  update_replicas(peer);
 }
 
 // A connection of the peer is new. What it had sent or been sent on the one before may be lost although the
 // node as a whole never was down, so whoever leads asks it anew how far it is.
 void PeerLinks::reconnected(NodeId slot) {
   const Peer* peer = shard_.peers.at(slot);
-  if (peer != nullptr && peer->up() && !shard_.closed) update_groups(*peer);
+  if (peer != nullptr && peer->up() && !shard_.closed) update_replicas(*peer);
 }
 
 // Nothing came for long: whatever its connections still hold will not arrive in time.
@@ -57,49 +57,49 @@ void PeerLinks::abandon(NodeId slot) {
   shard_.transport.abandon(slot, "silent for too long");
 }
 
-void PeerLinks::update_groups(const Peer& peer) {
+void PeerLinks::update_replicas(const Peer& peer) {
   const bool goes_on = !changes_.all_delivered();
-  for (auto& [id, group] : shard_.groups) {
-    if (!group->state.awaits_peer_changes) changes_.wait(id);
-    group->state.awaits_peer_changes = true;
+  for (auto& [id, replica] : shard_.replicas) {
+    if (!replica->state.awaits_peer_changes) changes_.wait(id);
+    replica->state.awaits_peer_changes = true;
   }
   changes_.add({.slot = peer.slot, .broker = peer.broker, .up = peer.up()});
-  if (Group* metadata = shard_.find(kMetadataGroup))
+  if (Replica* metadata = shard_.find(kMetadataLog))
     deliver_changes(*metadata);  // others wait for its leader
-  if (!goes_on) update_next_groups();
+  if (!goes_on) update_next_replicas();
 }
 
-void PeerLinks::update_next_groups() {
-  for (std::size_t left = shard_.options.groups_at_once; left > 0 && !changes_.all_delivered(); --left) {
-    if (Group* group = shard_.find(changes_.next())) {
-      group->state.awaits_peer_changes = false;
-      deliver_changes(*group);
+void PeerLinks::update_next_replicas() {
+  for (std::size_t left = shard_.options.replicas_at_once; left > 0 && !changes_.all_delivered(); --left) {
+    if (Replica* replica = shard_.find(changes_.next())) {
+      replica->state.awaits_peer_changes = false;
+      deliver_changes(*replica);
     }
     changes_.next_is_done();
   }
-  if (!changes_.all_delivered()) shard_.executor.post([this] { update_next_groups(); });
+  if (!changes_.all_delivered()) shard_.executor.post([this] { update_next_replicas(); });
 }
 
-// Before anything else that happens to the group since. Otherwise:
-//   1. the leader's node dies and is back, and the group has yet to hear of either;
-//   2. what the node says now arrives, and the group follows it;
+// Before anything else that happens to the replica since. Otherwise:
+//   1. the leader's node dies and is back, and the replica has yet to hear of either;
+//   2. what the node says now arrives, and the replica follows it;
 //   3. it hears that the node died, and gives up a leader that lives.
 // A leader may be no member: while it removes itself, or of a follower that has yet to hear of its own
 // addition.
-void PeerLinks::deliver_changes(Group& group) {
-  while (group.state.next_peer_change < changes_.end()) {
-    const PeerChange change = changes_.at(group.state.next_peer_change++);
+void PeerLinks::deliver_changes(Replica& replica) {
+  while (replica.state.next_peer_change < changes_.end()) {
+    const PeerChange change = changes_.at(replica.state.next_peer_change++);
     for (NodeId member : {change.slot, change.broker == change.slot ? kNoNode : change.broker}) {
       if (member == kNoNode) continue;
-      if (!group.core().configuration().is_member(member) && group.leader() != member) continue;
+      if (!replica.core().configuration().is_member(member) && replica.leader() != member) continue;
       // Pieces or answers may be lost. The core asks for the snapshot again.
-      shard_.transfers.cancel(group.id(), member);
+      shard_.transfers.cancel(replica.id(), member);
       if (change.up) {
-        shard_.loop.step_now(group, raft::PeerUp{member}, {});
+        shard_.loop.step_now(replica, raft::PeerUp{member}, {});
       } else {
-        shard_.loop.step_now(group, raft::PeerDown{member}, {});
+        shard_.loop.step_now(replica, raft::PeerDown{member}, {});
       }
-      if (group.is_leader()) shard_.leaders.refresh_in_sync(group);
+      if (replica.is_leader()) shard_.leaders.refresh_in_sync(replica);
     }
   }
 }
@@ -108,21 +108,21 @@ void PeerLinks::deliver_changes(Group& group) {
 //   1. a node is added while it is down;
 //   2. nothing breaks, since there was no connection, and nobody ever says PeerDown;
 //   3. the leader counts it as alive for ever: it neither steps down nor sends it anything when it comes.
-void PeerLinks::introduce_members(Group& group) {
-  if (group.core().configuration() == group.state.introduced) return;
-  const Configuration before = std::exchange(group.state.introduced, group.core().configuration());
-  const Configuration now = group.state.introduced;
+void PeerLinks::introduce_members(Replica& replica) {
+  if (replica.core().configuration() == replica.state.introduced) return;
+  const Configuration before = std::exchange(replica.state.introduced, replica.core().configuration());
+  const Configuration now = replica.state.introduced;
   for (const auto* members : {&now.voters, &now.outgoing, &now.learners})
     for (const NodeId member : *members) {
-      if (member == group.core().self() || before.is_member(member)) continue;
+      if (member == replica.core().self() || before.is_member(member)) continue;
       const Peer* peer = shard_.peers.of(member);
       if (peer != nullptr && peer->up()) {
-        shard_.loop.step(group, raft::PeerUp{member});
+        shard_.loop.step(replica, raft::PeerUp{member});
       } else {
-        shard_.loop.step(group, raft::PeerDown{member});
+        shard_.loop.step(replica, raft::PeerDown{member});
       }
     }
-  if (group.is_leader()) shard_.leaders.refresh_in_sync(group);
+  if (replica.is_leader()) shard_.leaders.refresh_in_sync(replica);
 }
 
 }  // namespace kontiki::multiraft

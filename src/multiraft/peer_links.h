@@ -2,9 +2,9 @@
 // One of the ShardParts.
 #pragma once
 
-#include "multiraft/group.h"
 #include "multiraft/peer_changes.h"
 #include "multiraft/peer_table.h"
+#include "multiraft/replica.h"
 
 namespace kontiki::multiraft {
 
@@ -22,15 +22,15 @@ class PeerLinks {
   void abandon(NodeId slot);
 
   // Queues the state of the peer for all replicas.
-  void update_groups(const Peer& peer);
-  void deliver_changes(Group& group);
+  void update_replicas(const Peer& peer);
+  void deliver_changes(Replica& replica);
   // A new replica needs no change before this number.
   std::uint32_t next_change() const { return changes_.end(); }
-  void introduce_members(Group& group);
+  void introduce_members(Replica& replica);
 
  private:
   void changed(Peer& peer, bool was_up);
-  void update_next_groups();
+  void update_next_replicas();
 
   ShardParts& shard_;
   PeerChanges changes_;

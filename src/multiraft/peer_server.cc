@@ -285,22 +285,23 @@ bool PeerServer::handle(Incoming& from, Frame&& frame) {
     return false;
   }
   heard(from);
-  if (auto* messages = std::get_if<GroupMessages>(&frame)) {
+  if (auto* messages = std::get_if<RaftMessages>(&frame)) {
     deliver(std::move(*messages), from.executor);
   } else if (auto* leaderships = std::get_if<Leaderships>(&frame)) {
     for (auto& shard : node_.shards_)
-      shard->executor().post(
-          [&shard = *shard, news = leaderships->news] { shard.parts().leaders.announced(news); });
+      shard->executor().post([&shard = *shard, leaderships = leaderships->leaderships] {
+        shard.parts().leaders.announced(leaderships);
+      });
   } else if (auto* snapshot = std::get_if<SnapshotTransfer>(&frame)) {
-    Shard& shard = node_.shard(node_.shard_of(snapshot->group));
+    Shard& shard = node_.shard(node_.shard_of(snapshot->log_id));
     shard.executor().post([&shard, snapshot = std::move(*snapshot)]() mutable {
       shard.parts().transfers.receive(std::move(snapshot));
     });
   } else if (auto* wanted = std::get_if<SnapshotWanted>(&frame)) {
-    Shard& shard = node_.shard(node_.shard_of(wanted->group));
+    Shard& shard = node_.shard(node_.shard_of(wanted->log_id));
     shard.executor().post([&shard, wanted = *wanted] { shard.parts().transfers.piece_wanted(wanted); });
   } else if (auto* done = std::get_if<SnapshotDone>(&frame)) {
-    Shard& shard = node_.shard(node_.shard_of(done->group));
+    Shard& shard = node_.shard(node_.shard_of(done->log_id));
     shard.executor().post([&shard, done = *done] { shard.parts().transfers.answered(done); });
   } else if (auto* call = std::get_if<Call>(&frame)) {
     node_.executors_[0]->post(
@@ -317,10 +318,10 @@ bool PeerServer::handle(Incoming& from, Frame&& frame) {
   return true;
 }
 
-void PeerServer::deliver(GroupMessages&& frame, std::size_t executor) {
-  std::vector<std::vector<GroupMessage>> by_shard(node_.shards_.size());
-  for (GroupMessage& message : frame.messages)
-    by_shard[node_.shard_of(message.group)].push_back(std::move(message));
+void PeerServer::deliver(RaftMessages&& frame, std::size_t executor) {
+  std::vector<std::vector<RaftMessage>> by_shard(node_.shards_.size());
+  for (RaftMessage& message : frame.messages)
+    by_shard[node_.shard_of(message.log_id)].push_back(std::move(message));
   for (std::size_t i = 0; i < by_shard.size(); ++i) {
     if (by_shard[i].empty()) continue;
     Shard& shard = *node_.shards_[i];

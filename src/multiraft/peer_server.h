@@ -58,7 +58,7 @@ class PeerServer {
   std::string objection(const Incoming& from, const Hello& hello) const;
   void heard(Incoming& from);
   bool handle(Incoming& from, Frame&& frame);
-  void deliver(GroupMessages&& messages, std::size_t executor);
+  void deliver(RaftMessages&& messages, std::size_t executor);
 
   Node& node_;
   std::unique_ptr<env::Listener> listener_;

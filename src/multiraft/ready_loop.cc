@@ -55,18 +55,18 @@ void ReadyLoop::flushed() {
 }
 
 void ReadyLoop::release_persisted() {
-  for (std::size_t left = shard_.options.groups_at_once; left > 0 && !persisted_.empty(); --left) {
+  for (std::size_t left = shard_.options.replicas_at_once; left > 0 && !persisted_.empty(); --left) {
     AfterPersist due = std::move(persisted_.front());
     persisted_.pop_front();
-    if (due.removed) shard_.leaving.erase(due.group);
-    Group* group = shard_.find(due.group);
-    if (group == nullptr) continue;
-    for (raft::Message& message : due.messages) shard_.sender.send(*group, std::move(message));
+    if (due.removed) shard_.leaving.erase(due.log_id);
+    Replica* replica = shard_.find(due.log_id);
+    if (replica == nullptr) continue;
+    for (raft::Message& message : due.messages) shard_.sender.send(*replica, std::move(message));
     if (due.snapshot) {
       if (Peer* peer = shard_.peers.of(due.snapshot->to))
         shard_.transport.send_frame(peer->slot, *due.snapshot);
     }
-    if (due.number != 0) step(*group, raft::Persisted{due.number});
+    if (due.number != 0) step(*replica, raft::Persisted{due.number});
   }
   schedule_turn();
   if (!persisted_.empty()) shard_.executor.post([this] { release_persisted(); });
@@ -81,91 +81,94 @@ bool ReadyLoop::is_disk_stalled() const {
 }
 
 // What comes from a node that is down is dropped. Otherwise:
-//   1. our link to the leader's node breaks, its groups hear PeerDown and forget their leader;
+//   1. our link to the leader's node breaks, its replicas hear PeerDown and forget their leader;
 //   2. an append that it sent before it died arrives, and they follow it again;
 //   3. nobody ever tells them that it is dead, and they wait for it for ever.
-void ReadyLoop::receive(std::vector<GroupMessage> messages) {
-  for (GroupMessage& message : messages) {
+void ReadyLoop::receive(std::vector<RaftMessage> messages) {
+  for (RaftMessage& message : messages) {
     const Peer* from = shard_.peers.of(message.message.from);
     if (from == nullptr || !from->up()) continue;
-    if (Group* group = shard_.find(message.group)) {
-      if (shard_.rooms.finds_no_room(*group, message)) continue;
+    if (Replica* replica = shard_.find(message.log_id)) {
+      if (shard_.rooms.finds_no_room(*replica, message)) continue;
       // The leader goes on after a moment.
-      if (std::holds_alternative<raft::TimeoutNow>(message.message.body) && !shard_.leaders.can_serve(*group))
+      if (std::holds_alternative<raft::TimeoutNow>(message.message.body) &&
+          !shard_.leaders.can_serve(*replica))
         continue;
-      step(*group, raft::Receive{std::move(message.message)}, message.entries);
+      step(*replica, raft::Receive{std::move(message.message)}, message.entries);
     } else {
       shard_.early.keep(std::move(message), shard_.clock.monotonic_us());
     }
   }
 }
 
-bool ReadyLoop::step(Group& group, raft::Event event, std::span<const Entry> entries) {
-  shard_.links.deliver_changes(group);
-  return step_now(group, event, entries);
+bool ReadyLoop::step(Replica& replica, raft::Event event, std::span<const Entry> entries) {
+  shard_.links.deliver_changes(replica);
+  return step_now(replica, event, entries);
 }
 
-bool ReadyLoop::step_now(Group& group, const raft::Event& event, std::span<const Entry> entries) {
-  if (group.state.damaged || shard_.closed) return false;
-  const bool doubtful = group.core().in_doubt();
+bool ReadyLoop::step_now(Replica& replica, const raft::Event& event, std::span<const Entry> entries) {
+  if (replica.state.damaged || shard_.closed) return false;
+  const bool doubtful = replica.core().in_doubt();
   effects_.clear();
-  group.state.core.step(event, effects_);
+  replica.state.core.step(event, effects_);
   const bool refused = effects_.refused;
-  carry_out(group, effects_, entries);
-  if (doubtful && !group.core().in_doubt())
-    log(LogLevel::kInfo, "group {}: this replica is sure of its data again", group.id().value);
+  carry_out(replica, effects_, entries);
+  if (doubtful && !replica.core().in_doubt())
+    log(LogLevel::kInfo, "group {}: this replica is sure of its data again", replica.id().value);
   // How much of each append went into its message lets the core plan the next one.
   bool is_held = false;
   for (std::size_t i = 0; i < filled_.size(); ++i) {
     is_held |= filled_[i].is_held;
     effects_.clear();
-    group.state.core.step(filled_[i], effects_);
-    carry_out(group, effects_, {});
+    replica.state.core.step(filled_[i], effects_);
+    carry_out(replica, effects_, {});
   }
   filled_.clear();
-  if (is_held && group.is_leader()) shard_.leaders.refresh_in_sync(group);  // no tick will
-  if (group.core().needs_tick()) shard_.ticker.set_active(group);
-  shard_.links.introduce_members(group);
+  if (is_held && replica.is_leader()) shard_.leaders.refresh_in_sync(replica);  // no tick will
+  if (replica.core().needs_tick()) shard_.ticker.set_active(replica);
+  shard_.links.introduce_members(replica);
   return !refused;
 }
 
-void ReadyLoop::carry_out(Group& group, raft::Effects& effects, std::span<const Entry> entries) {
-  if (effects.hard_state) shard_.store->set_hard_state(group.id(), *effects.hard_state);
-  if (effects.append) stage_append(group, *effects.append, entries);
+void ReadyLoop::carry_out(Replica& replica, raft::Effects& effects, std::span<const Entry> entries) {
+  if (effects.hard_state) shard_.store->set_hard_state(replica.id(), *effects.hard_state);
+  if (effects.append) stage_append(replica, *effects.append, entries);
   if (effects.needs_persist() || !effects.send_after_persist.empty()) {
     staged_.push_back(
-        {group.id(), effects.number, std::exchange(effects.send_after_persist, {}), std::nullopt, false});
+        {replica.id(), effects.number, std::exchange(effects.send_after_persist, {}), std::nullopt, false});
   }
-  for (raft::Message& message : effects.send_now) shard_.sender.send(group, std::move(message));
-  for (NodeId peer : effects.snapshot_needed) shard_.transfers.send(group, peer);
-  if (effects.role) group.state.notices.push_back(*effects.role);
+  for (raft::Message& message : effects.send_now) shard_.sender.send(replica, std::move(message));
+  for (NodeId peer : effects.snapshot_needed) shard_.transfers.send(replica, peer);
+  if (effects.role) replica.state.notices.push_back(*effects.role);
   if (effects.commit) {
-    shard_.store->set_committed(group.id(), effects.commit->to);
-    auto* last =
-        group.state.notices.empty() ? nullptr : std::get_if<raft::CommitRange>(&group.state.notices.back());
+    shard_.store->set_committed(replica.id(), effects.commit->to);
+    auto* last = replica.state.notices.empty()
+                     ? nullptr
+                     : std::get_if<raft::CommitRange>(&replica.state.notices.back());
     if (last != nullptr) {
       last->to = effects.commit->to;
     } else {
-      group.state.notices.push_back(*effects.commit);
+      replica.state.notices.push_back(*effects.commit);
     }
   }
   // After the commits that they are about.
-  for (const raft::ReadState& read : effects.read_states) group.state.notices.push_back(read);
-  if (!group.state.notices.empty()) shard_.applier.notify(group);
+  for (const raft::ReadState& read : effects.read_states) replica.state.notices.push_back(read);
+  if (!replica.state.notices.empty()) shard_.applier.notify(replica);
   schedule_turn();
 }
 
-void ReadyLoop::stage_append(Group& group, const raft::AppendRange& range, std::span<const Entry> entries) {
+void ReadyLoop::stage_append(Replica& replica, const raft::AppendRange& range,
+                             std::span<const Entry> entries) {
   using Source = raft::AppendRange::Source;
   if (range.source == Source::kTermStart || range.source == Source::kConfiguration) {
     const bool is_members = range.source == Source::kConfiguration;
     Entry entry;
     entry.header.index = range.first;
     entry.header.term = range.term;
-    entry.header.base_offset = shard_.store->next_offset(group.id());
+    entry.header.base_offset = shard_.store->next_offset(replica.id());
     entry.header.kind = is_members ? EntryKind::kConfiguration : EntryKind::kTermStart;
-    if (is_members) entry.payload = encode_configuration(group.core().configuration());
-    shard_.store->append(group.id(), std::span(&entry, 1));
+    if (is_members) entry.payload = encode_configuration(replica.core().configuration());
+    shard_.store->append(replica.id(), std::span(&entry, 1));
     return;
   }
   // Of what a message or proposal brought, the core wants [first, last]; the rest is there already.
@@ -175,14 +178,14 @@ void ReadyLoop::stage_append(Group& group, const raft::AppendRange& range, std::
   const auto count = static_cast<std::size_t>(range.last - range.first) + 1;
   entries = entries.subspan(skip, count);
   if (range.source == Source::kProposal) {
-    shard_.learners.add_proposed(group, entries);
+    shard_.learners.add_proposed(replica, entries);
     proposed_bytes_ += payload_bytes(entries);
   }
-  shard_.store->append(group.id(), entries);
+  shard_.store->append(replica.id(), entries);
 }
 
-void ReadyLoop::cancel_after_persist(GroupId id) {
-  const auto is_its = [&](const AfterPersist& due) { return due.group == id; };
+void ReadyLoop::cancel_after_persist(LogId id) {
+  const auto is_its = [&](const AfterPersist& due) { return due.log_id == id; };
   for (auto* waiting : {&staged_, &flushing_}) std::erase_if(*waiting, is_its);
   std::erase_if(persisted_, is_its);
 }

@@ -14,7 +14,7 @@
 
 #include "base/histogram.h"
 #include "multiraft/frame.h"
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <cstdint>
 #include <deque>
@@ -26,7 +26,7 @@ namespace kontiki::multiraft {
 
 // Work that waits until the next flush is durable.
 struct AfterPersist {
-  GroupId group;
+  LogId log_id;
   std::uint64_t number = 0;  // of the core's step; 0: none
   std::vector<raft::Message> messages;
   std::optional<SnapshotDone> snapshot;
@@ -37,16 +37,16 @@ class ReadyLoop {
  public:
   explicit ReadyLoop(ShardParts& shard) : shard_(shard) {}
 
-  void receive(std::vector<GroupMessage> messages);
+  void receive(std::vector<RaftMessage> messages);
   // Returns false if the core refuses the event. step() first delivers the PeerChanges that the core lacks.
-  bool step(Group& group, raft::Event event, std::span<const Entry> entries = {});
-  bool step_now(Group& group, const raft::Event& event, std::span<const Entry> entries);
+  bool step(Replica& replica, raft::Event event, std::span<const Entry> entries = {});
+  bool step_now(Replica& replica, const raft::Event& event, std::span<const Entry> entries);
   void schedule_turn();
   // The Sender reports how much of an append went into its message. The core gets that after the step.
   void report(const raft::Filled& filled) { filled_.push_back(filled); }
 
   void after_persist(AfterPersist due) { staged_.push_back(std::move(due)); }
-  void cancel_after_persist(GroupId id);
+  void cancel_after_persist(LogId id);
 
   // Bytes that were proposed on this shard and are not durable here yet.
   std::size_t unflushed_bytes() const { return proposed_bytes_ + flushing_bytes_; }
@@ -62,8 +62,8 @@ class ReadyLoop {
   void flush();
   void flushed();
   void release_persisted();
-  void carry_out(Group& group, raft::Effects& effects, std::span<const Entry> entries);
-  void stage_append(Group& group, const raft::AppendRange& range, std::span<const Entry> entries);
+  void carry_out(Replica& replica, raft::Effects& effects, std::span<const Entry> entries);
+  void stage_append(Replica& replica, const raft::AppendRange& range, std::span<const Entry> entries);
 
   ShardParts& shard_;
   raft::Effects effects_;               // scratch of step(), reused

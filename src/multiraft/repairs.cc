@@ -22,19 +22,19 @@ constexpr std::size_t kRefusedMax = 100;  // more places at once are no lost one
 // The log's start may have moved past what was asked: the core hears of that by LogStartMoved. A disk that
 // cannot read now (no descriptor left, say) may read later; what the checksums refuse is gone, and so is what
 // the device refuses for long.
-void Repairs::cannot_read(Group& group, const storage::Error& error) {
-  if (error.code == storage::ErrorCode::kNotFound || group.state.damaged) return;
+void Repairs::cannot_read(Replica& replica, const storage::Error& error) {
+  if (error.code == storage::ErrorCode::kNotFound || replica.state.damaged) return;
   const bool is_gone = error.code == storage::ErrorCode::kDamaged ||
                        error.code == storage::ErrorCode::kFormat ||
                        (error.code == storage::ErrorCode::kUnreadable && is_lost(*error.piece));
   // Who could not be missed at first leaves in its turn: see release_needed().
-  const bool may_leave = !needed_.contains(group.id());
-  if (is_gone && may_leave && can_be_missed(group)) return set_aside(group, error);
-  if (is_gone) needed_.try_emplace(group.id(), Needed{.lost = error});
+  const bool may_leave = !needed_.contains(replica.id());
+  if (is_gone && may_leave && can_be_missed(replica)) return set_aside(replica, error);
+  if (is_gone) needed_.try_emplace(replica.id(), Needed{.lost = error});
   const std::int64_t now = shard_.clock.monotonic_us();
   if (now - warned_of_reads_us_ < kWarnEachUs) return;
   warned_of_reads_us_ = now;
-  log(LogLevel::kWarning, "group {}: {}; {}", group.id().value, error.message,
+  log(LogLevel::kWarning, "group {}: {}; {}", replica.id().value, error.message,
       is_gone ? "the other replicas cannot do without this one now, which goes on with what it has"
               : "it may work again later");
 }
@@ -57,40 +57,40 @@ bool Repairs::is_lost(const storage::Piece& piece) {
 
 // A device may try for seconds to read what it has lost, and state machine and peers ask for it again and
 // again.
-void Repairs::apply_later(Group& group) {
-  group.state.apply_paused = true;
-  if (group.state.apply_timed) return;
-  group.state.apply_timed = true;
-  const std::int64_t delay_us = needed_.contains(group.id()) ? kLostUs : kReadRetryUs;
-  shard_.executor.schedule(delay_us, [this, id = group.id()] {
-    Group* paused = shard_.find(id);
+void Repairs::apply_later(Replica& replica) {
+  replica.state.apply_paused = true;
+  if (replica.state.apply_timed) return;
+  replica.state.apply_timed = true;
+  const std::int64_t delay_us = needed_.contains(replica.id()) ? kLostUs : kReadRetryUs;
+  shard_.executor.schedule(delay_us, [this, id = replica.id()] {
+    Replica* paused = shard_.find(id);
     if (paused == nullptr) return;
     paused->state.apply_paused = paused->state.apply_timed = false;
     shard_.applier.notify(*paused);
   });
 }
 
-void Repairs::fill_later(const Group& group) {
-  const auto needed = needed_.find(group.id());
+void Repairs::fill_later(const Replica& replica) {
+  const auto needed = needed_.find(replica.id());
   if (needed != needed_.end()) needed->second.fill_us = shard_.clock.monotonic_us() + kLostUs;
 }
 
-bool Repairs::may_fill_from(const Group& group, Index first) const {
-  const auto needed = needed_.find(group.id());
-  return needed == needed_.end() || !shard_.may_wait_for_device(group, first) ||
+bool Repairs::may_fill_from(const Replica& replica, Index first) const {
+  const auto needed = needed_.find(replica.id());
+  return needed == needed_.end() || !shard_.may_wait_for_device(replica, first) ||
          shard_.clock.monotonic_us() >= needed->second.fill_us;
 }
 
 // Whether the others can decide without this replica, and so repair it: in doubt it counts for nothing. A
 // follower goes by what its leader says of them.
-bool Repairs::can_be_missed(const Group& group) const {
-  const auto peers = group.core().peers();
-  const Leadership* known = shard_.leaders.table().find(group.id());
-  const bool is_told = group.leader() != kNoNode && known != nullptr && known->leader != kNoNode &&
-                       known->term == group.term();
-  return raft::is_quorum(group.core().configuration(), [&](NodeId node) {
-    if (node == group.core().self()) return false;
-    if (!group.is_leader())
+bool Repairs::can_be_missed(const Replica& replica) const {
+  const auto peers = replica.core().peers();
+  const Leadership* known = shard_.leaders.table().find(replica.id());
+  const bool is_told = replica.leader() != kNoNode && known != nullptr && known->leader != kNoNode &&
+                       known->term == replica.term();
+  return raft::is_quorum(replica.core().configuration(), [&](NodeId node) {
+    if (node == replica.core().self()) return false;
+    if (!replica.is_leader())
       return is_told && std::ranges::binary_search(known->in_sync, shard_.peers.broker_of(node));
     const auto peer = std::ranges::find(peers, node, &raft::PeerStatus::peer);
     return peer != peers.end() && shard_.leaders.keeps_up(*peer, Leaders::kInStepUs);
@@ -99,53 +99,53 @@ bool Repairs::can_be_missed(const Group& group) const {
 
 // Another leader can fill whoever needs what this one lacks. Who follows leaves to be repaired, but not while
 // another one does: until that is known everywhere, each would take the other for whole, and a majority in
-// doubt is never settled. So each member of a group has its own time for it.
+// doubt is never settled. So each member of a log has its own time for it.
 void Repairs::release_needed() {
   const std::int64_t now = shard_.clock.monotonic_us();
   for (const auto& [id, needed] : std::unordered_map(needed_)) {
-    Group& group = *shard_.find(id);
-    if (group.is_leader()) {
-      if (now < needed.offer_us || !shard_.leaders.hand_over(group)) continue;
+    Replica& replica = *shard_.find(id);
+    if (replica.is_leader()) {
+      if (now < needed.offer_us || !shard_.leaders.hand_over(replica)) continue;
       if (const auto offered = needed_.find(id); offered != needed_.end())
         offered->second.offer_us = now + kLostUs;
-    } else if (is_its_turn(group) && can_be_missed(group)) {
-      set_aside(group, needed.lost);
+    } else if (is_its_turn(replica) && can_be_missed(replica)) {
+      set_aside(replica, needed.lost);
     }
   }
 }
 
 // The first half of its part of each round; the other half is for clocks that differ.
-bool Repairs::is_its_turn(const Group& group) const {
-  const Configuration& members = group.core().configuration();
+bool Repairs::is_its_turn(const Replica& replica) const {
+  const Configuration& members = replica.core().configuration();
   std::vector<NodeId> voters;
   std::ranges::set_union(members.voters, members.outgoing, std::back_inserter(voters));
-  const auto own = std::ranges::find(voters, group.core().self());
+  const auto own = std::ranges::find(voters, replica.core().self());
   const std::int64_t half_turns = shard_.clock.wall_ms() / kHalfTurnMs;
   return own == voters.end() || half_turns % (2 * std::ssize(voters)) == 2 * (own - voters.begin());
 }
 
-void Repairs::set_aside(Group& group, const storage::Error& error) {
-  if (group.state.damaged) return;
+void Repairs::set_aside(Replica& replica, const storage::Error& error) {
+  if (replica.state.damaged) return;
   log(LogLevel::kError, "group {}: {}; this replica is set aside until its peers have repaired it",
-      group.id().value, error.message);
+      replica.id().value, error.message);
   // Whoever follows us must look for another leader; nothing else will tell them.
-  for (const raft::PeerStatus& peer : group.core().peers())
+  for (const raft::PeerStatus& peer : replica.core().peers())
     shard_.sender.send(
-        group,
-        {.from = group.core().self(), .to = peer.peer, .term = group.term(), .body = raft::NotLeader{}});
-  group.state.damaged = true;
-  needed_.erase(group.id());
-  group.state.notices.clear();
-  group.state.notices.push_back(raft::RoleChange{raft::Role::kFollower, group.term(), kNoNode});
-  shard_.applier.notify(group);
+        replica,
+        {.from = replica.core().self(), .to = peer.peer, .term = replica.term(), .body = raft::NotLeader{}});
+  replica.state.damaged = true;
+  needed_.erase(replica.id());
+  replica.state.notices.clear();
+  replica.state.notices.push_back(raft::RoleChange{raft::Role::kFollower, replica.term(), kNoNode});
+  shard_.applier.notify(replica);
   // Not at once: a step of the old core may be on its way up the stack.
-  shard_.executor.post([this, id = group.id()] {
-    if (Group* found = shard_.find(id); found != nullptr && found->state.damaged && !shard_.closed)
+  shard_.executor.post([this, id = replica.id()] {
+    if (Replica* found = shard_.find(id); found != nullptr && found->state.damaged && !shard_.closed)
       begin_doubt(*found);
   });
 }
 
-std::uint64_t Repairs::new_token(GroupId id) {
+std::uint64_t Repairs::new_token(LogId id) {
   const auto now = static_cast<std::uint64_t>(shard_.clock.monotonic_us());
   Prng prng(shard_.options.seed ^ shard_.process << 1 ^ id.value << 32 ^ now ^ ++tokens_ << 56);
   return prng.next() >> 1 | std::uint64_t{1} << 62;  // no name of a founding: those have the highest bit
@@ -156,24 +156,24 @@ HardState Repairs::doubt(const HardState& known, std::uint64_t token) {
 }
 
 // The state machine keeps what it has: it was applied before the damage. The log comes anew from the leader.
-void Repairs::begin_doubt(Group& group) {
+void Repairs::begin_doubt(Replica& replica) {
   raft::Restored restored;
-  restored.hard_state = doubt(group.core().hard_state(), new_token(group.id()));
-  restored.configuration = group.core().configuration();
+  restored.hard_state = doubt(replica.core().hard_state(), new_token(replica.id()));
+  restored.configuration = replica.core().configuration();
   // The new core counts its steps from one again.
-  shard_.loop.cancel_after_persist(group.id());
-  shard_.store->discard(group.id(), restored.hard_state);
-  group.restart(restored, Prng(restored.hard_state.doubt.token));
-  shard_.links.introduce_members(group);
-  shard_.ticker.set_active(group);
-  shard_.applier.notify(group);
+  shard_.loop.cancel_after_persist(replica.id());
+  shard_.store->discard(replica.id(), restored.hard_state);
+  replica.restart(restored, Prng(restored.hard_state.doubt.token));
+  shard_.links.introduce_members(replica);
+  shard_.ticker.set_active(replica);
+  shard_.applier.notify(replica);
 }
 
-std::size_t Repairs::groups_in_doubt() const {
+std::size_t Repairs::replicas_in_doubt() const {
   return static_cast<std::size_t>(
-      std::count_if(shard_.groups.begin(), shard_.groups.end(), [this](const auto& entry) {
-        const auto& [id, group] = entry;
-        return group->core().in_doubt() || group->state.damaged || needed_.contains(id);
+      std::count_if(shard_.replicas.begin(), shard_.replicas.end(), [this](const auto& entry) {
+        const auto& [id, replica] = entry;
+        return replica->core().in_doubt() || replica->state.damaged || needed_.contains(id);
       }));
 }
 

@@ -3,7 +3,7 @@
 // See docs/design/membership-and-doubt.md. One of the ShardParts.
 #pragma once
 
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <cstdint>
 #include <unordered_map>
@@ -15,21 +15,21 @@ class Repairs {
  public:
   explicit Repairs(ShardParts& shard) : shard_(shard) {}
 
-  void cannot_read(Group& group, const storage::Error& error);
+  void cannot_read(Replica& replica, const storage::Error& error);
   // These pause applying and sending after a failed read.
-  void apply_later(Group& group);
-  void fill_later(const Group& group);
-  bool may_fill_from(const Group& group, Index first) const;
+  void apply_later(Replica& replica);
+  void fill_later(const Replica& replica);
+  bool may_fill_from(const Replica& replica, Index first) const;
   // The replica stops, and starts again empty and in doubt.
-  void set_aside(Group& group, const storage::Error& error);
+  void set_aside(Replica& replica, const storage::Error& error);
   // Once in each upkeep.
   void release_needed();
-  void forget(GroupId id) { needed_.erase(id); }
+  void forget(LogId id) { needed_.erase(id); }
 
   // A token names one period of doubt.
-  std::uint64_t new_token(GroupId id);
+  std::uint64_t new_token(LogId id);
   static HardState doubt(const HardState& known, std::uint64_t token);
-  std::size_t groups_in_doubt() const;
+  std::size_t replicas_in_doubt() const;
 
  private:
   // A piece that the device failed to read, and since when.
@@ -44,12 +44,12 @@ class Repairs {
     std::int64_t fill_us = 0;   // when it reads entries for peers again
   };
   bool is_lost(const storage::Piece& piece);
-  bool can_be_missed(const Group& group) const;
-  bool is_its_turn(const Group& group) const;
-  void begin_doubt(Group& group);
+  bool can_be_missed(const Replica& replica) const;
+  bool is_its_turn(const Replica& replica) const;
+  void begin_doubt(Replica& replica);
 
   ShardParts& shard_;
-  std::unordered_map<GroupId, Needed> needed_;  // Invariant: these replicas exist, and are not set aside
+  std::unordered_map<LogId, Needed> needed_;  // Invariant: these replicas exist, and are not set aside
   std::vector<Refused> refused_;
   std::int64_t warned_of_reads_us_ = 0;
   std::uint64_t tokens_ = 0;

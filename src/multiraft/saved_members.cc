@@ -15,18 +15,17 @@ storage::Error damaged_configuration(Index index) {
 }
 
 // `saved`: those that came with the snapshot. The configuration of a log that was never cut is the one that
-// the group was created with.
-Result<void, storage::Error> restore_configurations(storage::Store& store,
-                                                    const storage::RecoveredGroup& found,
+// it was created with.
+Result<void, storage::Error> restore_configurations(storage::Store& store, const storage::RecoveredLog& found,
                                                     const Configurations& saved, raft::Restored& restored) {
   const auto after = std::find_if(saved.begin(), saved.end(),
                                   [&](const auto& one) { return one.first > found.start.index; });
   if (found.start.index > Index(0) && after != saved.begin())
     restored.configuration = std::prev(after)->second;
   for (const EntryHeader& header : found.configurations) {
-    auto read = store.read(found.group, header.index, header.index, 1);
+    auto read = store.read(found.log_id, header.index, header.index, 1);
     if (!read && read.error().code == storage::ErrorCode::kUnreadable)  // once more: devices stumble
-      read = store.read(found.group, header.index, header.index, 1);
+      read = store.read(found.log_id, header.index, header.index, 1);
     if (!read) return unexpected(read.error());
     auto configuration = decode_configuration(read->front().payload.bytes());
     if (!configuration) return unexpected(damaged_configuration(header.index));
@@ -38,7 +37,7 @@ Result<void, storage::Error> restore_configurations(storage::Store& store,
 // How far the log may be cut without a newer snapshot, so that a disk that was full gets room back before
 // anything new is written. Not beyond what is surely committed, nor beyond a configuration that the snapshot
 // lacks.
-Index covered_log(const storage::RecoveredGroup& found, const Configurations& saved, Index applied) {
+Index covered_log(const storage::RecoveredLog& found, const Configurations& saved, Index applied) {
   const Index covered = std::min(applied, found.committed);
   for (const EntryHeader& header : found.configurations)
     if (header.index <= covered &&
@@ -49,7 +48,7 @@ Index covered_log(const storage::RecoveredGroup& found, const Configurations& sa
 
 }  // namespace
 
-Result<Recovered, storage::Error> recover(storage::Store& store, const storage::RecoveredGroup& found,
+Result<Recovered, storage::Error> recover(storage::Store& store, const storage::RecoveredLog& found,
                                           const Configuration& first, StateMachine& machine) {
   const auto damaged = [](std::string why) {
     return unexpected(storage::Error{storage::ErrorCode::kDamaged, std::move(why)});
@@ -62,10 +61,10 @@ Result<Recovered, storage::Error> recover(storage::Store& store, const storage::
   restored.commit = found.committed;
   restored.configuration = first;
   for (const storage::TermSpan& span : found.terms) restored.trail.push_back({span.term, span.last});
-  auto snapshot = store.load_snapshot(found.group);
+  auto snapshot = store.load_snapshot(found.log_id);
   // A log from its first entry on says all of it again, also when it was compacted.
   if (!snapshot && snapshot.error().is_damage() && found.start.index == Index(0)) {
-    log(LogLevel::kWarning, "group {}: {}; its state is made anew from its log", found.group.value,
+    log(LogLevel::kWarning, "group {}: {}; its state is made anew from its log", found.log_id.value,
         snapshot.error().message);
     snapshot = std::optional<storage::Store::Snapshot>();
   }
@@ -83,17 +82,17 @@ Result<Recovered, storage::Error> recover(storage::Store& store, const storage::
 }
 
 // The state together with every configuration that the log may come to start with.
-Slice state_to_save(const Group& group, const Slice& state, Index applied) {
+Slice state_to_save(const Replica& replica, const Slice& state, Index applied) {
   SavedState saved{{}, state};
-  for (const auto& [index, configuration] : group.core().configurations())
+  for (const auto& [index, configuration] : replica.core().configurations())
     if (index <= applied) saved.configurations.emplace_back(index, configuration);
   return encode_saved_state(saved);
 }
 
 // Until the log is dropped it begins as before, afterwards where the snapshot says: a start may find either.
-Slice state_to_install(const Group& group, const SnapshotTransfer& snapshot, const Slice& state) {
+Slice state_to_install(const Replica& replica, const SnapshotTransfer& snapshot, const Slice& state) {
   SavedState saved{{}, state};
-  for (const auto& [index, configuration] : group.core().configurations())
+  for (const auto& [index, configuration] : replica.core().configurations())
     if (index < snapshot.start.index) saved.configurations.emplace_back(index, configuration);
   saved.configurations.emplace_back(snapshot.start.index, snapshot.configuration);
   return encode_saved_state(saved);

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "multiraft/frame.h"
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 namespace kontiki::multiraft {
 
@@ -15,10 +15,10 @@ struct Recovered {
 
 // Restores the machine from the newest snapshot. `first` is the configuration at the creation of the log.
 // kDamaged: the data cannot be used, and the machine was not touched.
-Result<Recovered, storage::Error> recover(storage::Store& store, const storage::RecoveredGroup& found,
+Result<Recovered, storage::Error> recover(storage::Store& store, const storage::RecoveredLog& found,
                                           const Configuration& first, StateMachine& machine);
 
-Slice state_to_save(const Group& group, const Slice& state, Index applied);
-Slice state_to_install(const Group& group, const SnapshotTransfer& snapshot, const Slice& state);
+Slice state_to_save(const Replica& replica, const Slice& state, Index applied);
+Slice state_to_install(const Replica& replica, const SnapshotTransfer& snapshot, const Slice& state);
 
 }  // namespace kontiki::multiraft

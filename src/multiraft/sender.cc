@@ -9,41 +9,41 @@ namespace {
 
 // The entries of one AppendRequest take at most this, unless one entry is larger.
 constexpr std::size_t kMessageBytes = 1u << 20;
-constexpr std::size_t kFeedBytes = 1u << 20;  // from segments to peers in one turn, of all groups together
+constexpr std::size_t kFeedBytes = 1u << 20;  // from segments to peers in one turn, of all replicas together
 
 }  // namespace
 
-void Sender::send(Group& group, raft::Message message) {
+void Sender::send(Replica& replica, raft::Message message) {
   Peer* peer = shard_.peers.of(message.to);
   if (peer == nullptr || !shard_.transport.up(peer->slot)) return;
-  GroupMessage out;
-  out.group = group.id();
+  RaftMessage out;
+  out.log_id = replica.id();
   out.message = std::move(message);
   if (auto* request = std::get_if<raft::AppendRequest>(&out.message.body);
       request != nullptr && request->count > 0) {
-    // A node that starts has no other groups before it has the metadata: what their leaders send it
+    // A node that starts has no other replicas before it has the metadata: what their leaders send it
     // meanwhile, again and again, must not take all the room.
-    bool has_room = group.id() == kMetadataGroup || shard_.transport.has_room(peer->slot);
-    has_room = has_room && shard_.learners.may_fill(group, out.message.to);
-    if (has_room && shard_.rooms.takes_messages(group, out.message.to) &&
-        !reader_.may_read(group, request->prev_index + 1)) {
+    bool has_room = replica.id() == kMetadataLog || shard_.transport.has_room(peer->slot);
+    has_room = has_room && shard_.learners.may_fill(replica, out.message.to);
+    if (has_room && shard_.rooms.takes_messages(replica, out.message.to) &&
+        !reader_.may_read(replica, request->prev_index + 1)) {
       has_room = false;
-      if (!group.state.unfed) unfed_.push_back(group.id());
-      group.state.unfed = true;
+      if (!replica.state.unfed) unfed_.push_back(replica.id());
+      replica.state.unfed = true;
     }
-    if (!has_room || !shard_.repairs.may_fill_from(group, request->prev_index + 1)) {
+    if (!has_room || !shard_.repairs.may_fill_from(replica, request->prev_index + 1)) {
       shard_.loop.report({out.message.to, request->prev_index, 0, 0});
       return;
     }
-    const bool takes_all = shard_.rooms.takes_messages(group, out.message.to);
-    if (!takes_all && shard_.may_wait_for_device(group, request->prev_index + 1)) {
+    const bool takes_all = shard_.rooms.takes_messages(replica, out.message.to);
+    if (!takes_all && shard_.may_wait_for_device(replica, request->prev_index + 1)) {
       raft::shorten(*request, 0);  // what stands in segments is hardly anything else
-    } else if (!fill(group, *request, out.entries)) {
+    } else if (!fill(replica, *request, out.entries)) {
       return;
     }
     if (!takes_all) DiskRooms::drop_messages(*request, out.entries);
     const std::uint64_t bytes = payload_bytes(out.entries);
-    shard_.learners.charge(group, out.message.to, bytes);
+    shard_.learners.charge(replica, out.message.to, bytes);
     const bool is_held = !takes_all && request->count == 0;
     shard_.loop.report({out.message.to, request->prev_index, request->count, bytes, is_held});
   }
@@ -51,12 +51,12 @@ void Sender::send(Group& group, raft::Message message) {
 }
 
 // Reads the entries that a message names, as many as fit, and trims the message to them.
-bool Sender::fill(Group& group, raft::AppendRequest& request, std::vector<Entry>& entries) {
+bool Sender::fill(Replica& replica, raft::AppendRequest& request, std::vector<Entry>& entries) {
   const Index first = request.prev_index + 1;
-  auto read = reader_.read(group, first, request.prev_index + request.count, kMessageBytes);
+  auto read = reader_.read(replica, first, request.prev_index + request.count, kMessageBytes);
   if (!read) {
-    shard_.repairs.cannot_read(group, read.error());
-    shard_.repairs.fill_later(group);
+    shard_.repairs.cannot_read(replica, read.error());
+    shard_.repairs.fill_later(replica);
     return false;
   }
   entries = std::move(*read);
@@ -75,15 +75,15 @@ bool Sender::fill(Group& group, raft::AppendRequest& request, std::vector<Entry>
   return request.count > 0;
 }
 
-// Goes on with groups whose peers wait for entries from segments, one after the other.
+// Goes on with replicas whose peers wait for entries from segments, one after the other.
 void Sender::feed_peers() {
   reader_.refill(kFeedBytes);
   for (std::size_t waiting = unfed_.size(); waiting > 0 && reader_.has_budget(); --waiting) {
-    Group* group = shard_.find(unfed_.front());
+    Replica* replica = shard_.find(unfed_.front());
     unfed_.pop_front();
-    if (group == nullptr) continue;
-    group->state.unfed = false;
-    shard_.loop.step(*group, raft::Resume{});
+    if (replica == nullptr) continue;
+    replica->state.unfed = false;
+    shard_.loop.step(*replica, raft::Resume{});
   }
   if (!unfed_.empty()) shard_.loop.schedule_turn();
 }

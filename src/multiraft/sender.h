@@ -14,16 +14,16 @@ class Sender {
   explicit Sender(ShardParts& shard) : shard_(shard), reader_(shard) {}
 
   // Drops the message if the link to its receiver is down.
-  void send(Group& group, raft::Message message);
+  void send(Replica& replica, raft::Message message);
   // Once a turn.
   void feed_peers();
 
  private:
-  bool fill(Group& group, raft::AppendRequest& request, std::vector<Entry>& entries);
+  bool fill(Replica& replica, raft::AppendRequest& request, std::vector<Entry>& entries);
 
   ShardParts& shard_;
   LogReader reader_;
-  Queue<GroupId> unfed_;  // replicas whose peers wait for entries from segments
+  Queue<LogId> unfed_;  // replicas whose peers wait for entries from segments
 };
 
 }  // namespace kontiki::multiraft

@@ -35,8 +35,8 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
                                             options.seed + number, {link_up, link_down}),
                      .events = node.events_,
                      .process = node.process_});
-  for (storage::RecoveredGroup& found : parts_->store->take_recovered()) {
-    const GroupId id = found.group;
+  for (storage::RecoveredLog& found : parts_->store->take_recovered()) {
+    const LogId id = found.log_id;
     parts_->recovered.emplace(id, std::move(found));
   }
 }
@@ -56,27 +56,28 @@ void Shard::close() {
   parts_->store->close();
 }
 
-Group* Shard::find(GroupId id) {
+Replica* Shard::find(LogId id) {
   return parts_->find(id);
 }
 
-std::vector<GroupId> Shard::orphans() const {
-  std::vector<GroupId> ids;
+std::vector<LogId> Shard::orphans() const {
+  std::vector<LogId> ids;
   for (const auto& [id, found] : parts_->recovered) ids.push_back(id);
   std::sort(ids.begin(), ids.end());
   return ids;
 }
 
-Result<Group*, storage::Error> Shard::create_group(GroupId id, NodeId self,
-                                                   const Configuration& configuration, StateMachine& machine,
-                                                   Origin origin, const Seat& seat) {
-  CHECK(!parts_->groups.contains(id) && !parts_->leaving.contains(id), "a group is created once");
+Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
+                                                       const Configuration& configuration,
+                                                       StateMachine& machine, Origin origin,
+                                                       const Membership& membership) {
+  CHECK(!parts_->replicas.contains(id) && !parts_->leaving.contains(id), "a group is created once");
   raft::Restored restored;
   Index applied, covered;
   if (const auto at = parts_->recovered.find(id); at != parts_->recovered.end()) {
     // With another list of seeds a slot is another broker's, who must not get the vote that was given in this
     // term: from here on it counts as our own. (docs/design/membership-and-doubt.md)
-    if (NodeId& vote = at->second.hard_state.voted_for; id == kMetadataGroup && vote != kNoNode) vote = self;
+    if (NodeId& vote = at->second.hard_state.voted_for; id == kMetadataLog && vote != kNoNode) vote = self;
     auto recovered = recover(*parts_->store, at->second, configuration, machine);
     if (!recovered && !recovered.error().is_damage()) return unexpected(recovered.error());
     if (recovered) {
@@ -94,8 +95,8 @@ Result<Group*, storage::Error> Shard::create_group(GroupId id, NodeId self,
   } else {
     parts_->store->create(id);
     restored.configuration = configuration;
-    restored.hard_state.term = seat.term;
-    // Where anything else is, or was set aside, the group was there too. Before the executors run, so the
+    restored.hard_state.term = membership.term;
+    // Where anything else is, or was set aside, the replica was there too. Before the executors run, so the
     // other shards may be looked at.
     const auto has_data = [](const auto& shard) {
       return !shard->parts_->recovered.empty() || shard->parts_->store->set_aside();
@@ -103,7 +104,7 @@ Result<Group*, storage::Error> Shard::create_group(GroupId id, NodeId self,
     if (origin == Origin::kFounding && std::ranges::any_of(parts_->node.shards_, has_data))
       origin = Origin::kLost;
     if (origin == Origin::kLost) {
-      const bool is_new_here = seat.since > 0 || (id == kMetadataGroup && self == parts_->options.self);
+      const bool is_new_here = membership.since > 0 || (id == kMetadataLog && self == parts_->options.self);
       log(is_new_here ? LogLevel::kInfo : LogLevel::kWarning,
           "group {}: its data is not here; its peers will have to bring it", id.value);
     }
@@ -117,36 +118,36 @@ Result<Group*, storage::Error> Shard::create_group(GroupId id, NodeId self,
 
   raft::Options options;
   options.self = self;
-  options.member_since = seat.since;
-  options.listens_first = id == kMetadataGroup && parts_->options.listen;
-  // Members of one group, and groups of one node, must not draw the same election timeouts.
+  options.member_since = membership.since;
+  options.listens_first = id == kMetadataLog && parts_->options.listen;
+  // Members of one log, and replicas of one node, must not draw the same election timeouts.
   const std::uint64_t seed =
       (parts_->options.seed * 31 + id.value) * 0x9E3779B97F4A7C15ull + static_cast<std::uint32_t>(self.value);
-  auto& group = parts_->groups[id];
-  group = std::make_unique<Group>(*parts_, id, options, restored, Prng(seed), machine);
-  group->state.next_peer_change = parts_->links.next_change();
-  group->state.applied = applied;
-  group->state.snapshot_applied = covered;
-  group->state.is_snapshot_found = covered > Index(0);
+  auto& replica = parts_->replicas[id];
+  replica = std::make_unique<Replica>(*parts_, id, options, restored, Prng(seed), machine);
+  replica->state.next_peer_change = parts_->links.next_change();
+  replica->state.applied = applied;
+  replica->state.snapshot_applied = covered;
+  replica->state.is_snapshot_found = covered > Index(0);
   if (restored.start > Index(0)) machine.log_start_moved(parts_->store->start(id));
   if (restored.commit > applied) {
-    group->state.notices.push_back(raft::CommitRange{applied, restored.commit});
-    parts_->applier.notify(*group);
+    replica->state.notices.push_back(raft::CommitRange{applied, restored.commit});
+    parts_->applier.notify(*replica);
   }
   // Members that do not answer now, also those never heard of: nobody may be taken for alive who has not said
   // so.
-  parts_->links.introduce_members(*group);
-  if (group->core().needs_tick()) parts_->ticker.set_active(*group);
+  parts_->links.introduce_members(*replica);
+  if (replica->core().needs_tick()) parts_->ticker.set_active(*replica);
   parts_->loop.receive(parts_->early.take(id));
-  return group.get();
+  return replica.get();
 }
 
-void Shard::remove_group(GroupId id) {
-  if (Group* group = find(id)) {
-    group->refuse_reads();
-    parts_->upkeep.forget_applied(*group);
+void Shard::remove_replica(LogId id) {
+  if (Replica* replica = find(id)) {
+    replica->refuse_reads();
+    parts_->upkeep.forget_applied(*replica);
   }
-  parts_->groups.erase(id);
+  parts_->replicas.erase(id);
   parts_->repairs.forget(id);
   parts_->recovered.erase(id);
   if (parts_->store->has(id)) {
@@ -165,7 +166,7 @@ void Shard::upkeep() {
   parts_->repairs.release_needed();
   // What is done to files would hold up the shard, too.
   if (!parts_->loop.is_disk_stalled()) {
-    parts_->upkeep.look_after_groups();
+    parts_->upkeep.visit_next_replicas();
   } else if (parts_->loop.flush_us() >= kLeaveLeadsUs) {
     parts_->leaders.hand_over_stalled();
   }
@@ -184,19 +185,19 @@ const LeaderTable& Shard::leaders() const {
   return parts_->leaders.table();
 }
 
-void Shard::groups_complete() {
+void Shard::replicas_complete() {
   parts_->complete = true;
 }
 
-bool Shard::is_leaving(GroupId id) const {
+bool Shard::is_leaving(LogId id) const {
   return parts_->leaving.contains(id);
 }
 
-void Shard::forget_leader(GroupId id) {
+void Shard::forget_leader(LogId id) {
   parts_->leaders.table().forget(id);
 }
 
-bool Shard::is_orphan(GroupId id) const {
+bool Shard::is_orphan(LogId id) const {
   return parts_->recovered.contains(id);
 }
 
@@ -204,8 +205,8 @@ storage::Stats Shard::storage_stats() const {
   return parts_->store->stats();
 }
 
-std::size_t Shard::group_count() const {
-  return parts_->groups.size();
+std::size_t Shard::replica_count() const {
+  return parts_->replicas.size();
 }
 
 const Histogram& Shard::flush_times() const {
@@ -216,8 +217,8 @@ const Histogram& Shard::commit_times() const {
   return parts_->applier.commit_times();
 }
 
-std::size_t Shard::groups_in_doubt() const {
-  return parts_->repairs.groups_in_doubt();
+std::size_t Shard::replicas_in_doubt() const {
+  return parts_->repairs.replicas_in_doubt();
 }
 
 WallAhead Shard::wall_ahead() {

@@ -8,8 +8,8 @@
 #include "base/settled_clock.h"
 #include "env/clock.h"
 #include "env/executor.h"
-#include "multiraft/group.h"
 #include "multiraft/leader_table.h"
+#include "multiraft/replica.h"
 #include "storage/store.h"
 
 #include <cstdint>
@@ -20,11 +20,11 @@ namespace kontiki::multiraft {
 
 class Node;
 
-// What it means that nothing is found of a group that is created.
+// What it means that nothing is found of a replica that is created.
 enum class Origin : std::uint8_t {
-  kNew,       // the group is younger than this node's data: there is nothing that could be forgotten
-  kFounding,  // all seeds begin the group together; Node::founding() is told of it next
-  kLost,      // the group is older: something should be there, so the member is in doubt
+  kNew,       // the log is younger than this node's data: there is nothing that could be forgotten
+  kFounding,  // all seeds begin the log together; Node::founding() is told of it next
+  kLost,      // the log is older: something should be there, so the member is in doubt
 };
 
 class Shard {
@@ -37,31 +37,32 @@ class Shard {
   env::Executor& executor();
   const LeaderTable& leaders() const;
 
-  // Starts this node's member of a group: from what the store recovered, or empty. `self` is the member's id
-  // in `configuration` (the broker id, or the seed slot in the metadata group), which is that of the group's
+  // Starts this node's member of a log: from what the store recovered, or empty. `self` is the member's id
+  // in `configuration` (the broker id, or the seed slot in the metadata log), which is that of the log's
   // creation: what became of it since stands in the log and its snapshot. Not while is_leaving(). The state
   // machine gets its newest snapshot by restore() before this returns. Where the data is damaged, or lost,
   // the member starts empty and in doubt, and is repaired by its peers. Errors: the disk cannot read (kIo,
   // kFormat).
-  Result<Group*, storage::Error> create_group(GroupId id, NodeId self, const Configuration& configuration,
-                                              StateMachine& machine, Origin origin, const Seat& seat = {});
-  // All groups that there should be are created, but for orphans() that could not be read: once these are,
+  Result<Replica*, storage::Error> create_replica(LogId id, NodeId self, const Configuration& configuration,
+                                                  StateMachine& machine, Origin origin,
+                                                  const Membership& membership = {});
+  // All replicas that there should be are created, but for orphans() that could not be read: once these are,
   // what is not in doubt any more needs no spare copy.
-  void groups_complete();
-  // Stops the member and deletes its data. The Group* is dead after this.
-  void remove_group(GroupId id);
+  void replicas_complete();
+  // Stops the member and deletes its data. The Replica* is dead after this.
+  void remove_replica(LogId id);
   // Its removal is not durable yet.
-  bool is_leaving(GroupId id) const;
-  Group* find(GroupId id);
-  // The group is gone from the cluster: its leader need not be remembered.
-  void forget_leader(GroupId id);
-  // Groups whose data was found at start and that nobody has created yet, e.g. of topics deleted meanwhile.
-  std::vector<GroupId> orphans() const;
-  bool is_orphan(GroupId id) const;
+  bool is_leaving(LogId id) const;
+  Replica* find(LogId id);
+  // The log is gone from the cluster: its leader need not be remembered.
+  void forget_leader(LogId id);
+  // Replicas whose data was found at start and that nobody has created yet, e.g. of topics deleted meanwhile.
+  std::vector<LogId> orphans() const;
+  bool is_orphan(LogId id) const;
 
   storage::Stats storage_stats() const;
-  std::size_t group_count() const;
-  std::size_t groups_in_doubt() const;
+  std::size_t replica_count() const;
+  std::size_t replicas_in_doubt() const;
   // For the operator: duration of the WAL's flushes, and from proposal to applied.
   const Histogram& flush_times() const;
   const Histogram& commit_times() const;

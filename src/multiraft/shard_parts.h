@@ -41,11 +41,11 @@ struct ShardParts {
   NodeEvents& events;
   const std::uint64_t process;  // differs for each start of the node
 
-  std::unordered_map<GroupId, std::unique_ptr<Group>> groups{};
-  std::unordered_map<GroupId, storage::RecoveredGroup> recovered{};  // found at open, not created yet
-  std::unordered_set<GroupId> leaving{};                             // removed, but not durably yet
-  std::uint64_t last_read = 0;                                       // number of the last raft::ReadIndex
-  bool complete = false;                                             // see Shard::groups_complete()
+  std::unordered_map<LogId, std::unique_ptr<Replica>> replicas{};
+  std::unordered_map<LogId, storage::RecoveredLog> recovered{};  // found at open, not created yet
+  std::unordered_set<LogId> leaving{};                           // removed, but not durably yet
+  std::uint64_t last_read = 0;                                   // number of the last raft::ReadIndex
+  bool complete = false;                                         // see Shard::replicas_complete()
   bool closed = false;
 
   ReadyLoop loop{*this};
@@ -62,14 +62,14 @@ struct ShardParts {
   LogUpkeep upkeep{*this};
   Repairs repairs{*this};
 
-  Group* find(GroupId id) const {
-    const auto at = groups.find(id);
-    return at == groups.end() ? nullptr : at->second.get();
+  Replica* find(LogId id) const {
+    const auto at = replicas.find(id);
+    return at == replicas.end() ? nullptr : at->second.get();
   }
   // Whether a read from `first` on counts as slow. Reads of the metadata never do: its log is short, and a
   // starting node can do nothing without it.
-  bool may_wait_for_device(const Group& group, Index first) const {
-    return group.id() != kMetadataGroup && first < store->first_in_memory(group.id());
+  bool may_wait_for_device(const Replica& replica, Index first) const {
+    return replica.id() != kMetadataLog && first < store->first_in_memory(replica.id());
   }
 };
 

@@ -38,84 +38,84 @@ void SnapshotTransfers::expire(std::int64_t now_us) {
   std::erase_if(received_snapshots_, [&](const auto& entry) { return entry.second.until_us <= now_us; });
   std::erase_if(sent_snapshots_, [&](const auto& entry) {
     if (entry.second.until_us > now_us) return false;
-    const auto& [group, to] = entry.first;
-    if (Group* sender = shard_.find(group)) send_later(*sender, to);  // the answer was lost
+    const auto& [log_id, to] = entry.first;
+    if (Replica* sender = shard_.find(log_id)) send_later(*sender, to);  // the answer was lost
     return true;
   });
 }
 
 // A disk that does not answer now may do so later. The core asks again, after a while.
-void SnapshotTransfers::send_later(Group& group, NodeId to) {
-  shard_.executor.post([this, id = group.id(), to] {
-    if (Group* again = shard_.find(id)) shard_.loop.step(*again, raft::SnapshotSent{to, false});
+void SnapshotTransfers::send_later(Replica& replica, NodeId to) {
+  shard_.executor.post([this, id = replica.id(), to] {
+    if (Replica* again = shard_.find(id)) shard_.loop.step(*again, raft::SnapshotSent{to, false});
   });
 }
 
-void SnapshotTransfers::send(Group& group, NodeId to) {
+void SnapshotTransfers::send(Replica& replica, NodeId to) {
   const Peer* peer = shard_.peers.of(to);
-  const auto sent = sent_snapshots_.find({group.id(), to});
-  if (sent != sent_snapshots_.end() && sent->second.whole.term == group.term() &&
-      sent->second.whole.start == shard_.store->start(group.id()))
+  const auto sent = sent_snapshots_.find({replica.id(), to});
+  if (sent != sent_snapshots_.end() && sent->second.whole.term == replica.term() &&
+      sent->second.whole.start == shard_.store->start(replica.id()))
     return;  // the core has asked the member how far it is, which is still getting it
-  auto snapshot = shard_.store->load_snapshot(group.id());
+  auto snapshot = shard_.store->load_snapshot(replica.id());
   if (!snapshot) {
     if (snapshot.error().is_damage()) {
-      shard_.upkeep.save_anew(group, snapshot.error());
+      shard_.upkeep.save_anew(replica, snapshot.error());
     } else {
-      shard_.repairs.cannot_read(group, snapshot.error());
+      shard_.repairs.cannot_read(replica, snapshot.error());
     }
-    return send_later(group, to);
+    return send_later(replica, to);
   }
   if (peer == nullptr) return;
   CHECK(snapshot->has_value(), "the log was cut without a snapshot");
   auto saved = decode_saved_state((*snapshot)->state);
   if (!saved)
     return shard_.repairs.set_aside(
-        group, {storage::ErrorCode::kDamaged, "the snapshot's configurations cannot be read"});
+        replica, {storage::ErrorCode::kDamaged, "the snapshot's configurations cannot be read"});
   SnapshotTransfer transfer;
-  transfer.group = group.id();
-  transfer.from = group.core().self();
+  transfer.log_id = replica.id();
+  transfer.from = replica.core().self();
   transfer.to = to;
-  transfer.term = group.term();
-  transfer.start = shard_.store->start(group.id());
+  transfer.term = replica.term();
+  transfer.start = shard_.store->start(replica.id());
   transfer.applied = (*snapshot)->applied;
-  transfer.configuration = group.core().configuration_at(transfer.start.index);
+  transfer.configuration = replica.core().configuration_at(transfer.start.index);
   transfer.number = ++last_snapshot_;
   transfer.bytes = saved->state.size();
   transfer.state = std::move(saved->state);
   CHECK(transfer.applied >= transfer.start.index, "retention went past the newest snapshot");
-  log(LogLevel::kInfo, "group {}: sending a snapshot at {} to node {}", group.id().value,
+  log(LogLevel::kInfo, "group {}: sending a snapshot at {} to node {}", replica.id().value,
       transfer.applied.value, peer->broker.value);
-  send_piece(group, transfer, 0);
+  send_piece(replica, transfer, 0);
   if (transfer.bytes <= shard_.options.snapshot_piece_bytes) transfer.state = {};
-  sent_snapshots_[{group.id(), to}] = {std::move(transfer), shard_.clock.monotonic_us() + kPiecesUs};
+  sent_snapshots_[{replica.id(), to}] = {std::move(transfer), shard_.clock.monotonic_us() + kPiecesUs};
 }
 
-void SnapshotTransfers::send_piece(const Group& group, const SnapshotTransfer& whole, std::uint64_t at) {
+void SnapshotTransfers::send_piece(const Replica& replica, const SnapshotTransfer& whole, std::uint64_t at) {
   SnapshotTransfer piece = whole;
   piece.at = at;
   piece.state =
       whole.state.sub(at, std::min<std::uint64_t>(shard_.options.snapshot_piece_bytes, whole.bytes - at));
-  shard_.learners.charge(group, piece.to, piece.state.size());
+  shard_.learners.charge(replica, piece.to, piece.state.size());
   shard_.transport.send_frame(shard_.peers.of(piece.to)->slot, piece);
 }
 
 void SnapshotTransfers::piece_wanted(const SnapshotWanted& wanted) {
-  Group* group = shard_.find(wanted.group);
-  const auto sent = sent_snapshots_.find({wanted.group, wanted.from});
-  if (group == nullptr || sent == sent_snapshots_.end()) return;
+  Replica* replica = shard_.find(wanted.log_id);
+  const auto sent = sent_snapshots_.find({wanted.log_id, wanted.from});
+  if (replica == nullptr || sent == sent_snapshots_.end()) return;
   auto& [whole, until_us] = sent->second;
   if (whole.number != wanted.number || wanted.at >= whole.state.size()) return;
   until_us = shard_.clock.monotonic_us() + kPiecesUs;
-  send_piece(*group, whole, wanted.at);
+  send_piece(*replica, whole, wanted.at);
 }
 
 void SnapshotTransfers::answered(const SnapshotDone& done) {
-  Group* group = shard_.find(done.group);
-  const auto sent = sent_snapshots_.find({done.group, done.from});
-  if (group == nullptr || sent == sent_snapshots_.end() || sent->second.whole.number != done.number) return;
+  Replica* replica = shard_.find(done.log_id);
+  const auto sent = sent_snapshots_.find({done.log_id, done.from});
+  if (replica == nullptr || sent == sent_snapshots_.end() || sent->second.whole.number != done.number) return;
   sent_snapshots_.erase(sent);
-  shard_.loop.step(*group, raft::SnapshotSent{done.from, done.installed});
+  shard_.loop.step(*replica, raft::SnapshotSent{done.from, done.installed});
 }
 
 // Every offer is answered, or the leader would wait for ever: it asks for no progress while a snapshot is on
@@ -123,15 +123,15 @@ void SnapshotTransfers::answered(const SnapshotDone& done) {
 // an append of nothing: a leader that sends snapshots sends nothing else, and would never hear that it is
 // outdated.
 void SnapshotTransfers::receive(SnapshotTransfer piece) {
-  Group* group = shard_.find(piece.group);
-  if (group != nullptr)
-    shard_.loop.receive({{piece.group, {piece.from, piece.to, piece.term, raft::AppendRequest{}}, {}}});
-  const bool wanted = group != nullptr && !group->state.damaged && piece.to == group->core().self() &&
-                      piece.term >= group->term() && !group->state.snapshot_under_way;
-  if (!wanted || reaches(*group, piece.start)) return answer(piece, wanted);
-  if (piece.state.size() == piece.bytes) return install(*group, piece);
+  Replica* replica = shard_.find(piece.log_id);
+  if (replica != nullptr)
+    shard_.loop.receive({{piece.log_id, {piece.from, piece.to, piece.term, raft::AppendRequest{}}, {}}});
+  const bool wanted = replica != nullptr && !replica->state.damaged && piece.to == replica->core().self() &&
+                      piece.term >= replica->term() && !replica->state.snapshot_under_way;
+  if (!wanted || reaches(*replica, piece.start)) return answer(piece, wanted);
+  if (piece.state.size() == piece.bytes) return install(*replica, piece);
 
-  auto& [pieces, until_us] = received_snapshots_[piece.group];
+  auto& [pieces, until_us] = received_snapshots_[piece.log_id];
   if (piece.at == 0) pieces.clear();
   if (!follows(pieces, piece)) return answer(piece, false);
   until_us = shard_.clock.monotonic_us() + kPiecesUs;
@@ -140,62 +140,63 @@ void SnapshotTransfers::receive(SnapshotTransfer piece) {
   if (const std::uint64_t end = last.at + last.state.size(); end < last.bytes) {
     if (Peer* peer = shard_.peers.of(last.from))
       shard_.transport.send_frame(peer->slot,
-                                  SnapshotWanted{last.group, last.to, last.from, last.number, end});
+                                  SnapshotWanted{last.log_id, last.to, last.from, last.number, end});
     return;
   }
   const SnapshotTransfer whole = joined(pieces);
-  received_snapshots_.erase(whole.group);
-  install(*group, whole);
+  received_snapshots_.erase(whole.log_id);
+  install(*replica, whole);
 }
 
-void SnapshotTransfers::install(Group& group, const SnapshotTransfer& snapshot) {
-  const bool newer = snapshot.applied > group.state.applied;
+void SnapshotTransfers::install(Replica& replica, const SnapshotTransfer& snapshot) {
+  const bool newer = snapshot.applied > replica.state.applied;
   // What cannot be read must not take the place of what can.
-  if (newer && !group.state.machine.can_restore(snapshot.state)) return answer(snapshot, false);
-  group.state.snapshot_under_way = true;
+  if (newer && !replica.state.machine.can_restore(snapshot.state)) return answer(snapshot, false);
+  replica.state.snapshot_under_way = true;
   // The state is durable before the log is dropped: a crash in between leaves the old log with a newer state,
   // which skips what it has. After such a crash our own state may be newer than what is offered: then it
   // stays.
-  const Index applied = newer ? snapshot.applied : group.state.applied;
-  shard_.upkeep.forget_applied(group);
-  const Slice state = newer ? snapshot.state : group.state.machine.snapshot();
-  shard_.store->save_snapshot(snapshot.group, applied, state_to_install(group, snapshot, state),
+  const Index applied = newer ? snapshot.applied : replica.state.applied;
+  shard_.upkeep.forget_applied(replica);
+  const Slice state = newer ? snapshot.state : replica.state.machine.snapshot();
+  shard_.store->save_snapshot(snapshot.log_id, applied, state_to_install(replica, snapshot, state),
                               [this, snapshot] { installed(snapshot); });
 }
 
 void SnapshotTransfers::installed(const SnapshotTransfer& snapshot) {
-  Group* group = shard_.find(snapshot.group);
-  if (group == nullptr) return answer(snapshot, false);
-  group->state.snapshot_under_way = false;
+  Replica* replica = shard_.find(snapshot.log_id);
+  if (replica == nullptr) return answer(snapshot, false);
+  replica->state.snapshot_under_way = false;
   // Configurations between the new start and the state's index did not come with it, so the log may not be
   // cut there before a snapshot of our own holds them.
-  group->state.snapshot_applied = std::min(snapshot.start.index, group->state.applied);
-  group->state.is_snapshot_found = false;
-  if (group->state.damaged || reaches(*group, snapshot.start)) return answer(snapshot, !group->state.damaged);
-  if (snapshot.applied > group->state.applied)
-    CHECK(group->state.machine.restore(snapshot.state), "it was tried before it was saved");
-  group->state.applied = std::max(group->state.applied, snapshot.applied);
-  shard_.store->reset(snapshot.group, snapshot.start);
+  replica->state.snapshot_applied = std::min(snapshot.start.index, replica->state.applied);
+  replica->state.is_snapshot_found = false;
+  if (replica->state.damaged || reaches(*replica, snapshot.start))
+    return answer(snapshot, !replica->state.damaged);
+  if (snapshot.applied > replica->state.applied)
+    CHECK(replica->state.machine.restore(snapshot.state), "it was tried before it was saved");
+  replica->state.applied = std::max(replica->state.applied, snapshot.applied);
+  shard_.store->reset(snapshot.log_id, snapshot.start);
   shard_.loop.step(
-      *group, raft::SnapshotInstalled{snapshot.start.index, snapshot.start.term, snapshot.configuration});
-  group->state.machine.log_start_moved(snapshot.start);
+      *replica, raft::SnapshotInstalled{snapshot.start.index, snapshot.start.term, snapshot.configuration});
+  replica->state.machine.log_start_moved(snapshot.start);
   shard_.loop.after_persist(
-      {snapshot.group,
+      {snapshot.log_id,
        0,
        {},
-       SnapshotDone{snapshot.group, snapshot.to, snapshot.from, snapshot.number, true}});
+       SnapshotDone{snapshot.log_id, snapshot.to, snapshot.from, snapshot.number, true}});
   shard_.loop.schedule_turn();
 }
 
 // The log goes on from `start` as it is, so appends can, and nothing must be dropped.
-bool SnapshotTransfers::reaches(const Group& group, const LogStart& start) {
-  return group.core().commit() >= start.index || group.core().term_at(start.index) == start.term;
+bool SnapshotTransfers::reaches(const Replica& replica, const LogStart& start) {
+  return replica.core().commit() >= start.index || replica.core().term_at(start.index) == start.term;
 }
 
 void SnapshotTransfers::answer(const SnapshotTransfer& snapshot, bool installed) {
   if (Peer* peer = shard_.peers.of(snapshot.from))
     shard_.transport.send_frame(
-        peer->slot, SnapshotDone{snapshot.group, snapshot.to, snapshot.from, snapshot.number, installed});
+        peer->slot, SnapshotDone{snapshot.log_id, snapshot.to, snapshot.from, snapshot.number, installed});
 }
 
 }  // namespace kontiki::multiraft

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "multiraft/frame.h"
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <cstdint>
 #include <map>
@@ -17,10 +17,10 @@ class SnapshotTransfers {
   explicit SnapshotTransfers(ShardParts& shard) : shard_(shard) {}
 
   // The leader's side.
-  void send(Group& group, NodeId to);
+  void send(Replica& replica, NodeId to);
   void piece_wanted(const SnapshotWanted& wanted);
   void answered(const SnapshotDone& done);
-  void cancel(GroupId id, NodeId to) { sent_snapshots_.erase({id, to}); }
+  void cancel(LogId id, NodeId to) { sent_snapshots_.erase({id, to}); }
   void cancel_all(NodeId to) {
     std::erase_if(sent_snapshots_, [to](const auto& sent) { return sent.first.second == to; });
   }
@@ -40,16 +40,16 @@ class SnapshotTransfers {
     std::vector<SnapshotTransfer> pieces;
     std::int64_t until_us = 0;
   };
-  void send_later(Group& group, NodeId to);
-  void send_piece(const Group& group, const SnapshotTransfer& whole, std::uint64_t at);
-  void install(Group& group, const SnapshotTransfer& snapshot);
+  void send_later(Replica& replica, NodeId to);
+  void send_piece(const Replica& replica, const SnapshotTransfer& whole, std::uint64_t at);
+  void install(Replica& replica, const SnapshotTransfer& snapshot);
   void installed(const SnapshotTransfer& snapshot);
-  static bool reaches(const Group& group, const LogStart& start);
+  static bool reaches(const Replica& replica, const LogStart& start);
   void answer(const SnapshotTransfer& snapshot, bool installed);
 
   ShardParts& shard_;
-  std::map<std::pair<GroupId, NodeId>, Sent> sent_snapshots_;  // by log and receiver
-  std::unordered_map<GroupId, Received> received_snapshots_;
+  std::map<std::pair<LogId, NodeId>, Sent> sent_snapshots_;  // by log and receiver
+  std::unordered_map<LogId, Received> received_snapshots_;
   std::uint64_t last_snapshot_ = 0;  // number of the last offer
 };
 

@@ -1,6 +1,6 @@
-// StateMachine: the state that a raft group's log builds. A deterministic function of the log: the state
-// after entry n depends on entries 1..n only. Owned by the broker, called only on the group's shard, in log
-// order, without gaps, never from inside a call to Group.
+// StateMachine: the state that a raft log builds. A deterministic function of the log: the state
+// after entry n depends on entries 1..n only. Owned by the broker, called only on the replica's shard, in log
+// order, without gaps, never from inside a call to Replica.
 #pragma once
 
 #include "base/slice.h"

@@ -4,7 +4,7 @@
 
 #include "base/queue.h"
 #include "env/executor.h"
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include <vector>
 
@@ -15,16 +15,16 @@ class Ticker {
   explicit Ticker(ShardParts& shard) : shard_(shard) {}
 
   // The replica gets the next tick.
-  void set_active(Group& group);
+  void set_active(Replica& replica);
   void stop();
 
  private:
   void tick();
-  void tick(GroupId id);
+  void tick(LogId id);
 
   ShardParts& shard_;
-  std::vector<GroupId> active_;  // need the next tick
-  Queue<GroupId> ticking_;       // have yet to get the running tick
+  std::vector<LogId> active_;  // need the next tick
+  Queue<LogId> ticking_;       // have yet to get the running tick
   env::TimerId tick_timer_ = env::TimerId::kNone;
 };
 

@@ -17,7 +17,7 @@ constexpr std::int64_t kRetryMaxUs = 500'000;
 // its checksum while its bytes are still in a cache.
 constexpr std::size_t kFrameBytesSoft = 512u << 10;
 
-std::size_t payload_bytes(const GroupMessage& message) {
+std::size_t payload_bytes(const RaftMessage& message) {
   std::size_t bytes = 0;
   for (const Entry& entry : message.entries) bytes += entry.payload.size();
   return bytes;
@@ -33,7 +33,7 @@ struct Transport::Link {
   env::TimerId timer = env::TimerId::kNone;
   std::int64_t retry_us = kRetryFirstUs;
   std::uint64_t attempt = 0;  // to connect; callbacks of an earlier one are void
-  GroupMessages queued;
+  RaftMessages queued;
   std::size_t queued_bytes = 0;  // of entries in it
   std::string last_trouble;      // the same trouble is logged once
 };
@@ -115,8 +115,7 @@ bool Transport::has_room(NodeId slot) const {
          link->connection->unsent_bytes() + link->queued_bytes <= options_.link_bytes_max;
 }
 
-// ---- the life of a link
-// ---------------------------------------------------------------------------------------------
+// ---- the life of a link ---------------------------------------------------------------------------------
 
 void Transport::connect(Link& link) {
   if (stopped_) return;
@@ -214,10 +213,9 @@ void Transport::let_go(Link& link) {
   executor_.post([connection = std::move(link.connection)] {});
 }
 
-// ---- sending
-// --------------------------------------------------------------------------------------------------------
+// ---- sending --------------------------------------------------------------------------------------------
 
-void Transport::send(NodeId slot, GroupMessage message) {
+void Transport::send(NodeId slot, RaftMessage message) {
   Link* link = find(slot);
   if (link == nullptr || link->state != Link::State::kUp) return;
   link->queued_bytes += payload_bytes(message);
@@ -235,11 +233,12 @@ void Transport::flush() {
   for (auto& link : links_) {
     auto& messages = link->queued.messages;
     if (messages.empty() || link->state != Link::State::kUp) continue;
-    GroupMessages frame;
+    RaftMessages frame;
     std::size_t bytes = 0;
-    for (GroupMessage& message : messages) {
+    for (RaftMessage& message : messages) {
       const std::size_t more = payload_bytes(message);
-      const bool is_full = bytes + more > kFrameBytesSoft || frame.messages.size() >= options_.groups_at_once;
+      const bool is_full =
+          bytes + more > kFrameBytesSoft || frame.messages.size() >= options_.replicas_at_once;
       if (is_full && !frame.messages.empty()) {
         link->connection->send(encode_frame(std::exchange(frame, {})));
         bytes = 0;

@@ -53,7 +53,7 @@ class Transport {
 
   // Queues a raft message for the frame that flush() sends to the node in `slot`. Dropped if the link is
   // down.
-  void send(NodeId slot, GroupMessage message);
+  void send(NodeId slot, RaftMessage message);
   // Sends a frame of its own, at once. False if the link is down.
   bool send_frame(NodeId slot, const Frame& frame);
   // Breaks the link, if it stands, and connects anew.

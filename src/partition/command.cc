@@ -27,7 +27,7 @@ Slice encode(const Command& command) {
     out.fixed(remove->offset.value);
   } else if (const auto* opened = std::get_if<BeginTransaction>(&command)) {
     begin(out, Kind::kBeginTransaction);
-    write_news(out, opened->news);
+    write_event(out, opened->event);
   } else if (const auto* change = std::get_if<share::Change>(&command)) {
     begin(out, Kind::kChangeShareGroup);
     share::write(out, *change);
@@ -50,7 +50,7 @@ std::optional<Command> decode(Bytes bytes) {
       break;
     case Kind::kBeginTransaction: {
       BeginTransaction opened;
-      if (!read_news(in, opened.news) || !opened.news.is_begin()) return std::nullopt;
+      if (!read_event(in, opened.event) || !opened.event.is_begin()) return std::nullopt;
       command = opened;
       break;
     }

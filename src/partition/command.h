@@ -32,7 +32,7 @@ struct ExpireProducers {
 
 // The producer may write in this transaction; its end is a control batch.
 struct BeginTransaction {
-  TransactionNews news;
+  TransactionEvent event;
   friend bool operator==(const BeginTransaction&, const BeginTransaction&) = default;
 };
 

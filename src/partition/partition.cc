@@ -6,8 +6,7 @@
 
 namespace kontiki::partition {
 
-// ---- leader
-// ---------------------------------------------------------------------------------------------------------
+// ---- leader ---------------------------------------------------------------------------------------------
 
 void Partition::become_leader(Term term) {
   step_down();
@@ -54,13 +53,13 @@ std::optional<std::int16_t> Partition::ending_epoch(ProducerId id) const {
   return it == ahead_.end() ? std::nullopt : it->second.ending_epoch;
 }
 
-Participation::Verdict Partition::judge(const TransactionNews& news) const {
+Participation::Verdict Partition::judge(const TransactionEvent& event) const {
   using Verdict = Participation::Verdict;
-  if (ending_epoch(news.producer)) return Verdict::kNotYet;
-  const Verdict verdict = transactions_->known().judge(news);
+  if (ending_epoch(event.producer)) return Verdict::kNotYet;
+  const Verdict verdict = transactions_->known().judge(event);
   const bool is_full =
       transactions_->known().is_full() || transactions_->fates_bytes() >= limits::kFatesBytesMax;
-  return verdict == Verdict::kNews && news.is_begin() && is_full ? Verdict::kNotYet : verdict;
+  return verdict == Verdict::kNew && event.is_begin() && is_full ? Verdict::kNotYet : verdict;
 }
 
 bool Partition::is_past(ProducerId id, std::int16_t epoch, std::int32_t sequence) const {
@@ -89,8 +88,7 @@ std::optional<Slice> Partition::due_command(std::int64_t steady_ms) {
   return encode(ExpireProducers{});
 }
 
-// ---- log
-// ------------------------------------------------------------------------------------------------------------
+// ---- log ------------------------------------------------------------------------------------------------
 
 void Partition::apply(const Entry& entry) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
@@ -157,7 +155,7 @@ void Partition::apply_command(const Entry& entry) {
     epochs_.cut(log_start_);
     forget_fates(log_start_, limits::kFatesBytesKept);
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
-    transactions_.edit().begin(opened->news);
+    transactions_.edit().begin(opened->event);
   } else if (const auto* change = std::get_if<share::Change>(&*command)) {
     share_groups_.edit().apply(*change);
     if (share_groups_->is_empty()) share_groups_.reset();
@@ -182,8 +180,7 @@ void Partition::forget_fates(Offset below, std::size_t bytes_kept) {
   if (Transactions* transactions = transactions_.find()) transactions->forget_below(below, bytes_kept);
 }
 
-// ---- queries
-// --------------------------------------------------------------------------------------------------------
+// ---- queries --------------------------------------------------------------------------------------------
 
 Offset Partition::log_start_offset() const {
   return std::min(std::max(log_start_, local_start_), high_watermark_);

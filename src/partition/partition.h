@@ -121,7 +121,7 @@ class Partition {
   // The batch was proposed at log_end_offset() under the term of become_leader. Requires can_produce().
   void appended(const RecordBatchView& batch, Offset base_offset, Term term);
   // What a coordinator says of a transaction: whether it belongs into the log now. Requires can_produce().
-  Participation::Verdict judge(const TransactionNews& news) const;
+  Participation::Verdict judge(const TransactionEvent& event) const;
   // Admits the control batch of news that judge() calls news.
   Admission admit_end(std::int64_t now_ms) const;
   // A command that the leader should propose now, if any: today, an expiry round of producers once in

@@ -15,16 +15,16 @@ void Transactions::wrote(ProducerId producer, Offset base_offset) {
   if (first_offsets_.try_emplace(producer, base_offset).second) undecided_.insert(base_offset);
 }
 
-void Transactions::end(const TransactionNews& news, Offset at) {
-  if (!known_.take(news)) return;
-  const auto written = first_offsets_.find(news.producer);
+void Transactions::end(const TransactionEvent& event, Offset at) {
+  if (!known_.take(event)) return;
+  const auto written = first_offsets_.find(event.producer);
   if (written == first_offsets_.end()) return;
   const Offset first = written->second;
   first_offsets_.erase(written);
   undecided_.erase(first);
-  const bool aborts = news.kind == TransactionNews::Kind::kAbort;
-  if (!aborts && !fates_.contains(news.producer)) return;
-  Fate& fate = fates_[news.producer];
+  const bool aborts = event.kind == TransactionEvent::Kind::kAbort;
+  if (!aborts && !fates_.contains(event.producer)) return;
+  Fate& fate = fates_[event.producer];
   fate.last_end = at;
   const bool aborted_before = fate.changes.size() % 2 == 1;
   if (aborts == aborted_before) return;
@@ -60,7 +60,7 @@ std::vector<AbortedRecords> Transactions::aborted_among(std::span<const Slice> b
     const Offset offset = batch->base_offset();
     if (batch->is_control()) {
       const auto end = read_end_marker(*batch);
-      const bool aborts = end && end->kind == TransactionNews::Kind::kAbort;
+      const bool aborts = end && end->kind == TransactionEvent::Kind::kAbort;
       if (aborts && !named.contains(producer)) found.push_back({producer, offset});
       if (aborts) named[producer] = false;
     } else if (is_aborted(producer, offset) && !std::exchange(named[producer], true)) {

@@ -28,11 +28,11 @@ struct AbortedRecords {
 class Transactions {
  public:
   const Participation& known() const { return known_; }
-  void begin(const TransactionNews& news) { known_.take(news); }
+  void begin(const TransactionEvent& event) { known_.take(event); }
   // A transactional batch of the producer stands there.
   void wrote(ProducerId producer, Offset base_offset);
   // Its control batch stands there.
-  void end(const TransactionNews& news, Offset at);
+  void end(const TransactionEvent& event, Offset at);
 
   // Of the open ones, where the earliest record stands.
   std::optional<Offset> first_undecided() const;

@@ -73,7 +73,7 @@ void set_up_log(LogLevel level) {
 }
 
 // What is locked on one side only.
-void warn_of_open_doors(const ServerConfig& config) {
+void warn_of_open_ports(const ServerConfig& config) {
   const bool is_encrypted = !config.client_tls.certificate.empty();
   if (!config.users.empty() && !is_encrypted)
     log(LogLevel::kWarning,
@@ -370,7 +370,7 @@ class Server {
 void run_server(const ServerConfig& config) {
   set_up_log(config.log_level);
   raise_descriptor_limit();
-  warn_of_open_doors(config);
+  warn_of_open_ports(config);
   ignore_signals();
   ::umask(S_IRWXG | S_IRWXO);  // messages, and what users log in with, are nobody else's on this machine
   end_at_signals();

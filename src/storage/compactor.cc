@@ -34,37 +34,37 @@ Compactor::Copy::Copy(const Segment& original, std::size_t index_interval_bytes)
       indexer(segment, index_interval_bytes, original.prev.term),
       was_clean(original.is_clean()) {}
 
-void Compactor::Copy::add(GroupId group, const EntryHeader& header, const Slice& payload) {
+void Compactor::Copy::add(LogId log_id, const EntryHeader& header, const Slice& payload) {
   Buffer head(kSegmentEntryBytes);
-  encode_segment_entry(group, header, payload, head.data());
+  encode_segment_entry(log_id, header, payload, head.data());
   pieces.emplace_back(head);
   if (!payload.empty()) pieces.push_back(payload);
   indexer.add(header, payload.size());
 }
 
-Index Compactor::end_of(const Group& group, const CompactionReach& reach) {
-  Index end = group.start.index;
-  for (const Segment& segment : group.segments) {
-    const bool is_complete = segment.sealed && segment.last <= group.durable.last.index;
+Index Compactor::end_of(const Log& log, const CompactionReach& reach) {
+  Index end = log.start.index;
+  for (const Segment& segment : log.segments) {
+    const bool is_complete = segment.sealed && segment.last <= log.durable.last.index;
     if (!is_complete || segment.max_timestamp > reach.newest_ms || segment.next_offset > reach.below) break;
     end = segment.last;
   }
   return end;
 }
 
-Offset Compactor::clean_below(const Group& group) {
-  Offset below = group.start.next_offset;
-  for (const Segment& segment : group.segments) {
+Offset Compactor::clean_below(const Log& log) {
+  Offset below = log.start.next_offset;
+  for (const Segment& segment : log.segments) {
     if (!segment.is_clean()) break;
     below = segment.next_offset;
   }
   return below;
 }
 
-CompactionShare Compactor::share(const Group& group, const CompactionReach& reach) const {
+CompactionShare Compactor::share(const Log& log, const CompactionReach& reach) const {
   CompactionShare share;
-  const Index end = end_of(group, reach);
-  for (const Segment& segment : group.segments) {
+  const Index end = end_of(log, reach);
+  for (const Segment& segment : log.segments) {
     if (segment.last > end) break;
     // One without records has nothing to lose, and replaces nothing. If it were reason enough to compact the
     // log, that could end with a deletion that is over, and a reader would wait for what comes after it.
@@ -75,12 +75,12 @@ CompactionShare Compactor::share(const Group& group, const CompactionReach& reac
   return share;
 }
 
-void Compactor::start(Group& group, const CompactionReach& reach, std::int64_t wall_ms,
+void Compactor::start(Log& log, const CompactionReach& reach, std::int64_t wall_ms,
                       std::unique_ptr<Compaction> compaction, CompactionDone done) {
   CHECK(!active(), "one log at a time");
-  run_ = std::make_shared<Run>(Run{.group = group.id,
-                                   .epoch = group.epoch,
-                                   .to = end_of(group, reach),
+  run_ = std::make_shared<Run>(Run{.log_id = log.id,
+                                   .epoch = log.epoch,
+                                   .to = end_of(log, reach),
                                    .wall_ms = wall_ms,
                                    .compaction = std::move(compaction),
                                    .done = std::move(done)});
@@ -93,19 +93,19 @@ env::Task Compactor::if_active(void (Compactor::*then)()) {
   };
 }
 
-Group* Compactor::group_of(const Run& run) const {
-  const auto it = groups_.find(run.group);
-  if (it == groups_.end() || it->second->epoch != run.epoch) return nullptr;
+Log* Compactor::log_of(const Run& run) const {
+  const auto it = logs_.find(run.log_id);
+  if (it == logs_.end() || it->second->epoch != run.epoch) return nullptr;
   return it->second->damage || it->second->cleaning ? nullptr : it->second.get();
 }
 
 // That which the next entry is in, or the next one if retention has taken it. Null at the end.
-Segment* Compactor::come_to_segment(Run& run, Group& group) const {
+Segment* Compactor::come_to_segment(Run& run, Log& log) const {
   const Index next = run.is_noting ? std::max(run.next.index, run.noted_to + 1) : run.next.index;
-  auto at = std::ranges::lower_bound(group.segments, next, {}, &Segment::last);
-  while (run.is_noting && at != group.segments.end() && at->is_clean()) ++at;
+  auto at = std::ranges::lower_bound(log.segments, next, {}, &Segment::last);
+  while (run.is_noting && at != log.segments.end() && at->is_clean()) ++at;
   const Index end = run.is_noting ? run.to : run.noted_to;
-  if (at == group.segments.end() || at->first() > end) return nullptr;
+  if (at == log.segments.end() || at->first() > end) return nullptr;
   if (at->first() != run.segment) {
     run.segment = at->first();
     run.next = {at->first(), kSegmentHeaderBytes};
@@ -129,14 +129,14 @@ bool Compactor::turn_back(Run& run) {
 void Compactor::step() {
   const std::int64_t began_us = clock_.monotonic_us();
   Run& run = *run_;
-  Group* group = group_of(run);
-  if (group == nullptr) return stop();
-  Segment* segment = run.is_full ? nullptr : come_to_segment(run, *group);
+  Log* log = log_of(run);
+  if (log == nullptr) return stop();
+  Segment* segment = run.is_full ? nullptr : come_to_segment(run, *log);
   if (segment == nullptr) {
     if (!turn_back(run)) return end({});
   } else if (std::exchange(run.wants_copy, false)) {
     if (!begin_copy(run, *segment)) return;
-  } else if (!go_on(run, *group, *segment)) {
+  } else if (!go_on(run, *log, *segment)) {
     return;
   }
   step_after(kRestPerWork * (clock_.monotonic_us() - began_us));
@@ -160,9 +160,9 @@ std::int64_t Compactor::pause_us() {
 }
 
 // False if something else calls step() again, or nothing does.
-bool Compactor::go_on(Run& run, const Group& group, const Segment& segment) {
+bool Compactor::go_on(Run& run, const Log& log, const Segment& segment) {
   const Index before = run.next.index;
-  const auto read = read_some(run, group, segment);
+  const auto read = read_some(run, log, segment);
   if (run.next.index != before) run.loads_in_a_row = 0;
   if (!read && read.error().code != ErrorCode::kNotCached) {
     end(unexpected(read.error()));
@@ -182,7 +182,7 @@ bool Compactor::go_on(Run& run, const Group& group, const Segment& segment) {
   return false;
 }
 
-Result<void, Error> Compactor::read_some(Run& run, const Group& group, const Segment& segment) {
+Result<void, Error> Compactor::read_some(Run& run, const Log& log, const Segment& segment) {
   std::size_t bytes = 0;
   const std::int64_t until_us = clock_.monotonic_us() + kStepUs;
   const auto visit = [&](const EntryHeader& header, const Slice& payload) {
@@ -192,7 +192,7 @@ Result<void, Error> Compactor::read_some(Run& run, const Group& group, const Seg
     return true;
   };
   const Wait wait = run.loads_in_a_row < kLoadsInARowMax ? Wait::kNo : Wait::kForDevice;
-  auto read = segments_.scan(group, segment, {.chunk_bytes = kStepBytes, .wait = wait}, run.next, visit);
+  auto read = segments_.scan(log, segment, {.chunk_bytes = kStepBytes, .wait = wait}, run.next, visit);
   burst_bytes_ += bytes;
   return read;
 }
@@ -210,7 +210,7 @@ bool Compactor::take(Run& run, const Segment& segment, const Entry& entry) {
   if (segment.compacted_ms > 0) compacted_ms = segment.compacted_ms;
   const auto left = is_data ? run.compaction->reduce(entry, compacted_ms) : std::nullopt;
   if (run.copy != nullptr) {
-    run.copy->add(run.group, entry.header, left ? *left : entry.payload);
+    run.copy->add(run.log_id, entry.header, left ? *left : entry.payload);
   } else if (left) {
     run.wants_copy = true;
     return false;
@@ -219,12 +219,12 @@ bool Compactor::take(Run& run, const Segment& segment, const Entry& entry) {
 }
 
 std::string Compactor::path_of(const Run& run) const {
-  return segments_.copy_path_of(run.group, run.segment);
+  return segments_.copy_path_of(run.log_id, run.segment);
 }
 
 bool Compactor::begin_copy(Run& run, const Segment& segment) {
   // The copy takes at most as much as the segment. What the log needs meanwhile must not be missing.
-  const auto space = disk_.space(segments_.folder_of(run.group));
+  const auto space = disk_.space(segments_.folder_of(run.log_id));
   if (space && space->usable_bytes < 2 * segment.bytes) return give_up(run, env::DiskError::kNoSpace);
   auto file = disk_.open(path_of(run), env::OpenMode::kCreate);
   const auto emptied = file ? (*file)->truncate(0) : env::DiskResult<void>(unexpected(file.error()));
@@ -264,7 +264,7 @@ bool Compactor::finish_copy(Run& run) {
   if (!run.copy->was_clean) segment.compacted_ms = run.compaction->is_thorough() ? run.wall_ms : 0;
   if (!run.copy->was_clean && segment.last > run.noted_to) segment.compacted_ms = Segment::kDirty;
   const Slice header = encode_segment_header({.version = segment.version,
-                                              .group = run.group,
+                                              .log_id = run.log_id,
                                               .prev = segment.prev,
                                               .compacted_ms = segment.compacted_ms});
   const auto written = run.copy->file->write(0, std::span(&header, 1));
@@ -283,13 +283,13 @@ void Compactor::await_state() {
 
 void Compactor::put_in_place() {
   Run& run = *run_;
-  Group* group = group_of(run);
-  if (group == nullptr) return stop();
-  const auto segment = std::ranges::find(group->segments, run.segment, &Segment::first);
-  if (segment != group->segments.end()) {  // else retention has taken it
-    segments_.replace(*group, *segment, run.copy->segment, run.copy->indexer);
+  Log* log = log_of(run);
+  if (log == nullptr) return stop();
+  const auto segment = std::ranges::find(log->segments, run.segment, &Segment::first);
+  if (segment != log->segments.end()) {  // else retention has taken it
+    segments_.replace(*log, *segment, run.copy->segment, run.copy->indexer);
     run.has_cleaned |= !run.copy->was_clean && segment->is_clean();
-    kept_.release(group->id, group->whole_to());
+    kept_.release(log->id, log->whole_to());
   }
   run.copy.reset();
   step();
@@ -303,7 +303,7 @@ bool Compactor::give_up(Run& run, env::DiskError error) {
 
 void Compactor::end(Result<void, Error> result) {
   const auto run = std::exchange(run_, nullptr);
-  if (run->copy != nullptr) segments_.remove_copy(run->group, run->segment);
+  if (run->copy != nullptr) segments_.remove_copy(run->log_id, run->segment);
   run->done(std::move(result));
 }
 

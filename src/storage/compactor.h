@@ -11,8 +11,8 @@
 #include "env/clock.h"
 #include "env/disk.h"
 #include "env/executor.h"
-#include "storage/group.h"
 #include "storage/kept_files.h"
+#include "storage/log.h"
 #include "storage/segments.h"
 #include "storage/store.h"
 
@@ -32,19 +32,19 @@ class Compactor {
     std::function<std::uint64_t()> written_bytes;  // to the write-ahead log since the start
   };
   Compactor(env::Disk& disk, env::Executor& executor, env::Clock& clock, const Options& options,
-            GroupTable& groups, Segments& segments, KeptFiles& kept, Hooks hooks)
+            LogTable& logs, Segments& segments, KeptFiles& kept, Hooks hooks)
       : disk_(disk),
         executor_(executor),
         clock_(clock),
         options_(options),
-        groups_(groups),
+        logs_(logs),
         segments_(segments),
         kept_(kept),
         hooks_(std::move(hooks)) {}
 
-  CompactionShare share(const Group& group, const CompactionReach& reach) const;
-  static Offset clean_below(const Group& group);
-  void start(Group& group, const CompactionReach& reach, std::int64_t wall_ms,
+  CompactionShare share(const Log& log, const CompactionReach& reach) const;
+  static Offset clean_below(const Log& log);
+  void start(Log& log, const CompactionReach& reach, std::int64_t wall_ms,
              std::unique_ptr<Compaction> compaction, CompactionDone done);
   bool active() const { return run_ != nullptr; }
   void stop() { run_.reset(); }
@@ -53,7 +53,7 @@ class Compactor {
   // Of the segment that the run has come to.
   struct Copy {
     Copy(const Segment& original, std::size_t index_interval_bytes);
-    void add(GroupId group, const EntryHeader& header, const Slice& payload);
+    void add(LogId log_id, const EntryHeader& header, const Slice& payload);
 
     Segment segment;
     Indexer indexer;  // counts the entries in `segment`
@@ -64,7 +64,7 @@ class Compactor {
     std::uint64_t synced = 0;
   };
   struct Run {
-    GroupId group;
+    LogId log_id;
     std::uint64_t epoch = 0;
     Index to;  // the last entry that takes part
     std::int64_t wall_ms = 0;
@@ -81,17 +81,17 @@ class Compactor {
     int loads_in_a_row = 0;
   };
 
-  static Index end_of(const Group& group, const CompactionReach& reach);  // of what can be compacted
-  Group* group_of(const Run& run) const;                                  // null if it is gone, or began anew
-  Segment* come_to_segment(Run& run, Group& group) const;
+  static Index end_of(const Log& log, const CompactionReach& reach);  // of what can be compacted
+  Log* log_of(const Run& run) const;                                  // null if it is gone, or began anew
+  Segment* come_to_segment(Run& run, Log& log) const;
   bool turn_back(Run& run);
   std::string path_of(const Run& run) const;  // of its copy
   void step();
   void step_after(std::int64_t rest_us);
   void loaded();
   std::int64_t pause_us();  // that is due now
-  bool go_on(Run& run, const Group& group, const Segment& segment);
-  Result<void, Error> read_some(Run& run, const Group& group, const Segment& segment);
+  bool go_on(Run& run, const Log& log, const Segment& segment);
+  Result<void, Error> read_some(Run& run, const Log& log, const Segment& segment);
   bool take(Run& run, const Segment& segment, const Entry& entry);
   bool begin_copy(Run& run, const Segment& segment);
   bool write(Run& run);
@@ -108,7 +108,7 @@ class Compactor {
   env::Executor& executor_;
   env::Clock& clock_;
   const Options& options_;
-  GroupTable& groups_;
+  LogTable& logs_;
   Segments& segments_;
   KeptFiles& kept_;
   Hooks hooks_;

@@ -44,21 +44,21 @@ std::string text_of(const LogStart& start) {
 }
 
 std::string text_of(const WalRecord& record) {
-  const auto group = record.group.value;
+  const auto log = record.log_id.value;
   switch (record.type) {
     case RecordType::kAppend:
     case RecordType::kCarry:
-      return fmt::format("  {} group {} {}", record.type == RecordType::kAppend ? "append" : "carry", group,
+      return fmt::format("  {} group {} {}", record.type == RecordType::kAppend ? "append" : "carry", log,
                          text_of(record.entry.header, record.entry.payload.size()));
     case RecordType::kState:
     case RecordType::kReset:
       return fmt::format(
           "  {} group {} term {} voted for {} log after {} in segments up to {}, {} bytes of segment {}",
-          record.type == RecordType::kState ? "state" : "reset", group, record.state.hard.term.value,
+          record.type == RecordType::kState ? "state" : "reset", log, record.state.hard.term.value,
           record.state.hard.voted_for.value, text_of(record.state.start), text_of(record.state.end.last),
           record.state.end.bytes, record.state.end.first.value);
     case RecordType::kRemove:
-      return fmt::format("  remove group {}", group);
+      return fmt::format("  remove group {}", log);
     case RecordType::kSeal:
       return "  seal";
   }
@@ -126,7 +126,7 @@ class Dump {
     line_(fmt::format("list of the {} payloads that segments may point to in write-ahead log file {}",
                       payloads->size(), number));
     for (const WalPayload& payload : *payloads) {
-      line_(fmt::format("  byte {}: payload of group {} index {}, {} bytes", payload.at, payload.group.value,
+      line_(fmt::format("  byte {}: payload of group {} index {}, {} bytes", payload.at, payload.log_id.value,
                         payload.index.value, payload.bytes));
     }
     return true;
@@ -135,7 +135,7 @@ class Dump {
   bool segment(const Slice& file) {
     const auto header = decode_segment_header(file.bytes());
     if (!header) return bad(0, "the file header does not match its checksum");
-    line_(fmt::format("segment of group {} version {} after entry {}", header->group.value, header->version,
+    line_(fmt::format("segment of group {} version {} after entry {}", header->log_id.value, header->version,
                       text_of(header->prev)));
     if (!is_known_segment(header->version)) return bad(8, "this program does not know the version");
     std::size_t at = kSegmentHeaderBytes;
@@ -147,7 +147,7 @@ class Dump {
         return bad(at, "an entry goes beyond the file's end");
       const std::size_t bytes = kSegmentEntryBytes + entry->payload_bytes;
       const Slice payload = rest.sub(kSegmentEntryBytes, entry->payload_bytes);
-      if (!entry->is_kept && !is_intact(header->group, rest.bytes(), payload))
+      if (!entry->is_kept && !is_intact(header->log_id, rest.bytes(), payload))
         return bad(at, "an entry does not match its checksum");
       if (entry->header.index != expected)
         return bad(at, fmt::format("entry {} belongs here", expected.value));
@@ -166,11 +166,11 @@ class Dump {
   bool index(const Slice& file) {
     ByteReader in(file.bytes());
     in.raw(12);
-    const GroupId group(in.fixed<std::uint64_t>());
+    const LogId log_id(in.fixed<std::uint64_t>());
     const Index first(in.fixed<std::uint64_t>());
-    if (!is_index_header(file.bytes(), group, first))
+    if (!is_index_header(file.bytes(), log_id, first))
       return bad(0, "the file header does not match its checksum");
-    line_(fmt::format("index of the segment of group {} from entry {} (can be made anew)", group.value,
+    line_(fmt::format("index of the segment of group {} from entry {} (can be made anew)", log_id.value,
                       first.value));
     for (std::size_t at = kIndexHeaderBytes; at < file.size(); at += kIndexEntryBytes) {
       const auto entry = decode_index_entry(file.bytes().subspan(at));
@@ -186,7 +186,7 @@ class Dump {
   bool snapshot(const Slice& file) {
     const auto header = decode_snapshot_header(file.bytes());
     if (!header) return bad(0, "the file header does not match its checksum");
-    line_(fmt::format("snapshot of group {} version {} as of entry {}, {} bytes", header->group.value,
+    line_(fmt::format("snapshot of group {} version {} as of entry {}, {} bytes", header->log_id.value,
                       header->version, header->applied.value, header->bytes));
     const Slice state = file.sub(kSnapshotHeaderBytes);
     if (state.size() != header->bytes) return bad(file.size(), "the file has a wrong length");

@@ -25,7 +25,7 @@ Slice encode_kept_list(std::uint64_t file, const std::vector<WalPayload>& payloa
   out.fixed(file);
   out.fixed(static_cast<std::uint32_t>(payloads.size()));
   for (const auto& payload : payloads) {
-    out.fixed(payload.group.value);
+    out.fixed(payload.log_id.value);
     out.fixed(payload.index.value);
     out.fixed(payload.at);
     out.fixed(payload.bytes);
@@ -43,7 +43,7 @@ std::optional<std::vector<WalPayload>> decode_kept_list(std::uint64_t file, Byte
   }
   std::vector<WalPayload> out(in.count(kListEntryBytes));
   for (auto& payload : out) {
-    payload.group = GroupId(in.fixed<std::uint64_t>());
+    payload.log_id = LogId(in.fixed<std::uint64_t>());
     payload.index = Index(in.fixed<std::uint64_t>());
     payload.at = in.fixed<std::uint64_t>();
     payload.bytes = in.fixed<std::uint32_t>();
@@ -119,32 +119,32 @@ void KeptFiles::settle() {
     track(number, *payloads);
     const File& file = files_.at(number);
     if (is_wasteful(file)) found_wasteful_.insert(number);
-    if (file.groups == 0) remove(number);
+    if (file.logs == 0) remove(number);
   }
 }
 
 // What is dead by what is staged only may be left out: the file goes after a flush that covers all of that.
 void KeptFiles::track(std::uint64_t number, const std::vector<WalPayload>& payloads) {
   File& file = files_[number];
-  std::map<GroupId, Alive> all;
+  std::map<LogId, Alive> all;
   for (const auto& payload : payloads) {
-    Alive& alive = all[payload.group];
+    Alive& alive = all[payload.log_id];
     alive.last = std::max(alive.last, payload.index);
     alive.bytes += payload.bytes;
     file.bytes_held += payload.bytes;
   }
   for (auto& [id, alive] : all) {
-    const auto group = groups_.find(id);
-    if (group == groups_.end() || alive.last <= group->second->whole_to()) continue;
+    const auto log = logs_.find(id);
+    if (log == logs_.end() || alive.last <= log->second->whole_to()) continue;
     alive.file = number;
-    ++file.groups;
+    ++file.logs;
     file.bytes_alive += alive.bytes;
     alive_[id].push_back(alive);
   }
 }
 
-bool KeptFiles::is_alive(GroupId group, std::uint64_t number) const {
-  const auto of = alive_.find(group);
+bool KeptFiles::is_alive(LogId log_id, std::uint64_t number) const {
+  const auto of = alive_.find(log_id);
   return of != alive_.end() && std::ranges::binary_search(of->second, number, {}, &Alive::file);
 }
 
@@ -166,16 +166,16 @@ bool KeptFiles::keep(std::uint64_t number, std::vector<WalPayload> payloads) {
   require(disk_.sync_dir(dir_), "sync the folder", dir_);
   current_ = number;
   places_.clear();
-  for (const auto& payload : payloads) places_[payload.group].insert_or_assign(payload.index, payload);
+  for (const auto& payload : payloads) places_[payload.log_id].insert_or_assign(payload.index, payload);
   track(number, payloads);
   return true;
 }
 
 // An entry may have been cut and written anew in the same file. The newest large one counts; if a smaller one
 // came after it, its length tells that it is another.
-std::optional<KeptPlace> KeptFiles::place_of(std::uint64_t file, GroupId group, const Entry& entry) const {
+std::optional<KeptPlace> KeptFiles::place_of(std::uint64_t file, LogId log_id, const Entry& entry) const {
   if (file != current_ || file == 0) return std::nullopt;
-  const auto entries = places_.find(group);
+  const auto entries = places_.find(log_id);
   if (entries == places_.end()) return std::nullopt;
   const auto found = entries->second.find(entry.header.index);
   if (found == entries->second.end() || found->second.bytes != entry.payload.size()) return std::nullopt;
@@ -188,11 +188,11 @@ void KeptFiles::emptied(std::uint64_t number) {
   file.is_emptied = true;
   // As in the mover: what nobody reads shall not take memory.
   const auto is_read = [&](const auto& of) {
-    const auto group = groups_.find(of.first);
-    return group != groups_.end() && group->second->read_at > number;
+    const auto log = logs_.find(of.first);
+    return log != logs_.end() && log->second->read_at > number;
   };
   if (is_wasteful(file)) wasteful_.insert(number);
-  if (file.groups == 0) {
+  if (file.logs == 0) {
     remove(number);
   } else if (std::ranges::none_of(places_, is_read)) {
     if (const auto opened = cache_.get(path(number), env::OpenMode::kRead)) (*opened)->drop_cache();
@@ -201,23 +201,23 @@ void KeptFiles::emptied(std::uint64_t number) {
   places_.clear();
 }
 
-void KeptFiles::release(GroupId group, Index to) {
-  release_if(group, [to](const Alive& alive) { return alive.last <= to; });
+void KeptFiles::release(LogId log_id, Index to) {
+  release_if(log_id, [to](const Alive& alive) { return alive.last <= to; });
 }
 
-void KeptFiles::release_files(GroupId group, std::uint64_t number) {
-  release_if(group, [number](const Alive& alive) { return alive.file < number; });
+void KeptFiles::release_files(LogId log_id, std::uint64_t number) {
+  release_if(log_id, [number](const Alive& alive) { return alive.file < number; });
 }
 
-void KeptFiles::release_if(GroupId group, const std::function<bool(const Alive&)>& is_gone) {
-  const auto of = alive_.find(group);
+void KeptFiles::release_if(LogId log_id, const std::function<bool(const Alive&)>& is_gone) {
+  const auto of = alive_.find(log_id);
   if (of == alive_.end()) return;
   std::erase_if(of->second, [&](const Alive& alive) {
     if (!is_gone(alive)) return false;
     File& file = files_.at(alive.file);
     file.bytes_alive -= alive.bytes;
     if (is_wasteful(file) && !found_wasteful_.contains(alive.file)) wasteful_.insert(alive.file);
-    if (--file.groups == 0 && file.is_emptied) remove(alive.file);
+    if (--file.logs == 0 && file.is_emptied) remove(alive.file);
     return true;
   });
   if (of->second.empty()) alive_.erase(of);
@@ -257,7 +257,7 @@ void KeptFiles::shrink(std::uint64_t number) {
   };
   bool is_done = true;
   for (const auto& payload : *payloads) {
-    if (!is_alive(payload.group, number)) continue;
+    if (!is_alive(payload.log_id, number)) continue;
     is_done = is_done && punch_to(payload.at);
     from = payload.at + payload.bytes;
   }

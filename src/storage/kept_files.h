@@ -1,6 +1,6 @@
 // KeptFiles: the WAL files that stay when they are emptied, since segments point to the payloads of large
 // entries in them: so a large entry is written once. A list beside each file says which payloads of which
-// groups segments may point to. When all of these groups have removed theirs the file goes; when less than
+// logs segments may point to. When all of these logs have removed theirs the file goes; when less than
 // half of it is alive, the rest of its space is given back. Owned by the Store, used on its shard.
 //
 // The list is durable before anything points to the file, and while it is there the file is never removed or
@@ -10,7 +10,7 @@
 #include "env/disk.h"
 #include "storage/discarded.h"
 #include "storage/file_cache.h"
-#include "storage/group.h"
+#include "storage/log.h"
 #include "storage/segment_format.h"
 #include "storage/wal_format.h"
 
@@ -31,9 +31,8 @@ std::optional<std::vector<WalPayload>> decode_kept_list(std::uint64_t file, Byte
 
 class KeptFiles {
  public:
-  KeptFiles(env::Disk& disk, FileCache& cache, Discarded& discarded, std::string dir,
-            const GroupTable& groups)
-      : disk_(disk), cache_(cache), discarded_(discarded), dir_(std::move(dir)), groups_(groups) {}
+  KeptFiles(env::Disk& disk, FileCache& cache, Discarded& discarded, std::string dir, const LogTable& logs)
+      : disk_(disk), cache_(cache), discarded_(discarded), dir_(std::move(dir)), logs_(logs) {}
 
   static std::string path_of(const std::string& dir, std::uint64_t number);
   static std::string list_path_of(const std::string& dir, std::uint64_t number);
@@ -42,7 +41,7 @@ class KeptFiles {
 
   // Once, before segments are read: finds the kept files.
   Result<void, Error> find();
-  // Once, when all groups are known: reads the lists, and removes files that nothing needs any more. One
+  // Once, when all logs are known: reads the lists, and removes files that nothing needs any more. One
   // whose list is damaged stays for good, and the log says so.
   void settle();
 
@@ -52,14 +51,14 @@ class KeptFiles {
   bool keep(std::uint64_t number, std::vector<WalPayload> payloads);
   // Where the payload of an entry stands whose newest record is in `file`, if that was given to keep() last
   // and the payload is in its list.
-  std::optional<KeptPlace> place_of(std::uint64_t file, GroupId group, const Entry& entry) const;
+  std::optional<KeptPlace> place_of(std::uint64_t file, LogId log_id, const Entry& entry) const;
   // The file has been emptied, durably, and has been given its name.
   void emptied(std::uint64_t number);
 
-  // What the group had up to entry `to` is removed, durably.
-  void release(GroupId group, Index to);
+  // What the log had up to entry `to` is removed, durably.
+  void release(LogId log_id, Index to);
   // What it had in files before `number` is.
-  void release_files(GroupId group, std::uint64_t number);
+  void release_files(LogId log_id, std::uint64_t number);
   // Gives back the space of what is not alive, of one file. False if there is none of which that is worth it.
   bool shrink_one();
 
@@ -69,22 +68,22 @@ class KeptFiles {
 
  private:
   struct File {
-    std::size_t groups = 0;  // with something alive in it
+    std::size_t logs = 0;  // with something alive in it
     std::uint64_t bytes_alive = 0;
     std::uint64_t bytes_held = 0;  // Invariant: >= bytes_alive
     bool is_emptied = false;
   };
-  struct Alive {  // what a group has in a file
+  struct Alive {  // what a log has in a file
     std::uint64_t file = 0;
     Index last;
     std::uint64_t bytes = 0;
   };
-  void release_if(GroupId group, const std::function<bool(const Alive&)>& is_gone);
+  void release_if(LogId log_id, const std::function<bool(const Alive&)>& is_gone);
   void track(std::uint64_t number, const std::vector<WalPayload>& payloads);
   static bool is_wasteful(const File& file) {
     return file.is_emptied && file.bytes_held > 2 * file.bytes_alive;
   }
-  bool is_alive(GroupId group, std::uint64_t number) const;
+  bool is_alive(LogId log_id, std::uint64_t number) const;
   void remove(std::uint64_t number);
   void shrink(std::uint64_t number);
   Result<std::vector<WalPayload>, Error> read_list(std::uint64_t number);
@@ -93,15 +92,15 @@ class KeptFiles {
   FileCache& cache_;
   Discarded& discarded_;
   const std::string dir_;
-  const GroupTable& groups_;
+  const LogTable& logs_;
 
   std::map<std::uint64_t, File> files_;
   // Invariant: all files that are wasteful. Those of earlier processes come last: most were shrunk by them,
   // which is not known any more.
   std::set<std::uint64_t> wasteful_, found_wasteful_;
-  std::unordered_map<GroupId, std::vector<Alive>> alive_;  // by file, since these are kept in their order
-  std::uint64_t current_ = 0;                              // given to keep() last
-  std::unordered_map<GroupId, std::unordered_map<Index, WalPayload>> places_;  // in it
+  std::unordered_map<LogId, std::vector<Alive>> alive_;  // by file, since these are kept in their order
+  std::uint64_t current_ = 0;                            // given to keep() last
+  std::unordered_map<LogId, std::unordered_map<Index, WalPayload>> places_;  // in it
 };
 
 }  // namespace kontiki::storage

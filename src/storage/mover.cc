@@ -11,8 +11,8 @@ constexpr std::int64_t kStepBytesMax = 4 << 20;  // written between two syncs
 constexpr std::int64_t kStepBytesMin = 1 << 20;  // less is not worth a sync
 constexpr std::int64_t kMovedPerFreshByte = 2;
 constexpr std::int64_t kCreditMax = 32 << 20;
-constexpr std::size_t kStepGroups = 1024;  // looked at in one step
-constexpr std::size_t kStepFiles = 16;     // waiting for a sync at once, which are also descriptors
+constexpr std::size_t kStepLogs = 1024;  // looked at in one step
+constexpr std::size_t kStepFiles = 16;   // waiting for a sync at once, which are also descriptors
 
 }  // namespace
 
@@ -61,7 +61,7 @@ void Mover::begin() {
     fresh_bytes_ = fresh;
     return;
   }
-  todo_.assign(oldest->second.groups.begin(), oldest->second.groups.end());
+  todo_.assign(oldest->second.logs.begin(), oldest->second.logs.end());
   std::ranges::sort(todo_, std::greater{});
   released_ = false;
   ++run_;
@@ -73,11 +73,11 @@ bool Mover::keep_if_worth(const WalFile& file) {
   std::vector<WalPayload> wanted;
   std::uint64_t bytes = 0;
   for (const auto& payload : file.large) {
-    const auto it = groups_.find(payload.group);
-    if (it == groups_.end() || it->second->damage || it->second->cleaning) continue;
-    const Group& group = *it->second;
-    if (payload.index > group.committed || !group.tail.has(payload.index)) continue;
-    if (group.tail.at(payload.index).file != file_) continue;
+    const auto it = logs_.find(payload.log_id);
+    if (it == logs_.end() || it->second->damage || it->second->cleaning) continue;
+    const Log& log = *it->second;
+    if (payload.index > log.committed || !log.tail.has(payload.index)) continue;
+    if (log.tail.at(payload.index).file != file_) continue;
     wanted.push_back(payload);
     bytes += payload.bytes;
   }
@@ -95,46 +95,46 @@ void Mover::step() {
 
 bool Mover::write_some(std::size_t bytes_max) {
   std::size_t budget = bytes_max;
-  for (std::size_t looked = 0; !todo_.empty() && looked < kStepGroups && budget > 0; ++looked) {
+  for (std::size_t looked = 0; !todo_.empty() && looked < kStepLogs && budget > 0; ++looked) {
     if (unsynced_.files.size() >= kStepFiles) break;
-    const auto it = groups_.find(todo_.back());
-    if (it == groups_.end() || write_group(*it->second, budget)) todo_.pop_back();
+    const auto it = logs_.find(todo_.back());
+    if (it == logs_.end() || write_log(*it->second, budget)) todo_.pop_back();
   }
   credit_ -= static_cast<std::int64_t>(bytes_max - budget);
   return todo_.empty();
 }
 
-// True when nothing of the group is left in the file, once what was written is synced and recorded.
-bool Mover::write_group(Group& group, std::size_t& budget) {
-  const bool fixed = group.damage || group.cleaning;  // no segment may be written
+// True when nothing of the log is left in the file, once what was written is synced and recorded.
+bool Mover::write_log(Log& log, std::size_t& budget) {
+  const bool fixed = log.damage || log.cleaning;  // no segment may be written
   Index to;
-  if (!fixed && !group.tail.empty()) {
-    for (Index i = std::min(group.committed, group.tail.last()); i >= group.tail.first(); i = i - 1) {
-      if (group.tail.at(i).file > file_) continue;
+  if (!fixed && !log.tail.empty()) {
+    for (Index i = std::min(log.committed, log.tail.last()); i >= log.tail.first(); i = i - 1) {
+      if (log.tail.at(i).file > file_) continue;
       to = i;
       break;
     }
   }
   if (to != Index(0)) {
-    const auto [written, finds_room] = segments_.write(group, to, budget, unsynced_);
+    const auto [written, finds_room] = segments_.write(log, to, budget, unsynced_);
     budget = finds_room ? budget - std::min(budget, written) : 0;
     is_full_ |= !finds_room;
-    moved_.push_back({group.id, group.epoch, segments_.end_of(group)});
-    if (!group.tail.empty() && group.tail.first() <= to) return false;
-  } else if (group.state_file <= file_) {
-    hooks_.stage_state(group);
+    moved_.push_back({log.id, log.epoch, segments_.end_of(log)});
+    if (!log.tail.empty() && log.tail.first() <= to) return false;
+  } else if (log.state_file <= file_) {
+    hooks_.stage_state(log);
   }
-  carry(group, fixed);
+  carry(log, fixed);
   return true;
 }
 
-void Mover::carry(Group& group, bool all) {
-  if (group.tail.empty()) return;
-  const Index first = all ? group.tail.first() : std::max(group.tail.first(), group.committed + 1);
-  for (Index i = first; i <= group.tail.last(); ++i) {
-    TailEntry& item = group.tail.at(i);
+void Mover::carry(Log& log, bool all) {
+  if (log.tail.empty()) return;
+  const Index first = all ? log.tail.first() : std::max(log.tail.first(), log.committed + 1);
+  for (Index i = first; i <= log.tail.last(); ++i) {
+    TailEntry& item = log.tail.at(i);
     if (item.file > file_) continue;
-    wal_.stage_append(RecordType::kCarry, group.id, item.entry.header, item.entry.payload);
+    wal_.stage_append(RecordType::kCarry, log.id, item.entry.header, item.entry.payload);
     item.file = wal_.staging_file();
   }
 }
@@ -170,15 +170,15 @@ void Mover::forget(const std::string& folder) {
 
 void Mover::record() {
   for (const auto& moved : moved_) {
-    const auto it = groups_.find(moved.group);
-    if (it == groups_.end() || it->second->epoch != moved.epoch) continue;
-    Group& group = *it->second;
+    const auto it = logs_.find(moved.log_id);
+    if (it == logs_.end() || it->second->epoch != moved.epoch) continue;
+    Log& log = *it->second;
     // Retention may have moved the start meanwhile, but never past what was recorded as durable.
-    group.durable = moved.end;
-    hooks_.stage_state(group);
+    log.durable = moved.end;
+    hooks_.stage_state(log);
     // Readers that keep up are served from the tail. Memory for what nobody reads is not free: fresh pages
     // cost more than the copying, on a virtual machine several times as much.
-    if (group.read_at < wal_.files().begin()->first) segments_.drop_cache(group);
+    if (log.read_at < wal_.files().begin()->first) segments_.drop_cache(log);
   }
   moved_.clear();
 }
@@ -222,22 +222,22 @@ void Mover::empty_oldest_now() {
   if (wal_.flush_now()) flushed();
 }
 
-void Mover::complete_segment(Group& group) {
-  const bool finds_room = segments_.write(group, group.committed, kStepBytesMax, unsynced_).finds_room;
-  if (finds_room && (group.tail.empty() || group.tail.first() > group.committed))
-    (void)segments_.seal(group, unsynced_);  // without room it is due again
-  moved_.push_back({group.id, group.epoch, segments_.end_of(group)});
+void Mover::complete_segment(Log& log) {
+  const bool finds_room = segments_.write(log, log.committed, kStepBytesMax, unsynced_).finds_room;
+  if (finds_room && (log.tail.empty() || log.tail.first() > log.committed))
+    (void)segments_.seal(log, unsynced_);  // without room it is due again
+  moved_.push_back({log.id, log.epoch, segments_.end_of(log)});
   sync_now();
   if (active() && !released_) post_step();  // the one on its way is void
 }
 
 void Mover::move_all_now(std::size_t bytes_min, const std::function<bool()>& may_go_on) {
   sync_now();
-  for (auto& [id, group] : groups_) {
+  for (auto& [id, log] : logs_) {
     if (!may_go_on()) break;
-    if (group->damage || group->cleaning || group->tail.empty() || group->tail.bytes() < bytes_min) continue;
-    is_full_ = !segments_.write(*group, group->committed, ~std::size_t{0}, unsynced_).finds_room;
-    moved_.push_back({id, group->epoch, segments_.end_of(*group)});
+    if (log->damage || log->cleaning || log->tail.empty() || log->tail.bytes() < bytes_min) continue;
+    is_full_ = !segments_.write(*log, log->committed, ~std::size_t{0}, unsynced_).finds_room;
+    moved_.push_back({id, log->epoch, segments_.end_of(*log)});
     sync_now();
     if (is_full_) break;
   }

@@ -1,16 +1,16 @@
-// Mover: empties the oldest WAL file so that it can be removed. The committed entries of each group with a
+// Mover: empties the oldest WAL file so that it can be removed. The committed entries of each log with a
 // record in it go to segments and are synced. If half of the file is large payloads, these stay in it and
-// only their place goes to the segment (kept_files.h). Then the group's state, which says how far, and its
+// only their place goes to the segment (kept_files.h). Then the log's state, which says how far, and its
 // uncommitted entries are written again to the newest WAL file. When that is flushed, the old file goes.
 //
-// Works in steps of a few MiB, each a task of its own, with the syncs off the shard; the groups go on
+// Works in steps of a few MiB, each a task of its own, with the syncs off the shard; the logs go on
 // meanwhile. For each byte that is appended the mover may move two, so that flushes do not share the disk
 // with a whole file at once. Owned by the Store.
 #pragma once
 
 #include "env/executor.h"
-#include "storage/group.h"
 #include "storage/kept_files.h"
+#include "storage/log.h"
 #include "storage/segments.h"
 #include "storage/wal.h"
 
@@ -24,13 +24,12 @@ namespace kontiki::storage {
 class Mover {
  public:
   struct Hooks {
-    std::function<void(Group&)> stage_state;
+    std::function<void(Log&)> stage_state;
     std::function<void()> flush;  // what was staged, now or after the flush that is on its way
   };
-  Mover(env::Executor& executor, GroupTable& groups, Wal& wal, Segments& segments, KeptFiles& kept,
-        Hooks hooks)
+  Mover(env::Executor& executor, LogTable& logs, Wal& wal, Segments& segments, KeptFiles& kept, Hooks hooks)
       : executor_(executor),
-        groups_(groups),
+        logs_(logs),
         wal_(wal),
         segments_(segments),
         kept_(kept),
@@ -50,20 +49,20 @@ class Mover {
   void flushed();
   // The same as start and all steps, blocking; for when nothing may wait. Flushes.
   void empty_oldest_now();
-  // Moves all committed entries of groups with at least `bytes_min` of them, blocking, one group after the
+  // Moves all committed entries of logs with at least `bytes_min` of them, blocking, one log after the
   // other while `may_go_on`. Their states are staged.
   void move_all_now(std::size_t bytes_min, const std::function<bool()>& may_go_on);
-  // Moves what is committed of the group to segments, a few MiB at most, and completes the last one if that
+  // Moves what is committed of the log to segments, a few MiB at most, and completes the last one if that
   // was all. Blocks; its state is staged.
-  void complete_segment(Group& group);
+  void complete_segment(Log& log);
   // The folder is gone: what was written there need not be synced.
   void forget(const std::string& folder);
   // Bytes of new entries, as opposed to those said again.
   void count_fresh(std::size_t bytes);
 
  private:
-  struct Moved {  // a group whose entries were written and wait for the sync
-    GroupId group;
+  struct Moved {  // a log whose entries were written and wait for the sync
+    LogId log_id;
     std::uint64_t epoch;
     SegmentsEnd end;
   };
@@ -71,9 +70,9 @@ class Mover {
   bool keep_if_worth(const WalFile& file);  // false: no room for its list
   void post_step();
   void step();
-  bool write_some(std::size_t bytes_max);  // true when every group of the file was written
-  bool write_group(Group& group, std::size_t& budget);
-  void carry(Group& group, bool all);
+  bool write_some(std::size_t bytes_max);  // true when every log of the file was written
+  bool write_log(Log& log, std::size_t& budget);
+  void carry(Log& log, bool all);
   void sync();
   void sync_now();
   void synced();
@@ -81,14 +80,14 @@ class Mover {
   void release();
 
   env::Executor& executor_;
-  GroupTable& groups_;
+  LogTable& logs_;
   Wal& wal_;
   Segments& segments_;
   KeptFiles& kept_;
   Hooks hooks_;
 
-  std::uint64_t file_ = 0;     // being emptied; 0 = none
-  std::vector<GroupId> todo_;  // groups of the file, last first
+  std::uint64_t file_ = 0;   // being emptied; 0 = none
+  std::vector<LogId> todo_;  // logs of the file, last first
   std::vector<Moved> moved_;
   Unsynced unsynced_;
   std::size_t syncs_left_ = 0;

@@ -99,40 +99,40 @@ Result<Uuid, Error> load_or_create_identity(env::Disk& disk, env::Clock& clock, 
   return create_store(disk, clock, dir, seed);
 }
 
-void replay(Replay& groups, std::uint64_t file, WalRecord&& record) {
+void replay(Replay& logs, std::uint64_t file, WalRecord&& record) {
   if (record.type == RecordType::kSeal) return;
   if (record.type == RecordType::kRemove) {
-    groups.erase(record.group);
+    logs.erase(record.log_id);
     return;
   }
-  ReplayedGroup& group = groups[record.group];
+  ReplayedLog& log = logs[record.log_id];
   if (record.type == RecordType::kState || record.type == RecordType::kReset) {
-    if (record.type == RecordType::kReset) group.entries.clear();
-    group.known = true;
-    group.state = record.state;
-    group.state_file = file;
+    if (record.type == RecordType::kReset) log.entries.clear();
+    log.known = true;
+    log.state = record.state;
+    log.state_file = file;
     return;
   }
   const Index index = record.entry.header.index;
   if (record.type == RecordType::kAppend)
-    group.entries.erase(group.entries.lower_bound(index), group.entries.end());
-  group.entries.insert_or_assign(index, TailEntry{std::move(record.entry), file});
+    log.entries.erase(log.entries.lower_bound(index), log.entries.end());
+  log.entries.insert_or_assign(index, TailEntry{std::move(record.entry), file});
 }
 
-Result<void, Error> adopt_tail(Group& group, ReplayedGroup& from, const std::string& wal_dir) {
-  Index next = group.durable.last.index + 1;
-  Term term = group.durable.last.term;
+Result<void, Error> adopt_tail(Log& log, ReplayedLog& from, const std::string& wal_dir) {
+  Index next = log.durable.last.index + 1;
+  Term term = log.durable.last.term;
   for (auto& [index, item] : from.entries) {
     if (index < next) continue;
     if (index != next || item.entry.header.term < term) {
       return unexpected(
           damaged(Wal::path_of(wal_dir, item.file), 0,
                   fmt::format("entry {} of group {} is missing or does not follow the one before", next.value,
-                              group.id.value)));
+                              log.id.value)));
     }
     term = item.entry.header.term;
-    group.push_term(term, index);
-    group.tail.push(std::move(item));
+    log.push_term(term, index);
+    log.tail.push(std::move(item));
     ++next;
   }
   return {};

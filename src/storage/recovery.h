@@ -5,7 +5,7 @@
 #include "base/uuid.h"
 #include "env/clock.h"
 #include "env/disk.h"
-#include "storage/group.h"
+#include "storage/log.h"
 #include "storage/store.h"
 #include "storage/wal_scan.h"
 
@@ -22,17 +22,17 @@ Slice encode_identity(const Uuid& store);
 Result<Uuid, Error> load_or_create_identity(env::Disk& disk, env::Clock& clock, const std::string& dir,
                                             std::uint64_t seed);
 
-// What the WAL says of one group, replayed record by record.
-struct ReplayedGroup {
-  bool known = false;  // a state was seen; without one the group was removed or never made
-  GroupState state;
+// What the WAL says of one log, replayed record by record.
+struct ReplayedLog {
+  bool known = false;  // a state was seen; without one the log was removed or never made
+  LogState state;
   std::uint64_t state_file = 0;
   std::map<Index, TailEntry> entries;
 };
-using Replay = std::map<GroupId, ReplayedGroup>;
-void replay(Replay& groups, std::uint64_t file, WalRecord&& record);
+using Replay = std::map<LogId, ReplayedLog>;
+void replay(Replay& logs, std::uint64_t file, WalRecord&& record);
 
-// Moves the entries after the segments' end into the group's tail. Error if one is missing.
-Result<void, Error> adopt_tail(Group& group, ReplayedGroup& from, const std::string& wal_dir);
+// Moves the entries after the segments' end into the log's tail. Error if one is missing.
+Result<void, Error> adopt_tail(Log& log, ReplayedLog& from, const std::string& wal_dir);
 
 }  // namespace kontiki::storage

@@ -14,9 +14,9 @@ constexpr std::uint64_t kSegmentMagic = 0x47455349544E4F4Bull;  // "KONTISEG"
 constexpr std::uint32_t kIsKept = 1u << 31;                     // in an entry's length
 constexpr std::uint64_t kIndexMagic = 0x58444949544E4F4Bull;    // "KONTIIDX"
 
-// A checksum that also names the group, so that bytes which landed in the wrong file do not match.
-std::uint32_t seed_of(GroupId group) {
-  return crc32c(std::as_bytes(std::span(&group.value, 1)));
+// A checksum that also names the log, so that bytes which landed in the wrong file do not match.
+std::uint32_t seed_of(LogId log_id) {
+  return crc32c(std::as_bytes(std::span(&log_id.value, 1)));
 }
 
 // What stands between an entry's checksum and its payload.
@@ -30,8 +30,8 @@ EntryHead head_of(const EntryHeader& header, std::size_t payload_bytes, std::uin
   return head;
 }
 
-std::uint32_t crc_of(GroupId group, Bytes head, const Slice& payload) {
-  return crc32c(payload.bytes(), crc32c(head, seed_of(group)));
+std::uint32_t crc_of(LogId log_id, Bytes head, const Slice& payload) {
+  return crc32c(payload.bytes(), crc32c(head, seed_of(log_id)));
 }
 
 void encode_entry(std::uint32_t crc, const EntryHead& head, std::byte* out) {
@@ -53,7 +53,7 @@ Slice encode_segment_header(const SegmentHeader& header) {
   out.fixed(kSegmentMagic);
   out.fixed(header.version);
   out.fixed(std::uint32_t{0});
-  out.fixed(header.group.value);
+  out.fixed(header.log_id.value);
   encode_log_start(header.prev, out);
   out.fixed(header.compacted_ms);
   out.fixed(std::uint32_t{0});
@@ -68,7 +68,7 @@ std::optional<SegmentHeader> decode_segment_header(Bytes bytes) {
   SegmentHeader header;
   header.version = in.fixed<std::uint32_t>();
   in.fixed<std::uint32_t>();
-  header.group = GroupId(in.fixed<std::uint64_t>());
+  header.log_id = LogId(in.fixed<std::uint64_t>());
   header.prev = decode_log_start(in);
   header.compacted_ms = in.fixed<std::int64_t>();
   in.raw(4);
@@ -90,9 +90,9 @@ std::optional<KeptPlace> decode_kept_place(Bytes bytes) {
   return place;
 }
 
-void encode_segment_entry(GroupId group, const EntryHeader& header, const Slice& payload, std::byte* out) {
+void encode_segment_entry(LogId log_id, const EntryHeader& header, const Slice& payload, std::byte* out) {
   const EntryHead head = head_of(header, payload.size(), 0);
-  encode_entry(crc_of(group, head, payload), head, out);
+  encode_entry(crc_of(log_id, head, payload), head, out);
 }
 
 void encode_kept_entry(const EntryHeader& header, std::size_t payload_bytes, std::uint32_t crc,
@@ -101,8 +101,8 @@ void encode_kept_entry(const EntryHeader& header, std::size_t payload_bytes, std
   encode_kept_place(place, out + kSegmentEntryBytes);
 }
 
-std::uint32_t kept_entry_crc(GroupId group, const EntryHeader& header, const Slice& payload) {
-  return crc_of(group, head_of(header, payload.size(), kIsKept), payload);
+std::uint32_t kept_entry_crc(LogId log_id, const EntryHeader& header, const Slice& payload) {
+  return crc_of(log_id, head_of(header, payload.size(), kIsKept), payload);
 }
 
 std::optional<SegmentEntry> decode_segment_entry(Bytes bytes) {
@@ -120,24 +120,24 @@ std::optional<SegmentEntry> decode_segment_entry(Bytes bytes) {
   return entry;
 }
 
-bool is_intact(GroupId group, Bytes entry, const Slice& payload) {
+bool is_intact(LogId log_id, Bytes entry, const Slice& payload) {
   std::uint32_t crc = 0;
   std::memcpy(&crc, entry.data(), 4);
-  return crc == crc_of(group, entry.subspan(4, kSegmentEntryBytes - 4), payload);
+  return crc == crc_of(log_id, entry.subspan(4, kSegmentEntryBytes - 4), payload);
 }
 
-Slice encode_index_header(GroupId group, Index first) {
+Slice encode_index_header(LogId log_id, Index first) {
   ByteWriter out;
   out.fixed(kIndexMagic);
   out.fixed(kFormatVersion);
-  out.fixed(group.value);
+  out.fixed(log_id.value);
   out.fixed(first.value);
   out.fixed(crc32c(out.bytes()));
   return out.take();
 }
 
-bool is_index_header(Bytes bytes, GroupId group, Index first) {
-  const Slice wanted = encode_index_header(group, first);
+bool is_index_header(Bytes bytes, LogId log_id, Index first) {
+  const Slice wanted = encode_index_header(log_id, first);
   return bytes.size() >= wanted.size() && std::memcmp(bytes.data(), wanted.data(), wanted.size()) == 0;
 }
 

@@ -22,7 +22,7 @@ inline constexpr std::size_t kIndexEntryBytes = 48;
 
 struct SegmentHeader {
   std::uint32_t version = kSegmentVersion;
-  GroupId group;
+  LogId log_id;
   LogStart prev;                  // the entry before the first
   std::int64_t compacted_ms = 0;  // wall clock; see Segment
 };
@@ -39,13 +39,13 @@ struct KeptPlace {
 };
 std::optional<KeptPlace> decode_kept_place(Bytes bytes);  // none if it does not match its checksum
 
-// The fixed part of an entry; the payload follows. The checksum covers group, length, header and payload.
-void encode_segment_entry(GroupId group, const EntryHeader& header, const Slice& payload, std::byte* out);
+// The fixed part of an entry; the payload follows. The checksum covers log, length, header and payload.
+void encode_segment_entry(LogId log_id, const EntryHeader& header, const Slice& payload, std::byte* out);
 // That of an entry whose payload is kept elsewhere, and its place; a hole as large as the rest of it follows.
 // `crc`: kept_entry_crc(), which is not that of an entry with its payload behind it.
 void encode_kept_entry(const EntryHeader& header, std::size_t payload_bytes, std::uint32_t crc,
                        const KeptPlace& place, std::byte* out);
-std::uint32_t kept_entry_crc(GroupId group, const EntryHeader& header, const Slice& payload);
+std::uint32_t kept_entry_crc(LogId log_id, const EntryHeader& header, const Slice& payload);
 struct SegmentEntry {
   std::uint32_t crc = 0;
   std::uint32_t payload_bytes = 0;
@@ -54,7 +54,7 @@ struct SegmentEntry {
 };
 // None if a field is impossible. Says nothing about the checksum, which needs the payload.
 std::optional<SegmentEntry> decode_segment_entry(Bytes bytes);
-bool is_intact(GroupId group, Bytes entry, const Slice& payload);
+bool is_intact(LogId log_id, Bytes entry, const Slice& payload);
 
 enum class IndexEntryType : std::uint8_t {
   kBlock = 0,  // an entry of the segment, about one per index_interval_bytes
@@ -73,8 +73,8 @@ struct IndexEntry {
   std::uint16_t first_of_term = 0;  // 1 if the entry before has another term (or is not in this segment)
   friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
 };
-Slice encode_index_header(GroupId group, Index first);
-bool is_index_header(Bytes bytes, GroupId group, Index first);
+Slice encode_index_header(LogId log_id, Index first);
+bool is_index_header(Bytes bytes, LogId log_id, Index first);
 void encode_index_entry(const IndexEntry& entry, std::byte* out);
 std::optional<IndexEntry> decode_index_entry(Bytes bytes);
 

@@ -54,9 +54,9 @@ Result<Slice, Error> Segments::read_kept(const KeptPlace& place, std::size_t byt
   return unexpected(widened(std::move(read.error()), kKeptLoadBytes));
 }
 
-Result<void, Error> Segments::scan(const Group& group, const Segment& segment, const How& how, Place& place,
+Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const How& how, Place& place,
                                    const Visitor& visit) {
-  const std::string path = path_of(group.id, segment.first());
+  const std::string path = path_of(log.id, segment.first());
   // What follows may be a hole, which need not be read: so it begins with little, and so after each hole.
   std::size_t wanted = std::min(how.chunk_bytes, kProbeBytes);
   std::size_t needed = kSegmentEntryBytes;
@@ -102,7 +102,7 @@ Result<void, Error> Segments::scan(const Group& group, const Segment& segment, c
         payload = std::move(*kept);
         wanted = std::min(how.chunk_bytes, kProbeBytes);
       }
-      if (!is_intact(group.id, rest.bytes(), payload)) {
+      if (!is_intact(log.id, rest.bytes(), payload)) {
         return unexpected(damaged(path, place.position, "an entry does not match its checksum"));
       }
       if (!visit(entry->header, payload)) return {};
@@ -114,32 +114,32 @@ Result<void, Error> Segments::scan(const Group& group, const Segment& segment, c
   return {};
 }
 
-Result<void, Error> Segments::scan_after(Group& group, Segment& segment, const Before& before, const How& how,
+Result<void, Error> Segments::scan_after(Log& log, Segment& segment, const Before& before, const How& how,
                                          Place& place, const Visitor& visit) {
-  auto block = find_block(group, segment, before, how.wait);
+  auto block = find_block(log, segment, before, how.wait);
   if (!block && block.error().code == ErrorCode::kNotCached) return unexpected(block.error());
   if (block) {
     // Trust the index no further than the first entry it leads to.
     bool reached = false;
     place = {block->index, block->position};
-    auto scanned = scan(group, segment, how, place, [&](const EntryHeader& header, const Slice& payload) {
+    auto scanned = scan(log, segment, how, place, [&](const EntryHeader& header, const Slice& payload) {
       reached = true;
       return visit(header, payload);
     });
     if (scanned || reached || scanned.error().code != ErrorCode::kDamaged) return scanned;
   }
-  const auto rebuilt = rebuild_index(group, segment);
+  const auto rebuilt = rebuild_index(log, segment);
   if (!rebuilt) return unexpected(rebuilt.error());
-  block = find_block(group, segment, before, how.wait);
+  block = find_block(log, segment, before, how.wait);
   if (!block) return unexpected(block.error());
   place = {block->index, block->position};
-  return scan(group, segment, how, place, visit);
+  return scan(log, segment, how, place, visit);
 }
 
-Result<std::vector<IndexEntry>, Error> Segments::read_index(const Group& group, const Segment& segment,
+Result<std::vector<IndexEntry>, Error> Segments::read_index(const Log& log, const Segment& segment,
                                                             std::uint64_t from, std::uint64_t count,
                                                             Wait wait) {
-  const std::string path = index_path_of(group.id, segment.first());
+  const std::string path = index_path_of(log.id, segment.first());
   auto bytes = read_at(path, kIndexHeaderBytes + from * kIndexEntryBytes,
                        static_cast<std::size_t>(count * kIndexEntryBytes), wait);
   if (!bytes && bytes.error().piece) {  // a search goes on before it or behind it: load the whole index
@@ -159,20 +159,20 @@ Result<std::vector<IndexEntry>, Error> Segments::read_index(const Group& group, 
   return out;
 }
 
-Result<IndexEntry, Error> Segments::find_block(const Group& group, const Segment& segment,
-                                               const Before& before, Wait wait) {
+Result<IndexEntry, Error> Segments::find_block(const Log& log, const Segment& segment, const Before& before,
+                                               Wait wait) {
   std::uint64_t low = 0;  // the answer is at or after `low` and before `high`
   std::uint64_t high = segment.index_entries;
   while (high - low > kIndexReadAtOnce) {
     const std::uint64_t middle = low + (high - low) / 2;
-    const auto entry = read_index(group, segment, middle, 1, wait);
+    const auto entry = read_index(log, segment, middle, 1, wait);
     if (!entry) return unexpected(entry.error());
     (before(entry->front()) ? low : high) = middle;
   }
-  const auto rest = read_index(group, segment, low, high - low, wait);
+  const auto rest = read_index(log, segment, low, high - low, wait);
   if (!rest) return unexpected(rest.error());
   if (rest->empty()) {
-    return unexpected(damaged(index_path_of(group.id, segment.first()), 0, "the index is empty"));
+    return unexpected(damaged(index_path_of(log.id, segment.first()), 0, "the index is empty"));
   }
   IndexEntry best = rest->front();
   for (const auto& entry : *rest) {
@@ -181,8 +181,8 @@ Result<IndexEntry, Error> Segments::find_block(const Group& group, const Segment
   return best;
 }
 
-Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Group& group, Segment& segment) {
-  const std::string path = index_path_of(group.id, segment.first());
+Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, Segment& segment) {
+  const std::string path = index_path_of(log.id, segment.first());
   Segment fresh = segment;
   fresh.last = segment.prev.index;
   fresh.next_offset = segment.prev.next_offset;
@@ -196,27 +196,26 @@ Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Group& grou
     return true;
   };
   Place place{segment.first(), kSegmentHeaderBytes};
-  const auto scanned = scan(group, segment, {.chunk_bytes = std::size_t{1} << 20}, place, visit);
+  const auto scanned = scan(log, segment, {.chunk_bytes = std::size_t{1} << 20}, place, visit);
   if (!scanned) return unexpected(scanned.error());
   segment = fresh;
-  if (auto written = write_new_index(group.id, segment, indexer); !written)
-    return unexpected(written.error());
+  if (auto written = write_new_index(log.id, segment, indexer); !written) return unexpected(written.error());
   return indexer.take();
 }
 
 // A failure is not fatal: nothing depends on an index but the speed of reads, and those fail with a clear
 // error.
-Result<void, Error> Segments::write_new_index(GroupId group, const Segment& segment, const Indexer& indexer) {
+Result<void, Error> Segments::write_new_index(LogId log_id, const Segment& segment, const Indexer& indexer) {
   auto all = indexer.entries();
   if (segment.sealed) {
     const auto summary = summary_of(segment, indexer.last_term(), all);
     all.insert(all.end(), summary.begin(), summary.end());
   }
-  const std::string path = index_path_of(group, segment.first());
+  const std::string path = index_path_of(log_id, segment.first());
   files_.forget(path);
   auto opened = files_.get(path, env::OpenMode::kCreate);
   if (!opened) return unexpected(io_error("write", path, opened.error()));
-  const std::vector<Slice> pieces = {encode_index_header(group, segment.first()),
+  const std::vector<Slice> pieces = {encode_index_header(log_id, segment.first()),
                                      Slice::copy_of(Bytes(encode_index_entries(all)))};
   auto written = (*opened)->truncate(0);
   if (written) written = (*opened)->write(0, pieces);

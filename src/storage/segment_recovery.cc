@@ -1,4 +1,4 @@
-// Segments, recovery. The newest state of the group in the WAL names the log's start and its durable end.
+// Segments, recovery. The newest state of the log in the WAL names the log's start and its durable end.
 // Everything between is acknowledged and must be there; everything else is a leftover.
 #include "storage/codec.h"
 #include "storage/segments.h"
@@ -15,13 +15,13 @@ namespace {
 constexpr std::size_t kScanBytes = 1u << 20;
 
 // The terms and configurations of a segment, from its blocks or its summary.
-void adopt(Group& group, const std::vector<IndexEntry>& entries, Index last,
+void adopt(Log& log, const std::vector<IndexEntry>& entries, Index last,
            std::vector<EntryHeader>& configurations) {
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const IndexEntry& entry = entries[i];
     if (entry.type == IndexEntryType::kFooter) continue;
     const bool more = i + 1 < entries.size() && entries[i + 1].type != IndexEntryType::kFooter;
-    group.push_term(entry.term, more ? entries[i + 1].index - 1 : last);
+    log.push_term(entry.term, more ? entries[i + 1].index - 1 : last);
     if (entry.kind == EntryKind::kConfiguration) {
       configurations.push_back({.index = entry.index,
                                 .term = entry.term,
@@ -46,26 +46,26 @@ bool in_order(const std::vector<IndexEntry>& entries) {
 
 }  // namespace
 
-Result<void, Error> Segments::recover(Group& group, std::vector<EntryHeader>& configurations) {
+Result<void, Error> Segments::recover(Log& log, std::vector<EntryHeader>& configurations) {
   const auto forget = [&] {
-    group.segments.clear();
-    group.terms.clear();
+    log.segments.clear();
+    log.terms.clear();
     configurations.clear();
   };
-  auto done = recover_all(group, configurations);
+  auto done = recover_all(log, configurations);
   if (!done && done.error().code == ErrorCode::kUnreadable) {  // once more: devices stumble
     forget();
-    done = recover_all(group, configurations);
+    done = recover_all(log, configurations);
   }
   if (done || !done.error().is_damage()) return done;
-  group.damage = fmt::format("group {}: {}", group.id.value, done.error().message);
+  log.damage = fmt::format("group {}: {}", log.id.value, done.error().message);
   forget();
   return {};
 }
 
 // The first indexes of the segments that hold (start, durable]; files beside them are removed.
-Result<std::vector<Index>, Error> Segments::list_live(const Group& group) {
-  const std::string folder = folder_of(group.id);
+Result<std::vector<Index>, Error> Segments::list_live(const Log& log) {
+  const std::string folder = folder_of(log.id);
   const auto names = disk_.list(folder);
   if (!names && names.error() != env::DiskError::kNotFound)
     return unexpected(io_error("list", folder, names.error()));
@@ -77,13 +77,13 @@ Result<std::vector<Index>, Error> Segments::list_live(const Group& group) {
       auto first = parse_number_name(name, ".seg");
       const auto index_first = parse_number_name(name, ".idx");
       if (const auto copied = parse_number_name(name, kCopySuffix)) {  // was not put in place
-        remove_copy(group.id, Index(*copied));
+        remove_copy(log.id, Index(*copied));
         removed = true;
       }
       if (!first && !index_first) continue;
       const Index at(first ? *first : *index_first);
-      if (at <= group.start.index || at > group.durable.last.index) {
-        remove_files(group.id, at);
+      if (at <= log.start.index || at > log.durable.last.index) {
+        remove_files(log.id, at);
         removed = true;
       } else if (first) {
         firsts.push_back(at);
@@ -98,29 +98,29 @@ Result<std::vector<Index>, Error> Segments::list_live(const Group& group) {
   // For good, or a power loss could bring them back among newer ones.
   if (removed || replaced) require(disk_.sync_dir(folder), "sync the folder", folder);
   std::ranges::sort(firsts);
-  if (group.durable.last.index <= group.start.index) return firsts;
-  if (firsts.empty() || firsts.front() != group.start.index + 1) {
-    return unexpected(damaged(path_of(group.id, group.start.index + 1), 0, "the first segment is missing"));
+  if (log.durable.last.index <= log.start.index) return firsts;
+  if (firsts.empty() || firsts.front() != log.start.index + 1) {
+    return unexpected(damaged(path_of(log.id, log.start.index + 1), 0, "the first segment is missing"));
   }
-  if (firsts.back() != group.durable.first) {
-    return unexpected(damaged(path_of(group.id, group.durable.first), 0, "the last segment is missing"));
+  if (firsts.back() != log.durable.first) {
+    return unexpected(damaged(path_of(log.id, log.durable.first), 0, "the last segment is missing"));
   }
   return firsts;
 }
 
-Result<void, Error> Segments::recover_all(Group& group, std::vector<EntryHeader>& configurations) {
-  const auto firsts = list_live(group);
+Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& configurations) {
+  const auto firsts = list_live(log);
   if (!firsts) return unexpected(firsts.error());
-  LogStart prev = group.start;
+  LogStart prev = log.start;
   for (std::size_t i = 0; i < firsts->size(); ++i) {
-    const std::string path = path_of(group.id, (*firsts)[i]);
+    const std::string path = path_of(log.id, (*firsts)[i]);
     const auto bytes = read_at(path, 0, kSegmentHeaderBytes);
     if (!bytes) return unexpected(bytes.error());
     const auto header = decode_segment_header(bytes->bytes());
     if (!header) return unexpected(damaged(path, 0, "the file header does not match its checksum"));
     if (!is_known_segment(header->version))
       return unexpected(other_format(path, header->version, kCompactedVersion));
-    if (header->group != group.id || header->prev != prev) {
+    if (header->log_id != log.id || header->prev != prev) {
       return unexpected(damaged(
           path, 16,
           fmt::format("the segment does not follow on entry {}, or is another group's", prev.index.value)));
@@ -130,26 +130,26 @@ Result<void, Error> Segments::recover_all(Group& group, std::vector<EntryHeader>
     segment.version = header->version;
     segment.compacted_ms = header->compacted_ms;
     const bool newest = i + 1 == firsts->size();
-    const Index last = newest ? group.durable.last.index : (*firsts)[i + 1] - 1;
+    const Index last = newest ? log.durable.last.index : (*firsts)[i + 1] - 1;
     // The newest one may have become shorter since its length was recorded, if it was compacted.
-    const auto found = newest && !segment.is_compacted() ? recover_active(group, segment)
-                                                         : recover_sealed(group, segment, last);
+    const auto found =
+        newest && !segment.is_compacted() ? recover_active(log, segment) : recover_sealed(log, segment, last);
     if (!found) return unexpected(found.error());
-    adopt(group, *found, segment.last, configurations);
-    group.segments.push_back(segment);
-    prev = group.segments_end();
+    adopt(log, *found, segment.last, configurations);
+    log.segments.push_back(segment);
+    prev = log.segments_end();
   }
-  if (prev != group.durable.last && group.durable.last.index > group.start.index) {
-    return unexpected(damaged(path_of(group.id, group.durable.first), 0,
+  if (prev != log.durable.last && log.durable.last.index > log.start.index) {
+    return unexpected(damaged(path_of(log.id, log.durable.first), 0,
                               "the segments do not end with the entry that the write-ahead log names"));
   }
   return {};
 }
 
-Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Group& group, Segment& segment,
+Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Log& log, Segment& segment,
                                                                 Index last) {
   segment.sealed = true;
-  const std::string path = path_of(group.id, segment.first());
+  const std::string path = path_of(log.id, segment.first());
   const auto opened = files_.get(path, env::OpenMode::kRead);
   if (!opened) return unexpected(io_error("open", path, opened.error()));
   const auto size = (*opened)->size();
@@ -158,17 +158,17 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Group& gro
   segment.bytes = *size;
   segment.last = last;
 
-  const std::string index_path = index_path_of(group.id, segment.first());
+  const std::string index_path = index_path_of(log.id, segment.first());
   const auto index = files_.get(index_path, env::OpenMode::kRead);
   const auto index_size = index ? (*index)->size() : env::DiskResult<std::uint64_t>(0);
   const auto header = read_at(index_path, 0, kIndexHeaderBytes);
-  if (index_size && header && is_index_header(header->bytes(), group.id, segment.first())) {
+  if (index_size && header && is_index_header(header->bytes(), log.id, segment.first())) {
     const std::uint64_t count = (*index_size - kIndexHeaderBytes) / kIndexEntryBytes;
     // The summary is short; look for where it begins from the end on.
     std::vector<IndexEntry> summary;
     for (std::uint64_t at = count; at > 0;) {
       const std::uint64_t from = at > 64 ? at - 64 : 0;
-      const auto part = read_index(group, segment, from, at - from);
+      const auto part = read_index(log, segment, from, at - from);
       if (!part) break;
       auto begin = part->end();
       while (begin != part->begin() && (begin - 1)->type != IndexEntryType::kBlock) --begin;
@@ -188,7 +188,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Group& gro
       }
     }
   }
-  auto blocks = rebuild_index(group, segment);
+  auto blocks = rebuild_index(log, segment);
   if (blocks && segment.last != last) {
     return unexpected(
         damaged(path, segment.bytes, fmt::format("the segment ends before entry {}", last.value)));
@@ -196,26 +196,26 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Group& gro
   return blocks;
 }
 
-Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Group& group, Segment& segment) {
-  const std::string path = path_of(group.id, segment.first());
+Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Log& log, Segment& segment) {
+  const std::string path = path_of(log.id, segment.first());
   const auto opened = files_.get(path, env::OpenMode::kWrite);
   if (!opened) return unexpected(io_error("open", path, opened.error()));
   const auto size = (*opened)->size();
   if (!size) return unexpected(io_error("read", path, size.error()));
-  if (group.durable.bytes < kSegmentHeaderBytes || *size < group.durable.bytes) {
-    return unexpected(damaged(path, *size, fmt::format("the file ends before byte {}", group.durable.bytes)));
+  if (log.durable.bytes < kSegmentHeaderBytes || *size < log.durable.bytes) {
+    return unexpected(damaged(path, *size, fmt::format("the file ends before byte {}", log.durable.bytes)));
   }
   // What stands after the durable end is still in the WAL and comes again.
-  require((*opened)->truncate(group.durable.bytes), "cut", path);
+  require((*opened)->truncate(log.durable.bytes), "cut", path);
 
   // Take what the index still says, and read on from the last place it leads to.
   Segment known = segment;
-  known.last = group.durable.last.index;
-  known.bytes = group.durable.bytes;
+  known.last = log.durable.last.index;
+  known.bytes = log.durable.bytes;
   std::vector<IndexEntry> blocks;
-  const std::string index_path = index_path_of(group.id, segment.first());
+  const std::string index_path = index_path_of(log.id, segment.first());
   const auto bytes = read_whole_file(disk_, index_path);
-  if (bytes && is_index_header(bytes->bytes(), group.id, segment.first())) {
+  if (bytes && is_index_header(bytes->bytes(), log.id, segment.first())) {
     for (std::size_t at = kIndexHeaderBytes; at + kIndexEntryBytes <= bytes->size(); at += kIndexEntryBytes) {
       const auto entry = decode_index_entry(bytes->bytes().subspan(at));
       if (!entry || entry->type != IndexEntryType::kBlock || entry->position >= known.bytes) break;
@@ -235,7 +235,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Group& gro
     blocks.pop_back();
     Indexer indexer(segment, options_.index_interval_bytes, blocks.empty() ? Term(0) : blocks.back().term);
     Place place{from.index, from.position};
-    const auto scanned = scan(group, known, {.chunk_bytes = kScanBytes}, place,
+    const auto scanned = scan(log, known, {.chunk_bytes = kScanBytes}, place,
                               [&](const EntryHeader& header, const Slice& payload) {
                                 indexer.add(header, payload.size());
                                 return true;
@@ -243,17 +243,17 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Group& gro
     const auto added = indexer.take();
     blocks.insert(blocks.end(), added.begin(), added.end());
     // Else the index is wrong (or the segment: then the next step finds it).
-    if (scanned && segment.last == group.durable.last.index && added.front() == from) {
-      write_index(group, segment, encode_index_entries(added));
+    if (scanned && segment.last == log.durable.last.index && added.front() == from) {
+      write_index(log, segment, encode_index_entries(added));
       return blocks;
     }
   }
   segment = known;
-  auto rebuilt = rebuild_index(group, segment);
-  if (rebuilt && segment.last != group.durable.last.index) {
+  auto rebuilt = rebuild_index(log, segment);
+  if (rebuilt && segment.last != log.durable.last.index) {
     return unexpected(damaged(path, segment.bytes,
                               fmt::format("the segment ends with entry {} and not with entry {}",
-                                          segment.last.value, group.durable.last.index.value)));
+                                          segment.last.value, log.durable.last.index.value)));
   }
   return rebuilt;
 }

@@ -67,105 +67,105 @@ std::vector<IndexEntry> summary_of(const Segment& segment, Term last_term,
   return out;
 }
 
-std::string Segments::path_of(GroupId group, Index first) const {
-  return folder_of(group) + "/" + number_name(first.value, ".seg");
+std::string Segments::path_of(LogId log_id, Index first) const {
+  return folder_of(log_id) + "/" + number_name(first.value, ".seg");
 }
 
-std::string Segments::index_path_of(GroupId group, Index first) const {
-  return folder_of(group) + "/" + number_name(first.value, ".idx");
+std::string Segments::index_path_of(LogId log_id, Index first) const {
+  return folder_of(log_id) + "/" + number_name(first.value, ".idx");
 }
 
-std::string Segments::copy_path_of(GroupId group, Index first) const {
-  return folder_of(group) + "/" + number_name(first.value, kCopySuffix);
+std::string Segments::copy_path_of(LogId log_id, Index first) const {
+  return folder_of(log_id) + "/" + number_name(first.value, kCopySuffix);
 }
 
 std::shared_ptr<env::File> Segments::file(const std::string& path, env::OpenMode mode, Unsynced& unsynced) {
   auto opened = files_.get(path, mode);
   if (!finds_room(opened, "open", path)) return nullptr;
-  // A group that was removed and came again has another file there.
+  // A log that was removed and came again has another file there.
   if (std::ranges::find(unsynced.files, std::pair(path, *opened)) == unsynced.files.end())
     unsynced.files.emplace_back(path, *opened);
   return *opened;
 }
 
-bool Segments::create_segment(Group& group, Unsynced& unsynced) {
-  const std::string folder = folder_of(group.id);
-  if (!group.folder) {
+bool Segments::create_segment(Log& log, Unsynced& unsynced) {
+  const std::string folder = folder_of(log.id);
+  if (!log.folder) {
     if (!finds_room(disk_.make_dirs(folder), "create", folder)) return false;
     unsynced.folders.insert(dir_);
-    group.folder = true;
+    log.folder = true;
   }
   unsynced.folders.insert(folder);
   Segment segment;
-  segment.prev = group.segments_end();
+  segment.prev = log.segments_end();
   segment.last = segment.prev.index;
   segment.next_offset = segment.prev.next_offset;
   segment.bytes = kSegmentHeaderBytes;
-  const std::string path = path_of(group.id, segment.first());
+  const std::string path = path_of(log.id, segment.first());
   const auto opened = file(path, env::OpenMode::kCreate, unsynced);
   if (opened == nullptr) return false;
   require(opened->truncate(0), "empty", path);
-  const Slice header = encode_segment_header({.group = group.id, .prev = segment.prev});
+  const Slice header = encode_segment_header({.log_id = log.id, .prev = segment.prev});
   if (!finds_room(opened->write(0, std::span(&header, 1)), "write", path)) return false;
-  const std::string index_path = index_path_of(group.id, segment.first());
+  const std::string index_path = index_path_of(log.id, segment.first());
   const auto index = files_.get(index_path, env::OpenMode::kCreate);
   if (!finds_room(index, "open", index_path)) return false;
   require((*index)->truncate(0), "empty", index_path);
-  const Slice index_header = encode_index_header(group.id, segment.first());
+  const Slice index_header = encode_index_header(log.id, segment.first());
   if (!finds_room((*index)->write(0, std::span(&index_header, 1)), "write", index_path)) return false;
-  group.segments.push_back(segment);
+  log.segments.push_back(segment);
   return true;
 }
 
-Segment* Segments::open_segment(Group& group, std::size_t entry_bytes, Unsynced& unsynced) {
-  const std::size_t limit = group.segment_bytes != 0 ? group.segment_bytes : options_.segment_bytes;
-  if (!group.segments.empty() && !group.segments.back().sealed) {
-    Segment& active = group.segments.back();
+Segment* Segments::open_segment(Log& log, std::size_t entry_bytes, Unsynced& unsynced) {
+  const std::size_t limit = log.segment_bytes != 0 ? log.segment_bytes : options_.segment_bytes;
+  if (!log.segments.empty() && !log.segments.back().sealed) {
+    Segment& active = log.segments.back();
     if (active.last == active.prev.index || active.bytes + entry_bytes <= limit) return &active;
-    if (!seal(group, unsynced)) return nullptr;
+    if (!seal(log, unsynced)) return nullptr;
   }
-  return create_segment(group, unsynced) ? &group.segments.back() : nullptr;
+  return create_segment(log, unsynced) ? &log.segments.back() : nullptr;
 }
 
-std::optional<KeptPlace> Segments::kept_place_of(const Segment& segment, GroupId group,
+std::optional<KeptPlace> Segments::kept_place_of(const Segment& segment, LogId log_id,
                                                  const TailEntry& item) const {
   if (segment.version < kSegmentVersion) return std::nullopt;
-  return kept_.place_of(item.file, group, item.entry);
+  return kept_.place_of(item.file, log_id, item.entry);
 }
 
 // What found no room is written once more to the same place.
-Segments::Moved Segments::write(Group& group, Index to, std::size_t bytes_max, Unsynced& unsynced) {
+Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsynced& unsynced) {
   std::size_t total = 0;
-  const std::size_t limit = group.segment_bytes != 0 ? group.segment_bytes : options_.segment_bytes;
-  while (!group.tail.empty() && group.tail.first() <= to && total < bytes_max) {
-    const Index first = group.tail.first();
+  const std::size_t limit = log.segment_bytes != 0 ? log.segment_bytes : options_.segment_bytes;
+  while (!log.tail.empty() && log.tail.first() <= to && total < bytes_max) {
+    const Index first = log.tail.first();
     const auto bytes_of = [](const Entry& entry) { return kSegmentEntryBytes + entry.payload.size(); };
-    Segment* const opened = open_segment(group, bytes_of(group.tail.at(first).entry), unsynced);
+    Segment* const opened = open_segment(log, bytes_of(log.tail.at(first).entry), unsynced);
     if (opened == nullptr) return {total, false};
     Segment& segment = *opened;
     const Segment before = segment;
     const std::uint64_t at = segment.bytes;
-    Indexer indexer(segment, options_.index_interval_bytes, group.term_at(segment.last).value_or(Term(0)));
+    Indexer indexer(segment, options_.index_interval_bytes, log.term_at(segment.last).value_or(Term(0)));
     Index last = first;
     std::size_t bytes = 0;
-    for (Index i = first; i <= std::min(to, group.tail.last()); ++i) {
-      const TailEntry& item = group.tail.at(i);
+    for (Index i = first; i <= std::min(to, log.tail.last()); ++i) {
+      const TailEntry& item = log.tail.at(i);
       const bool full = segment.bytes + bytes_of(item.entry) > limit || bytes >= kWriteBytesMax ||
                         i - first >= kWriteEntriesMax || total + bytes >= bytes_max;
       if (i != first && full) break;
       indexer.add(item.entry.header, item.entry.payload.size());
-      bytes += bytes_of(item.entry) / (kept_place_of(segment, group.id, item) ? kKeptBytesPerCounted : 1);
+      bytes += bytes_of(item.entry) / (kept_place_of(segment, log.id, item) ? kKeptBytesPerCounted : 1);
       last = i;
     }
-    const std::string path = path_of(group.id, segment.first());
+    const std::string path = path_of(log.id, segment.first());
     const auto into = file(path, env::OpenMode::kWrite, unsynced);
-    if (into == nullptr || !write_entries(group, at, first, last, *into, path) ||
-        !write_index(group, segment, encode_index_entries(indexer.take()))) {
+    if (into == nullptr || !write_entries(log, at, first, last, *into, path) ||
+        !write_index(log, segment, encode_index_entries(indexer.take()))) {
       if (into != nullptr) require(into->truncate(at), "cut", path);  // some may have had room
       segment = before;
       return {total, false};
     }
-    group.tail.drop_to(last);
+    log.tail.drop_to(last);
     total += bytes;
   }
   return {total, true};
@@ -173,9 +173,9 @@ Segments::Moved Segments::write(Group& group, Index to, std::size_t bytes_max, U
 
 // From byte `at` of the last segment on. The heads stand in one buffer, the payloads are written from where
 // they are; but of those that are kept only the place is, and what is left of their room stays a hole.
-bool Segments::write_entries(const Group& group, std::uint64_t at, Index first, Index last, env::File& to,
+bool Segments::write_entries(const Log& log, std::uint64_t at, Index first, Index last, env::File& to,
                              const std::string& path) {
-  const Segment& segment = group.segments.back();
+  const Segment& segment = log.segments.back();
   constexpr std::size_t kHeadBytesMax = kSegmentEntryBytes + kKeptPlaceBytes;
   Buffer heads(static_cast<std::size_t>(last - first + 1) * kHeadBytesMax);
   std::vector<Slice> pieces;
@@ -189,19 +189,19 @@ bool Segments::write_entries(const Group& group, std::uint64_t at, Index first, 
   };
   std::size_t head = 0;
   for (Index i = first; i <= last; ++i, head += kHeadBytesMax) {
-    const TailEntry& item = group.tail.at(i);
+    const TailEntry& item = log.tail.at(i);
     const Slice& payload = item.entry.payload;
-    const auto place = kept_place_of(segment, group.id, item);
+    const auto place = kept_place_of(segment, log.id, item);
     end += kSegmentEntryBytes + payload.size();
     ends_with_hole = place.has_value();
     if (place) {
       const std::uint32_t crc =
-          item.kept_crc ? *item.kept_crc : kept_entry_crc(group.id, item.entry.header, payload);
+          item.kept_crc ? *item.kept_crc : kept_entry_crc(log.id, item.entry.header, payload);
       encode_kept_entry(item.entry.header, payload.size(), crc, *place, heads.data() + head);
       pieces.emplace_back(heads, head, kHeadBytesMax);
       if (!write_pieces()) return false;
     } else {
-      encode_segment_entry(group.id, item.entry.header, payload, heads.data() + head);
+      encode_segment_entry(log.id, item.entry.header, payload, heads.data() + head);
       pieces.emplace_back(heads, head, kSegmentEntryBytes);
       if (!payload.empty()) pieces.push_back(payload);
     }
@@ -211,30 +211,30 @@ bool Segments::write_entries(const Group& group, std::uint64_t at, Index first, 
 
 // The segment already counts these entries; they go to the end of the index file, which is not synced: it can
 // be made anew.
-bool Segments::write_index(const Group& group, const Segment& segment, std::vector<std::byte> entries) {
+bool Segments::write_index(const Log& log, const Segment& segment, std::vector<std::byte> entries) {
   if (entries.empty()) return true;
   const std::uint64_t count = entries.size() / kIndexEntryBytes;
   const std::uint64_t at = kIndexHeaderBytes + (segment.index_entries - count) * kIndexEntryBytes;
-  const std::string path = index_path_of(group.id, segment.first());
+  const std::string path = index_path_of(log.id, segment.first());
   auto opened = files_.get(path, env::OpenMode::kCreate);
   if (!finds_room(opened, "open", path)) return false;
   const Slice bytes = Slice::copy_of(Bytes(entries));
   return finds_room((*opened)->write(at, std::span(&bytes, 1)), "write", path);
 }
 
-bool Segments::seal(Group& group, Unsynced& unsynced) {
-  Segment& segment = group.segments.back();
+bool Segments::seal(Log& log, Unsynced& unsynced) {
+  Segment& segment = log.segments.back();
   if (segment.sealed) return true;
-  const std::string path = index_path_of(group.id, segment.first());
-  auto blocks = read_index(group, segment, 0, segment.index_entries);
-  if (!blocks) blocks = rebuild_index(group, segment);
+  const std::string path = index_path_of(log.id, segment.first());
+  auto blocks = read_index(log, segment, 0, segment.index_entries);
+  if (!blocks) blocks = rebuild_index(log, segment);
   if (!blocks && blocks.error().code == ErrorCode::kNoSpace) return false;
   if (!blocks) {
     // Without a footer (the segment itself cannot be read) the next recovery reads the segment and says so.
     segment.sealed = true;
     return true;
   }
-  const Term last_term = group.term_at(segment.last).value_or(segment.prev.term);
+  const Term last_term = log.term_at(segment.last).value_or(segment.prev.term);
   const Slice bytes = Slice::copy_of(Bytes(encode_index_entries(summary_of(segment, last_term, *blocks))));
   const std::uint64_t at = kIndexHeaderBytes + segment.index_entries * kIndexEntryBytes;
   const auto opened = file(path, env::OpenMode::kCreate, unsynced);
@@ -244,21 +244,21 @@ bool Segments::seal(Group& group, Unsynced& unsynced) {
   return true;
 }
 
-void Segments::replace(Group& group, Segment& segment, const Segment& copy, const Indexer& indexer) {
-  const std::string folder = folder_of(group.id);
-  const std::string path = path_of(group.id, segment.first());
-  const std::string index_path = index_path_of(group.id, segment.first());
+void Segments::replace(Log& log, Segment& segment, const Segment& copy, const Indexer& indexer) {
+  const std::string folder = folder_of(log.id);
+  const std::string path = path_of(log.id, segment.first());
+  const std::string index_path = index_path_of(log.id, segment.first());
   files_.forget(path);
   files_.forget(index_path);
   // The index goes first, and for good: an old one would name places and the length of another file.
   discarded_.take(index_path);
   require(disk_.sync_dir(folder), "sync the folder", folder);
-  const std::string copy_path = copy_path_of(group.id, segment.first());
+  const std::string copy_path = copy_path_of(log.id, segment.first());
   require(disk_.rename(copy_path, path), "rename", copy_path);
   require(disk_.sync_dir(folder), "sync the folder", folder);
   segment = copy;
-  group.hint = {};
-  (void)write_new_index(group.id, segment, indexer);  // without one, the next read makes it
+  log.hint = {};
+  (void)write_new_index(log.id, segment, indexer);  // without one, the next read makes it
 }
 
 void Segments::sync_folders(Unsynced& unsynced) {
@@ -266,16 +266,16 @@ void Segments::sync_folders(Unsynced& unsynced) {
   unsynced.folders.clear();
 }
 
-void Segments::drop_cache(const Group& group) {
-  if (group.segments.empty()) return;
-  const auto file = files_.get(path_of(group.id, group.segments.back().first()), env::OpenMode::kWrite);
+void Segments::drop_cache(const Log& log) {
+  if (log.segments.empty()) return;
+  const auto file = files_.get(path_of(log.id, log.segments.back().first()), env::OpenMode::kWrite);
   if (file) (*file)->drop_cache();
 }
 
-SegmentsEnd Segments::end_of(const Group& group) const {
-  SegmentsEnd end{.last = group.segments_end(), .first = Index(0), .bytes = 0};
+SegmentsEnd Segments::end_of(const Log& log) const {
+  SegmentsEnd end{.last = log.segments_end(), .first = Index(0), .bytes = 0};
   // One that found room for its header only does not count yet.
-  for (const Segment& segment : std::views::reverse(group.segments)) {
+  for (const Segment& segment : std::views::reverse(log.segments)) {
     if (segment.last == segment.prev.index) continue;
     end.first = segment.first();
     end.bytes = segment.bytes;
@@ -284,20 +284,20 @@ SegmentsEnd Segments::end_of(const Group& group) const {
   return end;
 }
 
-void Segments::remove_files(GroupId group, Index first) {
-  for (const auto& path : {path_of(group, first), index_path_of(group, first)}) {
+void Segments::remove_files(LogId log_id, Index first) {
+  for (const auto& path : {path_of(log_id, first), index_path_of(log_id, first)}) {
     files_.forget(path);
     discarded_.take(path);
   }
-  remove_copy(group, first);
+  remove_copy(log_id, first);
 }
 
-void Segments::remove_copy(GroupId group, Index first) {
-  discarded_.take(copy_path_of(group, first));
+void Segments::remove_copy(LogId log_id, Index first) {
+  discarded_.take(copy_path_of(log_id, first));
 }
 
-void Segments::remove_all_files(GroupId group) {
-  const std::string folder = folder_of(group);
+void Segments::remove_all_files(LogId log_id) {
+  const std::string folder = folder_of(log_id);
   const auto names = disk_.list(folder);
   if (!names) {
     if (names.error() == env::DiskError::kNotFound) return;
@@ -307,7 +307,7 @@ void Segments::remove_all_files(GroupId group) {
     auto first = parse_number_name(name, ".seg");
     if (!first) first = parse_number_name(name, ".idx");
     if (!first) first = parse_number_name(name, kCopySuffix);
-    if (first) remove_files(group, Index(*first));
+    if (first) remove_files(log_id, Index(*first));
   }
   require(disk_.sync_dir(folder), "sync the folder", folder);
 }

@@ -18,7 +18,7 @@ Slice encode_snapshot_header(const SnapshotHeader& header) {
   out.fixed(kSnapshotMagic);
   out.fixed(kFormatVersion);
   out.fixed(header.crc);
-  out.fixed(header.group.value);
+  out.fixed(header.log_id.value);
   out.fixed(header.applied.value);
   out.fixed(header.bytes);
   out.fixed(std::uint64_t{0});
@@ -35,7 +35,7 @@ std::optional<SnapshotHeader> decode_snapshot_header(Bytes bytes) {
   SnapshotHeader header;
   header.version = in.fixed<std::uint32_t>();
   header.crc = in.fixed<std::uint32_t>();
-  header.group = GroupId(in.fixed<std::uint64_t>());
+  header.log_id = LogId(in.fixed<std::uint64_t>());
   header.applied = Index(in.fixed<std::uint64_t>());
   header.bytes = in.fixed<std::uint64_t>();
   in.raw(20);
@@ -44,8 +44,8 @@ std::optional<SnapshotHeader> decode_snapshot_header(Bytes bytes) {
   return header;
 }
 
-void Snapshots::save(GroupId group, Index applied, const Slice& state, env::Task done) {
-  auto& requests = requests_[group];
+void Snapshots::save(LogId log_id, Index applied, const Slice& state, env::Task done) {
+  auto& requests = requests_[log_id];
   const bool idle = requests.empty();
   if (requests.size() < 2) requests.emplace_back();
   Request& request = requests.back();
@@ -53,10 +53,10 @@ void Snapshots::save(GroupId group, Index applied, const Slice& state, env::Task
   request.applied = applied;
   request.state = state;
   request.done.push_back(std::move(done));
-  if (idle) write(group);
+  if (idle) write(log_id);
 }
 
-bool Snapshots::write_beside(Group& owner, const Request& request, const std::string& path,
+bool Snapshots::write_beside(Log& owner, const Request& request, const std::string& path,
                              std::shared_ptr<env::File>& file) {
   const std::string folder = folder_of(owner.id);
   if (!owner.folder && !finds_room(disk_.make_dirs(folder), "create", folder)) return false;
@@ -64,7 +64,7 @@ bool Snapshots::write_beside(Group& owner, const Request& request, const std::st
   if (!finds_room(opened, "create", path)) return false;
   file = std::move(*opened);
   const std::vector<Slice> pieces = {encode_snapshot_header({.version = kFormatVersion,
-                                                             .group = owner.id,
+                                                             .log_id = owner.id,
                                                              .applied = request.applied,
                                                              .bytes = request.state.size(),
                                                              .crc = crc32c(request.state.bytes())}),
@@ -75,35 +75,36 @@ bool Snapshots::write_beside(Group& owner, const Request& request, const std::st
   return false;
 }
 
-void Snapshots::write(GroupId group) {
-  const Request& request = requests_[group].front();
-  Group& owner = *groups_.at(group);
-  const std::string path = folder_of(group) + "/snapshot.tmp";
+void Snapshots::write(LogId log_id) {
+  const Request& request = requests_[log_id].front();
+  Log& owner = *logs_.at(log_id);
+  const std::string path = folder_of(log_id) + "/snapshot.tmp";
   std::shared_ptr<env::File> file;
   if (!write_beside(owner, request, path, file)) {
     executor_.schedule(kSnapshotRetryUs,
-                       [this, alive = std::weak_ptr(alive_), group, number = request.number] {
+                       [this, alive = std::weak_ptr(alive_), log_id, number = request.number] {
                          if (alive.expired()) return;
-                         const auto found = requests_.find(group);
-                         if (found != requests_.end() && found->second.front().number == number) write(group);
+                         const auto found = requests_.find(log_id);
+                         if (found != requests_.end() && found->second.front().number == number)
+                           write(log_id);
                        });
     return;
   }
   const bool new_folder = !std::exchange(owner.folder, true);
-  auto done = [this, alive = std::weak_ptr(alive_), group, number = request.number, new_folder, path,
+  auto done = [this, alive = std::weak_ptr(alive_), log_id, number = request.number, new_folder, path,
                file](const env::DiskResult<void>& result) {
     if (alive.expired()) return;
     require(result, "sync", path);
-    written(group, number, new_folder);
+    written(log_id, number, new_folder);
   };
   file->sync_async(executor_, std::move(done));
 }
 
-void Snapshots::written(GroupId group, std::uint64_t number, bool new_folder) {
-  const auto found = requests_.find(group);
+void Snapshots::written(LogId log_id, std::uint64_t number, bool new_folder) {
+  const auto found = requests_.find(log_id);
   if (found == requests_.end() || found->second.front().number != number) return;  // forgotten meanwhile
   auto& requests = found->second;
-  const std::string folder = folder_of(group);
+  const std::string folder = folder_of(log_id);
   const std::string path = folder + "/snapshot";
   require(disk_.rename(path + ".tmp", path), "rename", path + ".tmp");
   if (new_folder) require(disk_.sync_dir(dir_), "sync the folder", dir_);
@@ -111,16 +112,16 @@ void Snapshots::written(GroupId group, std::uint64_t number, bool new_folder) {
   auto done = std::move(requests.front().done);
   requests.erase(requests.begin());
   if (requests.empty()) {
-    requests_.erase(group);
+    requests_.erase(log_id);
   } else {
-    write(group);
+    write(log_id);
   }
   for (auto& task : done) task();
 }
 
-Result<std::optional<Store::Snapshot>, Error> Snapshots::load(GroupId group) {
-  if (!groups_.at(group)->folder) return std::nullopt;
-  const std::string path = folder_of(group) + "/snapshot";
+Result<std::optional<Store::Snapshot>, Error> Snapshots::load(LogId log_id) {
+  if (!logs_.at(log_id)->folder) return std::nullopt;
+  const std::string path = folder_of(log_id) + "/snapshot";
   if (const auto probe = disk_.open(path, env::OpenMode::kRead); !probe) {
     if (probe.error() == env::DiskError::kNotFound) return std::nullopt;
     return unexpected(io_error("open", path, probe.error()));
@@ -130,7 +131,7 @@ Result<std::optional<Store::Snapshot>, Error> Snapshots::load(GroupId group) {
   const auto header = decode_snapshot_header(bytes->bytes());
   if (!header) return unexpected(damaged(path, 0, "the file header does not match its checksum"));
   if (header->version != kFormatVersion) return unexpected(other_format(path, header->version));
-  if (header->group != group) return unexpected(damaged(path, 16, "the snapshot belongs to another group"));
+  if (header->log_id != log_id) return unexpected(damaged(path, 16, "the snapshot belongs to another group"));
   const Slice state = bytes->sub(kSnapshotHeaderBytes);
   if (header->bytes != state.size())
     return unexpected(damaged(path, bytes->size(), "the file has a wrong length"));
@@ -140,13 +141,13 @@ Result<std::optional<Store::Snapshot>, Error> Snapshots::load(GroupId group) {
   return Store::Snapshot{header->applied, state};
 }
 
-void Snapshots::sync_name(GroupId group) {
+void Snapshots::sync_name(LogId log_id) {
   require(disk_.sync_dir(dir_), "sync the folder", dir_);
-  require(disk_.sync_dir(folder_of(group)), "sync the folder", folder_of(group));
+  require(disk_.sync_dir(folder_of(log_id)), "sync the folder", folder_of(log_id));
 }
 
-void Snapshots::remove_leftover(GroupId group) {
-  const std::string path = folder_of(group) + "/snapshot.tmp";
+void Snapshots::remove_leftover(LogId log_id) {
+  const std::string path = folder_of(log_id) + "/snapshot.tmp";
   const auto removed = disk_.remove(path);
   if (!removed && removed.error() != env::DiskError::kNotFound) disk_fatal("remove", path, removed.error());
 }

@@ -1,10 +1,10 @@
-// Snapshots: one file per group with the state of its state machine (docs/format/snapshot.md). A new one is
+// Snapshots: one file per log with the state of its state machine (docs/format/snapshot.md). A new one is
 // written beside the old one, synced off the shard and renamed over it. Owned by the Store.
 #pragma once
 
 #include "env/disk.h"
 #include "env/executor.h"
-#include "storage/group.h"
+#include "storage/log.h"
 #include "storage/store.h"
 
 #include <memory>
@@ -18,7 +18,7 @@ inline constexpr std::size_t kSnapshotHeaderBytes = 64;
 
 struct SnapshotHeader {
   std::uint32_t version = 0;
-  GroupId group;
+  LogId log_id;
   Index applied;
   std::uint64_t bytes = 0;
   std::uint32_t crc = 0;  // of the state
@@ -28,17 +28,17 @@ std::optional<SnapshotHeader> decode_snapshot_header(Bytes bytes);
 
 class Snapshots {
  public:
-  Snapshots(env::Disk& disk, env::Executor& executor, std::string dir, GroupTable& groups)
-      : disk_(disk), executor_(executor), dir_(std::move(dir)), groups_(groups) {}
+  Snapshots(env::Disk& disk, env::Executor& executor, std::string dir, LogTable& logs)
+      : disk_(disk), executor_(executor), dir_(std::move(dir)), logs_(logs) {}
 
   // While one is being written the newest further one waits; those between are never written, but answered
   // with it. One that finds no room on the disk waits until there is some.
-  void save(GroupId group, Index applied, const Slice& state, env::Task done);
-  Result<std::optional<Store::Snapshot>, Error> load(GroupId group);
-  void sync_name(GroupId group);  // of the one that was found at the start, and of its folder
-  // The group's folder is gone: what is on its way is dropped, and its tasks do not run.
-  void forget(GroupId group) { requests_.erase(group); }
-  void remove_leftover(GroupId group);  // of an interrupted save, at recovery
+  void save(LogId log_id, Index applied, const Slice& state, env::Task done);
+  Result<std::optional<Store::Snapshot>, Error> load(LogId log_id);
+  void sync_name(LogId log_id);  // of the one that was found at the start, and of its folder
+  // The log's folder is gone: what is on its way is dropped, and its tasks do not run.
+  void forget(LogId log_id) { requests_.erase(log_id); }
+  void remove_leftover(LogId log_id);  // of an interrupted save, at recovery
 
  private:
   struct Request {
@@ -47,17 +47,17 @@ class Snapshots {
     Slice state;
     std::vector<env::Task> done;
   };
-  std::string folder_of(GroupId group) const { return dir_ + "/" + std::to_string(group.value); }
-  void write(GroupId group);
-  bool write_beside(Group& owner, const Request& request, const std::string& path,
+  std::string folder_of(LogId log_id) const { return dir_ + "/" + std::to_string(log_id.value); }
+  void write(LogId log_id);
+  bool write_beside(Log& owner, const Request& request, const std::string& path,
                     std::shared_ptr<env::File>& file);  // false: no room
-  void written(GroupId group, std::uint64_t number, bool new_folder);
+  void written(LogId log_id, std::uint64_t number, bool new_folder);
 
   env::Disk& disk_;
   env::Executor& executor_;
   const std::string dir_;
-  GroupTable& groups_;
-  std::unordered_map<GroupId, std::vector<Request>> requests_;  // being written, and perhaps the next
+  LogTable& logs_;
+  std::unordered_map<LogId, std::vector<Request>> requests_;  // being written, and perhaps the next
   std::uint64_t last_number_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -11,7 +11,7 @@ namespace kontiki::storage {
 namespace {
 
 // close() moves what would make the next start slow; a few entries stay in the WAL, or a clean stop of a
-// hundred thousand quiet groups would take minutes.
+// hundred thousand quiet logs would take minutes.
 constexpr std::size_t kCloseMovesBytesMin = 256u << 10;
 constexpr std::int64_t kShrinkUs = 5'000;
 constexpr std::int64_t kCloseMovesUs = 3'000'000;  // then the next start reads the rest from the WAL
@@ -25,7 +25,7 @@ Store::Store(std::unique_ptr<StoreParts> parts) : parts_(std::move(parts)) {}
 Store::~Store() = default;
 
 Mover::Hooks StoreParts::mover_hooks() {
-  return {.stage_state = [this](Group& group) { stage_state(group); }, .flush = [this] { flush_soon(); }};
+  return {.stage_state = [this](Log& log) { stage_state(log); }, .flush = [this] { flush_soon(); }};
 }
 
 Compactor::Hooks StoreParts::compactor_hooks() {
@@ -38,44 +38,44 @@ Compactor::Hooks StoreParts::compactor_hooks() {
           .written_bytes = [this] { return wal.synced_bytes(); }};
 }
 
-Group& StoreParts::find(GroupId group) const {
-  const auto it = groups.find(group);
-  CHECK(it != groups.end(), "no such group");
+Log& StoreParts::find(LogId log_id) const {
+  const auto it = logs.find(log_id);
+  CHECK(it != logs.end(), "no such group");
   return *it->second;
 }
 
-void StoreParts::stage_state(Group& group, RecordType type) {
-  CHECK(group.durable.last.index >= group.start.index, "the log starts within what is durable in segments");
-  wal.stage_state(type, group.id, group.state());
-  group.state_file = wal.staging_file();
+void StoreParts::stage_state(Log& log, RecordType type) {
+  CHECK(log.durable.last.index >= log.start.index, "the log starts within what is durable in segments");
+  wal.stage_state(type, log.id, log.state());
+  log.state_file = wal.staging_file();
 }
 
-void Store::create(GroupId group) {
+void Store::create(LogId log_id) {
   // A replica that was here before has left a snapshot: a power loss must not bring it back for this one.
   if (std::exchange(parts_->may_come_back, false))
     require(parts_->disk.sync_dir(parts_->dir + "/groups"), "sync the folder", parts_->dir + "/groups");
-  auto made = std::make_unique<Group>();
-  made->id = group;
+  auto made = std::make_unique<Log>();
+  made->id = log_id;
   made->epoch = ++parts_->lives << 32;
-  Group& placed = *made;
-  CHECK(parts_->groups.emplace(group, std::move(made)).second, "the group exists");
+  Log& placed = *made;
+  CHECK(parts_->logs.emplace(log_id, std::move(made)).second, "the group exists");
   parts_->stage_state(placed);
 }
 
-void Store::remove(GroupId group) {
-  const auto it = parts_->groups.find(group);
-  if (it == parts_->groups.end()) return;
-  parts_->wal.stage_remove(group);
+void Store::remove(LogId log_id) {
+  const auto it = parts_->logs.find(log_id);
+  if (it == parts_->logs.end()) return;
+  parts_->wal.stage_remove(log_id);
   const bool folder = it->second->folder;
   const bool doubtful = it->second->hard.doubt.open;
-  parts_->groups.erase(it);
-  parts_->after_flush([this, group] {
-    if (!has(group)) parts_->kept.release(group, Index(std::numeric_limits<std::uint64_t>::max()));
+  parts_->logs.erase(it);
+  parts_->after_flush([this, log_id] {
+    if (!has(log_id)) parts_->kept.release(log_id, Index(std::numeric_limits<std::uint64_t>::max()));
   });
-  parts_->snapshots.forget(group);
+  parts_->snapshots.forget(log_id);
   if (folder)
-    parts_->after_flush([this, path = parts_->segments.folder_of(group)] { parts_->remove_folder(path); });
-  if (doubtful) parts_->drop_damaged(group);
+    parts_->after_flush([this, path = parts_->segments.folder_of(log_id)] { parts_->remove_folder(path); });
+  if (doubtful) parts_->drop_damaged(log_id);
 }
 
 void StoreParts::remove_folder(const std::string& path) {
@@ -84,9 +84,9 @@ void StoreParts::remove_folder(const std::string& path) {
   may_come_back = true;
 }
 
-void Store::append(GroupId group, std::span<const Entry> entries) {
+void Store::append(LogId log_id, std::span<const Entry> entries) {
   if (entries.empty()) return;
-  Group& to = parts_->find(group);
+  Log& to = parts_->find(log_id);
   const Index first = entries.front().header.index;
   CHECK(first > to.committed && first > to.segments_end().index, "a committed entry is never cut");
   CHECK(first <= to.last() + 1, "an append must follow on the log");
@@ -97,40 +97,40 @@ void Store::append(GroupId group, std::span<const Entry> entries) {
   Index next = first;
   for (const auto& entry : entries) {
     CHECK(entry.header.index == next, "indexes follow on one by one");
-    parts_->wal.stage_append(RecordType::kAppend, group, entry.header, entry.payload);
+    parts_->wal.stage_append(RecordType::kAppend, log_id, entry.header, entry.payload);
     parts_->mover.count_fresh(kEntryHeaderBytes + parts_->options.entry_memory_bytes + entry.payload.size());
     to.push_term(entry.header.term, next);
     // Now, while the payload is in the processor's cache: when its file is emptied it would have to come
     // from memory once more, only for this.
     std::optional<std::uint32_t> kept_crc;
     if (entry.payload.size() >= parts_->options.kept_payload_bytes_min)
-      kept_crc = kept_entry_crc(group, entry.header, entry.payload);
+      kept_crc = kept_entry_crc(log_id, entry.header, entry.payload);
     to.tail.push({entry, parts_->wal.staging_file(), kept_crc});
     ++next;
   }
 }
 
-void Store::set_hard_state(GroupId group, const HardState& state) {
-  Group& to = parts_->find(group);
+void Store::set_hard_state(LogId log_id, const HardState& state) {
+  Log& to = parts_->find(log_id);
   const bool settled = to.hard.doubt.open && !state.doubt.open;
   to.hard = state;
   parts_->stage_state(to);
-  if (settled) parts_->drop_damaged(group);
+  if (settled) parts_->drop_damaged(log_id);
 }
 
-void Store::reset(GroupId group, const LogStart& start) {
-  Group& to = parts_->find(group);
+void Store::reset(LogId log_id, const LogStart& start) {
+  Log& to = parts_->find(log_id);
   parts_->restart_log(to, start);
   to.cleaning = to.folder;
-  parts_->after_flush([this, group, until = start.index, epoch = to.epoch] {
-    const auto it = parts_->groups.find(group);
-    if (it == parts_->groups.end() || it->second->epoch != epoch) return;  // a later step cleans
-    if (std::exchange(it->second->cleaning, false)) parts_->segments.remove_all_files(group);
-    parts_->kept.release(group, until);
+  parts_->after_flush([this, log_id, until = start.index, epoch = to.epoch] {
+    const auto it = parts_->logs.find(log_id);
+    if (it == parts_->logs.end() || it->second->epoch != epoch) return;  // a later step cleans
+    if (std::exchange(it->second->cleaning, false)) parts_->segments.remove_all_files(log_id);
+    parts_->kept.release(log_id, until);
   });
 }
 
-void StoreParts::restart_log(Group& to, const LogStart& start) {
+void StoreParts::restart_log(Log& to, const LogStart& start) {
   to.tail.cut(Index(0));
   to.terms.clear();
   to.segments.clear();
@@ -193,24 +193,24 @@ void StoreParts::run_cleanups(std::vector<env::Task> tasks) {
   discarded.empty();
 }
 
-void Store::set_committed(GroupId group, Index committed) {
-  Group& to = parts_->find(group);
+void Store::set_committed(LogId log_id, Index committed) {
+  Log& to = parts_->find(log_id);
   to.committed = std::max(to.committed, std::min(committed, to.last()));
 }
 
-std::uint64_t Store::size_bytes(GroupId group) const {
-  const Group& log = parts_->find(group);
+std::uint64_t Store::size_bytes(LogId log_id) const {
+  const Log& log = parts_->find(log_id);
   return log.segment_payload_bytes() + log.tail.bytes();
 }
 
-void Store::save_snapshot(GroupId group, Index applied, const Slice& state, env::Task done) {
-  CHECK(has(group), "no such group");
-  parts_->snapshots.save(group, applied, state, std::move(done));
+void Store::save_snapshot(LogId log_id, Index applied, const Slice& state, env::Task done) {
+  CHECK(has(log_id), "no such group");
+  parts_->snapshots.save(log_id, applied, state, std::move(done));
 }
 
-Result<std::optional<Store::Snapshot>, Error> Store::load_snapshot(GroupId group) {
-  CHECK(has(group), "no such group");
-  return parts_->snapshots.load(group);
+Result<std::optional<Store::Snapshot>, Error> Store::load_snapshot(LogId log_id) {
+  CHECK(has(log_id), "no such group");
+  return parts_->snapshots.load(log_id);
 }
 
 void Store::upkeep() {
@@ -256,7 +256,7 @@ void Store::close() {
 
 Stats Store::stats() const {
   std::uint64_t memory = 0;
-  for (const auto& [id, group] : parts_->groups) memory += parts_->memory_of(group->tail);
+  for (const auto& [id, log] : parts_->logs) memory += parts_->memory_of(log->tail);
   return {.wal_bytes = parts_->wal.bytes(),
           .wal_files = parts_->wal.files().size(),
           .kept_files = parts_->kept.size(),
@@ -276,12 +276,12 @@ const std::optional<std::string>& Store::set_aside() const {
   return parts_->set_aside_reason;
 }
 
-std::vector<RecoveredGroup> Store::take_recovered() {
+std::vector<RecoveredLog> Store::take_recovered() {
   return std::move(parts_->recovered);
 }
 
-bool Store::has(GroupId group) const {
-  return parts_->groups.contains(group);
+bool Store::has(LogId log_id) const {
+  return parts_->logs.contains(log_id);
 }
 
 bool Store::in_flight() const {
@@ -297,49 +297,49 @@ bool Store::waits_for_room() const {
   return parts_->wal.waits_for_room();
 }
 
-LogStart Store::start(GroupId group) const {
-  return parts_->find(group).start;
+LogStart Store::start(LogId log_id) const {
+  return parts_->find(log_id).start;
 }
 
-Index Store::last(GroupId group) const {
-  return parts_->find(group).last();
+Index Store::last(LogId log_id) const {
+  return parts_->find(log_id).last();
 }
 
-Offset Store::next_offset(GroupId group) const {
-  return parts_->find(group).next_offset();
+Offset Store::next_offset(LogId log_id) const {
+  return parts_->find(log_id).next_offset();
 }
 
-std::optional<Term> Store::term_at(GroupId group, Index index) {
-  return parts_->find(group).term_at(index);
+std::optional<Term> Store::term_at(LogId log_id, Index index) {
+  return parts_->find(log_id).term_at(index);
 }
 
-Index Store::first_in_memory(GroupId group) const {
-  return parts_->find(group).segments_end().index + 1;
+Index Store::first_in_memory(LogId log_id) const {
+  return parts_->find(log_id).segments_end().index + 1;
 }
 
-void Store::sync_snapshot(GroupId group) {
-  parts_->snapshots.sync_name(group);
+void Store::sync_snapshot(LogId log_id) {
+  parts_->snapshots.sync_name(log_id);
 }
 
-void Store::set_segment_bytes(GroupId group, std::size_t bytes) {
-  parts_->find(group).segment_bytes = bytes;
+void Store::set_segment_bytes(LogId log_id, std::size_t bytes) {
+  parts_->find(log_id).segment_bytes = bytes;
 }
 
-void Store::complete_segment(GroupId group) {
-  parts_->mover.complete_segment(parts_->find(group));
+void Store::complete_segment(LogId log_id) {
+  parts_->mover.complete_segment(parts_->find(log_id));
 }
 
-CompactionShare Store::compaction_share(GroupId group, const CompactionReach& reach) const {
-  return parts_->compactor.share(parts_->find(group), reach);
+CompactionShare Store::compaction_share(LogId log_id, const CompactionReach& reach) const {
+  return parts_->compactor.share(parts_->find(log_id), reach);
 }
 
-Offset Store::clean_below(GroupId group) const {
-  return Compactor::clean_below(parts_->find(group));
+Offset Store::clean_below(LogId log_id) const {
+  return Compactor::clean_below(parts_->find(log_id));
 }
 
-void Store::compact(GroupId group, const CompactionReach& reach, std::int64_t wall_ms,
+void Store::compact(LogId log_id, const CompactionReach& reach, std::int64_t wall_ms,
                     std::unique_ptr<Compaction> compaction, CompactionDone done) {
-  parts_->compactor.start(parts_->find(group), reach, wall_ms, std::move(compaction), std::move(done));
+  parts_->compactor.start(parts_->find(log_id), reach, wall_ms, std::move(compaction), std::move(done));
 }
 
 bool Store::is_compacting() const {

@@ -1,10 +1,10 @@
-// Store: the durable logs of all groups of ONE shard. One write-ahead log (WAL) shared by all groups gives
+// Store: all durable logs of ONE shard. One write-ahead log (WAL) shared by all logs gives
 // every turn of the shard one write and one fsync (group commit); committed entries move lazily to segment
-// files per group. Knows nothing of raft beyond the two durable values it keeps for it (HardState, LogStart).
+// files per log. Knows nothing of raft beyond the two durable values it keeps for it (HardState, LogStart).
 //
 // Owned by the shard (multiraft::Shard), used only there, on that shard's executor. Formats: docs/format/.
 //
-// Life of an entry: append() puts it in the group's tail in memory and stages it for the WAL; flush() makes
+// Life of an entry: append() puts it in the log's tail in memory and stages it for the WAL; flush() makes
 // all that is staged durable; set_committed() allows it to move to a segment; before its WAL file is recycled
 // it must have moved (or is carried forward into the newest WAL file when it is not committed). A failed
 // write or fsync is fatal (Reason::kDiskFailed or kDiskFull): the process ends and nothing is acknowledged.
@@ -37,7 +37,7 @@ struct Options {
   // A payload of at least this size is not copied to its segment if half of its WAL file is such: the file is
   // kept. At least 20.
   std::size_t kept_payload_bytes_min = 64u << 10;
-  std::size_t segment_bytes = 1u << 30;          // default of groups
+  std::size_t segment_bytes = 1u << 30;          // default of logs
   std::size_t index_interval_bytes = 16u << 10;  // one sparse index entry per so many bytes of a segment
   std::uint64_t seed = 1;                        // of ids: should differ between nodes and starts
   std::size_t open_files_max = 256;         // segment descriptors kept open, least recently used closed first
@@ -77,8 +77,8 @@ struct TermSpan {
   friend bool operator==(const TermSpan&, const TermSpan&) = default;
 };
 
-struct RecoveredGroup {
-  GroupId group;
+struct RecoveredLog {
+  LogId log_id;
   HardState hard_state;
   LogStart start;
   std::vector<TermSpan> terms;              // of the entries after `start`
@@ -101,7 +101,7 @@ struct Stats {                  // of the shard
   std::uint64_t tail_memory_bytes = 0;  // the same, with Options::entry_memory_bytes for each entry
 };
 
-struct Retention {            // of a group; < 0 = unlimited
+struct Retention {            // of a log; < 0 = unlimited
   std::int64_t bytes = -1;    // retention.bytes
   std::int64_t time_ms = -1;  // retention.ms, against the largest timestamp of a segment or batch
   Offset below{0};            // records below were deleted: their segments go whatever their age and size
@@ -148,7 +148,7 @@ struct StoreParts;
 
 class Store {
  public:
-  // Opens or creates the store in folder `dir`, recovering every group. `executor` is the shard's. Where
+  // Opens or creates the store in folder `dir`, recovering every log. `executor` is the shard's. Where
   // acknowledged data in the WAL is damaged, all of the folder is set aside (`dir`.damaged) and a new store
   // begins: see set_aside(). Errors: kIo, kFormat.
   static Result<std::unique_ptr<Store>, Error> open(env::Disk& disk, env::Executor& executor,
@@ -163,26 +163,26 @@ class Store {
   const std::optional<std::string>& set_aside() const;
   void drop_set_aside();
 
-  // What was found at open, sorted by group; call once.
-  std::vector<RecoveredGroup> take_recovered();
+  // What was found at open, sorted by log; call once.
+  std::vector<RecoveredLog> take_recovered();
 
   // ---- staging: in memory at once, durable after the next flush
   // An empty log; must not exist. A removed one may be created again once a flush after the removal is done:
   // its files are gone then.
-  void create(GroupId group);
-  void remove(GroupId group);  // the log and its files; fine if it does not exist
-  bool has(GroupId group) const;
+  void create(LogId log_id);
+  void remove(LogId log_id);  // the log and its files; fine if it does not exist
+  bool has(LogId log_id) const;
   // Cuts away every entry from entries.front().header.index on, then appends. Indexes follow on one by one,
   // and the first is at most last + 1. Committed entries are never cut (CHECK).
-  void append(GroupId group, std::span<const Entry> entries);
-  void set_hard_state(GroupId group, const HardState& state);
+  void append(LogId log_id, std::span<const Entry> entries);
+  void set_hard_state(LogId log_id, const HardState& state);
   // A snapshot was installed: the whole log is dropped and starts anew after `start`.
-  void reset(GroupId group, const LogStart& start);
+  void reset(LogId log_id, const LogStart& start);
 
-  // What is here of the group cannot be trusted: all of it is set aside (DIR/damaged/<group>) until the doubt
+  // What is here of the log cannot be trusted: all of it is set aside (DIR/damaged/<group>) until the doubt
   // of `state`, which is open, is settled. Its log starts anew, empty. The tasks of snapshots on their way
   // never run.
-  void discard(GroupId group, const HardState& state);
+  void discard(LogId log_id, const HardState& state);
 
   // Makes everything staged before the call durable, then runs `done` on the executor. One flush is in flight
   // at a time; calling while in_flight() is a programmer's error. With nothing staged `done` still runs
@@ -198,76 +198,76 @@ class Store {
   // it is not.
   void set_nearly_full(bool is_nearly_full);
 
-  // ---- the log of a group
-  void set_committed(GroupId group, Index committed);
-  LogStart start(GroupId group) const;
-  Index last(GroupId group) const;
-  Offset next_offset(GroupId group) const;  // log end offset, uncommitted entries included
-  std::optional<Term> term_at(GroupId group, Index index);
+  // ---- a log
+  void set_committed(LogId log_id, Index committed);
+  LogStart start(LogId log_id) const;
+  Index last(LogId log_id) const;
+  Offset next_offset(LogId log_id) const;  // log end offset, uncommitted entries included
+  std::optional<Term> term_at(LogId log_id, Index index);
   // Entries from here on are in memory. Those before stand in segments: to read them may mean to wait for the
   // device.
-  Index first_in_memory(GroupId group) const;
+  Index first_in_memory(LogId log_id) const;
 
   // Entries [first, ...] up to `last`, at most `bytes_max` of payload but at least one entry. Shares the
   // cached bytes.
-  Result<std::vector<Entry>, Error> read(GroupId group, Index first, Index last, std::size_t bytes_max);
+  Result<std::vector<Entry>, Error> read(LogId log_id, Index first, Index last, std::size_t bytes_max);
   // kData entries from the one that holds `from` on (it may begin below), with index <= `last`, at most
   // `bytes_max` of payload but at least one entry if there is any. Empty when `from` is at the end. kNotFound
   // when below the start. With Wait::kNo it gives what is in memory, and kNotCached if that is nothing.
-  Result<std::vector<Entry>, Error> read_from_offset(GroupId group, Offset from, Index last,
+  Result<std::vector<Entry>, Error> read_from_offset(LogId log_id, Offset from, Index last,
                                                      std::size_t bytes_max, Wait wait = Wait::kForDevice);
   // Brings a piece into memory without waiting for it; `done` runs on the executor, whatever came of it.
   void load(const Piece& piece, env::Task done);
   // Both look at batches that end after offset `from`, up to index `last`; none if there is no such batch.
   // The first with max_timestamp >= `timestamp_ms`.
-  Result<std::optional<TimestampOffset>, Error> find_timestamp(GroupId group, std::int64_t timestamp_ms,
+  Result<std::optional<TimestampOffset>, Error> find_timestamp(LogId log_id, std::int64_t timestamp_ms,
                                                                Offset from, Index last);
   // The one with the largest max_timestamp (the first of equals).
-  Result<std::optional<TimestampOffset>, Error> find_max_timestamp(GroupId group, Offset from, Index last);
+  Result<std::optional<TimestampOffset>, Error> find_max_timestamp(LogId log_id, Offset from, Index last);
   // The payload on disk and in the tail, for retention and metrics.
-  std::uint64_t size_bytes(GroupId group) const;
+  std::uint64_t size_bytes(LogId log_id) const;
 
-  // ---- snapshots of the group's state machine
-  // Replaces the group's snapshot file with the state as of `applied`, off the turn.
+  // ---- snapshots of the log's state machine
+  // Replaces the log's snapshot file with the state as of `applied`, off the turn.
   // `done` runs on the executor when the file is durable. The newest one is kept.
-  void save_snapshot(GroupId group, Index applied, const Slice& state, env::Task done);
+  void save_snapshot(LogId log_id, Index applied, const Slice& state, env::Task done);
   struct Snapshot {
     Index applied;
     Slice state;
   };
-  Result<std::optional<Snapshot>, Error> load_snapshot(GroupId group);
+  Result<std::optional<Snapshot>, Error> load_snapshot(LogId log_id);
   // One that was found at the start may have been written by a process that died before it was durable.
   // Blocks.
-  void sync_snapshot(GroupId group);
+  void sync_snapshot(LogId log_id);
 
   // ---- upkeep
-  void set_segment_bytes(GroupId group, std::size_t bytes);
+  void set_segment_bytes(LogId log_id, std::size_t bytes);
   // Drops what `retention` no longer wants, never past `up_to` (the applied index of the newest durable
   // snapshot): whole old segments, and, when these are gone, committed entries that never got into one, if
   // they are half of what there is or as much as a segment. Deleted records (Retention::below) go with their
   // segment or when they have expired. Returns the (new) start of the log, which is staged; the files go
   // after the flush that makes it durable.
-  LogStart retain(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to);
+  LogStart retain(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to);
   // True if retain() with a larger `up_to` would drop more: time for a newer snapshot.
-  bool retention_due(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
+  bool retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
   // A segment is complete when it is full, or by complete_segment(), which moves what is committed to it, and
   // blocks. That is due when there is as much behind the last complete one as a segment takes, also if it
   // stands in the WAL only; or when there have been records for `age_ms`, the later the more segments there
   // are. Both say how it is by the time of the call only, so ask now and then.
-  bool is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t steady_ms);
-  void complete_segment(GroupId group);
-  CompactionShare compaction_share(GroupId group, const CompactionReach& reach) const;
+  bool is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t steady_ms);
+  void complete_segment(LogId log_id);
+  CompactionShare compaction_share(LogId log_id, const CompactionReach& reach) const;
   // Up to here all segments are compacted.
-  Offset clean_below(GroupId group) const;
+  Offset clean_below(LogId log_id) const;
   // Rewrites the segments within reach in small steps beside everything else, one log at a time
   // (is_compacting()). Every entry stays, with its header; only payloads change. `done` says what could not
-  // be read or written, which is left as it was; it does not run if the group goes.
-  void compact(GroupId group, const CompactionReach& reach, std::int64_t wall_ms,
+  // be read or written, which is left as it was; it does not run if the log goes.
+  void compact(LogId log_id, const CompactionReach& reach, std::int64_t wall_ms,
                std::unique_ptr<Compaction> compaction, CompactionDone done);
   bool is_compacting() const;
   // Called by the shard when it is idle and about once a second: seals the WAL's end, moves entries on.
   void upkeep();
-  // For a clean stop: flushes, moves the committed entries of groups that hold many in memory to their
+  // For a clean stop: flushes, moves the committed entries of logs that hold many in memory to their
   // segments, and seals the WAL, all blocking. The tasks of flushes and snapshots on their way still run if
   // the executor does.
   void close();

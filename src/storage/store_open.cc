@@ -94,26 +94,26 @@ Result<void, Error> StoreParts::recover() {
   Replay replayed;
   std::map<std::uint64_t, WalFile> seen;
   const auto visit = [&](std::uint64_t file, WalRecord&& record) {
-    seen[file].groups.insert(record.group);
+    seen[file].logs.insert(record.log_id);
     if (record.type == RecordType::kAppend || record.type == RecordType::kCarry) ++seen[file].entries;
     const std::size_t bytes = record.entry.payload.size();
     if (bytes >= options.kept_payload_bytes_min) {
       seen[file].large.push_back(
-          {record.group, record.entry.header.index, record.payload_at, static_cast<std::uint32_t>(bytes)});
+          {record.log_id, record.entry.header.index, record.payload_at, static_cast<std::uint32_t>(bytes)});
     }
     replay(replayed, file, std::move(record));
   };
   auto scanned = recover_wal(disk, dir + "/wal", store_id, visit);
   if (!scanned) return unexpected(scanned.error());
   for (auto& [number, file] : scanned->files) {
-    file.groups = std::move(seen[number].groups);
+    file.logs = std::move(seen[number].logs);
     file.entries = seen[number].entries;
     file.large = std::move(seen[number].large);
   }
   wal.start(scanned->position, std::move(scanned->files));
   if (auto found = kept.find(); !found) return found;
 
-  // A group's state stands in the WAL as long as the group lives; a folder without one is left from a
+  // A log's state stands in the WAL as long as the log lives; a folder without one is left from a
   // removal.
   const std::string folder = dir + "/groups";
   const auto names = disk.list(folder);
@@ -126,7 +126,7 @@ Result<void, Error> StoreParts::recover() {
   std::unordered_set<std::string> folders(names->begin(), names->end());
   for (auto& [id, from] : replayed) {
     const bool has_folder = folders.erase(std::to_string(id.value)) != 0;
-    if (auto done = recover_group(id, from, has_folder); !done) return done;
+    if (auto done = recover_log(id, from, has_folder); !done) return done;
   }
   kept.settle();
   remove_stale_damaged();
@@ -147,12 +147,12 @@ void StoreParts::remove_stale_damaged() {
       return std::to_string(entry.first.value) == name &&
              (entry.second->hard.doubt.open || entry.second->damage);
     };
-    if (std::ranges::any_of(groups, wanted)) continue;
+    if (std::ranges::any_of(logs, wanted)) continue;
     discarded.take(dir + "/damaged/" + name);
   }
 }
 
-Result<void, Error> StoreParts::recover_group(GroupId id, ReplayedGroup& from, bool folder) {
+Result<void, Error> StoreParts::recover_log(LogId id, ReplayedLog& from, bool folder) {
   if (!from.known) {
     return unexpected(damaged(dir + "/wal", 0, fmt::format("the state of group {} is missing", id.value)));
   }
@@ -160,34 +160,34 @@ Result<void, Error> StoreParts::recover_group(GroupId id, ReplayedGroup& from, b
     return unexpected(
         damaged(dir + "/wal", 0, fmt::format("the state of group {} contradicts itself", id.value)));
   }
-  auto group = std::make_unique<Group>();
-  group->id = id;
-  group->hard = from.state.hard;
-  group->start = from.state.start;
-  group->durable = from.state.end;
-  group->committed = group->durable.last.index;
-  group->state_file = from.state_file;
-  group->folder = folder;
-  RecoveredGroup found;
+  auto log = std::make_unique<Log>();
+  log->id = id;
+  log->hard = from.state.hard;
+  log->start = from.state.start;
+  log->durable = from.state.end;
+  log->committed = log->durable.last.index;
+  log->state_file = from.state_file;
+  log->folder = folder;
+  RecoveredLog found;
   if (folder) snapshots.remove_leftover(id);
-  if (folder || group->durable.last.index > group->start.index) {
-    if (auto done = segments.recover(*group, found.configurations); !done) return done;
+  if (folder || log->durable.last.index > log->start.index) {
+    if (auto done = segments.recover(*log, found.configurations); !done) return done;
   }
-  if (auto done = adopt_tail(*group, from, dir + "/wal"); !done) return done;
-  for (Index i = group->segments_end().index + 1; i <= group->last(); ++i) {
-    const EntryHeader& header = group->tail.at(i).entry.header;
+  if (auto done = adopt_tail(*log, from, dir + "/wal"); !done) return done;
+  for (Index i = log->segments_end().index + 1; i <= log->last(); ++i) {
+    const EntryHeader& header = log->tail.at(i).entry.header;
     if (header.kind == EntryKind::kConfiguration) found.configurations.push_back(header);
   }
-  found.group = id;
-  found.hard_state = group->hard;
-  found.start = group->start;
-  found.terms = group->terms;
-  found.last = group->last();
-  found.next_offset = group->next_offset();
-  found.committed = group->committed;
-  found.damage = group->damage;
+  found.log_id = id;
+  found.hard_state = log->hard;
+  found.start = log->start;
+  found.terms = log->terms;
+  found.last = log->last();
+  found.next_offset = log->next_offset();
+  found.committed = log->committed;
+  found.damage = log->damage;
   recovered.push_back(std::move(found));
-  groups.emplace(id, std::move(group));
+  logs.emplace(id, std::move(log));
   return {};
 }
 
@@ -197,27 +197,27 @@ void StoreParts::drop_aside(const std::string& aside) {
   if (discarded.take(aside)) require(disk.sync_dir(parent_of(aside)), "sync the folder", parent_of(aside));
 }
 
-void StoreParts::drop_damaged(GroupId group) {
-  after_flush([this, group] {
-    const auto it = groups.find(group);
-    const bool in_doubt_again = it != groups.end() && it->second->hard.doubt.open;
+void StoreParts::drop_damaged(LogId log_id) {
+  after_flush([this, log_id] {
+    const auto it = logs.find(log_id);
+    const bool in_doubt_again = it != logs.end() && it->second->hard.doubt.open;
     if (in_doubt_again) return;
-    drop_aside(damaged_folder_of(group));
-    if (it != groups.end()) kept.release_files(group, it->second->begun_in);
+    drop_aside(damaged_folder_of(log_id));
+    if (it != logs.end()) kept.release_files(log_id, it->second->begun_in);
   });
 }
 
-void Store::discard(GroupId group, const HardState& state) {
+void Store::discard(LogId log_id, const HardState& state) {
   CHECK(state.doubt.open, "without its data a member is in doubt");
-  Group& to = parts_->find(group);
+  Log& to = parts_->find(log_id);
   if (to.folder) {
-    const std::string folder = parts_->segments.folder_of(group);
+    const std::string folder = parts_->segments.folder_of(log_id);
     parts_->files.forget_all(folder);
     parts_->mover.forget(folder);
-    parts_->snapshots.forget(group);
+    parts_->snapshots.forget(log_id);
     // The doubt before is settled, though perhaps not durably yet: what is here now replaced what was set
     // aside.
-    const std::string aside = parts_->damaged_folder_of(group);
+    const std::string aside = parts_->damaged_folder_of(log_id);
     if (!to.hard.doubt.open && !to.damage) parts_->drop_aside(aside);
     if (parts_->disk.list(aside)) {  // it holds more than this repair, which was not finished
       parts_->discarded.take(folder);

@@ -6,8 +6,8 @@
 #include "storage/compactor.h"
 #include "storage/discarded.h"
 #include "storage/file_cache.h"
-#include "storage/group.h"
 #include "storage/kept_files.h"
+#include "storage/log.h"
 #include "storage/mover.h"
 #include "storage/recovery.h"
 #include "storage/segments.h"
@@ -40,17 +40,17 @@ struct StoreParts {
     bool is_full(const EntryHeader& header, std::size_t payload_bytes) const;  // for this entry
     bool add(const EntryHeader& header, const Slice& payload);                 // false if it is
   };
-  Group& find(GroupId group) const;
-  std::string damaged_folder_of(GroupId group) const {
-    return dir + "/damaged/" + std::to_string(group.value);
+  Log& find(LogId log_id) const;
+  std::string damaged_folder_of(LogId log_id) const {
+    return dir + "/damaged/" + std::to_string(log_id.value);
   }
-  Result<void, Error> recover_group(GroupId id, ReplayedGroup& from, bool folder);
-  void remove_folder(const std::string& path);  // of a group that is not here any more
+  Result<void, Error> recover_log(LogId id, ReplayedLog& from, bool folder);
+  void remove_folder(const std::string& path);  // of a log that is not here any more
   void drop_aside(const std::string& aside);    // what was set aside there has been replaced
-  void drop_damaged(GroupId group);
+  void drop_damaged(LogId log_id);
   void remove_stale_damaged();
-  void restart_log(Group& group, const LogStart& start);
-  void stage_state(Group& group, RecordType type = RecordType::kState);
+  void restart_log(Log& log, const LogStart& start);
+  void stage_state(Log& log, RecordType type = RecordType::kState);
   void after_flush(env::Task cleanup) { cleanups.push_back(std::move(cleanup)); }
   void flush_soon();
   void start_flush();
@@ -66,7 +66,7 @@ struct StoreParts {
   void lengthen_wal();  // piece by piece, with pauses
 
   // store_read.cc
-  Result<bool, Error> read_segments(Group& group, Index first, Collect& out);  // false: full before their end
+  Result<bool, Error> read_segments(Log& log, Index first, Collect& out);  // false: full before their end
   // The data entries among which a lookup by timestamp chooses.
   struct Span {
     Offset from;  // below the end of the first
@@ -75,11 +75,11 @@ struct StoreParts {
       return header.kind == EntryKind::kData && header.next_offset() > from && header.index <= last;
     }
   };
-  Result<std::optional<TimestampOffset>, Error> first_in_segment(Group& group, Segment& segment,
+  Result<std::optional<TimestampOffset>, Error> first_in_segment(Log& log, Segment& segment,
                                                                  std::int64_t timestamp_ms, Span span);
-  Result<std::int64_t, Error> max_timestamp_in(Group& group, Segment& segment, Span span);
+  Result<std::int64_t, Error> max_timestamp_in(Log& log, Segment& segment, Span span);
   // store_retain.cc
-  Index droppable(const Group& group, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
+  Index droppable(const Log& log, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
 
   env::Disk& disk;
   env::Executor& executor;
@@ -88,16 +88,16 @@ struct StoreParts {
   const Options options;
   const Uuid store_id;
 
-  GroupTable groups{};
+  LogTable logs{};
   Wal wal{disk, executor, dir + "/wal", store_id, options};
   FileCache files{disk, options.open_files_max};
   Discarded discarded{disk, discarded_in(dir)};
-  KeptFiles kept{disk, files, discarded, dir + "/wal", groups};
+  KeptFiles kept{disk, files, discarded, dir + "/wal", logs};
   Segments segments{disk, files, kept, discarded, dir + "/groups", options};
-  Snapshots snapshots{disk, executor, dir + "/groups", groups};
-  Mover mover{executor, groups, wal, segments, kept, mover_hooks()};
-  Compactor compactor{disk, executor, clock, options, groups, segments, kept, compactor_hooks()};
-  std::vector<RecoveredGroup> recovered{};
+  Snapshots snapshots{disk, executor, dir + "/groups", logs};
+  Mover mover{executor, logs, wal, segments, kept, mover_hooks()};
+  Compactor compactor{disk, executor, clock, options, logs, segments, kept, compactor_hooks()};
+  std::vector<RecoveredLog> recovered{};
   std::optional<std::string> set_aside_reason{};
 
   // One flush is on its way at a time: the caller's, the mover's, or both in one.
@@ -111,7 +111,7 @@ struct StoreParts {
   bool may_come_back = false;   // a folder was removed, and its name since then not for good
   env::TimerId lengthening = env::TimerId::kNone;  // for the next piece
   bool closed = false;                             // no file is emptied any more
-  std::uint64_t lives = 0;                         // groups created since the start; see Group::epoch
+  std::uint64_t lives = 0;                         // logs created since the start; see Log::epoch
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);
 };
 

@@ -1,4 +1,4 @@
-// Store: reading a group's log over its segments and its tail.
+// Store: reading a log over its segments and its tail.
 #include "storage/codec.h"
 #include "storage/store_parts.h"
 
@@ -18,13 +18,13 @@ std::size_t chunk_for(std::size_t bytes_max) {
   return std::clamp(bytes_max, kChunkBytesMin - 4096, kChunkBytesMax - 4096) + 4096;
 }
 
-Error not_found(GroupId group, std::string_view what, auto asked, auto first, auto end) {
+Error not_found(LogId log_id, std::string_view what, auto asked, auto first, auto end) {
   return {ErrorCode::kNotFound,
-          fmt::format("group {}: {} {} is not in the log [{}, {})", group.value, what, asked, first, end)};
+          fmt::format("group {}: {} {} is not in the log [{}, {})", log_id.value, what, asked, first, end)};
 }
 
-Error broken(const Group& group) {
-  return {ErrorCode::kDamaged, *group.damage};
+Error broken(const Log& log) {
+  return {ErrorCode::kDamaged, *log.damage};
 }
 
 }  // namespace
@@ -40,10 +40,10 @@ bool StoreParts::Collect::add(const EntryHeader& header, const Slice& payload) {
   return true;
 }
 
-Result<bool, Error> StoreParts::read_segments(Group& group, Index first, Collect& out) {
-  group.read_at = wal.staging_file();
-  const auto begin = std::ranges::lower_bound(group.segments, first, {}, &Segment::last);
-  for (auto segment = begin; segment != group.segments.end(); ++segment) {
+Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& out) {
+  log.read_at = wal.staging_file();
+  const auto begin = std::ranges::lower_bound(log.segments, first, {}, &Segment::last);
+  for (auto segment = begin; segment != log.segments.end(); ++segment) {
     if (segment->first() > out.last) return false;
     Offset next_offset{0};
     bool full = false;
@@ -52,30 +52,30 @@ Result<bool, Error> StoreParts::read_segments(Group& group, Index first, Collect
       next_offset = header.next_offset();
       return true;
     };
-    const ReadHint& hint = group.hint;
+    const ReadHint& hint = log.hint;
     const bool hinted = hint.segment == segment->first() && hint.next == std::max(first, segment->first());
     const auto stops = [&](const EntryHeader& header, std::size_t payload_bytes) {
       return full = header.index >= first && out.is_full(header, payload_bytes);
     };
     const Segments::How how{.chunk_bytes = chunk_for(out.bytes_max), .stops = stops};
     Segments::Place end{hint.next, hint.position};
-    const auto read =
-        hinted ? segments.scan(group, *segment, how, end, visit)
-               : segments.scan_after(
-                     group, *segment, [&](const IndexEntry& block) { return block.index <= first; }, how, end,
-                     visit);
+    const auto read = hinted
+                          ? segments.scan(log, *segment, how, end, visit)
+                          : segments.scan_after(
+                                log, *segment, [&](const IndexEntry& block) { return block.index <= first; },
+                                how, end, visit);
     if (!read) return unexpected(read.error());
-    if (!out.entries.empty()) group.hint = {segment->first(), end.index, next_offset, end.position};
+    if (!out.entries.empty()) log.hint = {segment->first(), end.index, next_offset, end.position};
     if (full) return false;
   }
   return true;
 }
 
-Result<std::vector<Entry>, Error> Store::read(GroupId group, Index first, Index last, std::size_t bytes_max) {
-  Group& log = parts_->find(group);
+Result<std::vector<Entry>, Error> Store::read(LogId log_id, Index first, Index last, std::size_t bytes_max) {
+  Log& log = parts_->find(log_id);
   if (first <= log.start.index || first > log.last()) {
     return unexpected(
-        not_found(group, "entry", first.value, log.start.index.value + 1, log.last().value + 1));
+        not_found(log_id, "entry", first.value, log.start.index.value + 1, log.last().value + 1));
   }
   StoreParts::Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max};
   const Index in_segments = log.segments_end().index;
@@ -92,12 +92,12 @@ Result<std::vector<Entry>, Error> Store::read(GroupId group, Index first, Index 
   return std::move(out.entries);
 }
 
-Result<std::vector<Entry>, Error> Store::read_from_offset(GroupId group, Offset from, Index last,
+Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset from, Index last,
                                                           std::size_t bytes_max, Wait wait) {
-  Group& log = parts_->find(group);
+  Log& log = parts_->find(log_id);
   if (from < log.start.next_offset || from > log.next_offset()) {
     return unexpected(
-        not_found(group, "offset", from.value, log.start.next_offset.value, log.next_offset().value));
+        not_found(log_id, "offset", from.value, log.start.next_offset.value, log.next_offset().value));
   }
   StoreParts::Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max};
   const auto wanted = [&](const EntryHeader& header) {
@@ -171,7 +171,7 @@ void StoreParts::load(const Piece& piece, env::Task done) {
   (*file)->cache_async(piece.at, piece.bytes, std::move(into), executor, std::move(finished));
 }
 
-Result<std::optional<TimestampOffset>, Error> StoreParts::first_in_segment(Group& group, Segment& segment,
+Result<std::optional<TimestampOffset>, Error> StoreParts::first_in_segment(Log& log, Segment& segment,
                                                                            std::int64_t timestamp_ms,
                                                                            Span span) {
   std::optional<TimestampOffset> found;
@@ -186,14 +186,14 @@ Result<std::optional<TimestampOffset>, Error> StoreParts::first_in_segment(Group
   };
   Segments::Place place;
   const auto read =
-      segments.scan_after(group, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
+      segments.scan_after(log, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
   if (!read) return unexpected(read.error());
   return found;
 }
 
-Result<std::optional<TimestampOffset>, Error> Store::find_timestamp(GroupId group, std::int64_t timestamp_ms,
+Result<std::optional<TimestampOffset>, Error> Store::find_timestamp(LogId log_id, std::int64_t timestamp_ms,
                                                                     Offset from, Index last) {
-  Group& log = parts_->find(group);
+  Log& log = parts_->find(log_id);
   if (log.damage) return unexpected(broken(log));
   const StoreParts::Span span{from, std::min(last, log.last())};
   for (auto& segment : log.segments) {
@@ -211,7 +211,7 @@ Result<std::optional<TimestampOffset>, Error> Store::find_timestamp(GroupId grou
 }
 
 // The largest timestamp of the data of `span` within the segment; kNoTimestamp if there is none.
-Result<std::int64_t, Error> StoreParts::max_timestamp_in(Group& group, Segment& segment, Span span) {
+Result<std::int64_t, Error> StoreParts::max_timestamp_in(Log& log, Segment& segment, Span span) {
   std::int64_t best = kNoTimestamp;
   // What the index says of the entries before a block holds for the whole segment up to there. If the span
   // begins with the segment that is an answer. If it begins later and ends with the segment, as after a
@@ -240,14 +240,14 @@ Result<std::int64_t, Error> StoreParts::max_timestamp_in(Group& group, Segment& 
   };
   Segments::Place place;
   const auto read =
-      segments.scan_after(group, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
+      segments.scan_after(log, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
   if (!read) return unexpected(read.error());
   return before_block >= 0 ? std::max(best, before_block) : best;
 }
 
-Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(GroupId group, Offset from,
+Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(LogId log_id, Offset from,
                                                                         Index last) {
-  Group& log = parts_->find(group);
+  Log& log = parts_->find(log_id);
   if (log.damage) return unexpected(broken(log));
   const StoreParts::Span span{from, std::min(last, log.last())};
   std::int64_t best = kNoTimestamp;

@@ -13,8 +13,8 @@ bool has_expired(std::int64_t timestamp, const Retention& retention, std::int64_
   return retention.time_ms >= 0 && timestamp >= 0 && wall_ms - timestamp > retention.time_ms;
 }
 
-std::size_t segment_bytes_of(const Group& group, const Options& options) {
-  return group.segment_bytes != 0 ? group.segment_bytes : options.segment_bytes;
+std::size_t segment_bytes_of(const Log& log, const Options& options) {
+  return log.segment_bytes != 0 ? log.segment_bytes : options.segment_bytes;
 }
 
 // Nothing in it is wanted any more, whatever the size of the log.
@@ -26,11 +26,11 @@ bool is_expired(const Segment& segment, const Retention& retention, std::int64_t
 
 // Who follows a log gets to see what comes, also records that are old already: copies of another cluster's,
 // or events of long ago.
-void let_rest(Group& group, std::int64_t rest_ms, std::int64_t steady_ms) {
-  if (group.resting_since_ms && steady_ms - *group.resting_since_ms < rest_ms) return;
-  group.rested = group.resting;
-  group.resting = group.committed;
-  group.resting_since_ms = steady_ms;
+void let_rest(Log& log, std::int64_t rest_ms, std::int64_t steady_ms) {
+  if (log.resting_since_ms && steady_ms - *log.resting_since_ms < rest_ms) return;
+  log.rested = log.resting;
+  log.resting = log.committed;
+  log.resting_since_ms = steady_ms;
 }
 
 // The last of the expired entries that have no other before them, up to `last`. None (0) if these are less
@@ -70,13 +70,13 @@ Index surplus_in(const Tail& tail, Index last, const Retention& retention, std::
 }  // namespace
 
 // The last entry that may go; the one before the log if there is none.
-Index StoreParts::droppable(const Group& group, const Retention& retention, std::int64_t wall_ms,
+Index StoreParts::droppable(const Log& log, const Retention& retention, std::int64_t wall_ms,
                             Index up_to) const {
-  std::uint64_t bytes = group.segment_payload_bytes() + group.tail.bytes();
-  Index end = group.start.index;
-  for (const auto& segment : group.segments) {
+  std::uint64_t bytes = log.segment_payload_bytes() + log.tail.bytes();
+  Index end = log.start.index;
+  for (const auto& segment : log.segments) {
     // What is on its way to segments is not recorded as durable yet: the log must not start beyond that.
-    if (segment.last > up_to || segment.last > group.durable.last.index) return end;
+    if (segment.last > up_to || segment.last > log.durable.last.index) return end;
     const bool is_dated = segment.max_timestamp >= 0;  // otherwise it is as old as what comes after it
     const bool too_large =
         retention.bytes >= 0 && bytes >= static_cast<std::uint64_t>(retention.bytes) + segment.bytes;
@@ -85,16 +85,16 @@ Index StoreParts::droppable(const Group& group, const Retention& retention, std:
     if (goes) end = segment.last;
     bytes -= segment.bytes;
   }
-  const Index last = std::min({group.rested, group.committed, group.last()});
-  if (group.tail.empty() || last < group.tail.first()) return end;
-  const Index in_tail = std::max(expired_in(group.tail, last, retention, wall_ms),
-                                 surplus_in(group.tail, last, retention, segment_bytes_of(group, options)));
+  const Index last = std::min({log.rested, log.committed, log.last()});
+  if (log.tail.empty() || last < log.tail.first()) return end;
+  const Index in_tail = std::max(expired_in(log.tail, last, retention, wall_ms),
+                                 surplus_in(log.tail, last, retention, segment_bytes_of(log, options)));
   return in_tail <= up_to ? std::max(end, in_tail) : end;
 }
 
-bool Store::is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t steady_ms) {
+bool Store::is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t steady_ms) {
   constexpr std::int64_t kPerSegmentMs = 20'000;
-  Group& log = parts_->find(group);
+  Log& log = parts_->find(log_id);
   const Offset complete_to = log.complete_to();
   const Index last = std::min(log.committed, log.last());
   const bool has_more = log.next_offset() > complete_to && (log.is_open() || last > log.segments_end().index);
@@ -110,16 +110,15 @@ bool Store::is_segment_due(GroupId group, std::int64_t age_ms, std::int64_t stea
   return steady_ms - log.incomplete_since_ms >= std::max(age_ms, kPerSegmentMs * complete);
 }
 
-bool Store::retention_due(GroupId group, const Retention& retention, std::int64_t wall_ms,
-                          Index up_to) const {
-  const Group& log = parts_->find(group);
+bool Store::retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const {
+  const Log& log = parts_->find(log_id);
   if (log.damage) return false;
   return parts_->droppable(log, retention, wall_ms, log.last()) >
          parts_->droppable(log, retention, wall_ms, up_to);
 }
 
-LogStart Store::retain(GroupId group, const Retention& retention, std::int64_t wall_ms, Index up_to) {
-  Group& log = parts_->find(group);
+LogStart Store::retain(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) {
+  Log& log = parts_->find(log_id);
   if (log.damage || log.cleaning) return log.start;
   let_rest(log, parts_->options.retention_rest_ms, parts_->clock.monotonic_us() / 1000);
   if (!log.segments.empty()) {
@@ -150,11 +149,11 @@ LogStart Store::retain(GroupId group, const Retention& retention, std::int64_t w
   log.hint = {};
   if (log.segments.empty()) log.durable = {.last = start, .first = Index(0), .bytes = 0};
   parts_->stage_state(log);
-  parts_->after_flush([this, group, firsts = std::move(firsts), to = start.index, epoch = log.epoch] {
-    const auto it = parts_->groups.find(group);
-    if (it == parts_->groups.end() || it->second->epoch != epoch) return;  // a later step removes them all
-    for (const Index first : firsts) parts_->segments.remove_files(group, first);
-    parts_->kept.release(group, to);
+  parts_->after_flush([this, log_id, firsts = std::move(firsts), to = start.index, epoch = log.epoch] {
+    const auto it = parts_->logs.find(log_id);
+    if (it == parts_->logs.end() || it->second->epoch != epoch) return;  // a later step removes them all
+    for (const Index first : firsts) parts_->segments.remove_files(log_id, first);
+    parts_->kept.release(log_id, to);
   });
   return log.start;
 }

@@ -4,13 +4,13 @@
 namespace kontiki::storage {
 namespace {
 
-constexpr std::uint64_t kWalBytesPerGroup = 256;
+constexpr std::uint64_t kWalBytesPerLog = 256;
 
 }  // namespace
 
 std::uint64_t StoreParts::tail_bytes() const {
   std::uint64_t bytes = 0;
-  for (const auto& [id, group] : groups) bytes += group->tail.bytes();
+  for (const auto& [id, log] : logs) bytes += log->tail.bytes();
   return bytes;
 }
 
@@ -20,12 +20,11 @@ bool StoreParts::holds_too_much() const {
   const std::uint64_t bound = options.wal_bytes_max + options.wal_bytes_max / 16;
   if (wal.backlog() <= bound) return false;
   std::uint64_t movable = 0;
-  for (const auto& [id, group] : groups) {
-    if (group->damage || group->cleaning || group->tail.empty() || group->tail.first() > group->committed)
-      continue;
-    movable += memory_of(group->tail);
-    for (Index i = group->committed + 1; i <= group->tail.last(); ++i)
-      movable -= group->tail.at(i).entry.payload.size() + options.entry_memory_bytes;
+  for (const auto& [id, log] : logs) {
+    if (log->damage || log->cleaning || log->tail.empty() || log->tail.first() > log->committed) continue;
+    movable += memory_of(log->tail);
+    for (Index i = log->committed + 1; i <= log->tail.last(); ++i)
+      movable -= log->tail.at(i).entry.payload.size() + options.entry_memory_bytes;
   }
   return movable > bound;
 }
@@ -43,9 +42,9 @@ void Store::set_nearly_full(bool is_nearly_full) {
 }
 
 // Its files stay until the log is as long as it may be, whatever was deleted since. That gives back little
-// while most of them is in use: what is in memory, and a record of each group.
+// while most of them is in use: what is in memory, and a record of each log.
 bool StoreParts::is_wal_wasteful() const {
-  const std::uint64_t used = tail_bytes() + kWalBytesPerGroup * groups.size();
+  const std::uint64_t used = tail_bytes() + kWalBytesPerLog * logs.size();
   return wal.bytes() > used + used / 4 + options.wal_file_bytes / 2;
 }
 

@@ -1,6 +1,6 @@
-// Tail: the entries of one group that are not in a segment yet, in memory, in index order. Part of a Group.
+// Tail: the entries of one log that are not in a segment yet, in memory, in index order. Part of a Log.
 // An empty tail owns next to no memory. Bounded by the WAL: each entry has its newest record in a WAL file,
-// and those are bounded, as long as producers wait while Group::is_disk_behind().
+// and those are bounded, as long as producers wait while Replica::is_disk_behind().
 #pragma once
 
 #include "base/queue.h"

@@ -92,39 +92,39 @@ void Wal::count_staged(std::size_t before) {
   staged_bytes_ += staged_.back().batch.body_bytes() - before;
 }
 
-void Wal::stage_append(RecordType type, GroupId group, const EntryHeader& header, const Slice& payload) {
+void Wal::stage_append(RecordType type, LogId log_id, const EntryHeader& header, const Slice& payload) {
   WalFile& file = files_[staging_file_];
-  file.groups.insert(group);
+  file.logs.insert(log_id);
   ++file.entries;
   ++entries_;
   Staged& to = staging();
   const std::size_t before = to.batch.body_bytes();
-  const std::size_t at = to.batch.append(type, group, header, payload);
+  const std::size_t at = to.batch.append(type, log_id, header, payload);
   if (payload.size() >= large_bytes_min_)
-    to.large.push_back({group, header.index, at, static_cast<std::uint32_t>(payload.size())});
+    to.large.push_back({log_id, header.index, at, static_cast<std::uint32_t>(payload.size())});
   count_staged(before);
 }
 
-void Wal::stage_state(RecordType type, GroupId group, const GroupState& state) {
-  files_[staging_file_].groups.insert(group);
+void Wal::stage_state(RecordType type, LogId log_id, const LogState& state) {
+  files_[staging_file_].logs.insert(log_id);
   BatchBuilder& to = staging().batch;
   const std::size_t before = to.body_bytes();
-  to.state(type, group, state);
+  to.state(type, log_id, state);
   count_staged(before);
 }
 
-void Wal::stage_remove(GroupId group) {
-  files_[staging_file_].groups.insert(group);
+void Wal::stage_remove(LogId log_id) {
+  files_[staging_file_].logs.insert(log_id);
   BatchBuilder& to = staging().batch;
   const std::size_t before = to.body_bytes();
-  to.plain(RecordType::kRemove, group);
+  to.plain(RecordType::kRemove, log_id);
   count_staged(before);
 }
 
 void Wal::stage_seal() {
   BatchBuilder& to = staging().batch;
   const std::size_t before = to.body_bytes();
-  to.plain(RecordType::kSeal, GroupId(0));
+  to.plain(RecordType::kSeal, LogId(0));
   count_staged(before);
 }
 
@@ -173,9 +173,9 @@ bool Wal::go_on_in_spare() {
   file_bytes_held_ = file_end_;
   WalFile& last = files_[file_number_];
   last.large.clear();  // an entry that was cut may be taken for the one that comes now
-  const auto groups = last.groups;
+  const auto logs = last.logs;
   ++staging_file_;
-  files_[staging_file_].groups = groups;
+  files_[staging_file_].logs = logs;
   return open_staging_file();
 }
 
@@ -292,7 +292,7 @@ void Wal::synced(std::uint64_t sequence) {
 void Wal::seal() {
   if (sealed_ || busy_ || synced_below_ != sequence_) return;
   Staged seal;
-  seal.batch.plain(RecordType::kSeal, GroupId(0));
+  seal.batch.plain(RecordType::kSeal, LogId(0));
   Batch batch = finish(seal, first_file_);
   sealed_ = write_batch(batch);
 }

@@ -29,9 +29,9 @@ namespace kontiki::storage {
 
 struct WalFile {
   std::uint64_t bytes = 0;
-  std::unordered_set<GroupId> groups;  // that have a record in it
-  std::vector<WalPayload> large{};     // payloads that are worth to be left where they are, in order
-  bool is_kept = false;                // it has a list, and segments may point to it (kept_files.h)
+  std::unordered_set<LogId> logs;   // that have a record in it
+  std::vector<WalPayload> large{};  // payloads that are worth to be left where they are, in order
+  bool is_kept = false;             // it has a list, and segments may point to it (kept_files.h)
   std::uint64_t entries = 0;
 };
 
@@ -56,9 +56,9 @@ class Wal {
   static std::string spare_path(const std::string& dir) { return dir + "/" + kSpareName; }
   static constexpr const char* kSpareName = "spare";
 
-  void stage_append(RecordType type, GroupId group, const EntryHeader& header, const Slice& payload);
-  void stage_state(RecordType type, GroupId group, const GroupState& state);
-  void stage_remove(GroupId group);
+  void stage_append(RecordType type, LogId log_id, const EntryHeader& header, const Slice& payload);
+  void stage_state(RecordType type, LogId log_id, const LogState& state);
+  void stage_remove(LogId log_id);
   void stage_seal();  // only to have something to flush
   bool has_staged() const { return !staged_.empty() || unwritten_; }
   bool waits_for_room() const { return waits_for_room_; }

@@ -18,8 +18,8 @@ std::uint32_t header_crc_of(Bytes header, const Uuid& store) {
   return crc32c(header.first(kWalBatchHeaderBytes - 4), crc32c(std::as_bytes(std::span(store.bytes))));
 }
 
-std::optional<GroupState> decode_state(ByteReader& in) {
-  GroupState state;
+std::optional<LogState> decode_state(ByteReader& in) {
+  LogState state;
   state.hard.term = Term(in.fixed<std::uint64_t>());
   state.hard.voted_for = NodeId(in.fixed<std::int32_t>());
   state.hard.doubt.token = in.fixed<std::uint64_t>();
@@ -87,7 +87,7 @@ bool decode_records(const Slice& body, std::uint32_t count, const std::function<
   for (std::uint32_t i = 0; i < count; ++i) {
     WalRecord record;
     record.type = static_cast<RecordType>(in.fixed<std::uint8_t>());
-    record.group = GroupId(in.fixed<std::uint64_t>());
+    record.log_id = LogId(in.fixed<std::uint64_t>());
     switch (record.type) {
       case RecordType::kAppend:
       case RecordType::kCarry: {
@@ -124,12 +124,12 @@ void BatchBuilder::own(Bytes bytes) {
   body_bytes_ += bytes.size();
 }
 
-std::size_t BatchBuilder::append(RecordType type, GroupId group, const EntryHeader& header,
+std::size_t BatchBuilder::append(RecordType type, LogId log_id, const EntryHeader& header,
                                  const Slice& payload) {
   CHECK(payload.size() <= kPayloadBytesMax, "an entry's payload is larger than the log takes");
   std::array<std::byte, 9 + kEntryHeaderBytes + 4> head;
   head[0] = static_cast<std::byte>(type);
-  std::memcpy(head.data() + 1, &group.value, 8);
+  std::memcpy(head.data() + 1, &log_id.value, 8);
   encode_entry_header(header, head.data() + 9);
   const auto length = static_cast<std::uint32_t>(payload.size());
   std::memcpy(head.data() + 9 + kEntryHeaderBytes, &length, 4);
@@ -145,10 +145,10 @@ std::size_t BatchBuilder::append(RecordType type, GroupId group, const EntryHead
   return at;
 }
 
-void BatchBuilder::state(RecordType type, GroupId group, const GroupState& state) {
+void BatchBuilder::state(RecordType type, LogId log_id, const LogState& state) {
   ByteWriter out;
   out.fixed(static_cast<std::uint8_t>(type));
-  out.fixed(group.value);
+  out.fixed(log_id.value);
   out.fixed(state.hard.term.value);
   out.fixed(state.hard.voted_for.value);
   out.fixed(state.hard.doubt.token);
@@ -161,10 +161,10 @@ void BatchBuilder::state(RecordType type, GroupId group, const GroupState& state
   ++records_;
 }
 
-void BatchBuilder::plain(RecordType type, GroupId group) {
+void BatchBuilder::plain(RecordType type, LogId log_id) {
   ByteWriter out;
   out.fixed(static_cast<std::uint8_t>(type));
-  out.fixed(group.value);
+  out.fixed(log_id.value);
   own(out.bytes());
   ++records_;
 }

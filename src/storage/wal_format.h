@@ -40,7 +40,7 @@ struct WalBatchHeader {
   std::uint32_t header_crc = 0;
 };
 
-// How far a group's entries are durable in segments; last.index == the log's start if there are none.
+// How far a log's entries are durable in segments; last.index == the log's start if there are none.
 struct SegmentsEnd {
   LogStart last;            // last durable entry
   Index first;              // first index of the segment that holds it; 0 if none
@@ -48,12 +48,12 @@ struct SegmentsEnd {
   friend bool operator==(const SegmentsEnd&, const SegmentsEnd&) = default;
 };
 
-// The whole small durable state of a group. The newest one in the WAL counts.
-struct GroupState {
+// The whole small durable state of a log. The newest one in the WAL counts.
+struct LogState {
   HardState hard;
   LogStart start;
   SegmentsEnd end;
-  friend bool operator==(const GroupState&, const GroupState&) = default;
+  friend bool operator==(const LogState&, const LogState&) = default;
 };
 
 enum class RecordType : std::uint8_t {
@@ -67,15 +67,15 @@ enum class RecordType : std::uint8_t {
 
 struct WalRecord {
   RecordType type = RecordType::kSeal;
-  GroupId group;
+  LogId log_id;
   Entry entry;                   // kAppend, kCarry
   std::uint64_t payload_at = 0;  // of these, the byte of what was read at which the payload begins
-  GroupState state;              // kState, kReset
+  LogState state;                // kState, kReset
 };
 
 // Where the payload of an append or carry record stands in its file.
 struct WalPayload {
-  GroupId group;
+  LogId log_id;
   Index index;
   std::uint64_t at = 0;
   std::uint32_t bytes = 0;
@@ -97,9 +97,9 @@ inline std::size_t batch_bytes(const WalBatchHeader& header) {  // on disk, with
 class BatchBuilder {
  public:
   // Gives the byte of the body at which the payload begins.
-  std::size_t append(RecordType type, GroupId group, const EntryHeader& header, const Slice& payload);
-  void state(RecordType type, GroupId group, const GroupState& state);
-  void plain(RecordType type, GroupId group);  // kRemove, kSeal
+  std::size_t append(RecordType type, LogId log_id, const EntryHeader& header, const Slice& payload);
+  void state(RecordType type, LogId log_id, const LogState& state);
+  void plain(RecordType type, LogId log_id);  // kRemove, kSeal
 
   bool empty() const { return records_ == 0; }
   std::size_t body_bytes() const { return body_bytes_; }

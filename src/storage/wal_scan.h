@@ -38,7 +38,7 @@ std::optional<std::uint64_t> find_proof(const Slice& file, std::uint64_t from, c
 // is cut and an interrupted file removed, durably. Error when acknowledged data is damaged or missing.
 struct RecoveredWal {
   WalPosition position;
-  std::map<std::uint64_t, WalFile> files;  // without groups
+  std::map<std::uint64_t, WalFile> files;  // without logs
 };
 using RecordVisitor = std::function<void(std::uint64_t file, WalRecord&&)>;
 Result<RecoveredWal, Error> recover_wal(env::Disk& disk, const std::string& dir, const Uuid& store,

@@ -256,31 +256,31 @@ void Coordinator::written(const std::string& id, Live& live) {
 // ---- participants ---------------------------------------------------------------------------------------
 
 void Coordinator::tell_beginning(const AddRequest& request, Live& live) {
-  std::set<GroupId> missing;
+  std::set<LogId> missing;
   std::ranges::set_difference(request.participants, live.begun, std::inserter(missing, missing.end()));
   if (missing.empty()) return answer(live, Error::kNone);
-  tell(request.id, live, TransactionNews::Kind::kBegin, std::move(missing));
+  tell(request.id, live, TransactionEvent::Kind::kBegin, std::move(missing));
 }
 
 void Coordinator::tell_end(const std::string& id, Live& live, const Transaction& known) {
   const bool commits = known.state == State::kPrepareCommit;
-  tell(id, live, commits ? TransactionNews::Kind::kCommit : TransactionNews::Kind::kAbort,
+  tell(id, live, commits ? TransactionEvent::Kind::kCommit : TransactionEvent::Kind::kAbort,
        known.participants);
 }
 
-void Coordinator::tell(const std::string& id, Live& live, TransactionNews::Kind kind,
-                       std::set<GroupId> participants) {
+void Coordinator::tell(const std::string& id, Live& live, TransactionEvent::Kind kind,
+                       std::set<LogId> participants) {
   const Transaction& known = *transactions_.find(id);
   live.step = Live::Step::kTelling;
-  const TransactionNews news{.kind = kind,
-                             .producer = known.producer,
-                             .epoch = known.epoch,
-                             .number = known.number,
-                             .coordinator_epoch = leader_epoch_of(*leader_term_)};
+  const TransactionEvent event{.kind = kind,
+                               .producer = known.producer,
+                               .epoch = known.epoch,
+                               .number = known.number,
+                               .coordinator_epoch = leader_epoch_of(*leader_term_)};
   tellings_.push_back({.id = id,
-                       .news = news,
+                       .event = event,
                        .participants = std::move(participants),
-                       .patience_ms = news.is_begin() ? config_.patience_ms : kNever});
+                       .patience_ms = event.is_begin() ? config_.patience_ms : kNever});
 }
 
 void Coordinator::told(const Telling& telling, bool all, std::int64_t now_ms) {
@@ -288,7 +288,7 @@ void Coordinator::told(const Telling& telling, bool all, std::int64_t now_ms) {
   if (at == live_.end() || at->second.step != Live::Step::kTelling) return;
   Live& live = at->second;
   live.step = Live::Step::kIdle;
-  if (telling.news.is_begin()) {
+  if (telling.event.is_begin()) {
     if (all) live.begun.insert(telling.participants.begin(), telling.participants.end());
     answer(live, all ? Error::kNone : Error::kConcurrentTransactions);
   } else if (all) {

@@ -45,8 +45,8 @@ struct Config {
 // News for participants. Those that begin have so much time to hear of it; of an end they have to hear.
 struct Telling {
   std::string id;
-  TransactionNews news;
-  std::set<GroupId> participants;
+  TransactionEvent event;
+  std::set<LogId> participants;
   std::int64_t patience_ms = kNever;
 };
 
@@ -94,7 +94,7 @@ class Coordinator {
     Step step = Step::kIdle;
     std::optional<Waiting> served;   // whose request the step is for; none: nobody's, or it was answered
     std::deque<Waiting> waiting;     // in the order of their coming
-    std::set<GroupId> begun;         // participants that have heard of the beginning, in this lead
+    std::set<LogId> begun;           // participants that have heard of the beginning, in this lead
     std::int64_t abort_ms = kNever;  // when the open transaction has lasted too long
     std::int64_t wake_ms = kNever;   // where timers_ has it
 
@@ -123,7 +123,7 @@ class Coordinator {
   void written(const std::string& id, Live& live);
   void tell_beginning(const AddRequest& request, Live& live);
   void tell_end(const std::string& id, Live& live, const Transaction& known);
-  void tell(const std::string& id, Live& live, TransactionNews::Kind kind, std::set<GroupId> participants);
+  void tell(const std::string& id, Live& live, TransactionEvent::Kind kind, std::set<LogId> participants);
   void expire_ids(std::int64_t now_ms);
 
   const Transactions& transactions_;

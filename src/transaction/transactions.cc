@@ -25,7 +25,7 @@ void write(ByteWriter& out, const Transaction& transaction) {
   out.fixed(static_cast<std::uint8_t>(transaction.state));
   out.fixed(transaction.number);
   out.fixed(static_cast<std::uint32_t>(transaction.participants.size()));
-  for (const GroupId group : transaction.participants) out.fixed(group.value);
+  for (const LogId log_id : transaction.participants) out.fixed(log_id.value);
   out.fixed(transaction.begin_ms);
   out.fixed(transaction.change_ms);
 }
@@ -41,7 +41,7 @@ bool read(ByteReader& in, Transaction& transaction) {
   transaction.number = in.fixed<std::uint64_t>();
   const std::size_t participants = in.count(8);
   for (std::size_t i = 0; i < participants; ++i)
-    if (!transaction.participants.insert(GroupId(in.fixed<std::uint64_t>())).second) return false;
+    if (!transaction.participants.insert(LogId(in.fixed<std::uint64_t>())).second) return false;
   transaction.begin_ms = in.fixed<std::int64_t>();
   transaction.change_ms = in.fixed<std::int64_t>();
   return in.ok() && transaction.change_ms >= 0 && state >= 1 &&
@@ -51,7 +51,7 @@ bool read(ByteReader& in, Transaction& transaction) {
 std::size_t bytes_of(const std::string& id, const Transaction& transaction) {
   constexpr std::size_t kNodeBytes = 40;  // of a set
   return id.size() + sizeof(Transactions::Map::value_type) +
-         transaction.participants.size() * (kNodeBytes + sizeof(GroupId));
+         transaction.participants.size() * (kNodeBytes + sizeof(LogId));
 }
 
 }  // namespace

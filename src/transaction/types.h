@@ -50,10 +50,10 @@ struct Transaction {
   std::int16_t last_epoch = -1;
   std::int32_t timeout_ms = 0;
   State state = State::kEmpty;
-  std::uint64_t number = 0;        // of the newest transaction; 0: there was none
-  std::set<GroupId> participants;  // of it, until it is complete
-  std::int64_t begin_ms = -1;      // of it, by the wall clock
-  std::int64_t change_ms = 0;      // of all this, likewise
+  std::uint64_t number = 0;      // of the newest transaction; 0: there was none
+  std::set<LogId> participants;  // of it, until it is complete
+  std::int64_t begin_ms = -1;    // of it, by the wall clock
+  std::int64_t change_ms = 0;    // of all this, likewise
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
 
@@ -72,7 +72,7 @@ struct AddRequest {
   std::string id;
   ProducerId producer = kNoProducer;
   std::int16_t epoch = -1;
-  std::set<GroupId> participants;
+  std::set<LogId> participants;
 };
 struct EndRequest {
   std::string id;

@@ -49,7 +49,7 @@ KONTIKI_FUZZER(peer_frame) {
   CHECK(first.size() >= multiraft::kFrameHeaderBytes);
   const auto again = decode(Bytes(first).subspan(multiraft::kFrameHeaderBytes));
   CHECK(again.has_value() && joined(multiraft::encode_frame(*again)) == first, "what is accepted is stable");
-  if (const auto* messages = std::get_if<multiraft::GroupMessages>(&*frame)) {
+  if (const auto* messages = std::get_if<multiraft::RaftMessages>(&*frame)) {
     for (const auto& message : messages->messages) give_to_a_core(message.message);
   }
 }

@@ -14,12 +14,12 @@ KONTIKI_FUZZER(storage_formats) {
   const Slice bytes = Slice::copy_of(input);
   (void)storage::decode_segment_header(bytes.bytes());
   (void)storage::decode_snapshot_header(bytes.bytes());
-  (void)storage::is_index_header(bytes.bytes(), GroupId{1}, Index{1});
+  (void)storage::is_index_header(bytes.bytes(), LogId{1}, Index{1});
   if (const auto entry = storage::decode_segment_entry(bytes.bytes())) {
     constexpr std::size_t kHead = storage::kSegmentEntryBytes;
     if (kHead + entry->payload_bytes <= bytes.size()) {
       const Slice payload = bytes.sub(kHead, entry->payload_bytes);
-      (void)storage::is_intact(GroupId{1}, bytes.bytes(), payload);
+      (void)storage::is_intact(LogId{1}, bytes.bytes(), payload);
       if (entry->is_kept) (void)storage::decode_kept_place(payload.bytes());
     }
   }

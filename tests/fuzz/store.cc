@@ -69,19 +69,19 @@ struct Machine {
 };
 
 // Everything that was ever written, also what was cut away again: a torn end may bring that back.
-using Written = std::set<std::tuple<GroupId, Index, Term, std::string>>;
+using Written = std::set<std::tuple<LogId, Index, Term, std::string>>;
 
 struct Original {
   Machine machine{nullptr};
   Written written;
-  std::map<GroupId, Index> last;
+  std::map<LogId, Index> last;
   std::vector<std::string> files;
 
-  void append(std::uint64_t group, std::uint64_t first, std::uint64_t term, std::uint64_t count) {
+  void append(std::uint64_t log_id, std::uint64_t first, std::uint64_t term, std::uint64_t count) {
     std::vector<Entry> entries;
     for (std::uint64_t i = 0; i < count; ++i) {
       const std::uint64_t index = first + i;
-      const std::string payload(20 + (index * 37 + group * 11) % 150, static_cast<char>('a' + index % 26));
+      const std::string payload(20 + (index * 37 + log_id * 11) % 150, static_cast<char>('a' + index % 26));
       entries.push_back({{.index = Index{index},
                           .term = Term{term},
                           .base_offset = Offset{static_cast<std::int64_t>(index - 1)},
@@ -89,20 +89,20 @@ struct Original {
                           .max_timestamp = static_cast<std::int64_t>(1000 + index),
                           .kind = EntryKind::kData},
                          Slice::copy_of(payload)});
-      written.emplace(GroupId{group}, Index{index}, Term{term}, payload);
+      written.emplace(LogId{log_id}, Index{index}, Term{term}, payload);
     }
-    machine.store->append(GroupId{group}, entries);
-    last[GroupId{group}] = entries.back().header.index;
+    machine.store->append(LogId{log_id}, entries);
+    last[LogId{log_id}] = entries.back().header.index;
   }
 
   Original() {
     CHECK(machine.open().has_value());
     storage::Store& store = *machine.store;
-    for (std::uint64_t g = 1; g <= kGroups; ++g) store.create(GroupId{g});
+    for (std::uint64_t g = 1; g <= kGroups; ++g) store.create(LogId{g});
     for (std::uint64_t round = 0; round < 6; ++round) {
       for (std::uint64_t g = 1; g <= kGroups; ++g) {
-        store.set_hard_state(GroupId{g}, {.term = Term{1 + round}, .voted_for = NodeId{1}});
-        const std::uint64_t next = store.last(GroupId{g}).value + 1;
+        store.set_hard_state(LogId{g}, {.term = Term{1 + round}, .voted_for = NodeId{1}});
+        const std::uint64_t next = store.last(LogId{g}).value + 1;
         if (round % 2 == 1 && g == 2) {
           append(g, next, round, 2);      // an old leader's,
           append(g, next, 1 + round, 3);  // replaced by the next one's
@@ -111,11 +111,11 @@ struct Original {
         }
       }
       machine.flush();
-      for (std::uint64_t g = 1; g <= kGroups; ++g) store.set_committed(GroupId{g}, store.last(GroupId{g}));
+      for (std::uint64_t g = 1; g <= kGroups; ++g) store.set_committed(LogId{g}, store.last(LogId{g}));
       store.upkeep();
       machine.scheduler.run_until_idle();
     }
-    store.save_snapshot(GroupId{1}, store.last(GroupId{1}), Slice::copy_of("the state of group 1"), [] {});
+    store.save_snapshot(LogId{1}, store.last(LogId{1}), Slice::copy_of("the state of group 1"), [] {});
     machine.scheduler.run_until_idle();
     store.close();
     for (const std::string& file : machine.disk->files()) files.push_back(file);
@@ -179,21 +179,21 @@ bool change(sim::SimDisk& disk, ByteReader& in) {
 }
 
 // What can be read must have been written. True if all of the group's log could be read.
-bool look_at(storage::Store& store, GroupId group) {
-  for (Index next = store.start(group).index + 1; next <= store.last(group);) {
-    const auto entries = store.read(group, next, store.last(group), 512);
+bool look_at(storage::Store& store, LogId log_id) {
+  for (Index next = store.start(log_id).index + 1; next <= store.last(log_id);) {
+    const auto entries = store.read(log_id, next, store.last(log_id), 512);
     if (!entries) return false;
     CHECK(!entries->empty(), "a read gives at least one entry");
     for (const Entry& entry : *entries) {
       CHECK(entry.header.index == next, "entries come in order");
-      CHECK(original().written.contains({group, next, entry.header.term, std::string(entry.payload.text())}),
+      CHECK(original().written.contains({log_id, next, entry.header.term, std::string(entry.payload.text())}),
             "served what was never written");
       ++next;
     }
   }
-  (void)store.read_from_offset(group, store.start(group).next_offset, store.last(group), 256);
-  (void)store.find_timestamp(group, 1005, Offset(3), store.last(group));
-  (void)store.find_max_timestamp(group, Offset(3), store.last(group));
+  (void)store.read_from_offset(log_id, store.start(log_id).next_offset, store.last(log_id), 256);
+  (void)store.find_timestamp(log_id, 1005, Offset(3), store.last(log_id));
+  (void)store.find_max_timestamp(log_id, Offset(3), store.last(log_id));
   return true;
 }
 
@@ -203,16 +203,15 @@ void open_and_look(Machine& machine, bool one_flip) {
   if (store.set_aside()) return;  // it said so, and begins anew
   const auto recovered = store.take_recovered();
   std::size_t found = 0;
-  for (const storage::RecoveredGroup& group : recovered) {
-    const auto last = original().last.find(group.group);
+  for (const storage::RecoveredLog& log : recovered) {
+    const auto last = original().last.find(log.log_id);
     CHECK(last != original().last.end(), "a group that never was");
     ++found;
-    if (const auto snapshot = store.load_snapshot(group.group); snapshot && *snapshot) {
+    if (const auto snapshot = store.load_snapshot(log.log_id); snapshot && *snapshot) {
       CHECK((*snapshot)->state == Slice::copy_of("the state of group 1"), "a snapshot that was never saved");
     }
-    const bool readable = !group.damage && look_at(store, group.group);
-    CHECK(!one_flip || !readable || group.last == last->second,
-          "acknowledged entries are gone without a word");
+    const bool readable = !log.damage && look_at(store, log.log_id);
+    CHECK(!one_flip || !readable || log.last == last->second, "acknowledged entries are gone without a word");
   }
   CHECK(!one_flip || found == kGroups, "a group is gone without a word");
   store.upkeep();

@@ -38,15 +38,15 @@ LogStart log_start(ByteReader& in) {
 void add_record(ByteReader& in, storage::BatchBuilder& out) {
   using storage::RecordType;
   const auto type = static_cast<RecordType>(in.fixed<std::uint8_t>() % 8);
-  const GroupId group{number(in)};
+  const LogId log_id{number(in)};
   if (type == RecordType::kState || type == RecordType::kReset) {
-    storage::GroupState state;
+    storage::LogState state;
     state.hard = {.term = Term{number(in)},
                   .voted_for = NodeId{in.fixed<std::int8_t>()},
                   .doubt = {.token = number(in), .open = in.fixed<std::uint8_t>() % 2 != 0}};
     state.start = log_start(in);
     state.end = {.last = log_start(in), .first = Index{number(in)}, .bytes = number(in)};
-    out.state(type, group, state);
+    out.state(type, log_id, state);
   } else if (type == RecordType::kAppend || type == RecordType::kCarry) {
     EntryHeader header;
     header.index = Index{number(in)};
@@ -54,9 +54,9 @@ void add_record(ByteReader& in, storage::BatchBuilder& out) {
     header.base_offset = Offset{static_cast<std::int64_t>(number(in))};
     header.offset_count = static_cast<std::uint32_t>(number(in));
     header.kind = static_cast<EntryKind>(in.fixed<std::uint8_t>() % 5);
-    out.append(type, group, header, Slice::copy_of(std::string(in.fixed<std::uint8_t>() % 32, 'x')));
+    out.append(type, log_id, header, Slice::copy_of(std::string(in.fixed<std::uint8_t>() % 32, 'x')));
   } else {
-    out.plain(type, group);
+    out.plain(type, log_id);
   }
 }
 
@@ -86,11 +86,11 @@ std::vector<Slice> wal_of(ByteReader& in, const Uuid& store) {
 }
 
 void look_at(storage::Store& store) {
-  for (const storage::RecoveredGroup& group : store.take_recovered()) {
-    if (group.damage) continue;
-    CHECK(group.last == store.last(group.group) && group.start == store.start(group.group));
-    for (Index next = group.start.index + 1; next <= group.last;) {
-      const auto entries = store.read(group.group, next, group.last, 64);
+  for (const storage::RecoveredLog& log : store.take_recovered()) {
+    if (log.damage) continue;
+    CHECK(log.last == store.last(log.log_id) && log.start == store.start(log.log_id));
+    for (Index next = log.start.index + 1; next <= log.last;) {
+      const auto entries = store.read(log.log_id, next, log.last, 64);
       CHECK(entries.has_value() && !entries->empty(), "what was recovered into memory can be read");
       next = next + entries->size();
     }

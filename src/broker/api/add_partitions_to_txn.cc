@@ -48,7 +48,7 @@ void handle(const RequestContext& context, kafka::AddPartitionsToTxnRequest requ
       } else if (info == nullptr) {
         is_known = false;
       } else {
-        add.participants.insert(info->group);
+        add.participants.insert(info->log_id);
       }
     }
   }

@@ -28,7 +28,7 @@ AlterShareGroupOffsetsResponse refuse_to_alter(ErrorCode error) {
 AlterShareGroupOffsetsResponse answer_of(const metadata::Cluster& cluster,
                                          const AlterShareGroupOffsetsRequest& request,
                                          const std::vector<ShareOffset>& offsets) {
-  std::map<GroupId, ErrorCode> errors;
+  std::map<LogId, ErrorCode> errors;
   for (const ShareOffset& offset : offsets) errors[offset.partition] = offset.error;
   AlterShareGroupOffsetsResponse response;
   for (const AlterShareGroupOffsetsRequest::Topic& topic : request.topics) {
@@ -37,7 +37,7 @@ AlterShareGroupOffsetsResponse answer_of(const metadata::Cluster& cluster,
     if (const metadata::Topic* known = cluster.topic(topic.topic_name)) shown.topic_id = known->id;
     for (const AlterShareGroupOffsetsRequest::Partition& partition : topic.partitions) {
       const auto* info = cluster.partition(topic.topic_name, partition.partition_index);
-      const auto error = info == nullptr ? errors.end() : errors.find(info->group);
+      const auto error = info == nullptr ? errors.end() : errors.find(info->log_id);
       shown.partitions.push_back({partition.partition_index,
                                   error == errors.end() ? ErrorCode::kUnknownTopicOrPartition : error->second,
                                   {}});
@@ -65,7 +65,7 @@ void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request
         for (const AlterShareGroupOffsetsRequest::Topic& topic : request.topics)
           for (const AlterShareGroupOffsetsRequest::Partition& one : topic.partitions)
             if (const auto* info = shard.cluster().partition(topic.topic_name, one.partition_index))
-              call.partitions.push_back({info->group, Offset(one.start_offset)});
+              call.partitions.push_back({info->log_id, Offset(one.start_offset)});
         auto done = [&shard, request = std::move(request),
                      respond = std::move(respond)](const std::vector<ShareOffset>& offsets) mutable {
           respond(answer_of(shard.cluster(), request, offsets));

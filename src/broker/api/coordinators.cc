@@ -13,10 +13,10 @@ namespace {
 constexpr std::int64_t kCoordinatorCreateWaitUs = 3'000'000;
 
 void wait_for_leaders(RequestShard& shard, std::string_view name, env::Task done) {
-  std::vector<GroupId> groups;
+  std::vector<LogId> log_ids;
   if (const auto* topic = shard.cluster().topic(name))
-    for (const auto& partition : topic->partitions) groups.push_back(partition.group);
-  when_led(shard, std::move(groups), kCoordinatorCreateWaitUs, std::move(done));
+    for (const auto& partition : topic->partitions) log_ids.push_back(partition.log_id);
+  when_led(shard, std::move(log_ids), kCoordinatorCreateWaitUs, std::move(done));
 }
 
 }  // namespace
@@ -111,11 +111,11 @@ kafka::ErrorCode code_of(transaction::Error error, bool knows_fenced) {
   return ErrorCode::kUnknownServerError;
 }
 
-std::optional<GroupId> coordinator_of(const metadata::Cluster& cluster, std::string_view name,
-                                      std::string_view internal_topic) {
+std::optional<LogId> coordinator_of(const metadata::Cluster& cluster, std::string_view name,
+                                    std::string_view internal_topic) {
   const metadata::Topic* topic = cluster.topic(internal_topic);
   if (topic == nullptr) return std::nullopt;
-  return topic->partitions[fnv1a(as_bytes(name)) % topic->partitions.size()].group;
+  return topic->partitions[fnv1a(as_bytes(name)) % topic->partitions.size()].log_id;
 }
 
 void ask_transactions(RequestShard& home, transaction::Request request, TransactionHost::Done done) {

@@ -31,8 +31,8 @@ inline constexpr std::int16_t kFencedSince = 2;  // of AddPartitionsToTxn, AddOf
 kafka::ErrorCode code_of(transaction::Error error, bool knows_fenced = true);
 
 // The raft group that coordinates, one of those of the internal topic; none while there are no coordinators.
-std::optional<GroupId> coordinator_of(const metadata::Cluster& cluster, std::string_view name,
-                                      std::string_view internal_topic = metadata::kGroupsTopic);
+std::optional<LogId> coordinator_of(const metadata::Cluster& cluster, std::string_view name,
+                                    std::string_view internal_topic = metadata::kGroupsTopic);
 
 // Creates the coordinators of the internal topic if there are none yet; `done` runs on the shard, at once or
 // within a few seconds, whether that worked or not. `internal_topic`: a constant of metadata/names.h; it is
@@ -66,7 +66,7 @@ void ask_coordinator(RequestShard& home, const std::string& group, Request reque
 void ask_transactions(RequestShard& home, transaction::Request request, TransactionHost::Done done);
 
 // Brings queries to their coordinators, and what they found home, in any order. Item has a member
-// `coordinator` (GroupId), and `group` (a name) if it is about one. `look` runs on the coordinator's shard:
+// `coordinator` (LogId), and `group` (a name) if it is about one. `look` runs on the coordinator's shard:
 // with the host and kNone once that is sure to say nothing stale, else with the reason why not, and perhaps
 // no host. A coordinator makes sure once, however many items it has.
 template <class Item, class Host = CoordinatorHost>
@@ -78,7 +78,7 @@ void query_coordinators(RequestShard& home, std::vector<Item> items,
     std::size_t open = 0;  // coordinators that have not answered
     std::move_only_function<void(std::vector<Item>)> done;
   };
-  std::map<GroupId, std::vector<Item>> by_coordinator;
+  std::map<LogId, std::vector<Item>> by_coordinator;
   for (Item& item : items) by_coordinator[item.coordinator].push_back(std::move(item));
   if (by_coordinator.empty()) return done({});
   // Read and written at home only; elsewhere it is just carried along.

@@ -29,13 +29,13 @@ void fail(Grown& grown, const AdminError& error) {
 }
 
 void wait_for_leaders(const PendingPartitions& run, std::int64_t deadline_us) {
-  std::vector<GroupId> groups;
+  std::vector<LogId> log_ids;
   for (const auto& grown : run->response.results)
     if (const auto* topic = run->shard.cluster().topic(grown.name);
         topic != nullptr && grown.error_code == ErrorCode::kNone)
-      for (const auto& partition : topic->partitions) groups.push_back(partition.group);
+      for (const auto& partition : topic->partitions) log_ids.push_back(partition.log_id);
   const auto left_us = deadline_us - run->shard.clock().monotonic_us();
-  when_led(run->shard, std::move(groups), left_us, [run] { run->send(); });
+  when_led(run->shard, std::move(log_ids), left_us, [run] { run->send(); });
 }
 
 void grow(const PendingPartitions& run, std::size_t place, metadata::CreatePartitions command,

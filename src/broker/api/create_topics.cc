@@ -45,15 +45,15 @@ void succeed(Made& made, const metadata::CreateTopic& command) {
 }
 
 void wait_for_leaders(const PendingTopics& run, std::int64_t deadline_us) {
-  std::vector<GroupId> groups;
+  std::vector<LogId> log_ids;
   for (const auto& made : run->response.topics) {
     if (made.error_code != ErrorCode::kNone) continue;
     const auto* topic = run->shard.cluster().topic(made.topic_id);
     if (topic == nullptr) continue;  // deleted meanwhile
-    for (const auto& partition : topic->partitions) groups.push_back(partition.group);
+    for (const auto& partition : topic->partitions) log_ids.push_back(partition.log_id);
   }
   const auto left_us = deadline_us - run->shard.clock().monotonic_us();
-  when_led(run->shard, std::move(groups), left_us, [run] { run->send(); });
+  when_led(run->shard, std::move(log_ids), left_us, [run] { run->send(); });
 }
 
 void create(const PendingTopics& run, std::size_t place, metadata::CreateTopic command,

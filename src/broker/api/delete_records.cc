@@ -21,7 +21,7 @@ using kafka::ErrorCode;
 using PendingDeletions = PendingResponse<kafka::DeleteRecordsResponse>::Shared;
 
 struct WantedDeletion {
-  GroupId group;
+  LogId log_id;
   Offset offset;
   std::size_t topic;      // place in the response
   std::size_t partition;  // likewise
@@ -39,8 +39,8 @@ void start(const PendingDeletions& run, const WantedDeletion& wanted, std::int64
     });
   };
   run->shard.to_shard(
-      run->shard.shard_of(wanted.group), [wanted, deadline_us, done = std::move(done)](RequestShard& at) {
-        PartitionHost* host = at.host(wanted.group);
+      run->shard.shard_of(wanted.log_id), [wanted, deadline_us, done = std::move(done)](RequestShard& at) {
+        PartitionHost* host = at.host(wanted.log_id);
         if (host == nullptr) return done(at, ErrorCode::kNotLeaderOrFollower, kNoOffset);
         host->delete_records(wanted.offset, deadline_us,
                              [&at, done](ErrorCode error, Offset start) { done(at, error, start); });
@@ -55,7 +55,7 @@ void handle(const RequestContext& context, kafka::DeleteRecordsRequest request,
   const auto run = pending_response(shard, std::move(respond));
   const std::int64_t deadline_us = shard.clock().monotonic_us() + admin_timeout_us(request.timeout_ms);
   std::vector<WantedDeletion> found;
-  std::unordered_set<GroupId> seen;  // each deletion is an entry of the log
+  std::unordered_set<LogId> seen;  // each deletion is an entry of the log
   for (const auto& topic : request.topics) {
     auto& to = run->response.topics.emplace_back();
     to.name = topic.name;
@@ -67,11 +67,11 @@ void handle(const RequestContext& context, kafka::DeleteRecordsRequest request,
       const auto* info = shard.cluster().partition(topic.name, wanted.partition_index);
       if (metadata::is_internal_topic(topic.name))
         answer.error_code = ErrorCode::kInvalidTopicException;
-      else if (info != nullptr && !seen.insert(info->group).second)
+      else if (info != nullptr && !seen.insert(info->log_id).second)
         answer.error_code = ErrorCode::kInvalidRequest;
       else if (info != nullptr)
         found.push_back(
-            {info->group, Offset(wanted.offset), run->response.topics.size() - 1, to.partitions.size() - 1});
+            {info->log_id, Offset(wanted.offset), run->response.topics.size() - 1, to.partitions.size() - 1});
     }
   }
   for (const WantedDeletion& wanted : found) start(run, wanted, deadline_us);

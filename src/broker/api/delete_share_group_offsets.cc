@@ -65,7 +65,7 @@ void handle(const RequestContext& context, DeleteShareGroupOffsetsRequest reques
                     for (const DeleteShareGroupOffsetsRequest::Topic& topic : request.topics)
                       if (const metadata::Topic* known = shard.cluster().topic(topic.topic_name))
                         for (const auto& partition : known->partitions)
-                          call.partitions.push_back({.partition = partition.group});
+                          call.partitions.push_back({.partition = partition.log_id});
                     auto done = [&shard, request = std::move(request), respond = std::move(respond)](
                                     const std::vector<ShareOffset>& offsets) mutable {
                       respond(answer_of(shard.cluster(), request, offsets));

@@ -19,15 +19,15 @@ namespace {
 
 struct DescribeLogDirsLookup {
   std::size_t shard = 0;
-  GroupId group;
+  LogId log_id;
   std::string topic;
   std::int32_t partition = 0;
   std::optional<std::uint64_t> bytes;  // none: there is no replica here
 };
 
 void look_up(RequestShard& shard, DescribeLogDirsLookup& lookup) {
-  ReplicaHost* host = shard.replica(lookup.group);
-  if (host != nullptr && host->group() != nullptr) lookup.bytes = host->group()->size_bytes();
+  ReplicaHost* host = shard.replica(lookup.log_id);
+  if (host != nullptr && host->replica() != nullptr) lookup.bytes = host->replica()->size_bytes();
 }
 
 using WantedLogDirs = std::map<std::string, std::optional<std::set<std::int32_t>>>;  // none: all partitions
@@ -52,7 +52,7 @@ std::vector<DescribeLogDirsLookup> lookups_of(const RequestShard& shard,
     for (const auto& info : topic->partitions) {
       ++number;
       if (partitions && !partitions->contains(number)) continue;
-      lookups.push_back({shard.shard_of(info.group), info.group, name, number, std::nullopt});
+      lookups.push_back({shard.shard_of(info.log_id), info.log_id, name, number, std::nullopt});
     }
   }
   return lookups;

@@ -23,14 +23,14 @@ using DescribeProducersAnswer = kafka::DescribeProducersResponse::Partition;
 
 struct DescribeProducersLookup {
   std::size_t shard = 0;
-  GroupId group;
+  LogId log_id;
   std::size_t topic = 0;      // place in the response
   std::size_t partition = 0;  // likewise
   DescribeProducersAnswer answer;
 };
 
 void look_up(RequestShard& shard, DescribeProducersLookup& lookup) {
-  const PartitionHost* host = shard.host(lookup.group);
+  const PartitionHost* host = shard.host(lookup.log_id);
   if (host == nullptr || (host->leads() && !host->serves())) {
     lookup.answer.error_code = ErrorCode::kNotLeaderOrFollower;
     return;
@@ -73,7 +73,7 @@ void handle(const RequestContext& context, kafka::DescribeProducersRequest reque
       else if (info == nullptr)
         answer.error_code = ErrorCode::kUnknownTopicOrPartition;
       else
-        lookups.push_back({shard.shard_of(info->group), info->group, response.topics.size() - 1,
+        lookups.push_back({shard.shard_of(info->log_id), info->log_id, response.topics.size() - 1,
                            to.partitions.size(), answer});
       to.partitions.push_back(std::move(answer));
     }

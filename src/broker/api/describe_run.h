@@ -18,7 +18,7 @@ namespace kontiki::broker {
 inline constexpr std::int32_t kGroupOperations = 0b1'0100'1000;
 
 struct DescribeQuery {
-  GroupId coordinator;
+  LogId coordinator;
   std::size_t place = 0;  // in the answer
   std::string group;
   group::GroupDescription description;

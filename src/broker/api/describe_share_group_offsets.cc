@@ -21,7 +21,7 @@ using kafka::DescribeShareGroupOffsetsRequest;
 using kafka::DescribeShareGroupOffsetsResponse;
 using kafka::ErrorCode;
 
-using AskedTopics = std::optional<std::vector<DescribeShareGroupOffsetsRequest::Topic>>;  // none: all
+using AskedShareTopics = std::optional<std::vector<DescribeShareGroupOffsetsRequest::Topic>>;  // none: all
 using PendingOffsets = PendingResponse<DescribeShareGroupOffsetsResponse>::Shared;
 
 DescribeShareGroupOffsetsResponse::Partition show(const ShareOffset& offset, std::int32_t number) {
@@ -34,8 +34,8 @@ DescribeShareGroupOffsetsResponse::Partition show(const ShareOffset& offset, std
 }
 
 // Of the topics that were asked for, and what was found of them; unknown ones have an error.
-void fill(const metadata::Cluster& cluster, const AskedTopics& asked, const std::vector<ShareOffset>& offsets,
-          DescribeShareGroupOffsetsResponse::Group& shown) {
+void fill(const metadata::Cluster& cluster, const AskedShareTopics& asked,
+          const std::vector<ShareOffset>& offsets, DescribeShareGroupOffsetsResponse::Group& shown) {
   std::map<std::string, std::map<std::int32_t, DescribeShareGroupOffsetsResponse::Partition>> found;
   for (const ShareOffset& offset : offsets)
     if (const auto ref = cluster.partition(offset.partition))
@@ -55,19 +55,19 @@ void fill(const metadata::Cluster& cluster, const AskedTopics& asked, const std:
 }
 
 ShareOffsetsCall call_for(const metadata::Cluster& cluster, const std::string& group,
-                          const AskedTopics& asked) {
+                          const AskedShareTopics& asked) {
   ShareOffsetsCall call{.kind = ShareOffsetsCall::Kind::kDescribe, .group = group, .partitions = {}};
   if (!asked) return call;
-  std::set<GroupId> named;
+  std::set<LogId> named;
   for (const DescribeShareGroupOffsetsRequest::Topic& topic : *asked)
     for (const std::int32_t number : topic.partitions)
       if (const metadata::PartitionInfo* info = cluster.partition(topic.topic_name, number))
-        named.insert(info->group);
-  for (const GroupId partition : named) call.partitions.push_back({.partition = partition});
+        named.insert(info->log_id);
+  for (const LogId partition : named) call.partitions.push_back({.partition = partition});
   return call;
 }
 
-void look(const PendingOffsets& run, const DescribeQuery& query, const AskedTopics& asked) {
+void look(const PendingOffsets& run, const DescribeQuery& query, const AskedShareTopics& asked) {
   DescribeShareGroupOffsetsResponse::Group& shown = run->response.groups[query.place];
   const bool is_other = query.description.error == group::Error::kNone &&
                         query.description.protocol_type != group::kShareProtocolType;
@@ -89,7 +89,7 @@ void handle(const RequestContext& context, DescribeShareGroupOffsetsRequest requ
             Respond<DescribeShareGroupOffsetsResponse> respond) {
   RequestShard& shard = context.shard;
   const auto run = pending_response(shard, std::move(respond));
-  std::map<std::string, AskedTopics> asked;  // by group
+  std::map<std::string, AskedShareTopics> asked;  // by group
   std::vector<DescribeQuery> queries;
   for (auto& group : request.groups) {
     if (!asked.emplace(group.group_id, std::move(group.topics)).second) continue;

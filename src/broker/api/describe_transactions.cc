@@ -18,7 +18,7 @@ using kafka::ErrorCode;
 using ShownTransaction = kafka::DescribeTransactionsResponse::Transaction;
 
 struct DescribeTransactionsQuery {
-  GroupId coordinator;
+  LogId coordinator;
   std::size_t place = 0;  // in the answer
   std::string id;
   ErrorCode error = ErrorCode::kNone;
@@ -46,8 +46,8 @@ ShownTransaction show(const metadata::Cluster& cluster, const DescribeTransactio
   shown.producer_id = query.found.producer.value;
   shown.producer_epoch = query.found.epoch;
   std::map<std::string, std::vector<std::int32_t>> topics;
-  for (const GroupId group : query.found.participants)
-    if (const auto ref = cluster.partition(group)) topics[ref->topic->name].push_back(ref->partition);
+  for (const LogId log_id : query.found.participants)
+    if (const auto ref = cluster.partition(log_id)) topics[ref->topic->name].push_back(ref->partition);
   for (auto& [name, partitions] : topics) shown.topics.push_back({name, std::move(partitions)});
   return shown;
 }

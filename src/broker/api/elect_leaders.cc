@@ -32,7 +32,7 @@ constexpr std::int64_t kAskEveryUs = 500'000;  // a transfer may fail without a 
 constexpr int kAskedAtOnceMax = 100;  // so that all partitions of a cluster do not move in one moment
 
 struct Election {
-  GroupId group;
+  LogId log_id;
   NodeId preferred;
   std::size_t topic;      // place in the response
   std::size_t partition;  // likewise
@@ -54,7 +54,7 @@ void fail(ElectLeadersResponse::Partition& partition, const AdminError& error) {
 
 // Why there is nothing to elect, or kNone.
 AdminError judge(const ClusterView& view, const metadata::PartitionInfo& info, std::int8_t type) {
-  const bool is_led = view.is_led(info.group);
+  const bool is_led = view.is_led(info.log_id);
   if (type == kUnclean) {
     if (is_led) return {ErrorCode::kElectionNotNeeded, "The partition has a leader."};
     return {
@@ -63,10 +63,10 @@ AdminError judge(const ClusterView& view, const metadata::PartitionInfo& info, s
         "when a majority of its replicas runs."};
   }
   const NodeId preferred = info.target().front();
-  const auto* known = view.leaders.find(info.group);
+  const auto* known = view.leaders.find(info.log_id);
   if (is_led && known->leader == preferred)
     return {ErrorCode::kElectionNotNeeded, "The preferred replica leads already."};
-  if (!view.keeps_up(info.group, preferred))
+  if (!view.keeps_up(info.log_id, preferred))
     return {ErrorCode::kPreferredLeaderNotAvailable,
             fmt::format("The preferred replica on broker {} {}.", preferred.value,
                         !view.is_alive(preferred) ? "does not answer"
@@ -81,7 +81,7 @@ void look(const std::shared_ptr<ElectRun>& run) {
   const std::int64_t now = shard.clock().monotonic_us();
   int asked = 0;
   std::erase_if(run->open, [&](Election& election) {
-    const auto leader = shard.leader_of(election.group).node;
+    const auto leader = shard.leader_of(election.log_id).node;
     if (leader == election.preferred) return true;
     if (now >= run->deadline_us) {
       fail(run->response.replica_election_results[election.topic].partition_result[election.partition],
@@ -90,7 +90,7 @@ void look(const std::shared_ptr<ElectRun>& run) {
     }
     if (leader == kNoNode || now < election.ask_us || ++asked > kAskedAtOnceMax) return false;
     election.ask_us = now + kAskEveryUs;
-    shard.to_shard(0, [leader, group = election.group, to = election.preferred](RequestShard& at) {
+    shard.to_shard(0, [leader, group = election.log_id, to = election.preferred](RequestShard& at) {
       ask_to_hand_over(at.broker(), leader, group, to);
     });
     return false;
@@ -150,7 +150,7 @@ void handle(const RequestContext& context, kafka::ElectLeadersRequest request,
       if (error.code != ErrorCode::kNone)
         fail(result, error);
       else
-        run->open.push_back({info->group, info->target().front(), topic.size(), results.size()});
+        run->open.push_back({info->log_id, info->target().front(), topic.size(), results.size()});
       results.push_back(std::move(result));
     }
     if (!results.empty()) topic.push_back({name, std::move(results)});

@@ -33,7 +33,7 @@ FetchAnswer refusal(std::int32_t partition, kafka::ErrorCode error) {
 
 FetchAnswer elsewhere(RequestShard& shard, const FetchRead& read) {
   FetchAnswer answer = refusal(read.want.partition, kafka::ErrorCode::kNotLeaderOrFollower);
-  const RequestShard::Leader leader = shard.other_leader_of(read.group);
+  const RequestShard::Leader leader = shard.other_leader_of(read.log_id);
   if (leader.node != kNoNode) answer.data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};
   return answer;
 }
@@ -65,7 +65,7 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
     want.last_fetched_epoch = -1;
     want.partition_max_bytes -= static_cast<std::int32_t>(answer.bytes);
   } else {
-    read.news = host.news();
+    read.changes = host.changes();
   }
   FetchAnswer step =
       host.fetch(want, pass.isolation_level,
@@ -100,12 +100,12 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
 
 // True if the partition is to be visited once more.
 bool visit(RequestShard& shard, FetchPass& pass, FetchRead& read) {
-  if (const CommandHost* coordinator = shard.command_host(read.group)) {
+  if (const CommandHost* coordinator = shard.command_host(read.log_id)) {
     if (pass.kind == FetchPass::Kind::kRead)
       read.answer = coordinator->leads() ? empty(read) : elsewhere(shard, read);
     return false;
   }
-  PartitionHost* host = shard.host(read.group);
+  PartitionHost* host = shard.host(read.log_id);
   const FetchWaiter waiter{pass.home, pass.run};
   switch (pass.kind) {
     case FetchPass::Kind::kRead:
@@ -115,8 +115,8 @@ bool visit(RequestShard& shard, FetchPass& pass, FetchRead& read) {
     case FetchPass::Kind::kLoad:
       return false;  // see load()
     case FetchPass::Kind::kWatch:
-      if (host == nullptr || host->news() != read.news)
-        pass.news = true;
+      if (host == nullptr || host->changes() != read.changes)
+        pass.changes = true;
       else
         host->purgatory().add(waiter);
       return false;
@@ -132,9 +132,9 @@ void load(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
   const FetchRead& read = pass->reads[pass->next];
   const Missing missing = *read.answer.missing;
   const Offset offset(read.want.fetch_offset);
-  PartitionHost* host = shard.host(read.group);
+  PartitionHost* host = shard.host(read.log_id);
   pass->next = pass->reads.size();
-  if (host == nullptr || host->group() == nullptr) return advance(shard, std::move(pass));
+  if (host == nullptr || host->replica() == nullptr) return advance(shard, std::move(pass));
   host->load(offset, missing,
              [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
@@ -187,7 +187,7 @@ FetchRun::FetchRun(RequestShard& shard, std::int16_t version, const kafka::Fetch
 void FetchRun::look_up(std::vector<FetchItem> items) {
   const metadata::Cluster& cluster = shard_.cluster();
   std::vector<std::size_t> shard_order;
-  std::unordered_set<GroupId> seen;
+  std::unordered_set<LogId> seen;
   for (FetchItem& item : items) {
     const bool by_id = version_ >= 13;
     const metadata::Topic* topic = by_id ? cluster.topic(item.key.topic_id) : cluster.topic(item.key.topic);
@@ -200,20 +200,20 @@ void FetchRun::look_up(std::vector<FetchItem> items) {
           unknown_id ? kafka::ErrorCode::kUnknownTopicId : kafka::ErrorCode::kUnknownTopicOrPartition;
       continue;
     }
-    const GroupId group = topic->partitions[number].group;
-    if (!seen.insert(group).second) {
+    const LogId log_id = topic->partitions[number].log_id;
+    if (!seen.insert(log_id).second) {
       place.answer.data.error_code = kafka::ErrorCode::kInvalidRequest;
       continue;
     }
-    const std::size_t shard = shard_.shard_of(group);
+    const std::size_t shard = shard_.shard_of(log_id);
     if (std::find(shard_order.begin(), shard_order.end(), shard) == shard_order.end())
       shard_order.push_back(shard);
     reads_.push_back({.place = places_.size() - 1,
-                      .group = group,
+                      .log_id = log_id,
                       .shard = shard,
                       .want = item.want,
                       .answer = {},
-                      .news = 0});
+                      .changes = 0});
     // What it has read is taken off this.
     std::int32_t& bytes_max = reads_.back().want.partition_max_bytes;
     bytes_max = std::max(bytes_max, 0);
@@ -291,7 +291,7 @@ void FetchRun::returned(std::unique_ptr<FetchPass> pass) {
     forget_answers();
     return read();
   }
-  if (pass->news || woken_) return read_again();
+  if (pass->changes || woken_) return read_again();
   waiting_ = true;
 }
 
@@ -385,8 +385,8 @@ void FetchRun::finish() {
     kafka::FetchResponse::Partition& data = place.answer.data;
     data.records.emplace(std::move(place.answer.batches));
     shard_.count_error(data.error_code);
-    const bool news = session == nullptr || session->told(place.key, data);
-    if (!incremental_ || news) topic_of(response, place.key).partitions.push_back(std::move(data));
+    const bool changes = session == nullptr || session->told(place.key, data);
+    if (!incremental_ || changes) topic_of(response, place.key).partitions.push_back(std::move(data));
   }
   shard_.metrics().fetch_bytes += bytes_;
   name_leaders(response);

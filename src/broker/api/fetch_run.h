@@ -25,11 +25,11 @@ namespace kontiki::broker {
 // One partition of a fetch that exists, and what was found there.
 struct FetchRead {
   std::size_t place = 0;  // in FetchRun::places_
-  GroupId group;
+  LogId log_id;
   std::size_t shard = 0;
   kafka::FetchRequest::Partition want;
   FetchAnswer answer;
-  std::uint64_t news = 0;  // PartitionHost::news() before the read
+  std::uint64_t changes = 0;  // PartitionHost::news() before the read
 };
 
 struct FetchPass {
@@ -45,7 +45,7 @@ struct FetchPass {
   std::int8_t isolation_level = 0;
   std::size_t bytes_left = 0;
   bool nothing_yet = true;  // no partition has given anything
-  bool news = false;        // kWatch: a partition has changed since it was read
+  bool changes = false;     // kWatch: a partition has changed since it was read
   bool lost_grant = false;  // a large batch of another fetch has taken the memory
   // The first batch exceeded the grant by so much. The budget of the shard that read it pays until the answer.
   std::size_t overdrawn_bytes = 0;

@@ -66,13 +66,13 @@ bool FetchSession::told(const FetchKey& key, const kafka::FetchResponse::Partiti
   const bool diverges = answer.diverging_epoch.epoch >= 0;
   const bool moved =
       answer.high_watermark != cached.high_watermark || answer.log_start_offset != cached.log_start_offset;
-  const bool news = failed || has_records || diverges || moved || cached.fresh || cached.failed;
+  const bool changes = failed || has_records || diverges || moved || cached.fresh || cached.failed;
   cached.failed = failed;
   cached.fresh = false;
   cached.high_watermark = answer.high_watermark;
   cached.log_start_offset = answer.log_start_offset;
   if (has_records) partitions_.splice(partitions_.end(), partitions_, at->second);
-  return news;
+  return changes;
 }
 
 FetchSessions::FetchSessions(std::size_t sessions_max, std::size_t shard, std::size_t shard_count, Prng prng)

@@ -35,7 +35,7 @@ bool is_among(const std::vector<std::string>& words, std::string_view word) {
 }
 
 struct ListGroupsQuery {
-  GroupId coordinator;
+  LogId coordinator;
   std::vector<group::State> states;  // empty: all
   group::Error error = group::Error::kNone;
   std::vector<group::GroupListing> groups;
@@ -93,7 +93,7 @@ void handle(const RequestContext& context, kafka::ListGroupsRequest request,
   std::vector<ListGroupsQuery> queries;
   if (const metadata::Topic* topic = shard.cluster().topic(metadata::kGroupsTopic))
     for (const auto& partition : topic->partitions)
-      queries.push_back({.coordinator = partition.group, .states = states, .groups = {}});
+      queries.push_back({.coordinator = partition.log_id, .states = states, .groups = {}});
   query_coordinators<ListGroupsQuery>(
       shard, std::move(queries), &look,
       [&shard, types = std::move(request.types_filter), respond = std::move(respond)](

@@ -19,7 +19,7 @@ namespace {
 
 struct ListOffsetsLookup {
   std::size_t shard = 0;
-  GroupId group;
+  LogId log_id;
   std::size_t topic = 0;      // place in the response
   std::size_t partition = 0;  // likewise
   std::int16_t version = 0;
@@ -29,12 +29,12 @@ struct ListOffsetsLookup {
 };
 
 void look_up(RequestShard& shard, ListOffsetsLookup& lookup) {
-  if (PartitionHost* host = shard.host(lookup.group)) {
+  if (PartitionHost* host = shard.host(lookup.log_id)) {
     lookup.answer = host->list_offsets(lookup.want, lookup.version, lookup.isolation_level);
     return;
   }
   lookup.answer.partition_index = lookup.want.partition_index;
-  if (const CommandHost* coordinator = shard.command_host(lookup.group);
+  if (const CommandHost* coordinator = shard.command_host(lookup.log_id);
       coordinator != nullptr && coordinator->leads()) {
     // It keeps no messages, now or ever: the ends are the same, and no time is found.
     if (lookup.want.timestamp == -1 || lookup.want.timestamp == -2) lookup.answer.offset = 0;
@@ -87,7 +87,7 @@ void handle(const RequestContext& context, kafka::ListOffsetsRequest request,
   kafka::ListOffsetsResponse response;
   std::vector<ListOffsetsLookup> lookups;
   // Each once, however often it is named, as with Kafka: to look up a time may take long.
-  std::unordered_set<GroupId> seen;
+  std::unordered_set<LogId> seen;
   for (const auto& topic : request.topics) {
     auto& to = response.topics.emplace_back();
     to.name = topic.name;
@@ -98,9 +98,9 @@ void handle(const RequestContext& context, kafka::ListOffsetsRequest request,
       const auto* info = shard.cluster().partition(topic.name, want.partition_index);
       if (info == nullptr) continue;
       refused.error_code = kafka::ErrorCode::kInvalidRequest;
-      if (!seen.insert(info->group).second) continue;
-      lookups.push_back({shard.shard_of(info->group),
-                         info->group,
+      if (!seen.insert(info->log_id).second) continue;
+      lookups.push_back({shard.shard_of(info->log_id),
+                         info->log_id,
                          response.topics.size() - 1,
                          to.partitions.size() - 1,
                          context.version(),

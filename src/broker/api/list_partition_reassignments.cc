@@ -38,8 +38,8 @@ void handle(const RequestContext& context, kafka::ListPartitionReassignmentsRequ
   };
 
   std::map<std::string, std::map<std::int32_t, ShownReassignment>> found;
-  for (const GroupId group : cluster.reassigning()) {
-    const auto ref = cluster.partition(group);
+  for (const LogId log_id : cluster.reassigning()) {
+    const auto ref = cluster.partition(log_id);
     if (!ref || !is_asked(*ref)) continue;
     const metadata::PartitionInfo& info = ref->info();
     found[ref->topic->name][ref->partition] = {ref->partition, ids_of(info.replicas), ids_of(info.adding()),

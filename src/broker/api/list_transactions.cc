@@ -27,7 +27,7 @@ bool is_state(const std::string& name) {
 }
 
 struct ListTransactionsQuery {
-  GroupId coordinator;
+  LogId coordinator;
   std::shared_ptr<const kafka::ListTransactionsRequest> request;
   std::int64_t wall_ms = 0;
   transaction::Error error = transaction::Error::kNone;
@@ -66,7 +66,7 @@ void handle(const RequestContext& context, kafka::ListTransactionsRequest reques
   std::vector<ListTransactionsQuery> queries;
   if (const metadata::Topic* topic = shard.cluster().topic(metadata::kTransactionsTopic))
     for (const auto& partition : topic->partitions)
-      queries.push_back({.coordinator = partition.group,
+      queries.push_back({.coordinator = partition.log_id,
                          .request = shared,
                          .wall_ms = shard.clock().wall_ms(),
                          .found = {}});

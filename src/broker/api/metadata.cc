@@ -159,11 +159,11 @@ void answer_when_settled(const SharedMetadataRun& run) {
 }
 
 void wait_for_leaders(const SharedMetadataRun& run) {
-  std::vector<GroupId> groups;
+  std::vector<LogId> log_ids;
   for (const auto& name : run->created)
     if (const auto* topic = run->shard.cluster().topic(name); topic != nullptr)
-      for (const auto& partition : topic->partitions) groups.push_back(partition.group);
-  when_led(run->shard, std::move(groups), kNewLeaderWaitUs, [run] { answer_when_settled(run); });
+      for (const auto& partition : topic->partitions) log_ids.push_back(partition.log_id);
+  when_led(run->shard, std::move(log_ids), kNewLeaderWaitUs, [run] { answer_when_settled(run); });
 }
 
 void create_one_done(const SharedMetadataRun& run) {

@@ -24,7 +24,7 @@ constexpr std::int16_t kErrorSince = 2;   // before, each partition has the grou
 constexpr std::int16_t kGroupsSince = 8;  // before, there is one
 
 struct OffsetFetchQuery {
-  GroupId coordinator;
+  LogId coordinator;
   std::size_t place = 0;  // in the answer
   std::string group;
   AskedTopics topics;         // none: all

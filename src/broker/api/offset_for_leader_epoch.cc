@@ -20,7 +20,7 @@ using OffsetForLeaderEpochAnswer = kafka::OffsetForLeaderEpochResponse::Partitio
 
 struct OffsetForLeaderEpochLookup {
   std::size_t shard = 0;
-  GroupId group;
+  LogId log_id;
   std::size_t topic = 0;      // place in the response
   std::size_t partition = 0;  // likewise
   kafka::OffsetForLeaderEpochRequest::Partition want;
@@ -50,7 +50,7 @@ void ask(PendingEpochs run, const OffsetForLeaderEpochLookup& lookup) {
       at.to_shard(home.number(),
                   [run = std::move(run), lookup, answer](RequestShard&) { answered(run, lookup, answer); });
     };
-    if (PartitionHost* host = at.host(lookup.group)) return host->end_of_epoch(lookup.want, std::move(done));
+    if (PartitionHost* host = at.host(lookup.log_id)) return host->end_of_epoch(lookup.want, std::move(done));
     done({.error_code = kafka::ErrorCode::kNotLeaderOrFollower, .partition = lookup.want.partition});
   });
 }
@@ -64,7 +64,7 @@ void handle(const RequestContext& context, kafka::OffsetForLeaderEpochRequest re
   const std::int64_t deadline_us = shard.clock().monotonic_us() + kNewLeaderWaitUsMax;
   std::vector<OffsetForLeaderEpochLookup> lookups;
   // Each once, however often it is named: to make sure of the lead takes a message to each follower.
-  std::unordered_set<GroupId> seen;
+  std::unordered_set<LogId> seen;
   for (const auto& topic : request.topics) {
     auto& to = run->response.topics.emplace_back();
     to.topic = topic.topic;
@@ -75,8 +75,8 @@ void handle(const RequestContext& context, kafka::OffsetForLeaderEpochRequest re
       const auto* info = shard.cluster().partition(topic.topic, want.partition);
       if (info == nullptr) continue;
       refused.error_code = kafka::ErrorCode::kInvalidRequest;
-      if (!seen.insert(info->group).second) continue;
-      lookups.push_back({shard.shard_of(info->group), info->group, run->response.topics.size() - 1,
+      if (!seen.insert(info->log_id).second) continue;
+      lookups.push_back({shard.shard_of(info->log_id), info->log_id, run->response.topics.size() - 1,
                          to.partitions.size() - 1, want, deadline_us});
     }
   }

@@ -23,7 +23,7 @@ constexpr std::int32_t kTimeoutMsMax = 300'000;
 
 // A batch on its way to its partition.
 struct Delivery {
-  GroupId group;
+  LogId log_id;
   Slice batch;
   std::size_t place = 0;  // in the ProduceRun
 };
@@ -57,12 +57,12 @@ void deliver(RequestShard& shard, std::size_t home, std::uint64_t run_id, std::i
         answer(at, run_id, place, std::move(result));
       });
     };
-    PartitionHost* host = shard.host(delivery.group);
+    PartitionHost* host = shard.host(delivery.log_id);
     if (host != nullptr) {
       host->produce(delivery.batch, deadline_us, std::move(done));
       continue;
     }
-    const RequestShard::Leader leader = shard.other_leader_of(delivery.group);
+    const RequestShard::Leader leader = shard.other_leader_of(delivery.log_id);
     ProduceResult result{
         .error = kafka::ErrorCode::kNotLeaderOrFollower, .message = {}, .leader = leader.node};
     if (leader.node != kNoNode) result.leader_epoch = leader_epoch_of(leader.term);
@@ -84,7 +84,7 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
   std::map<std::size_t, std::vector<Delivery>> by_shard;
   std::vector<std::pair<std::size_t, kafka::ErrorCode>> refused;
   const bool acks_known = request.acks >= -1 && request.acks <= 1;
-  std::set<GroupId> seen;
+  std::set<LogId> seen;
   std::size_t places = 0;
   for (auto& topic : request.topic_data) {
     bool new_topic = true;
@@ -97,13 +97,13 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
       if (metadata::is_internal_topic(topic.name)) error = kafka::ErrorCode::kInvalidTopicException;
       if (!acks_known) error = kafka::ErrorCode::kInvalidRequiredAcks;
       // One batch per partition and request: the protocol says so since version 3.
-      if (error == kafka::ErrorCode::kNone && !seen.insert(info->group).second)
+      if (error == kafka::ErrorCode::kNone && !seen.insert(info->log_id).second)
         error = kafka::ErrorCode::kInvalidRecord;
       if (error != kafka::ErrorCode::kNone)
         refused.emplace_back(place, error);
       else
-        by_shard[shard.shard_of(info->group)].push_back(
-            {info->group, for_log(std::move(*partition.records), context.buffer_bytes), place});
+        by_shard[shard.shard_of(info->log_id)].push_back(
+            {info->log_id, for_log(std::move(*partition.records), context.buffer_bytes), place});
     }
   }
   run.set_places(places);

@@ -29,7 +29,7 @@ void answer_home(RequestShard& shard, const SharePass& pass, std::size_t place, 
 
 // Acknowledgements that came to a leader of before.
 void pass_on(RequestShard& shard, const SharePass& pass, SharePass::Visit& visit) {
-  const auto leader = shard.other_leader_of(visit.group);
+  const auto leader = shard.other_leader_of(visit.log_id);
   auto done = [&shard, leader, home = pass.home, run = pass.run, place = visit.place](ErrorCode error,
                                                                                       std::string message) {
     SharePass to;
@@ -39,7 +39,7 @@ void pass_on(RequestShard& shard, const SharePass& pass, SharePass::Visit& visit
         shard, to, place, ErrorCode::kNotLeaderOrFollower, leader,
         {.is_passed_on = true, .acknowledge_error = error, .acknowledge_message = std::move(message)});
   };
-  LateAcknowledgement late{visit.group, pass.request.group, pass.request.member, pass.request.renews,
+  LateAcknowledgement late{visit.log_id, pass.request.group, pass.request.member, pass.request.renews,
                            std::exchange(visit.acknowledgements, {})};
   const bool is_known = leader.node != kNoNode;
   is_known ? pass_on(shard, leader.node, std::move(late), std::move(done))
@@ -47,21 +47,21 @@ void pass_on(RequestShard& shard, const SharePass& pass, SharePass::Visit& visit
 }
 
 void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
-  PartitionHost* host = shard.host(visit.group);
+  PartitionHost* host = shard.host(visit.log_id);
   ShareHost* share = host == nullptr ? nullptr : host->share();
-  if (host != nullptr) visit.news = host->news();
+  if (host != nullptr) visit.changes = host->changes();
   if (share == nullptr && !visit.acknowledgements.empty()) return pass_on(shard, pass, visit);
   if (share == nullptr) {
     // Who leads and has not applied its whole log will in a moment, and wakes whoever waits.
     const bool is_loading = host != nullptr && host->leads();
-    const auto leader = is_loading ? ShardContext::Leader() : shard.other_leader_of(visit.group);
+    const auto leader = is_loading ? ShardContext::Leader() : shard.other_leader_of(visit.log_id);
     return answer_home(shard, pass, visit.place,
                        is_loading ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower, leader, {});
   }
   ShareRequest request = pass.request;
   request.acknowledgements = std::exchange(visit.acknowledgements, {});
   request.is_first = pass.taken == 0;
-  auto done = [&shard, group = visit.group, home = pass.home, run = pass.run, place = visit.place](
+  auto done = [&shard, group = visit.log_id, home = pass.home, run = pass.run, place = visit.place](
                   ErrorCode error, ShareAnswer answer) mutable {
     SharePass to;
     to.home = home;
@@ -79,12 +79,12 @@ void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
 
 void visit_one(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
   if (pass.kind == SharePass::Kind::kServe) return serve(shard, pass, visit);
-  PartitionHost* host = shard.host(visit.group);
+  PartitionHost* host = shard.host(visit.log_id);
   const FetchWaiter waiter{pass.home, pass.run};
   if (pass.kind == SharePass::Kind::kUnwatch) {
     if (host != nullptr) host->purgatory().remove(waiter);
-  } else if (host == nullptr || host->news() != visit.news) {
-    pass.news = true;
+  } else if (host == nullptr || host->changes() != visit.changes) {
+    pass.changes = true;
   } else {
     host->purgatory().add(waiter);
   }
@@ -95,29 +95,30 @@ void load(RequestShard& shard, std::unique_ptr<SharePass> pass) {
   const SharePass::Visit& visit = pass->visits[pass->next];
   const Missing missing = *visit.missing;
   const Offset offset = visit.missing_from;
-  PartitionHost* host = shard.host(visit.group);
+  PartitionHost* host = shard.host(visit.log_id);
   pass->next = pass->visits.size();
-  if (host == nullptr || host->group() == nullptr) return advance(shard, std::move(pass));
+  if (host == nullptr || host->replica() == nullptr) return advance_share(shard, std::move(pass));
   host->load(offset, missing,
-             [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
+             [&shard, pass = std::move(pass)]() mutable { advance_share(shard, std::move(pass)); });
 }
 
 }  // namespace
 
-void advance(RequestShard& shard, std::unique_ptr<SharePass> pass) {
+void advance_share(RequestShard& shard, std::unique_ptr<SharePass> pass) {
   std::size_t visited = 0;
   while (pass->next < pass->visits.size() && pass->visits[pass->next].shard == shard.number()) {
     if (pass->kind == SharePass::Kind::kLoad) return load(shard, std::move(pass));
     visit_one(shard, *pass, pass->visits[pass->next++]);
     if (++visited < kVisitsAtOnce) continue;
-    shard.executor().post([&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
+    shard.executor().post(
+        [&shard, pass = std::move(pass)]() mutable { advance_share(shard, std::move(pass)); });
     return;
   }
   const bool is_over = pass->next == pass->visits.size();
   if (is_over && pass->kind == SharePass::Kind::kUnwatch) return;
   const std::size_t to = is_over ? pass->home : pass->visits[pass->next].shard;
   shard.to_shard(to, [is_over, pass = std::move(pass)](RequestShard& at) mutable {
-    if (!is_over) return advance(at, std::move(pass));
+    if (!is_over) return advance_share(at, std::move(pass));
     if (ShareRun* run = at.share_run(pass->run)) run->returned(std::move(pass));
   });
 }
@@ -145,8 +146,8 @@ void ShareRun::look_up() {
     } else if (place.partition.partition < 0 || number >= topic->partitions.size()) {
       place.error = ErrorCode::kUnknownTopicOrPartition;
     } else {
-      const GroupId group = topic->partitions[number].group;
-      visits_.push_back({.place = i, .group = group, .shard = shard_.shard_of(group)});
+      const LogId log_id = topic->partitions[number].log_id;
+      visits_.push_back({.place = i, .log_id = log_id, .shard = shard_.shard_of(log_id)});
       visits_.back().acknowledgements = std::move(place.acknowledgements);
     }
   }
@@ -198,7 +199,7 @@ void ShareRun::send(SharePass::Kind kind) {
     while (!pass->visits[pass->next].missing) ++pass->next;
   is_under_way_ = kind != SharePass::Kind::kUnwatch;
   if (kind == SharePass::Kind::kWatch) is_watching_ = true;
-  advance(shard_, std::move(pass));
+  advance_share(shard_, std::move(pass));
 }
 
 void ShareRun::answered(std::size_t place, ErrorCode error, NodeId leader, std::int32_t leader_epoch,
@@ -224,7 +225,7 @@ void ShareRun::returned(std::unique_ptr<SharePass> pass) {
     return open_ == 0 ? look_at_answers() : void();
   }
   if (!is_wanted_()) return shard_.end_share(id_);
-  const bool has_news = pass->kind == SharePass::Kind::kLoad || pass->news || is_woken_ || is_expired_;
+  const bool has_news = pass->kind == SharePass::Kind::kLoad || pass->changes || is_woken_ || is_expired_;
   if (has_news) return serve();
   is_waiting_ = true;
 }

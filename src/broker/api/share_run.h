@@ -53,10 +53,10 @@ struct SharePass {
   };
   struct Visit {
     std::size_t place = 0;  // in ShareRun::places_
-    GroupId group;
+    LogId log_id;
     std::size_t shard = 0;
     std::vector<share::Acknowledgement> acknowledgements = {};
-    std::uint64_t news = 0;  // PartitionHost::news() before it was served
+    std::uint64_t changes = 0;  // PartitionHost::news() before it was served
     std::optional<Missing> missing = std::nullopt;
     Offset missing_from = kNoOffset;
   };
@@ -65,13 +65,13 @@ struct SharePass {
   std::uint64_t run = 0;   // its number there
   ShareRequest request;    // without acknowledgements; what it may still take
   std::int64_t taken = 0;  // records
-  bool news = false;       // kWatch: a partition has changed since it was served
+  bool changes = false;    // kWatch: a partition has changed since it was served
   std::vector<Visit> visits;
   std::size_t next = 0;
 };
 
 // Takes the pass through its shards, from this one on, and back to its run.
-void advance(RequestShard& shard, std::unique_ptr<SharePass> pass);
+void advance_share(RequestShard& shard, std::unique_ptr<SharePass> pass);
 
 class ShareRun {
  public:

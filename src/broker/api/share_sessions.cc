@@ -63,7 +63,7 @@ void ShareSessions::release(const Key& key, const ShareSession& session) {
     const metadata::Topic* topic = shard_.cluster().topic(one.topic);
     const auto number = static_cast<std::size_t>(one.partition);
     if (topic == nullptr || number >= topic->partitions.size()) continue;
-    const GroupId id = topic->partitions[number].group;
+    const LogId id = topic->partitions[number].log_id;
     // A task of its own: a connection may end while a group applies.
     shard_.post_to_shard(shard_.shard_of(id), [id, key, since = session.number](RequestShard& at) {
       PartitionHost* host = at.host(id);

@@ -17,7 +17,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-void abort_in_partition(PartitionHost* host, TransactionNews abort,
+void abort_in_partition(PartitionHost* host, TransactionEvent abort,
                         std::move_only_function<void(ErrorCode)> done) {
   if (host == nullptr || !host->serves()) return done(ErrorCode::kNotLeaderOrFollower);
   const auto* newest = host->partition().transactions().known().find(abort.producer);
@@ -38,13 +38,13 @@ void handle(const RequestContext& context, kafka::WriteTxnMarkersRequest request
             Respond<kafka::WriteTxnMarkersResponse> respond) {
   RequestShard& shard = context.shard;
   const auto run = pending_response(shard, std::move(respond));
-  std::set<std::pair<std::int64_t, GroupId>> seen;  // each marker is an entry of the log
+  std::set<std::pair<std::int64_t, LogId>> seen;  // each marker is an entry of the log
   for (const auto& marker : request.markers) {
     auto& results = run->response.markers.emplace_back();
     results.producer_id = marker.producer_id;
-    const TransactionNews abort{.kind = TransactionNews::Kind::kAbort,
-                                .producer = ProducerId(marker.producer_id),
-                                .epoch = marker.producer_epoch};
+    const TransactionEvent abort{.kind = TransactionEvent::Kind::kAbort,
+                                 .producer = ProducerId(marker.producer_id),
+                                 .epoch = marker.producer_epoch};
     for (const auto& topic : marker.topics) {
       auto& to = results.topics.emplace_back();
       to.name = topic.name;
@@ -57,12 +57,12 @@ void handle(const RequestContext& context, kafka::WriteTxnMarkersRequest request
           *result = ErrorCode::kInvalidTopicException;
         else if (info == nullptr)
           *result = ErrorCode::kUnknownTopicOrPartition;
-        else if (marker.transaction_result || !seen.emplace(marker.producer_id, info->group).second)
+        else if (marker.transaction_result || !seen.emplace(marker.producer_id, info->log_id).second)
           *result = ErrorCode::kInvalidRequest;
         if (*result != ErrorCode::kNone) continue;
         run->add_part();
-        shard.to_shard(shard.shard_of(info->group),
-                       [=, id = info->group, home = shard.number()](RequestShard& at) {
+        shard.to_shard(shard.shard_of(info->log_id),
+                       [=, id = info->log_id, home = shard.number()](RequestShard& at) {
                          abort_in_partition(at.host(id), abort, [=, &at](ErrorCode error) {
                            at.to_shard(home, [=](RequestShard&) {
                              *result = error;

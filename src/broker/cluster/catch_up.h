@@ -17,16 +17,16 @@ class CatchUp {
  public:
   explicit CatchUp(ClusterShard& shard) : shard_(shard) {}
   // With all replicas that the shard has started; tells the broker once they have caught up.
-  void begin(std::vector<GroupId> replicas);
+  void begin(std::vector<LogId> replicas);
 
  private:
   void look();
-  bool is_in_step(GroupId group) const;
+  bool is_in_step(LogId log_id) const;
   // It counts for the majority, and that has elected a leader. Waiting for others would help nobody.
-  bool can_catch_up(GroupId group) const;
+  bool can_catch_up(LogId log_id) const;
 
   ClusterShard& shard_;
-  std::vector<GroupId> behind_;
+  std::vector<LogId> behind_;
   std::int64_t began_us_ = 0;
   std::int64_t rest_us_ = 0;  // before the next look
 };

@@ -35,7 +35,7 @@ class ClusterShard : public ReplicaShard {
   virtual void set_alive(std::vector<NodeId> alive) = 0;
 
   // Runs the task when the queue for slow requests comes to it.
-  virtual void enter_lane(env::Task task) = 0;
+  virtual void enqueue(env::Task task) = 0;
 
   void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) final;
   void notify(std::shared_ptr<ParticipantNotice> notice) final;

@@ -35,19 +35,19 @@ std::optional<std::string> ClusterView::cluster_id() const {
   return cluster.cluster_id().text();
 }
 
-bool ClusterView::is_led(GroupId group) const {
-  const auto* known = leaders.find(group);
+bool ClusterView::is_led(LogId log_id) const {
+  const auto* known = leaders.find(log_id);
   // A leader that is not in the list of brokers is one that a client cannot reach.
   return known != nullptr && cluster.node(known->leader) != nullptr && is_alive(known->leader);
 }
 
 bool ClusterView::is_led(const metadata::Topic& topic) const {
   return std::all_of(topic.partitions.begin(), topic.partitions.end(),
-                     [&](const metadata::PartitionInfo& info) { return is_led(info.group); });
+                     [&](const metadata::PartitionInfo& info) { return is_led(info.log_id); });
 }
 
-bool ClusterView::keeps_up(GroupId group, NodeId node) const {
-  return is_alive(node) && is_led(group) && std::ranges::binary_search(leaders.find(group)->in_sync, node);
+bool ClusterView::keeps_up(LogId log_id, NodeId node) const {
+  return is_alive(node) && is_led(log_id) && std::ranges::binary_search(leaders.find(log_id)->in_sync, node);
 }
 
 kafka::MetadataResponse::Topic ClusterView::describe(const metadata::Topic& topic) const {
@@ -67,9 +67,9 @@ kafka::MetadataResponse::Partition ClusterView::describe(std::int32_t number,
   shown.partition_index = number;
   shown.leader_id = kNoNode.value;
   shown.error_code = kafka::ErrorCode::kLeaderNotAvailable;
-  const auto* known = leaders.find(info.group);
+  const auto* known = leaders.find(info.log_id);
   if (known != nullptr && known->term.value > 0) shown.leader_epoch = leader_epoch_of(known->term);
-  if (is_led(info.group)) {
+  if (is_led(info.log_id)) {
     shown.leader_id = known->leader.value;
     shown.error_code = kafka::ErrorCode::kNone;
   }

@@ -41,10 +41,10 @@ struct ClusterView {
   // Null until the cluster has one.
   std::optional<std::string> cluster_id() const;
   // Whether clients can be told a leader of every one of the groups.
-  bool is_led(GroupId group) const;
+  bool is_led(LogId log_id) const;
   bool is_led(const metadata::Topic& topic) const;
   // Whether the group's leader could hand its lead to this broker at once.
-  bool keeps_up(GroupId group, NodeId node) const;
+  bool keeps_up(LogId log_id, NodeId node) const;
 
   kafka::MetadataResponse::Topic describe(const metadata::Topic& topic) const;
   kafka::MetadataResponse::Partition describe(std::int32_t number, const metadata::PartitionInfo& info) const;

@@ -52,9 +52,9 @@ bool is_taken(const std::optional<Slice>& answer) {
   return in.at_end() && version == kPeerCallVersion && status == static_cast<std::uint8_t>(Status::kTaken);
 }
 
-Status propose(multiraft::Group& group, const Slice& command) {
+Status propose(multiraft::Replica& replica, const Slice& command) {
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = command};
-  const auto index = group.propose({&proposal, 1});
+  const auto index = replica.propose({&proposal, 1});
   if (index) return Status::kTaken;
   return index.error() == multiraft::ProposeError::kBusy ? Status::kBusy : Status::kNotLeader;
 }
@@ -66,7 +66,7 @@ Controller::Controller(ClusterNode& broker) : broker_(broker), prng_(broker.opti
 Controller::~Controller() = default;
 
 NodeId Controller::leader() const {
-  const NodeId member = group_ == nullptr ? kNoNode : group_->leader();
+  const NodeId member = replica_ == nullptr ? kNoNode : replica_->leader();
   return member == kNoNode ? kNoNode : broker_.node().broker_of(member);
 }
 
@@ -101,8 +101,8 @@ void Controller::submit(const metadata::Command& command, std::int64_t timeout_u
 
 void Controller::send(const Uuid& token, Waiting& waiting) {
   const std::int64_t lost_us = broker_.clock().monotonic_us() + kLostUs;
-  if (group_->is_leader()) {
-    waiting.send_us = propose(*group_, waiting.command) == Status::kTaken ? lost_us : 0;
+  if (replica_->is_leader()) {
+    waiting.send_us = propose(*replica_, waiting.command) == Status::kTaken ? lost_us : 0;
     return;
   }
   const NodeId leader = this->leader();
@@ -124,7 +124,7 @@ void Controller::called(const Slice& request, multiraft::NodeEvents::Reply reply
   const Slice command = known ? request.sub(2) : Slice();
   // What is in the log must be understood by all: a damaged command stays out of it.
   if (!known || !metadata::decode(command.bytes())) return reply(answer_of(Status::kNotUnderstood));
-  reply(answer_of(stopped_ ? Status::kNotLeader : propose(*group_, command)));
+  reply(answer_of(stopped_ ? Status::kNotLeader : propose(*replica_, command)));
 }
 
 void Controller::arm_retry() {
@@ -193,7 +193,8 @@ void Controller::tell_node() {
   // one has now. Who refused that one could wait for ever for the entry that says so. An entry of the
   // leader's own term comes after all that.
   const Index applied = broker_.shard(0).cluster().applied();
-  if (knows_brokers_ || group_->leader() == kNoNode || group_->core().term_at(applied) != group_->term())
+  if (knows_brokers_ || replica_->leader() == kNoNode ||
+      replica_->core().term_at(applied) != replica_->term())
     return;
   knows_brokers_ = true;
   std::vector<multiraft::JoinedBroker> joined;
@@ -267,10 +268,10 @@ void Controller::nodes_changed() {
 }
 
 bool Controller::keeps_up(NodeId member) const {
-  if (member == group_->core().self()) return true;
-  const auto peers = group_->core().peers();
+  if (member == replica_->core().self()) return true;
+  const auto peers = replica_->core().peers();
   const auto peer = std::ranges::find(peers, member, &raft::PeerStatus::peer);
-  return peer != peers.end() && peer->alive && !peer->in_doubt && peer->match >= group_->core().commit();
+  return peer != peers.end() && peer->alive && !peer->in_doubt && peer->match >= replica_->core().commit();
 }
 
 // Who is no seed learns of the metadata: all that are registered, and those that answer and are not yet,
@@ -281,13 +282,13 @@ void Controller::take_in(std::int64_t delay_us) {
     taking_in_ = false;
     if (stopped_) return;
     tell_node();  // in a quiet cluster no entry may come that gives occasion to it
-    if (!group_->is_leader()) return;
+    if (!replica_->is_leader()) return;
     std::vector<NodeId> joined, greeted;
     for (const auto& [id, node] : broker_.shard(0).cluster().nodes())
       if (is_joined(node)) joined.push_back(id);
     for (const NodeId id : broker_.node().alive())
       if (broker_.node().slot_of(id) == id) greeted.push_back(id);
-    const Configuration now = group_->core().configuration();
+    const Configuration now = replica_->core().configuration();
     auto [next, is_waiting] =
         metadata_members(now, joined, greeted, [this](NodeId id) { return keeps_up(id); });
     // With an old copy of its folder, who decides alone would overwrite what those have who joined since.
@@ -295,17 +296,17 @@ void Controller::take_in(std::int64_t delay_us) {
                     return !now.is_member(id) && !broker_.folder_age().is_known_to(id);
                   }) != 0;
     // Not yet: it has to know of all that were registered before it led, and to have opened its term.
-    const bool knows_all = group_->applied() == group_->core().commit();
-    const bool is_changed = next == now || (knows_all && group_->change_configuration(next));
+    const bool knows_all = replica_->applied() == replica_->core().commit();
+    const bool is_changed = next == now || (knows_all && replica_->change_configuration(next));
     if (!is_changed || is_waiting) take_in(kRetryUs);
   });
 }
 
 void Controller::publish_quorum() {
-  if (group_ == nullptr) return;  // it is being restored; begin() does it
+  if (replica_ == nullptr) return;  // it is being restored; begin() does it
   MetadataQuorum now{.leader = leader(), .voters = {}};
   // Until a change is complete, the old majority is needed as well.
-  const Configuration& members = group_->core().configuration_at(group_->core().commit());
+  const Configuration& members = replica_->core().configuration_at(replica_->core().commit());
   for (const NodeId member : members.outgoing.empty() ? members.voters : members.outgoing)
     now.voters.push_back(metadata::Seeds::is_slot(member) ? broker_.node().broker_of(member) : member);
   if (now == published_) return;
@@ -361,7 +362,7 @@ void Controller::node_registered(const SubmitResult& result) {
 void Controller::name_cluster() {
   // Only who has applied the whole log knows that there is no id yet: a registration stands after all that
   // was committed before.
-  if (naming_ || stopped_ || !registered_ || !group_->is_leader() ||
+  if (naming_ || stopped_ || !registered_ || !replica_->is_leader() ||
       !broker_.shard(0).cluster().cluster_id().is_zero())
     return;
   naming_ = true;

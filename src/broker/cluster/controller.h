@@ -34,9 +34,9 @@ class Controller final : public multiraft::StateMachine {
   explicit Controller(ClusterNode& broker);
   ~Controller() override;
 
-  // Before the executors run: the member of the group, made by Shard::create_group.
-  void set_group(multiraft::Group* group) { group_ = group; }
-  const multiraft::Group& group() const { return *group_; }
+  // Before the executors run: the member of the group, made by Shard::create_replica.
+  void set_replica(multiraft::Replica* replica) { replica_ = replica; }
+  const multiraft::Replica& replica() const { return *replica_; }
   // Registers `self`, and again whenever that did not work. On shard 0.
   void begin(const metadata::Node& self);
   // Fails everything under way.
@@ -84,7 +84,7 @@ class Controller final : public multiraft::StateMachine {
   bool keeps_up(NodeId member) const;  // it has what is committed
 
   ClusterNode& broker_;
-  multiraft::Group* group_ = nullptr;
+  multiraft::Replica* replica_ = nullptr;
   Prng prng_;
   std::unordered_map<Uuid, Waiting> waiting_;  // by token; bounded by kCommandsMax
   env::TimerId retry_timer_ = env::TimerId::kNone;

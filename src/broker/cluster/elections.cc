@@ -29,7 +29,7 @@ void Elections::begin() {
   const auto view = view_of(shard_);
   for (const auto& [name, topic] : view.cluster.topics())
     for (const auto& info : topic.partitions)
-      if (!view.is_led(info.group) && can_elect(view, info) && groups_.emplace(info.group, topic.id).second)
+      if (!view.is_led(info.log_id) && can_elect(view, info) && logs_.emplace(info.log_id, topic.id).second)
         ++open_[topic.id].partitions;
   until_us_ = shard_.clock().monotonic_us() + kElectionsUs;
   has_begun_ = false;
@@ -39,15 +39,15 @@ void Elections::begin() {
 
 void Elections::look() {
   const bool rests = std::exchange(led_since_look_, 0) == 0 && has_begun_;
-  if (groups_.empty() || rests || shard_.clock().monotonic_us() >= until_us_) return give_up();
+  if (logs_.empty() || rests || shard_.clock().monotonic_us() >= until_us_) return give_up();
   next_look_ = shard_.deadlines().after(kElectionLookUs, [this] { look(); });
 }
 
-void Elections::led(GroupId group) {
-  const auto at = groups_.find(group);
-  if (at == groups_.end()) return;
+void Elections::led(LogId log_id) {
+  const auto at = logs_.find(log_id);
+  if (at == logs_.end()) return;
   const auto topic = open_.find(at->second);
-  groups_.erase(at);
+  logs_.erase(at);
   ++led_since_look_;
   has_begun_ = true;
   if (--topic->second.partitions > 0) return;
@@ -57,7 +57,7 @@ void Elections::led(GroupId group) {
 }
 
 void Elections::give_up() {
-  groups_.clear();
+  logs_.clear();
   for (auto& [id, topic] : std::exchange(open_, {})) go_on(std::move(topic.waiting));
 }
 
@@ -86,7 +86,7 @@ void when_settled(ClusterShard& shard, std::optional<std::vector<TopicId>> topic
   auto then = [topics = std::move(topics), done = std::move(done)](ClusterShard& home) mutable {
     Elections& elections = home.elections();
     elections.when_over(topics ? std::move(*topics) : elections.topics(),
-                        [&home, done = std::move(done)]() mutable { home.enter_lane(std::move(done)); });
+                        [&home, done = std::move(done)]() mutable { home.enqueue(std::move(done)); });
   };
   shard.to_shard(0, [home = shard.number(), then = std::move(then)](ClusterShard& first) mutable {
     first.broker().roll_call().hold(

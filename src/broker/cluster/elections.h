@@ -27,7 +27,7 @@ class Elections {
   // do.
   void begin();
   // The group has a leader.
-  void led(GroupId group);
+  void led(LogId log_id);
   // `done` now, or as a task of its own, when none of these topics elects any more.
   void when_over(std::vector<TopicId> topics, env::Task done);
   // Those that elect now.
@@ -47,7 +47,7 @@ class Elections {
   void go_on(std::vector<Waiting> waiting);
 
   ClusterShard& shard_;
-  std::unordered_map<GroupId, TopicId> groups_;
+  std::unordered_map<LogId, TopicId> logs_;
   std::map<TopicId, Open> open_;  // by the topics of groups_
   Deadlines::Id next_look_ = Deadlines::Id::kNone;
   std::int64_t until_us_ = 0;       // monotonic

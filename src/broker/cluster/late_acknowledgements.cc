@@ -54,7 +54,7 @@ void write(ByteWriter& out, const LateAcknowledgement& late) {
 }
 
 bool read(ByteReader& in, LateAcknowledgement& late) {
-  late.partition = GroupId(in.fixed<std::uint64_t>());
+  late.partition = LogId(in.fixed<std::uint64_t>());
   late.group = in.text();
   late.member = in.text();
   late.renews = in.fixed<std::uint8_t>() != 0;

@@ -16,7 +16,7 @@ namespace kontiki::broker {
 class ClusterShard;
 
 struct LateAcknowledgement {
-  GroupId partition;
+  LogId partition;
   std::string group;
   std::string member;
   bool renews = false;

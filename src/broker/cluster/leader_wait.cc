@@ -14,7 +14,7 @@ constexpr std::int64_t kLeaderWaitLookEveryUs = 5'000;
 
 struct LeaderWait {
   ClusterShard& shard;
-  std::vector<GroupId> missing;  // looked at from the end
+  std::vector<LogId> missing;  // looked at from the end
   std::int64_t deadline_us;
   env::Task done;
 };
@@ -29,10 +29,10 @@ void look(std::shared_ptr<LeaderWait> wait) {
 
 }  // namespace
 
-void when_led(ClusterShard& shard, std::vector<GroupId> groups, std::int64_t timeout_us, env::Task done) {
+void when_led(ClusterShard& shard, std::vector<LogId> log_ids, std::int64_t timeout_us, env::Task done) {
   const auto patience_us = std::min(timeout_us, kLeaderWaitUsMax);
   look(std::make_shared<LeaderWait>(
-      LeaderWait{shard, std::move(groups), shard.clock().monotonic_us() + patience_us, std::move(done)}));
+      LeaderWait{shard, std::move(log_ids), shard.clock().monotonic_us() + patience_us, std::move(done)}));
 }
 
 }  // namespace kontiki::broker

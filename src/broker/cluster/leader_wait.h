@@ -22,6 +22,6 @@ inline constexpr std::int64_t kNewLeaderAskAgainUs = 5'000;
 inline constexpr std::int64_t kNewLeaderWaitUsMax = 1'000'000;
 
 // `done` runs on the shard, at once or later: when every group has a leader, or after `timeout_us`.
-void when_led(ClusterShard& shard, std::vector<GroupId> groups, std::int64_t timeout_us, env::Task done);
+void when_led(ClusterShard& shard, std::vector<LogId> log_ids, std::int64_t timeout_us, env::Task done);
 
 }  // namespace kontiki::broker

@@ -25,7 +25,7 @@ void LevelKeeper::look() {
   const metadata::Cluster& cluster = broker_.shard(0).cluster();
   const std::uint32_t own = broker_.options().known_level;
   if (cluster.level() >= own) return;  // for good
-  if (!broker_.controller().group().is_leader() || !are_all_registered()) return look_later();
+  if (!broker_.controller().replica().is_leader() || !are_all_registered()) return look_later();
   lowest_ = own;
   open_ = cluster.nodes().size();
   // Also those that do not answer: they come back with whatever version they have.

@@ -15,8 +15,8 @@ namespace {
 constexpr std::int64_t kPauseUsMax = 1'000'000;
 
 // Ids rise: one above all that this broker knows of is of a topic that it has yet to hear of.
-bool is_deleted(const metadata::Cluster& cluster, GroupId group) {
-  return group < cluster.next_group() && !cluster.partition(group);
+bool is_deleted(const metadata::Cluster& cluster, LogId log_id) {
+  return log_id < cluster.next_log_id() && !cluster.partition(log_id);
 }
 
 void end_round(ClusterShard& home, const std::shared_ptr<ParticipantNotice>& notice) {
@@ -26,12 +26,12 @@ void end_round(ClusterShard& home, const std::shared_ptr<ParticipantNotice>& not
   notice->pause_us = std::min(2 * notice->pause_us, kPauseUsMax);
 }
 
-void tell(ClusterShard& home, NodeId leader, const TransactionNews& news, const std::vector<GroupId>& groups,
+void tell(ClusterShard& home, NodeId leader, const TransactionEvent& event, const std::vector<LogId>& log_ids,
           ToldAll done) {
-  if (leader == home.self()) return tell_here(home, news, groups, std::move(done));
+  if (leader == home.self()) return tell_here(home, event, log_ids, std::move(done));
   home.to_shard(
-      0, [from = home.number(), leader, news, groups, done = std::move(done)](ClusterShard& at) mutable {
-        tell_participants(at.broker(), leader, news, groups,
+      0, [from = home.number(), leader, event, log_ids, done = std::move(done)](ClusterShard& at) mutable {
+        tell_participants(at.broker(), leader, event, log_ids,
                           [&at, from, done = std::move(done)](std::vector<bool> told) mutable {
                             at.to_shard(from, [done = std::move(done), told = std::move(told)](
                                                   ClusterShard&) mutable { done(std::move(told)); });
@@ -43,44 +43,44 @@ void tell(ClusterShard& home, NodeId leader, const TransactionNews& news, const 
 
 void run(ClusterShard& home, std::shared_ptr<ParticipantNotice> notice) {
   if (!notice->is_wanted()) return;
-  std::map<NodeId, std::vector<GroupId>> by_leader;
-  std::erase_if(notice->participants, [&](GroupId group) { return is_deleted(home.cluster(), group); });
-  for (const GroupId group : notice->participants)
-    if (const NodeId leader = home.leader_of(group).node; leader != kNoNode)
-      by_leader[leader].push_back(group);
+  std::map<NodeId, std::vector<LogId>> by_leader;
+  std::erase_if(notice->participants, [&](LogId log_id) { return is_deleted(home.cluster(), log_id); });
+  for (const LogId log_id : notice->participants)
+    if (const NodeId leader = home.leader_of(log_id).node; leader != kNoNode)
+      by_leader[leader].push_back(log_id);
   if (by_leader.empty()) return end_round(home, notice);
   notice->open = by_leader.size();
-  for (const auto& [leader, groups] : by_leader)
-    tell(home, leader, notice->news, groups, [&home, notice, groups](const std::vector<bool>& told) {
+  for (const auto& [leader, log_ids] : by_leader)
+    tell(home, leader, notice->event, log_ids, [&home, notice, log_ids](const std::vector<bool>& told) {
       for (std::size_t i = 0; i < told.size(); ++i)
-        if (told[i]) notice->participants.erase(groups[i]);
+        if (told[i]) notice->participants.erase(log_ids[i]);
       if (--notice->open == 0) end_round(home, notice);
     });
 }
 
-void tell_here(ClusterShard& home, const TransactionNews& news, const std::vector<GroupId>& groups,
+void tell_here(ClusterShard& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
                ToldAll done) {
   struct State {
     std::vector<bool> told;
     std::size_t open = 0;
     ToldAll done;
   };
-  if (groups.empty()) return done({});
+  if (log_ids.empty()) return done({});
   // Read and written at home only; elsewhere it is just carried along.
   auto state =
-      std::make_shared<State>(State{std::vector<bool>(groups.size()), groups.size(), std::move(done)});
-  for (std::size_t i = 0; i < groups.size(); ++i) {
-    home.to_shard(home.shard_of(groups[i]),
-                  [state, i, from = home.number(), group = groups[i], news](ClusterShard& at) {
+      std::make_shared<State>(State{std::vector<bool>(log_ids.size()), log_ids.size(), std::move(done)});
+  for (std::size_t i = 0; i < log_ids.size(); ++i) {
+    home.to_shard(home.shard_of(log_ids[i]),
+                  [state, i, from = home.number(), log_id = log_ids[i], event](ClusterShard& at) {
                     auto back = [&at, state, i, from](bool told) {
                       at.to_shard(from, [state, i, told](ClusterShard&) {
                         state->told[i] = told;
                         if (--state->open == 0) state->done(std::move(state->told));
                       });
                     };
-                    ReplicaHost* host = at.replica(group);
+                    ReplicaHost* host = at.replica(log_id);
                     if (host == nullptr) return back(false);
-                    host->tell(news, std::move(back));
+                    host->tell(event, std::move(back));
                   });
   }
 }

@@ -19,7 +19,7 @@ void run(ClusterShard& home, std::shared_ptr<ParticipantNotice> notice);
 
 // Tells groups that this broker should lead. `done`, on the same shard: which of them have heard it.
 using ToldAll = std::move_only_function<void(std::vector<bool>)>;
-void tell_here(ClusterShard& home, const TransactionNews& news, const std::vector<GroupId>& groups,
+void tell_here(ClusterShard& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
                ToldAll done);
 
 }  // namespace kontiki::broker

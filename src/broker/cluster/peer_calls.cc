@@ -26,25 +26,25 @@ void begin_about_folder(ByteWriter& out, PeerCall call, ClusterNode& broker) {
   out.uuid(broker.folder_age().folder());
 }
 
-Slice answer_of(CallStatus status) {
+Slice status_answer(CallStatus status) {
   ByteWriter out;
   begin(out, static_cast<std::uint8_t>(status));
   return out.take();
 }
 
-void hand_over(ClusterNode& broker, GroupId group, NodeId to) {
+void hand_over(ClusterNode& broker, LogId log_id, NodeId to) {
   ClusterShard& home = broker.shard(0);
-  home.to_shard(home.shard_of(group), [group, to](ClusterShard& at) {
-    ReplicaHost* host = at.replica(group);
-    if (host != nullptr && host->leads()) host->group()->transfer_leader(to);
+  home.to_shard(home.shard_of(log_id), [log_id, to](ClusterShard& at) {
+    ReplicaHost* host = at.replica(log_id);
+    if (host != nullptr && host->leads()) host->replica()->transfer_leader(to);
   });
 }
 
 // Nothing if this broker does not lead the metadata group.
 std::optional<QuorumState> quorum_of(ClusterNode& broker) {
-  const multiraft::Group& group = broker.controller().group();
-  if (!group.is_leader()) return std::nullopt;
-  const raft::Core& core = group.core();
+  const multiraft::Replica& replica = broker.controller().replica();
+  if (!replica.is_leader()) return std::nullopt;
+  const raft::Core& core = replica.core();
   QuorumState state{.leader = broker.options().node_id,
                     .term = core.term(),
                     .committed = core.commit(),
@@ -86,17 +86,18 @@ std::vector<QuorumState::Member> read_members(ByteReader& in) {
 }
 
 bool answer_tell_participants(ClusterNode& broker, ByteReader& in, multiraft::NodeEvents::Reply& reply) {
-  TransactionNews news;
-  if (!read_news(in, news)) return false;
-  std::vector<GroupId> groups(in.count(8));
-  for (GroupId& group : groups) group = GroupId(in.fixed<std::uint64_t>());
+  TransactionEvent event;
+  if (!read_event(in, event)) return false;
+  std::vector<LogId> log_ids(in.count(8));
+  for (LogId& log_id : log_ids) log_id = LogId(in.fixed<std::uint64_t>());
   if (!in.at_end()) return false;
-  tell_here(broker.shard(0), news, groups, [reply = std::move(reply)](const std::vector<bool>& told) mutable {
-    ByteWriter out;
-    begin(out, static_cast<std::uint8_t>(CallStatus::kTaken));
-    for (const bool one : told) out.fixed(static_cast<std::uint8_t>(one));
-    reply(out.take());
-  });
+  tell_here(broker.shard(0), event, log_ids,
+            [reply = std::move(reply)](const std::vector<bool>& told) mutable {
+              ByteWriter out;
+              begin(out, static_cast<std::uint8_t>(CallStatus::kTaken));
+              for (const bool one : told) out.fixed(static_cast<std::uint8_t>(one));
+              reply(out.take());
+            });
   return true;
 }
 
@@ -171,22 +172,22 @@ bool answer_peer_call(ClusterNode& broker, const Slice& request, multiraft::Node
   if (in.fixed<std::uint8_t>() != kPeerCallVersion) return false;
   switch (static_cast<PeerCall>(in.fixed<std::uint8_t>())) {
     case PeerCall::kHandOver: {
-      const GroupId group(in.fixed<std::uint64_t>());
+      const LogId log_id(in.fixed<std::uint64_t>());
       const NodeId to(in.fixed<std::int32_t>());
       if (!in.at_end()) return false;
-      hand_over(broker, group, to);
-      reply(answer_of(CallStatus::kTaken));
+      hand_over(broker, log_id, to);
+      reply(status_answer(CallStatus::kTaken));
       return true;
     }
     case PeerCall::kQuorum: {
       if (!in.at_end()) return false;
       const auto state = quorum_of(broker);
-      reply(state ? encode(*state) : answer_of(CallStatus::kNotLeader));
+      reply(state ? encode(*state) : status_answer(CallStatus::kNotLeader));
       return true;
     }
     case PeerCall::kPresence:
       if (!in.at_end()) return false;
-      reply(answer_of(CallStatus::kTaken));
+      reply(status_answer(CallStatus::kTaken));
       return true;
     case PeerCall::kAskAge: {
       const NodeId node(in.fixed<std::int32_t>());
@@ -203,8 +204,9 @@ bool answer_peer_call(ClusterNode& broker, const Slice& request, multiraft::Node
       const Uuid folder = in.uuid();
       const auto age = in.fixed<std::uint64_t>();
       if (!in.at_end()) return false;
-      broker.folder_age().told(
-          node, folder, age, [reply = std::move(reply)]() mutable { reply(answer_of(CallStatus::kTaken)); });
+      broker.folder_age().told(node, folder, age, [reply = std::move(reply)]() mutable {
+        reply(status_answer(CallStatus::kTaken));
+      });
       return true;
     }
     case PeerCall::kLevel: {
@@ -226,7 +228,7 @@ bool answer_peer_call(ClusterNode& broker, const Slice& request, multiraft::Node
       const auto room = static_cast<multiraft::DiskRoom>(in.fixed<std::uint8_t>());
       if (!in.at_end() || room > multiraft::DiskRoom::kNone) return false;
       broker.disk_watch().told(node, room);
-      reply(answer_of(CallStatus::kTaken));
+      reply(status_answer(CallStatus::kTaken));
       return true;
     }
     case PeerCall::kPropose:
@@ -235,11 +237,11 @@ bool answer_peer_call(ClusterNode& broker, const Slice& request, multiraft::Node
   return false;
 }
 
-void ask_to_hand_over(ClusterNode& broker, NodeId leader, GroupId group, NodeId to) {
-  if (leader == broker.options().node_id) return hand_over(broker, group, to);
+void ask_to_hand_over(ClusterNode& broker, NodeId leader, LogId log_id, NodeId to) {
+  if (leader == broker.options().node_id) return hand_over(broker, log_id, to);
   ByteWriter out;
   begin(out, static_cast<std::uint8_t>(PeerCall::kHandOver));
-  out.fixed(group.value);
+  out.fixed(log_id.value);
   out.fixed(to.value);
   // Whether it worked shows in who leads.
   broker.node().call(leader, out.take(), kPeerCallTimeoutUs, [](const std::optional<Slice>&) {});
@@ -300,17 +302,17 @@ void tell_room(ClusterNode& broker, NodeId node, multiraft::DiskRoom room) {
   broker.node().call(node, out.take(), kPeerCallTimeoutUs, [](const std::optional<Slice>&) {});
 }
 
-void tell_participants(ClusterNode& broker, NodeId leader, const TransactionNews& news,
-                       const std::vector<GroupId>& groups,
+void tell_participants(ClusterNode& broker, NodeId leader, const TransactionEvent& event,
+                       const std::vector<LogId>& log_ids,
                        std::move_only_function<void(std::vector<bool>)> done) {
   ByteWriter out;
   begin(out, static_cast<std::uint8_t>(PeerCall::kTellParticipants));
-  write_news(out, news);
-  out.fixed(static_cast<std::uint32_t>(groups.size()));
-  for (const GroupId group : groups) out.fixed(group.value);
+  write_event(out, event);
+  out.fixed(static_cast<std::uint32_t>(log_ids.size()));
+  for (const LogId log_id : log_ids) out.fixed(log_id.value);
   broker.node().call(
       leader, out.take(), kPeerCallTimeoutUs,
-      [count = groups.size(), done = std::move(done)](const std::optional<Slice>& answer) mutable {
+      [count = log_ids.size(), done = std::move(done)](const std::optional<Slice>& answer) mutable {
         ByteReader in(answer ? answer->bytes() : Bytes{});
         const bool taken = in.fixed<std::uint8_t>() == kPeerCallVersion &&
                            in.fixed<std::uint8_t>() == static_cast<std::uint8_t>(CallStatus::kTaken);

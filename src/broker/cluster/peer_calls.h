@@ -72,7 +72,7 @@ std::optional<QuorumState> decode_quorum(Bytes bytes);
 bool answer_peer_call(ClusterNode& broker, const Slice& request, multiraft::NodeEvents::Reply& reply);
 
 // Asks `leader`, perhaps this broker itself, to hand the group's lead to `to`. Best effort; on shard 0.
-void ask_to_hand_over(ClusterNode& broker, NodeId leader, GroupId group, NodeId to);
+void ask_to_hand_over(ClusterNode& broker, NodeId leader, LogId log_id, NodeId to);
 // `done` on shard 0, with nothing if no leader can be reached. On shard 0.
 void ask_quorum(ClusterNode& broker, std::move_only_function<void(std::optional<QuorumState>)> done);
 // Whether `node` answered within `timeout_us`. On shard 0.
@@ -91,8 +91,8 @@ void tell_room(ClusterNode& broker, NodeId node, multiraft::DiskRoom room);
 
 // Tells groups that `leader` should lead of a transaction. `done` on shard 0: which of them have heard it, as
 // far as is known; perhaps none are named. On shard 0.
-void tell_participants(ClusterNode& broker, NodeId leader, const TransactionNews& news,
-                       const std::vector<GroupId>& groups,
+void tell_participants(ClusterNode& broker, NodeId leader, const TransactionEvent& event,
+                       const std::vector<LogId>& log_ids,
                        std::move_only_function<void(std::vector<bool>)> done);
 
 // `done` on shard 0: the level that `node` knows; 0 if it does not answer. On shard 0.

@@ -29,8 +29,8 @@ void PreferredLeaders::round_later() {
 
 void PreferredLeaders::look(std::optional<NodeId> preferred) {
   const bool is_idle = left_.empty();
-  for (const GroupId group : shard_.leads())
-    if (!preferred || preferred_of(group) == preferred) left_.push_back(group);
+  for (const LogId log_id : shard_.leads())
+    if (!preferred || preferred_of(log_id) == preferred) left_.push_back(log_id);
   if (is_idle && !left_.empty()) turn();
 }
 
@@ -41,31 +41,31 @@ void PreferredLeaders::turn() {
 }
 
 // None while the members change, which comes first.
-std::optional<NodeId> PreferredLeaders::preferred_of(GroupId group) const {
-  const auto ref = shard_.cluster().partition(group);
+std::optional<NodeId> PreferredLeaders::preferred_of(LogId log_id) const {
+  const auto ref = shard_.cluster().partition(log_id);
   if (!ref || ref->info().reassignment) return std::nullopt;
   return ref->info().replicas.front();
 }
 
-bool PreferredLeaders::offer(GroupId group) {
-  ReplicaHost* host = shard_.replica(group);
-  const auto preferred = preferred_of(group);
+bool PreferredLeaders::offer(LogId log_id) {
+  ReplicaHost* host = shard_.replica(log_id);
+  const auto preferred = preferred_of(log_id);
   if (host == nullptr || !host->leads() || !preferred) return false;
   if (*preferred == shard_.self() || quiet_.contains(*preferred) ||
-      !view_of(shard_).keeps_up(group, *preferred))
+      !view_of(shard_).keeps_up(log_id, *preferred))
     return false;
-  if (is_held_back(group)) return false;
-  host->group()->transfer_leader(*preferred);
+  if (is_held_back(log_id)) return false;
+  host->replica()->transfer_leader(*preferred);
   return true;
 }
 
-bool PreferredLeaders::is_held_back(GroupId group) {
-  const PartitionHost* partition = shard_.host(group);
+bool PreferredLeaders::is_held_back(LogId log_id) {
+  const PartitionHost* partition = shard_.host(log_id);
   const std::int64_t lock_ms = partition == nullptr ? 0 : partition->share_lock_ms();
-  const bool has_waited = held_back_.erase(group) != 0;
+  const bool has_waited = held_back_.erase(log_id) != 0;
   if (lock_ms == 0 || has_waited) return false;
-  held_back_.insert(group);
-  shard_.deadlines().after(lock_ms * 1000, [this, group] { offer(group); });
+  held_back_.insert(log_id);
+  shard_.deadlines().after(lock_ms * 1000, [this, log_id] { offer(log_id); });
   return true;
 }
 

@@ -37,15 +37,15 @@ class PreferredLeaders {
   void round_later();
   void look(std::optional<NodeId> preferred);  // none: at all leads
   void turn();
-  bool offer(GroupId group);
-  bool is_held_back(GroupId group);
-  std::optional<NodeId> preferred_of(GroupId group) const;
+  bool offer(LogId log_id);
+  bool is_held_back(LogId log_id);
+  std::optional<NodeId> preferred_of(LogId log_id) const;
 
   ClusterShard& shard_;
-  std::vector<GroupId> left_;  // to be looked at; while there are any, a turn will come
+  std::vector<LogId> left_;  // to be looked at; while there are any, a turn will come
   // Those with locked records, whose holders would lose what they have to say of them: they wait once, for as
   // long as a lock lasts.
-  std::set<GroupId> held_back_;
+  std::set<LogId> held_back_;
   std::map<NodeId, Deadlines::Id> quiet_;  // those that came or went: when they will have come to rest
 };
 

@@ -25,35 +25,35 @@ void Reassigner::wake() {
 }
 
 void Reassigner::turn() {
-  const auto& wished = shard_.cluster().reassigning();
-  std::erase_if(changes_, [&](const auto& change) { return !wished.contains(change.first); });
-  const std::vector<GroupId> groups(wished.begin(), wished.end());
-  for (const GroupId group : groups)
-    if (shard_.shard_of(group) == shard_.number()) drive(group);
+  const auto& target = shard_.cluster().reassigning();
+  std::erase_if(changes_, [&](const auto& change) { return !target.contains(change.first); });
+  const std::vector<LogId> log_ids(target.begin(), target.end());
+  for (const LogId log_id : log_ids)
+    if (shard_.shard_of(log_id) == shard_.number()) drive(log_id);
 }
 
-void Reassigner::drive(GroupId group) {
-  ReplicaHost* host = shard_.replica(group);
-  const auto ref = shard_.cluster().partition(group);
+void Reassigner::drive(LogId log_id) {
+  ReplicaHost* host = shard_.replica(log_id);
+  const auto ref = shard_.cluster().partition(log_id);
   if (host == nullptr || !host->leads() || !ref || !ref->info().reassignment) return;
   const std::uint64_t number = ref->info().reassignments;
-  Change& change = changes_[group];
-  const auto state = change.members.drive(*host->group(), number, ref->info().target());
+  Change& change = changes_[log_id];
+  const auto state = change.members.drive(*host->replica(), number, ref->info().target());
   if (state == multiraft::MemberChange::State::kDone && !change.reporting)
-    report(group, number, host->group()->term());
+    report(log_id, number, host->replica()->term());
 }
 
-void Reassigner::report(GroupId group, std::uint64_t number, Term term) {
-  const auto ref = shard_.cluster().partition(group);
+void Reassigner::report(LogId log_id, std::uint64_t number, Term term) {
+  const auto ref = shard_.cluster().partition(log_id);
   std::vector<std::int32_t> replicas;
   for (const NodeId node : ref->info().target()) replicas.push_back(node.value);
   log(LogLevel::kInfo, "Partition {}-{} is on nodes {} now.", ref->topic->name, ref->partition,
       fmt::join(replicas, ", "));
-  changes_[group].reporting = true;
+  changes_[log_id].reporting = true;
   shard_.submit(metadata::FinishReassignment{ref->topic->id, ref->partition, number, term}, kReportTimeoutUs,
-                [this, group](const SubmitResult&) {
+                [this, log_id](const SubmitResult&) {
                   // Refused: another wish came. Not answered: the next turn reports again.
-                  if (const auto at = changes_.find(group); at != changes_.end())
+                  if (const auto at = changes_.find(log_id); at != changes_.end())
                     at->second.reporting = false;
                 });
 }

@@ -32,11 +32,11 @@ class Reassigner {
   };
 
   void turn();
-  void drive(GroupId group);
-  void report(GroupId group, std::uint64_t number, Term term);
+  void drive(LogId log_id);
+  void report(LogId log_id, std::uint64_t number, Term term);
 
   ClusterShard& shard_;
-  std::unordered_map<GroupId, Change> changes_;  // Bound: the partitions that are being reassigned
+  std::unordered_map<LogId, Change> changes_;  // Bound: the partitions that are being reassigned
   bool armed_ = false;
 };
 

@@ -30,12 +30,12 @@ struct Gathered {
 
 void describe(PartitionHost& host, const std::string& group, ShareOffset answer,
               std::move_only_function<void(ShareOffset)> done) {
-  host.group()->confirm_lead([&host, group, answer, done = std::move(done)](bool leads) mutable {
+  host.replica()->confirm_lead([&host, group, answer, done = std::move(done)](bool leads) mutable {
     answer.error = leads ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
     if (const auto progress = leads ? host.share_progress(group) : std::nullopt) {
       answer.start = progress->start;
       answer.lag = progress->lag;
-      answer.leader_epoch = leader_epoch_of(host.group()->term());
+      answer.leader_epoch = leader_epoch_of(host.replica()->term());
     }
     done(answer);
   });
@@ -67,7 +67,7 @@ void serve_one(ClusterShard& at, const ShareOffsetsCall& call, const ShareOffset
 // Those of the shard in which the group has begun.
 std::vector<ShareOffsetsCall::Partition> begun_on(ClusterShard& at, const std::string& group) {
   std::vector<ShareOffsetsCall::Partition> begun;
-  for (const GroupId id : at.leads()) {
+  for (const LogId id : at.leads()) {
     const PartitionHost* host = at.host(id);
     if (host != nullptr && host->partition().share_groups().find(group) != nullptr)
       begun.push_back({.partition = id});
@@ -159,7 +159,7 @@ bool read(ByteReader& in, ShareOffsetsCall& call) {
   call.group = in.text();
   call.partitions.resize(in.count(8 + 8));
   for (auto& [partition, start] : call.partitions) {
-    partition = GroupId(in.fixed<std::uint64_t>());
+    partition = LogId(in.fixed<std::uint64_t>());
     start = Offset(in.fixed<std::int64_t>());
   }
   return in.ok();
@@ -179,7 +179,7 @@ void write(ByteWriter& out, const std::vector<ShareOffset>& offsets) {
 bool read(ByteReader& in, std::vector<ShareOffset>& offsets) {
   offsets.resize(in.count(8 + 2 + 8 + 8 + 4));
   for (ShareOffset& one : offsets) {
-    one.partition = GroupId(in.fixed<std::uint64_t>());
+    one.partition = LogId(in.fixed<std::uint64_t>());
     one.error = static_cast<ErrorCode>(in.fixed<std::int16_t>());
     one.start = Offset(in.fixed<std::int64_t>());
     one.lag = in.fixed<std::int64_t>();

@@ -16,7 +16,7 @@ namespace kontiki::broker {
 class ClusterShard;
 
 struct ShareOffset {
-  GroupId partition = {};
+  LogId partition = {};
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Offset start = kNoOffset;  // kNoOffset: the group has not begun there
   std::int64_t lag = -1;
@@ -31,7 +31,7 @@ struct ShareOffsetsCall {
     kForget = 3,  // the group has never read there
   };
   struct Partition {
-    GroupId partition;
+    LogId partition;
     Offset start = kNoOffset;
     friend bool operator==(const Partition&, const Partition&) = default;
   };

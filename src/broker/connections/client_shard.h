@@ -2,8 +2,8 @@
 #pragma once
 
 #include "broker/api/request_shard.h"
+#include "broker/connections/connection_quota.h"
 #include "broker/connections/connections.h"
-#include "broker/connections/door.h"
 
 #include <cstddef>
 #include <utility>
@@ -13,17 +13,17 @@ namespace kontiki::broker {
 class ClientShard : public RequestShard {
  public:
   Connections& connections() { return connections_; }
-  Door& door() { return door_; }  // the broker's, on shard 0 only
+  ConnectionQuota& quota() { return quota_; }  // the broker's, on shard 0 only
   AnswerBudget& answer_budget() final { return connections_; }
-  void enter_lane(env::Task task) final { connections_.lane().enter(std::move(task)); }
+  void enqueue(env::Task task) final { connections_.request_queue().enter(std::move(task)); }
 
  protected:
-  ClientShard(ClusterNode& broker, Door& door, std::size_t number)
-      : RequestShard(broker, number), door_(door), connections_(*this) {}
+  ClientShard(ClusterNode& broker, ConnectionQuota& quota, std::size_t number)
+      : RequestShard(broker, number), quota_(quota), connections_(*this) {}
   ~ClientShard() = default;
 
  private:
-  Door& door_;
+  ConnectionQuota& quota_;
   Connections connections_;  // opened once the metadata has caught up
 };
 

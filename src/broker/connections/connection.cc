@@ -5,7 +5,7 @@
 #include "broker/api/dispatch.h"
 #include "broker/api/request.h"
 #include "broker/connections/client_shard.h"
-#include "broker/connections/door.h"
+#include "broker/connections/connection_quota.h"
 #include "kafka/frame.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/produce_outline.h"
@@ -44,7 +44,7 @@ std::size_t memory_per_byte(kafka::ApiKey key) {
 }
 
 // Those that clients send all the time, and that cost little, or what they cost is bounded elsewhere.
-bool skips_the_lane(kafka::ApiKey key) {
+bool skips_the_queue(kafka::ApiKey key) {
   using enum kafka::ApiKey;
   switch (key) {
     case kProduce:
@@ -65,11 +65,11 @@ bool skips_the_lane(kafka::ApiKey key) {
 }  // namespace
 
 Connection::Connection(ClientShard& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
-                       Visitor visitor, std::optional<Incoming> incoming)
+                       ClientIdentity client, std::optional<Incoming> incoming)
     : shard_(shard),
       id_(id),
       remote_(connection->remote()),
-      visitor_(std::move(visitor)),
+      client_(std::move(client)),
       has_moved_(incoming.has_value()),
       connection_(std::move(connection)),
       incoming_(incoming) {
@@ -83,7 +83,7 @@ void Connection::start() {
   connection_->acknowledge_at_once();
   active_us_ = shard_.clock().monotonic_us();
   // Who has moved has produced, and so had logged in.
-  if (shard_.options().must_log_in(visitor_.listener) && !has_moved_)
+  if (shard_.options().must_log_in(client_.listener) && !has_moved_)
     authenticator_ =
         std::make_unique<Authenticator>([this](std::string_view user) { return shard_.credentials_of(user); },
                                         shard_.connections().passwords(), shard_.cluster().level(),
@@ -101,7 +101,7 @@ void Connection::close(std::string_view why) {
   shard_.deadlines().cancel(idle_);
   // Before anything is released: that may wake the next who waits for memory, and it must not be us.
   auto dead = std::exchange(connection_, nullptr);
-  if (const std::size_t charge = std::exchange(lane_charge_, 0); charge > 0)
+  if (const std::size_t charge = std::exchange(queued_charge_, 0); charge > 0)
     shard_.connections().release(charge);
   if (incoming_ && std::exchange(incoming_->is_reserved, false))
     shard_.connections().release(incoming_->charge);
@@ -117,7 +117,8 @@ void Connection::close(std::string_view why) {
 // ---- reading --------------------------------------------------------------------------------------------
 
 bool Connection::may_read() const {
-  return connection_ != nullptr && !reading_ && !starved_ && !congested_ && lane_charge_ == 0 && has_place();
+  return connection_ != nullptr && !reading_ && !starved_ && !congested_ && queued_charge_ == 0 &&
+         has_place();
 }
 
 // Batches that come while a slow disk flushes share its next flush, so more of them may wait.
@@ -249,22 +250,22 @@ void Connection::rest_read(const Slice& rest) {
     shard_.connections().release(incoming.charge);
     return close(fmt::format("a request header that does not parse ({})", kafka::to_string(header.error())));
   }
-  const bool waits = !skips_the_lane(header->api_key) && !shard_.connections().lane().is_free();
-  // The lane has no room while clients do not take their answers, and throws them out: that may be us.
+  const bool waits = !skips_the_queue(header->api_key) && !shard_.connections().request_queue().is_free();
+  // The request queue has no room while clients do not take their answers, and throws them out: that may be us.
   if (connection_ == nullptr) return shard_.connections().release(incoming.charge);
-  if (waits) return enter_lane({*header, body, rest.size(), incoming.charge});
+  if (waits) return enqueue({*header, body, rest.size(), incoming.charge});
   serve({*header, body, rest.size(), incoming.charge});
   read_next();
 }
 
 // ---- serving --------------------------------------------------------------------------------------------
 
-void Connection::enter_lane(Request request) {
-  lane_charge_ = request.charge;
-  shard_.connections().lane().wait([weak = weak_from_this(), request = std::move(request)] {
+void Connection::enqueue(Request request) {
+  queued_charge_ = request.charge;
+  shard_.connections().request_queue().wait([weak = weak_from_this(), request = std::move(request)] {
     const auto self = weak.lock();
     if (self == nullptr || self->connection_ == nullptr) return;
-    self->lane_charge_ = 0;
+    self->queued_charge_ = 0;
     self->serve(request);
     self->read_next();
   });
@@ -292,8 +293,8 @@ void Connection::serve(const Request& request) {
                                work_shard, companion_, caller_};
   const auto done = find_handler(header.api_key)(context, request.body, Reply(weak_from_this(), place));
   count_work(header.api_key, work_shard);
-  if (!skips_the_lane(header.api_key))
-    shard_.connections().lane().worked(shard_.clock().monotonic_us() - since_us);
+  if (!skips_the_queue(header.api_key))
+    shard_.connections().request_queue().worked(shard_.clock().monotonic_us() - since_us);
   if (!done)
     close(
         fmt::format("{} version {}: {}", kafka::to_string(header.api_key), header.api_version, done.error()));
@@ -320,7 +321,7 @@ bool Connection::should_move(const Incoming& incoming) const {
 void Connection::move_to_work(const Incoming& incoming) {
   shard_.deadlines().cancel(idle_);
   auto left = std::exchange(connection_, nullptr);
-  shard_.connections().hand_over(id_, *left, visitor_, incoming, work_shard_);
+  shard_.connections().hand_over(id_, *left, client_, incoming, work_shard_);
   // The network's object is in the middle of a call to us.
   shard_.executor().post([left = std::move(left)] {});
 }

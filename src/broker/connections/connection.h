@@ -1,6 +1,6 @@
 // Connection: one Kafka client's connection: frames in, answers out in the order of the requests. It reads no
 // further while too many of its requests are in service, while the shard's budget for requests is used up,
-// while a request of its own waits in the lane, or while the client does not take its answers. Whatever is
+// while a request of its own waits in the request queue, or while the client does not take its answers. Whatever is
 // too large or does not parse ends this connection and no other, with one line in the log.
 //
 // A client that produces one request at a time, all of them to partitions of one other shard, is handed over
@@ -48,7 +48,7 @@ struct Incoming {
 };
 
 // How a client comes, and who it is.
-struct Visitor {
+struct ClientIdentity {
   metadata::Listener listener = metadata::Listener::kMain;
   std::string user = {};  // empty until it has logged in, if it has to
 };
@@ -57,7 +57,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
  public:
   // `incoming` is the request whose start was read on another shard, if it comes from there.
   Connection(ClientShard& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
-             Visitor visitor, std::optional<Incoming> incoming = std::nullopt);
+             ClientIdentity client, std::optional<Incoming> incoming = std::nullopt);
   ~Connection() override;
 
   void start();
@@ -74,7 +74,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void close(std::string_view why) override;
   bool owes() const override { return owed_ > 0; }
   bool holds_answers() const override;
-  metadata::Listener listener() const override { return visitor_.listener; }
+  metadata::Listener listener() const override { return client_.listener; }
 
  private:
   struct InService {
@@ -111,7 +111,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::uint64_t begin_service(kafka::ApiKey key, std::size_t charge);  // returns the place of the answer
   // What is wrong with a request that claims to be this; empty if nothing is.
   std::string why_refused(const Incoming& incoming) const;
-  void enter_lane(Request request);
+  void enqueue(Request request);
   void serve(const Request& request);
   // Whether the client waits for nothing, and has taken every answer.
   bool is_quiet() const;
@@ -128,7 +128,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   ClientShard& shard_;
   const std::uint64_t id_;
   const std::string remote_;
-  Visitor visitor_;
+  ClientIdentity client_;
   CallerRef caller_;      // null if it may do everything
   const bool has_moved_;  // to here, or to another shard that had no room for it, and back
   std::unique_ptr<env::Connection> connection_;  // null once closed
@@ -145,15 +145,15 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::unique_ptr<kafka::ProduceOutline> outline_;  // of incoming_, if that is too large
   std::int64_t reserved_us_ = 0;  // when memory was taken for it; meaningful while it is reserved
   bool started_ = false;
-  bool reading_ = false;          // a read is under way
-  bool starved_ = false;          // waits for budget
-  bool congested_ = false;        // waits for the client to take its answers
-  std::size_t lane_charge_ = 0;   // of the request that waits in the lane; 0: none does
-  std::size_t held_bytes_ = 0;    // of answers behind one that is not ready
-  std::size_t owed_ = 0;          // as the shard has counted it
-  bool watching_ = false;         // told when the client takes some of its answers
-  std::int64_t progress_us_ = 0;  // when it last did; meaningful while watching_ is set
-  std::int64_t active_us_ = 0;    // when a whole request was last read, or an answer sent
+  bool reading_ = false;           // a read is under way
+  bool starved_ = false;           // waits for budget
+  bool congested_ = false;         // waits for the client to take its answers
+  std::size_t queued_charge_ = 0;  // of the request that waits in the request queue; 0: none does
+  std::size_t held_bytes_ = 0;     // of answers behind one that is not ready
+  std::size_t owed_ = 0;           // as the shard has counted it
+  bool watching_ = false;          // told when the client takes some of its answers
+  std::int64_t progress_us_ = 0;   // when it last did; meaningful while watching_ is set
+  std::int64_t active_us_ = 0;     // when a whole request was last read, or an answer sent
   Deadlines::Id idle_ = Deadlines::Id::kNone;
 
   std::size_t work_shard_ = 0;     // where the last request to produce or fetch was carried out

@@ -36,7 +36,7 @@ void Connection::start_login(const Slice& size) {
 void Connection::login_read(const Slice& frame) {
   shard_.metrics().bytes_in += kafka::kFrameSizeBytes + frame.size();
   reading_ = true;  // until it is answered
-  shard_.connections().login_lane().enter([weak = weak_from_this(), frame] {
+  shard_.connections().login_queue().enter([weak = weak_from_this(), frame] {
     const auto self = weak.lock();
     if (self != nullptr && self->connection_ != nullptr) self->answer_login(frame);
   });
@@ -46,7 +46,7 @@ void Connection::answer_login(const Slice& frame) {
   auto answer = authenticator_->take(frame);
   if (!answer.refusal.empty()) return refuse_login(std::move(answer.frame), answer.refusal);
   if (authenticator_->is_done()) {
-    visitor_.user = authenticator_->user();
+    client_.user = authenticator_->user();
     know_user();
     authenticator_.reset();
     active_us_ = shard_.clock().monotonic_us();
@@ -63,8 +63,8 @@ void Connection::answer_login(const Slice& frame) {
 }
 
 void Connection::know_user() {
-  if (!shard_.options().acls || visitor_.user.empty() || shard_.given_users().contains(visitor_.user)) return;
-  caller_ = std::make_shared<const Caller>(shard_, visitor_.user, plain_host(host_of(remote_)));
+  if (!shard_.options().acls || client_.user.empty() || shard_.given_users().contains(client_.user)) return;
+  caller_ = std::make_shared<const Caller>(shard_, client_.user, plain_host(host_of(remote_)));
 }
 
 // Late, so that guessing takes its time.

@@ -5,7 +5,7 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/connections/client_shard.h"
 #include "broker/connections/connection.h"
-#include "broker/connections/door.h"
+#include "broker/connections/connection_quota.h"
 #include "broker/shard/remote_host.h"
 
 #include <algorithm>
@@ -34,8 +34,8 @@ Connections::Connections(ClientShard& shard)
           std::max<std::size_t>(1, shard.options().limits.request_bytes_max / shard.shard_count())),
       answer_bytes_max_(
           std::max<std::size_t>(1, shard.options().limits.answer_bytes_max / shard.shard_count())),
-      lane_(shard.clock(), shard.deadlines(), [this] { return has_room(); }),
-      login_lane_(shard.clock(), shard.deadlines(), [] { return true; }) {}
+      request_queue_(shard.clock(), shard.deadlines(), [this] { return has_room(); }),
+      login_queue_(shard.clock(), shard.deadlines(), [] { return true; }) {}
 
 Connections::~Connections() = default;
 
@@ -45,24 +45,24 @@ void Connections::accept(std::unique_ptr<env::Connection> connection, metadata::
   if (closed_) return;
   const std::uint64_t id = next_id_++;
   std::string host = host_of(connection->remote());
-  at_the_door_.emplace(id, Newcomer{std::move(connection), listener});
+  awaiting_quota_.emplace(id, Newcomer{std::move(connection), listener});
   shard_.to_shard(0, [home = shard_.number(), id, host = std::move(host)](ClientShard& at) {
-    const bool may_enter = at.door().enter(host);
+    const bool may_enter = at.quota().enter(host);
     at.to_shard(home,
                 [id, host, may_enter](ClientShard& back) { back.connections().let_in(id, host, may_enter); });
   });
 }
 
 void Connections::let_in(std::uint64_t id, const std::string& host, bool may_enter) {
-  auto waiting = at_the_door_.extract(id);
+  auto waiting = awaiting_quota_.extract(id);
   if (!may_enter) {
     ++shard_.metrics().connections_refused;
     return;  // and that closes it
   }
-  if (waiting.empty()) return leave_door(host);
+  if (waiting.empty()) return release_quota(host);
   ++shard_.metrics().connections_accepted;
   auto& [stream, listener] = waiting.mapped();
-  add(id, std::make_shared<Connection>(shard_, id, std::move(stream), Visitor{listener}));
+  add(id, std::make_shared<Connection>(shard_, id, std::move(stream), ClientIdentity{listener}));
 }
 
 void Connections::add(std::uint64_t id, const std::shared_ptr<Connection>& connection) {
@@ -78,7 +78,7 @@ void Connections::open() {
 
 void Connections::close_all() {
   closed_ = true;
-  at_the_door_.clear();
+  awaiting_quota_.clear();
   const auto all = connections_;
   for (const auto& [id, connection] : all) connection->close({});
 }
@@ -87,35 +87,35 @@ void Connections::forget(std::uint64_t connection) {
   const auto gone = connections_.extract(connection);
   if (gone.empty()) return;
   guests_.erase(connection);
-  leave_door(host_of(gone.mapped()->remote()));
+  release_quota(host_of(gone.mapped()->remote()));
 }
 
-void Connections::leave_door(const std::string& host) {
-  shard_.to_shard(0, [host](ClientShard& at) { at.door().leave(host); });
+void Connections::release_quota(const std::string& host) {
+  shard_.to_shard(0, [host](ClientShard& at) { at.quota().leave(host); });
 }
 
-void Connections::hand_over(std::uint64_t connection, env::Connection& stream, const Visitor& visitor,
+void Connections::hand_over(std::uint64_t connection, env::Connection& stream, const ClientIdentity& client,
                             const Incoming& incoming, std::size_t to) {
   connections_.erase(connection);
-  send(stream, visitor, incoming, to, shard_.number());
+  send(stream, client, incoming, to, shard_.number());
 }
 
-void Connections::send(env::Connection& stream, const Visitor& visitor, const Incoming& incoming,
+void Connections::send(env::Connection& stream, const ClientIdentity& client, const Incoming& incoming,
                        std::size_t to, std::size_t home) {
   auto moved = stream.move_to(shard_.broker().shard(to).executor());
-  shard_.to_shard(to, [moved = std::move(moved), visitor, incoming, home](ClientShard& at) mutable {
-    at.connections().take_over(std::move(moved), visitor, incoming, home);
+  shard_.to_shard(to, [moved = std::move(moved), client, incoming, home](ClientShard& at) mutable {
+    at.connections().take_over(std::move(moved), client, incoming, home);
   });
 }
 
-void Connections::take_over(std::unique_ptr<env::Connection> stream, const Visitor& visitor,
+void Connections::take_over(std::unique_ptr<env::Connection> stream, const ClientIdentity& client,
                             const Incoming& incoming, std::size_t home) {
-  if (closed_) return leave_door(host_of(stream->remote()));
+  if (closed_) return release_quota(host_of(stream->remote()));
   const bool is_guest = home != shard_.number();
-  if (is_guest && guests_.size() >= kGuestsMax) return send(*stream, visitor, incoming, home, home);
+  if (is_guest && guests_.size() >= kGuestsMax) return send(*stream, client, incoming, home, home);
   const std::uint64_t id = next_id_++;
   if (is_guest) guests_.insert(id);
-  add(id, std::make_shared<Connection>(shard_, id, std::move(stream), visitor, incoming));
+  add(id, std::make_shared<Connection>(shard_, id, std::move(stream), client, incoming));
 }
 
 void Connections::count(Metrics& into) const {

@@ -1,13 +1,13 @@
 // Connections: the Kafka clients of one shard, and the memory that their requests and answers take. Owned by
 // the ShardBroker, used on its shard.
 //
-// Bounded: a connection is read from only after the broker's Door has let it in; requests are read only while
+// Bounded: a connection is read from only after the broker's ConnectionQuota has let it in; requests are read only while
 // the shard's budget for them lasts; fetches read records, and large answers are made, only while its budget
 // for answers lasts. Who holds that up by not taking answers is thrown out.
 #pragma once
 
 #include "broker/api/answer_budget.h"
-#include "broker/connections/lane.h"
+#include "broker/connections/request_queue.h"
 #include "broker/shard/metrics.h"
 #include "env/network.h"
 #include "metadata/types.h"
@@ -26,7 +26,7 @@ namespace kontiki::broker {
 class Connection;
 class ClientShard;
 struct Incoming;
-struct Visitor;
+struct ClientIdentity;
 
 class Connections final : public AnswerBudget {
  public:
@@ -41,8 +41,8 @@ class Connections final : public AnswerBudget {
   // The connection has closed.
   void forget(std::uint64_t connection);
   // The connection goes on as one of shard `to`, with the request whose start was read, or as a new one of
-  // this shard, if that has enough from others. It stays inside the Door.
-  void hand_over(std::uint64_t connection, env::Connection& stream, const Visitor& visitor,
+  // this shard, if that has enough from others. It stays inside the ConnectionQuota.
+  void hand_over(std::uint64_t connection, env::Connection& stream, const ClientIdentity& client,
                  const Incoming& incoming, std::size_t to);
 
   // Takes `bytes` of the budget for requests. If it is used up, false, and `connection` is told
@@ -63,9 +63,9 @@ class Connections final : public AnswerBudget {
   bool has_room() override;
   void give_back(std::size_t bytes) override { granted_bytes_ -= bytes; }
   void await_grant(std::uint64_t fetch) override;
-  Lane& lane() { return lane_; }
+  RequestQueue& request_queue() { return request_queue_; }
   // For those who log in: passwords are expensive to check, and anybody may send some.
-  Lane& login_lane() { return login_lane_; }
+  RequestQueue& login_queue() { return login_queue_; }
   sasl::Passwords& passwords() { return passwords_; }
 
   void count(Metrics& into) const;
@@ -74,12 +74,12 @@ class Connections final : public AnswerBudget {
   using Waiting = std::deque<std::weak_ptr<Connection>>;
 
   void let_in(std::uint64_t id, const std::string& host, bool may_enter);
-  void send(env::Connection& stream, const Visitor& visitor, const Incoming& incoming, std::size_t to,
+  void send(env::Connection& stream, const ClientIdentity& client, const Incoming& incoming, std::size_t to,
             std::size_t home);
-  void take_over(std::unique_ptr<env::Connection> stream, const Visitor& visitor, const Incoming& incoming,
-                 std::size_t home);
+  void take_over(std::unique_ptr<env::Connection> stream, const ClientIdentity& client,
+                 const Incoming& incoming, std::size_t home);
   void add(std::uint64_t id, const std::shared_ptr<Connection>& connection);
-  void leave_door(const std::string& host);
+  void release_quota(const std::string& host);
   std::size_t request_bytes() const { return small_bytes_ + large_bytes_; }
   void wake(Waiting& waiting);
   std::size_t answer_room() const;
@@ -100,7 +100,7 @@ class Connections final : public AnswerBudget {
     std::unique_ptr<env::Connection> stream;
     metadata::Listener listener;
   };
-  std::unordered_map<std::uint64_t, Newcomer> at_the_door_;                     // shard 0 was asked
+  std::unordered_map<std::uint64_t, Newcomer> awaiting_quota_;                  // shard 0 was asked
   std::unordered_map<std::uint64_t, std::shared_ptr<Connection>> connections_;  // were let in
   std::unordered_set<std::uint64_t> guests_;  // of them: came from another shard, since their work is here
   Waiting small_waiting_;        // for budget, with small requests; bounded by the number of connections
@@ -117,8 +117,8 @@ class Connections final : public AnswerBudget {
   bool is_turn_of_newest_ = false;            // of these
   std::deque<std::uint64_t> fetches_behind_;  // whose clients have yet to take earlier answers
   bool will_serve_fetches_ = false;
-  Lane lane_;
-  Lane login_lane_;
+  RequestQueue request_queue_;
+  RequestQueue login_queue_;
   sasl::Passwords passwords_;
 };
 

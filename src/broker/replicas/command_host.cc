@@ -19,8 +19,8 @@ CommandHost::~CommandHost() {
 
 void CommandHost::set_settings(const metadata::TopicSettings&) {
   const std::size_t bytes = shard_.options().state_log_bytes;
-  group_->set_segment_bytes(bytes / 4);
-  group_->set_retention({.bytes = static_cast<std::int64_t>(bytes), .time_ms = -1});
+  replica_->set_segment_bytes(bytes / 4);
+  replica_->set_retention({.bytes = static_cast<std::int64_t>(bytes), .time_ms = -1});
 }
 
 std::int64_t CommandHost::steady_ms() const {
@@ -41,7 +41,7 @@ void CommandHost::give_up() {
 void CommandHost::gone(kafka::ErrorCode) {
   give_up();
   answer();
-  group_ = nullptr;
+  replica_ = nullptr;
 }
 
 void CommandHost::role_changed(const raft::RoleChange& change) {
@@ -77,10 +77,10 @@ void CommandHost::propose() {
   for (Slice& command : take_proposals()) proposals_.push_back(std::move(command));
   while (!proposals_.empty()) {
     // Lost the lead, perhaps to win another term already: we are about to be told, and drop them then.
-    if (!leads() || led_term_ != group_->term()) return;
+    if (!leads() || led_term_ != replica_->term()) return;
     const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = proposals_.front()};
     // Refused for want of room, or while the lead is being handed over, which may fail: not lost yet.
-    if (!group_->propose({&proposal, 1})) return propose_again();
+    if (!replica_->propose({&proposal, 1})) return propose_again();
     proposals_.pop_front();
   }
 }

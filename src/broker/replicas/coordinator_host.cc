@@ -22,7 +22,7 @@ bool is_final(const decltype(group::Answer::body)& body) {
 
 }  // namespace
 
-CoordinatorHost::CoordinatorHost(ReplicaShard& shard, GroupId id, TopicPartition name,
+CoordinatorHost::CoordinatorHost(ReplicaShard& shard, LogId id, TopicPartition name,
                                  const group::Config& config, Prng prng)
     : CommandHost(shard, id, std::move(name)),
       topics_(shard.cluster()),
@@ -66,18 +66,18 @@ void CoordinatorHost::carry_out(group::RequestToken token, const DeleteGroupAsk&
   coordinator_.delete_group(token, request.group, tell_time());
 }
 
-void CoordinatorHost::tell(const TransactionNews& news, ToldDone done) {
+void CoordinatorHost::tell(const TransactionEvent& event, ToldDone done) {
   coordinator_.tell(open([done = std::move(done)](Body body) mutable {
                       done(std::get<group::ErrorAnswer>(body).error == group::Error::kNone);
                     }),
-                    news);
+                    event);
   pump();
 }
 
 void CoordinatorHost::confirm(std::vector<std::string> groups,
                               std::move_only_function<void(group::Error)> done) {
   if (!leads()) return done(group::Error::kNotCoordinator);
-  group_->confirm_lead([this, groups = std::move(groups), done = std::move(done)](bool leads) mutable {
+  replica_->confirm_lead([this, groups = std::move(groups), done = std::move(done)](bool leads) mutable {
     if (!leads) return done(group::Error::kNotCoordinator);
     if (!coordinator_.is_serving()) return done(group::Error::kCoordinatorLoadInProgress);
     const group::RequestToken token =
@@ -97,7 +97,7 @@ void CoordinatorHost::answer() {
       waiting.mapped()(std::move(answer.body));
       continue;
     }
-    group_->confirm_lead(
+    replica_->confirm_lead(
         [body = std::move(answer.body), done = std::move(waiting.mapped())](bool leads) mutable {
           const auto disown = [](auto& refusal) {
             refusal = {};

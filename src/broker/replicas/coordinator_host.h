@@ -58,8 +58,7 @@ struct AnswerTo<DeleteGroupAsk> : std::type_identity<group::ErrorAnswer> {};
 class CoordinatorHost final : public CommandHost {
  public:
   using Error = group::Error;
-  CoordinatorHost(ReplicaShard& shard, GroupId id, TopicPartition name, const group::Config& config,
-                  Prng prng);
+  CoordinatorHost(ReplicaShard& shard, LogId id, TopicPartition name, const group::Config& config, Prng prng);
 
   // Answered once, perhaps before this returns, also when the lead is lost.
   template <class Request>
@@ -91,7 +90,7 @@ class CoordinatorHost final : public CommandHost {
   bool serves() const override { return leads() && coordinator_.is_serving(); }
 
   // ReplicaHost
-  void tell(const TransactionNews& news, ToldDone done) override;
+  void tell(const TransactionEvent& event, ToldDone done) override;
 
   // multiraft::StateMachine
   void apply(std::span<const Entry> entries) override;

@@ -1,7 +1,7 @@
 // Missing: what a read from a partition would give next, and only the device has. See PartitionHost::load.
 #pragma once
 
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 namespace kontiki::broker {
 

@@ -13,8 +13,8 @@
 namespace kontiki::broker {
 
 struct ParticipantNotice {
-  TransactionNews news;
-  std::set<GroupId> participants;   // that have yet to learn of it; those of deleted topics do not count
+  TransactionEvent event;
+  std::set<LogId> participants;     // that have yet to learn of it; those of deleted topics do not count
   std::int64_t until_us = 0;        // monotonic
   std::function<bool()> is_wanted;  // false: it ends, and `done` is not called
   std::move_only_function<void(bool all)> done;

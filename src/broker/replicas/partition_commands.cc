@@ -30,46 +30,47 @@ void PartitionHost::delete_records(Offset offset, std::int64_t deadline_us, Dele
           });
 }
 
-void PartitionHost::tell(const TransactionNews& news, ToldDone done) {
+void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {
   if (!serves()) return done(false);
-  switch (partition_.judge(news)) {
+  switch (partition_.judge(event)) {
     case Participation::Verdict::kNotYet:
       // A transaction begins when all have heard of the end of the one before. So what is still open here was
       // opened by news of that one that came very late.
-      if (const auto left = partition_.transactions().known().left_open_before(news))
+      if (const auto left = partition_.transactions().known().left_open_before(event))
         tell(*left, [](bool) {});
       return done(false);
     case Participation::Verdict::kKnown:
-      return group_->confirm_lead(std::move(done));  // a leader that was replaced may know less than there is
-    case Participation::Verdict::kNews:
+      return replica_->confirm_lead(
+          std::move(done));  // a leader that was replaced may know less than there is
+    case Participation::Verdict::kNew:
       break;
   }
   if (!has_room()) {
-    rare_.edit().news.push_back({news, std::move(done)});
+    rare_.edit().events.push_back({event, std::move(done)});
     return drain_later();
   }
-  if (news.is_begin())
+  if (event.is_begin())
     return propose(
-        partition::BeginTransaction{news}, shard_.clock().monotonic_us() + kBeginPatienceUs,
+        partition::BeginTransaction{event}, shard_.clock().monotonic_us() + kBeginPatienceUs,
         [done = std::move(done)](kafka::ErrorCode error) mutable { done(error == kafka::ErrorCode::kNone); });
   const std::int64_t now_ms = shard_.dating_ms();
   ProduceDone produced = [done = std::move(done)](const ProduceResult& result) mutable {
     done(result.error == kafka::ErrorCode::kNone);
   };
-  (void)propose(build_end_marker(news, now_ms), partition_.admit_end(now_ms), produced);  // there is room
+  (void)propose(build_end_marker(event, now_ms), partition_.admit_end(now_ms), produced);  // there is room
 }
 
 void PartitionHost::propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done) {
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(command)};
-  const Term term = group_->term();
-  const auto index = group_->propose({&proposal, 1});
+  const Term term = replica_->term();
+  const auto index = replica_->propose({&proposal, 1});
   if (!index) {
     const bool busy = index.error() == multiraft::ProposeError::kBusy;
     return done(busy ? kafka::ErrorCode::kRequestTimedOut : kafka::ErrorCode::kNotLeaderOrFollower);
   }
   const std::int64_t patience_us = std::max<std::int64_t>(0, deadline_us - shard_.clock().monotonic_us());
-  const auto late = [&shard = shard_, group = id_, index = *index, term] {
-    if (PartitionHost* host = shard.host(group)) host->command_late(index, term);
+  const auto late = [&shard = shard_, log_id = id_, index = *index, term] {
+    if (PartitionHost* host = shard.host(log_id)) host->command_late(index, term);
   };
   rare_.edit().commands.push_back(
       {*index, term, shard_.deadlines().after(patience_us, late), std::move(done)});

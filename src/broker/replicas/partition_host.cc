@@ -21,14 +21,14 @@ partition::PartitionConfig config_of(const metadata::TopicSettings& settings, co
 
 constexpr std::size_t kCompactedSegmentBytes = 64u << 20;
 
-// As for multiraft::Group.
+// As for multiraft::Replica.
 static_assert(sizeof(PartitionHost) <= 640, "what few partitions need belongs into a Lazy");
 
 }  // namespace
 
-PartitionHost::PartitionHost(ReplicaShard& shard, GroupId group, TopicPartition name,
+PartitionHost::PartitionHost(ReplicaShard& shard, LogId log_id, TopicPartition name,
                              const metadata::TopicSettings& settings)
-    : ReplicaHost(shard, group, std::move(name)), partition_(config_of(settings, shard.options().limits)) {}
+    : ReplicaHost(shard, log_id, std::move(name)), partition_(config_of(settings, shard.options().limits)) {}
 
 PartitionHost::~PartitionHost() = default;
 
@@ -42,11 +42,11 @@ void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
                                                        .lag_max_ms = settings.max_compaction_lag_ms,
                                                        .segment_ms = settings.segment_ms},
                                               .delete_retention_ms = settings.delete_retention_ms});
-  if (group_ == nullptr) return;
+  if (replica_ == nullptr) return;
   // What takes more entries is not compacted yet.
   const auto segment_bytes = static_cast<std::size_t>(settings.segment_bytes);
-  group_->set_segment_bytes(compacted_ ? std::min(segment_bytes, kCompactedSegmentBytes) : segment_bytes);
-  group_->set_retention({.bytes = settings.retention_bytes, .time_ms = settings.retention_ms});
+  replica_->set_segment_bytes(compacted_ ? std::min(segment_bytes, kCompactedSegmentBytes) : segment_bytes);
+  replica_->set_retention({.bytes = settings.retention_bytes, .time_ms = settings.retention_ms});
 }
 
 void PartitionHost::gone(kafka::ErrorCode why) {
@@ -55,11 +55,11 @@ void PartitionHost::gone(kafka::ErrorCode why) {
   partition_.step_down();
   fail_all(why);
   wake();
-  group_ = nullptr;
+  replica_ = nullptr;
 }
 
 Offset PartitionHost::log_start() const {
-  const Offset of_log = group_ == nullptr ? Offset(0) : group_->log_start().next_offset;
+  const Offset of_log = replica_ == nullptr ? Offset(0) : replica_->log_start().next_offset;
   return std::max(of_log, partition_.log_start_offset());
 }
 
@@ -67,12 +67,12 @@ void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   if (rare_->is_empty()) rare_.reset();
   // Once it was asked for, a command is due again only a whole period later.
-  if (partition_.can_produce() && (!serves() || group_->is_busy())) return;
+  if (partition_.can_produce() && (!serves() || replica_->is_busy())) return;
   const auto command = partition_.due_command(steady_ms);
   if (!command) return;
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = *command};
   // Refused while the lead is handed over: the next leader proposes one.
-  (void)group_->propose({&proposal, 1});
+  (void)replica_->propose({&proposal, 1});
 }
 
 // ---- the log --------------------------------------------------------------------------------------------
@@ -91,8 +91,8 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   }
   const bool leads_now = partition_.can_produce() && !could_produce;
   if (leads_now && !partition_.share_groups().is_empty()) share();  // locks that it has taken over will end
-  const bool news = partition_.high_watermark() != before || log_start() != start || has_released;
-  if (news || partition_.can_produce() != could_produce) wake();
+  const bool changes = partition_.high_watermark() != before || log_start() != start || has_released;
+  if (changes || partition_.can_produce() != could_produce) wake();
   drain_later();
 }
 
@@ -171,8 +171,8 @@ std::optional<PartitionHost::ShareProgress> PartitionHost::share_progress(std::s
 }
 
 void PartitionHost::wake() {
-  ++news_;
-  // A task of its own, since a fetch reads from the group; and one for all fetches of a shard.
+  ++changes_;
+  // A task of its own, since a fetch reads from the replica; and one for all fetches of a shard.
   auto waiters = purgatory_.take();
   for (auto at = waiters.begin(); at != waiters.end();) {
     const std::size_t shard = at->shard;

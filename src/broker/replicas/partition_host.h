@@ -1,4 +1,4 @@
-// PartitionHost: one topic-partition of messages on this broker: the raft group's state machine, what its
+// PartitionHost: one topic-partition of messages on this broker: the replica's state machine, what its
 // leader has promised to producers, and who waits to read.
 #pragma once
 
@@ -58,19 +58,19 @@ struct FetchAnswer {
 
 class PartitionHost final : public ReplicaHost {
  public:
-  PartitionHost(ReplicaShard& shard, GroupId group, TopicPartition name,
+  PartitionHost(ReplicaShard& shard, LogId log_id, TopicPartition name,
                 const metadata::TopicSettings& settings);
   ~PartitionHost() override;
 
   const partition::Partition& partition() const { return partition_; }
   // Leads, and has applied everything that leaders before it committed.
-  bool serves() const { return leads() && led_term_ == group_->term() && partition_.can_produce(); }
+  bool serves() const { return leads() && led_term_ == replica_->term() && partition_.can_produce(); }
   // The first offset that can be read.
   Offset log_start() const;
 
   // Appends a batch as a producer sent it, in bytes that nobody else reads: it is stamped there. `done` once,
   // perhaps before this returns: when the batch is committed, or refused. Batches are appended in the order
-  // of the calls. While the group takes no more, they wait here, at most until `deadline_us` (monotonic).
+  // of the calls. While the replica takes no more, they wait here, at most until `deadline_us` (monotonic).
   void produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done);
 
   // Reads about `step_bytes`, since the shard has others to serve, and at most `bytes_max`; one batch more
@@ -84,8 +84,8 @@ class PartitionHost final : public ReplicaHost {
                     const FetchLimits& limits);
   // Tells consumers that read only what is committed what to leave out of the answer's batches from there on.
   void name_aborted(FetchAnswer& answer, std::size_t from) const;
-  // How often there was news for fetches that wait. More than before a fetch: it missed some.
-  std::uint64_t news() const { return news_; }
+  // Counts the changes that wake fetches. A fetch that saw another number has missed one.
+  std::uint64_t changes() const { return changes_; }
   // Brings into memory what a fetch from this offset misses (FetchAnswer::missing); then `then` runs.
   void load(Offset offset, const Missing& missing, env::Task then);
   Purgatory& purgatory() { return purgatory_; }
@@ -120,7 +120,7 @@ class PartitionHost final : public ReplicaHost {
   void gone(kafka::ErrorCode why) override;
   // Proposes what the partition has to say on its own (expiry of producers).
   void upkeep(std::int64_t steady_ms) override;
-  void tell(const TransactionNews& news, ToldDone done) override;
+  void tell(const TransactionEvent& event, ToldDone done) override;
 
   // multiraft::StateMachine
   void apply(std::span<const Entry> entries) override;
@@ -160,7 +160,7 @@ class PartitionHost final : public ReplicaHost {
     Deadlines::Id deadline;
     CommandDone done;
   };
-  // A batch for which the group has no room, or that is held.
+  // A batch for which the replica has no room, or that is held.
   struct Queued {
     Slice batch;
     std::int64_t deadline_us;
@@ -168,9 +168,9 @@ class PartitionHost final : public ReplicaHost {
     std::int64_t held_until_us = 0;  // monotonic, for an earlier one to come; 0: it never was
   };
 
-  // Of a transaction, for which the group has no room.
-  struct News {
-    TransactionNews news;
+  // Of a transaction, for which the replica has no room.
+  struct QueuedEvent {
+    TransactionEvent event;
     ToldDone done;
   };
 
@@ -179,8 +179,8 @@ class PartitionHost final : public ReplicaHost {
   bool must_wait(const Slice& batch, bool lacks_earlier);
 
   // For another batch.
-  bool has_room() const { return !group_->is_busy() && !group_->is_disk_behind(); }
-  // False if the group has no room for it: nothing has happened, and it is untouched.
+  bool has_room() const { return !replica_->is_busy() && !replica_->is_disk_behind(); }
+  // False if the replica has no room for it: nothing has happened, and it is untouched.
   bool try_produce(Queued& next);
   void hold(Queued next);
   void try_held();
@@ -229,14 +229,14 @@ class PartitionHost final : public ReplicaHost {
   std::optional<Term> led_term_;  // that the partition was told to lead in; raft may know better already
   ProducerOrder order_;
 
-  Queue<Pending> pending_;  // Invariant: indexes rise; bounded by the group's uncommitted bytes
+  Queue<Pending> pending_;  // Invariant: indexes rise; bounded by the replica's uncommitted bytes
   Queue<Repeat> repeats_;   // bounded by the shard's budget for requests, as is
   Queue<Queued> queue_;     // this, and by produce_queue_bytes_max
   std::size_t queue_bytes_ = 0;
   bool drain_posted_ = false;
   bool deadline_posted_ = false;  // of the queue's first
+  std::uint32_t changes_ = 0;
   Purgatory purgatory_;
-  std::uint64_t news_ = 0;
 
   // What only few partitions have at a time.
   static constexpr std::size_t kAstrayMax = 64;
@@ -244,7 +244,7 @@ class PartitionHost final : public ReplicaHost {
   static constexpr std::int64_t kSureUs = 1'000'000;  // for so long a confirmed lead counts
   struct Rare {
     std::vector<Commanded> commands;  // Invariant: indexes rise; bounded by the shard's budget for requests
-    std::deque<News> news;            // bounded by the calls of coordinators, which come again after a while
+    std::deque<QueuedEvent> events;   // bounded by the calls of coordinators, which come again after a while
     std::vector<Queued> held;         // for a moment, until an earlier batch comes; bounded as the queue is
     // Offsets that were asked for and are not this log's; when the lead was confirmed since.
     std::map<Offset, std::optional<std::int64_t>> astray;
@@ -254,7 +254,7 @@ class PartitionHost final : public ReplicaHost {
     std::unique_ptr<ShareHost> share;  // while this leads
 
     bool is_empty() const {
-      return commands.empty() && news.empty() && held.empty() && astray.empty() && loads.is_empty() &&
+      return commands.empty() && events.empty() && held.empty() && astray.empty() && loads.is_empty() &&
              emptied.empty() && share == nullptr;
     }
   };

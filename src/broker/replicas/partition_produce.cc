@@ -61,7 +61,7 @@ bool PartitionHost::try_produce(Queued& next) {
   partition::Admission admission = partition_.admit(batch, shard_.dating_ms());
   const bool has_new_sequence = admission.verdict == partition::Admission::Verdict::kAppend ||
                                 admission.error == partition::AdmitError::kOutOfOrderSequence;
-  if (has_new_sequence && !group_->finds_room()) {
+  if (has_new_sequence && !replica_->finds_room()) {
     note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotEnoughReplicas,
                  "the disks of too many brokers are nearly full: delete topics, or keep less of them"));
@@ -137,7 +137,7 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
     refusal.bad_records = admission.bad_records;
     return done(std::move(refusal));
   }
-  group_->confirm_lead(
+  replica_->confirm_lead(
       [this, error, sequence, message = admission.message, done = std::move(done)](bool leads) mutable {
         if (leads && error == kafka::ErrorCode::kOutOfOrderSequenceNumber)
           order_.note_judged(sequence, order_now());
@@ -193,15 +193,15 @@ std::optional<ProduceResult> PartitionHost::look_into(const Slice& batch,
 }
 
 bool PartitionHost::propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done) {
-  CHECK(admission.base_offset == group_->next_offset(), "the partition and its log disagree about the end");
+  CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return false;
   partition_.stamp(batch.writable(), admission);
   const multiraft::Proposal proposal{.kind = EntryKind::kData,
                                      .payload = batch,
                                      .offset_count = admission.offset_count,
                                      .max_timestamp = admission.max_timestamp};
-  const Term term = group_->term();
-  const auto index = group_->propose({&proposal, 1});
+  const Term term = replica_->term();
+  const auto index = replica_->propose({&proposal, 1});
   if (!index) {
     note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
@@ -212,7 +212,7 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   partition_.appended(*view, admission.base_offset, term);
   pending_.push_back({*index, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),
                       std::move(done)});
-  shard_.early_expiry().note(name_.topic, admission.max_timestamp, group_->retention().time_ms);
+  shard_.early_expiry().note(name_.topic, admission.max_timestamp, replica_->retention().time_ms);
   shard_.metrics().produce_bytes += batch.size();
   ++shard_.metrics().produce_batches;
   return true;
@@ -248,11 +248,11 @@ void PartitionHost::count_queued(std::int64_t bytes) {
 
 void PartitionHost::drain() {
   // News of transactions comes first: consumers wait for their ends.
-  while (!rare_->news.empty() && has_room()) {
-    auto& news = rare_.edit().news;
-    News next = std::move(news.front());
-    news.pop_front();
-    tell(next.news, std::move(next.done));
+  while (!rare_->events.empty() && has_room()) {
+    auto& event = rare_.edit().events;
+    QueuedEvent next = std::move(event.front());
+    event.pop_front();
+    tell(next.event, std::move(next.done));
   }
   try_held();
   const std::int64_t now = shard_.clock().monotonic_us();
@@ -263,7 +263,7 @@ void PartitionHost::drain() {
     if (next.deadline_us <= now) {
       note_refused(sequence_of(next.batch));
       next.done(failure(kafka::ErrorCode::kRequestTimedOut));
-    } else if (!rare_->news.empty() || !has_room() || !try_produce(next)) {  // judging reads all of it
+    } else if (!rare_->events.empty() || !has_room() || !try_produce(next)) {  // judging reads all of it
       queue_.front() = std::move(next);
       return;
     }
@@ -272,9 +272,9 @@ void PartitionHost::drain() {
   }
 }
 
-// The group must not be called from within apply(), so draining is a task of its own.
+// The replica must not be called from within apply(), so draining is a task of its own.
 void PartitionHost::drain_later() {
-  if (drain_posted_ || (queue_.empty() && rare_->news.empty() && rare_->held.empty())) return;
+  if (drain_posted_ || (queue_.empty() && rare_->events.empty() && rare_->held.empty())) return;
   drain_posted_ = true;
   const auto run = [&shard = shard_, id = id_] {
     PartitionHost* host = shard.host(id);
@@ -332,9 +332,9 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
   auto queue = std::exchange(queue_, {});
   count_queued(-static_cast<std::int64_t>(queue_bytes_));
   if (Rare* rare = rare_.find()) {
-    auto news = std::exchange(rare->news, {});
+    auto event = std::exchange(rare->events, {});
     for (Commanded& c : std::exchange(rare->commands, {})) finish(std::move(c), error);
-    for (News& n : news) n.done(false);
+    for (QueuedEvent& n : event) n.done(false);
     for (Queued& held : std::exchange(rare->held, {})) queue.push_back(std::move(held));
   }
   for (Pending& p : pending) {

@@ -109,7 +109,7 @@ std::optional<FoundRecord> newest_record(const storage::TimestampOffset& found, 
 kafka::ErrorCode PartitionHost::check_leader(std::int32_t current_leader_epoch) const {
   if (!leads()) return kafka::ErrorCode::kNotLeaderOrFollower;
   if (current_leader_epoch < 0) return kafka::ErrorCode::kNone;
-  const std::int32_t epoch = leader_epoch_of(group_->term());
+  const std::int32_t epoch = leader_epoch_of(replica_->term());
   if (current_leader_epoch < epoch) return kafka::ErrorCode::kFencedLeaderEpoch;
   if (current_leader_epoch > epoch) return kafka::ErrorCode::kUnknownLeaderEpoch;
   return kafka::ErrorCode::kNone;
@@ -160,9 +160,9 @@ FetchAnswer PartitionHost::fetch(const kafka::FetchRequest::Partition& want, std
       return answer;
     }
   }
-  if (offset > group_->next_offset()) answer.undecided = !is_surely_astray(offset);
+  if (offset > replica_->next_offset()) answer.undecided = !is_surely_astray(offset);
   if (answer.undecided) return answer;
-  if (offset < log_start() || offset > group_->next_offset()) {
+  if (offset < log_start() || offset > replica_->next_offset()) {
     data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
     return answer;
   }
@@ -191,7 +191,7 @@ bool PartitionHost::is_surely_astray(Offset offset) {
   }
   if (astray.size() >= kAstrayMax) astray.clear();
   astray.emplace(offset, std::nullopt);
-  group_->confirm_lead([this, offset](bool leads) {
+  replica_->confirm_lead([this, offset](bool leads) {
     auto& asked_for = rare_.edit().astray;
     const auto waiting = asked_for.find(offset);
     if (waiting == asked_for.end()) return;
@@ -228,8 +228,8 @@ void PartitionHost::read(const kafka::FetchRequest::Partition& want, const Fetch
     answer.missing = Missing{same->piece, true};
     return;
   }
-  auto entries = group_->read_from_offset(from, std::min(limit, limits.step_bytes),
-                                          keeps ? storage::Wait::kNo : storage::Wait::kForDevice);
+  auto entries = replica_->read_from_offset(from, std::min(limit, limits.step_bytes),
+                                            keeps ? storage::Wait::kNo : storage::Wait::kForDevice);
   if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
     storage::Piece& piece = *entries.error().piece;
     auto load = rare_->loads.covering(piece);
@@ -298,7 +298,7 @@ void PartitionHost::load(Offset offset, const Missing& missing, env::Task then) 
 
 std::shared_ptr<ColdLoads::Load> PartitionHost::begin_load(Offset offset, const storage::Piece& piece) {
   auto load = rare_.edit().loads.begin(offset, piece);
-  group_->load(piece, [&shard = shard_, id = id_, load] {
+  replica_->load(piece, [&shard = shard_, id = id_, load] {
     if (PartitionHost* host = shard.host(id)) host->rare_.edit().loads.end(load);
     for (env::Task& task : load->waiting) task();  // also if the partition is gone
   });
@@ -332,7 +332,7 @@ kafka::ListOffsetsResponse::Partition PartitionHost::list_offsets(
   const Offset end = isolation_level == 0 ? partition_.high_watermark() : last_stable_offset();
   if (want.timestamp == kLatest) {
     answer.offset = end.value;
-    answer.leader_epoch = leader_epoch_of(group_->term());
+    answer.leader_epoch = leader_epoch_of(replica_->term());
     return answer;
   }
   answer.error_code = find_timestamp(want.timestamp, answer);
@@ -349,7 +349,8 @@ kafka::ErrorCode PartitionHost::find_timestamp(std::int64_t timestamp,
                       shard_.clock().monotonic_us()};
   std::optional<FoundRecord> best;
   for (Offset from = log_start();;) {
-    const auto found = newest ? group_->find_max_timestamp(from) : group_->find_timestamp(timestamp, from);
+    const auto found =
+        newest ? replica_->find_max_timestamp(from) : replica_->find_timestamp(timestamp, from);
     if (!found) {
       log(LogLevel::kError, "Partition {}-{}: cannot look up a timestamp: {}", name_.topic, name_.partition,
           found.error().message);
@@ -383,16 +384,17 @@ void PartitionHost::end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Parti
   if (answer.error_code == kafka::ErrorCode::kNone && !serves())
     answer.error_code = kafka::ErrorCode::kOffsetNotAvailable;
   if (answer.error_code != kafka::ErrorCode::kNone) return done(answer);
-  group_->confirm_lead([this, answer, epoch = want.leader_epoch, done = std::move(done)](bool leads) mutable {
-    if (leads) {
-      const auto end = partition_.end_offset_for_epoch(epoch);
-      answer.leader_epoch = end.leader_epoch;
-      answer.end_offset = end.end_offset.value;
-    } else {
-      answer.error_code = kafka::ErrorCode::kNotLeaderOrFollower;
-    }
-    done(answer);
-  });
+  replica_->confirm_lead(
+      [this, answer, epoch = want.leader_epoch, done = std::move(done)](bool leads) mutable {
+        if (leads) {
+          const auto end = partition_.end_offset_for_epoch(epoch);
+          answer.leader_epoch = end.leader_epoch;
+          answer.end_offset = end.end_offset.value;
+        } else {
+          answer.error_code = kafka::ErrorCode::kNotLeaderOrFollower;
+        }
+        done(answer);
+      });
 }
 
 }  // namespace kontiki::broker

@@ -1,12 +1,12 @@
-// ReplicaHost: the broker's part of one raft group of a topic: its state machine and the requests that wait
+// ReplicaHost: the broker's part of one replica of a topic: its state machine and the requests that wait
 // for it. A PartitionHost holds messages, a CoordinatorHost consumer groups, a TransactionHost transactional
-// ids. Owned by the ShardBroker of the group's shard, used only there.
+// ids. Owned by the ShardBroker of the replica's shard, used only there.
 #pragma once
 
 #include "kafka/error.h"
 #include "metadata/topic_configs.h"
 #include "model/transaction.h"
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 #include "multiraft/state_machine.h"
 
 #include <fmt/format.h>
@@ -22,14 +22,14 @@ class ReplicaShard;
 
 class ReplicaHost : public multiraft::StateMachine {
  public:
-  ReplicaHost(ReplicaShard& shard, GroupId id, TopicPartition name)
+  ReplicaHost(ReplicaShard& shard, LogId id, TopicPartition name)
       : shard_(shard), id_(id), name_(std::move(name)) {}
 
-  GroupId id() const { return id_; }
+  LogId id() const { return id_; }
   const TopicPartition& name() const { return name_; }
-  multiraft::Group* group() { return group_; }
-  void set_group(multiraft::Group* group) { group_ = group; }
-  bool leads() const { return group_ != nullptr && group_->is_leader(); }
+  multiraft::Replica* replica() { return replica_; }
+  void set_replica(multiraft::Replica* replica) { replica_ = replica; }
+  bool leads() const { return replica_ != nullptr && replica_->is_leader(); }
 
   virtual void set_settings(const metadata::TopicSettings& settings) = 0;
   // The topic was deleted, or this broker is no replica any more: everyone waiting is told why. Before the
@@ -37,11 +37,11 @@ class ReplicaHost : public multiraft::StateMachine {
   virtual void gone(kafka::ErrorCode why) = 0;
   // Now and then.
   virtual void upkeep(std::int64_t steady_ms) = 0;
-  // A transaction in which this group takes part has begun or ended. `done` once, perhaps before this
+  // A transaction in which this replica takes part has begun or ended. `done` once, perhaps before this
   // returns: true when that stands in the log, now or since an earlier call; false if not, or not surely: to
   // be told again.
   using ToldDone = std::move_only_function<void(bool)>;
-  virtual void tell(const TransactionNews& news, ToldDone done) = 0;
+  virtual void tell(const TransactionEvent& event, ToldDone done) = 0;
 
  protected:
   // For what is told of it.
@@ -50,9 +50,9 @@ class ReplicaHost : public multiraft::StateMachine {
   }
 
   ReplicaShard& shard_;
-  const GroupId id_;
+  const LogId id_;
   const TopicPartition name_;
-  multiraft::Group* group_ = nullptr;
+  multiraft::Replica* replica_ = nullptr;
 };
 
 }  // namespace kontiki::broker

@@ -9,41 +9,41 @@ namespace kontiki::broker {
 
 ReplicaShard::~ReplicaShard() = default;
 
-ReplicaHost* ReplicaShard::replica(GroupId group) {
-  const auto at = hosts_.find(group);
+ReplicaHost* ReplicaShard::replica(LogId log_id) {
+  const auto at = hosts_.find(log_id);
   return at == hosts_.end() ? nullptr : at->second.replica.get();
 }
 
-PartitionHost* ReplicaShard::host(GroupId group) {
-  const auto at = hosts_.find(group);
+PartitionHost* ReplicaShard::host(LogId log_id) {
+  const auto at = hosts_.find(log_id);
   return at == hosts_.end() ? nullptr : at->second.partition;
 }
 
-CommandHost* ReplicaShard::command_host(GroupId group) {
-  const auto at = hosts_.find(group);
+CommandHost* ReplicaShard::command_host(LogId log_id) {
+  const auto at = hosts_.find(log_id);
   if (at == hosts_.end() || at->second.partition != nullptr) return nullptr;
   return static_cast<CommandHost*>(at->second.replica.get());
 }
-CoordinatorHost* ReplicaShard::coordinator(GroupId group) {
-  return dynamic_cast<CoordinatorHost*>(command_host(group));
+CoordinatorHost* ReplicaShard::coordinator(LogId log_id) {
+  return dynamic_cast<CoordinatorHost*>(command_host(log_id));
 }
-TransactionHost* ReplicaShard::transaction_host(GroupId group) {
-  return dynamic_cast<TransactionHost*>(command_host(group));
+TransactionHost* ReplicaShard::transaction_host(LogId log_id) {
+  return dynamic_cast<TransactionHost*>(command_host(log_id));
 }
 
-std::vector<GroupId> ReplicaShard::leads() const {
-  std::vector<GroupId> found;
+std::vector<LogId> ReplicaShard::leads() const {
+  std::vector<LogId> found;
   for (const auto& [id, host] : hosts_)
     if (host.replica->leads()) found.push_back(id);
   return found;
 }
 
-std::vector<GroupId> ReplicaShard::coordinators() const {
-  std::vector<GroupId> found;
+std::vector<LogId> ReplicaShard::coordinators() const {
+  std::vector<LogId> found;
   const metadata::Topic* topic = cluster().topic(metadata::kGroupsTopic);
   if (topic == nullptr) return found;
   for (const auto& partition : topic->partitions)
-    if (hosts_.contains(partition.group)) found.push_back(partition.group);
+    if (hosts_.contains(partition.log_id)) found.push_back(partition.log_id);
   return found;
 }
 

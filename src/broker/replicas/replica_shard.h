@@ -24,15 +24,15 @@ class TransactionHost;
 class ReplicaShard : public ShardContext {
  public:
   // What this shard has for a group; null if it has nothing, or something of another kind.
-  ReplicaHost* replica(GroupId group);
-  PartitionHost* host(GroupId group);
-  CommandHost* command_host(GroupId group);  // of either kind:
-  CoordinatorHost* coordinator(GroupId group);
-  TransactionHost* transaction_host(GroupId group);
+  ReplicaHost* replica(LogId log_id);
+  PartitionHost* host(LogId log_id);
+  CommandHost* command_host(LogId log_id);  // of either kind:
+  CoordinatorHost* coordinator(LogId log_id);
+  TransactionHost* transaction_host(LogId log_id);
   // The groups that this shard leads.
-  std::vector<GroupId> leads() const;
+  std::vector<LogId> leads() const;
   // The groups on this shard that coordinate consumer groups.
-  std::vector<GroupId> coordinators() const;
+  std::vector<LogId> coordinators() const;
 
   // Bytes of the batches for which their partitions have no room yet, all together.
   std::size_t queued_bytes() const { return queued_bytes_; }
@@ -54,7 +54,7 @@ class ReplicaShard : public ShardContext {
     std::unique_ptr<ReplicaHost> replica;
     PartitionHost* partition = nullptr;  // the same if it holds messages; otherwise it is a CommandHost
   };
-  std::unordered_map<GroupId, Hosted> hosts_;
+  std::unordered_map<LogId, Hosted> hosts_;
 
  private:
   EarlyExpiry early_expiry_{*this};

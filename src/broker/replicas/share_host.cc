@@ -62,8 +62,8 @@ metadata::GroupSettings ShareHost::settings_of(const std::string& group) const {
 }
 
 bool ShareHost::may_decide() const {
-  const multiraft::Group& group = *host_.group();
-  return !is_astray_ && !group.is_busy() && !group.is_disk_behind();
+  const multiraft::Replica& replica = *host_.replica();
+  return !is_astray_ && !replica.is_busy() && !replica.is_disk_behind();
 }
 
 // ---- requests -------------------------------------------------------------------------------------------
@@ -227,8 +227,8 @@ void ShareHost::reset(const std::string& group, std::optional<Offset> start, Com
 void ShareHost::settle(share::Change change, Renewal renewal, Committed done) {
   if (!change.is_empty()) return propose(std::move(change), std::move(renewal), std::move(done));
   if (!renewal.ranges.empty())
-    return host_.group()->confirm_lead([&shard = shard_, id = host_.id(), renewal = std::move(renewal),
-                                        done = std::move(done)](bool leads) mutable {
+    return host_.replica()->confirm_lead([&shard = shard_, id = host_.id(), renewal = std::move(renewal),
+                                          done = std::move(done)](bool leads) mutable {
       PartitionHost* host = shard.host(id);
       ShareHost* share = leads && host != nullptr ? host->share_if_any() : nullptr;
       if (share == nullptr) return done(ErrorCode::kNotLeaderOrFollower);
@@ -247,8 +247,8 @@ void ShareHost::settle(share::Change change, Renewal renewal, Committed done) {
 
 void ShareHost::propose(share::Change change, Renewal renewal, Committed done) {
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(change)};
-  const Term term = host_.group()->term();
-  const auto index = host_.group()->propose({&proposal, 1});
+  const Term term = host_.replica()->term();
+  const auto index = host_.replica()->propose({&proposal, 1});
   if (index) {
     proposed_.push_back({*index, term, std::move(change), std::move(renewal), std::move(done)});
     return;

@@ -16,7 +16,7 @@ void TransactionHost::ask(transaction::Request request, Done done) {
 
 void TransactionHost::confirm(const std::vector<std::string>&, std::move_only_function<void(Error)> done) {
   if (!leads()) return done(Error::kNotCoordinator);
-  group_->confirm_lead([this, done = std::move(done)](bool leads) mutable {
+  replica_->confirm_lead([this, done = std::move(done)](bool leads) mutable {
     if (!leads) return done(Error::kNotCoordinator);
     done(coordinator_.is_serving() ? Error::kNone : Error::kCoordinatorLoadInProgress);
   });
@@ -32,7 +32,7 @@ void TransactionHost::answer() {
       waiting.mapped()(answer);
       continue;
     }
-    group_->confirm_lead([answer, done = std::move(waiting.mapped())](bool leads) mutable {
+    replica_->confirm_lead([answer, done = std::move(waiting.mapped())](bool leads) mutable {
       done(leads ? answer : transaction::Answer{.token = answer.token, .error = Error::kNotCoordinator});
     });
   }
@@ -49,7 +49,7 @@ void TransactionHost::carry_out(transaction::Telling telling) {
   };
   const bool may_fail = telling.patience_ms != transaction::kNever;
   auto notice = std::make_shared<ParticipantNotice>();
-  notice->news = telling.news;
+  notice->event = telling.event;
   notice->participants = telling.participants;
   notice->until_us = may_fail ? shard_.clock().monotonic_us() + telling.patience_ms * 1000 : kNever;
   notice->is_wanted = [still_leads] { return still_leads() != nullptr; };

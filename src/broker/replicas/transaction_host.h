@@ -20,7 +20,7 @@ namespace kontiki::broker {
 class TransactionHost final : public CommandHost {
  public:
   using Error = transaction::Error;
-  TransactionHost(ReplicaShard& shard, GroupId id, TopicPartition name)
+  TransactionHost(ReplicaShard& shard, LogId id, TopicPartition name)
       : CommandHost(shard, id, std::move(name)), coordinator_(transactions_, {}) {}
 
   // Answered once, perhaps before this returns, also when the lead is lost.
@@ -36,7 +36,7 @@ class TransactionHost final : public CommandHost {
   bool serves() const override { return leads() && coordinator_.is_serving(); }
 
   // ReplicaHost: it takes part in nobody's transactions.
-  void tell(const TransactionNews&, ToldDone done) override { done(false); }
+  void tell(const TransactionEvent&, ToldDone done) override { done(false); }
 
   // multiraft::StateMachine
   void apply(std::span<const Entry> entries) override;

@@ -32,7 +32,7 @@ void Metrics::add(const Metrics& other) {
                                 &Metrics::fetch_waiters,
                                 &Metrics::fetch_sessions,
                                 &Metrics::groups,
-                                &Metrics::groups_in_doubt,
+                                &Metrics::replicas_in_doubt,
                                 &Metrics::consumer_groups,
                                 &Metrics::partitions_led,
                                 &Metrics::partitions_offline,

@@ -35,14 +35,14 @@ const ScramCredentials* ShardContext::credentials_of(std::string_view user) cons
   return nullptr;
 }
 
-ShardContext::Leader ShardContext::leader_of(GroupId group) const {
-  const multiraft::Leadership* known = leaders().find(group);
+ShardContext::Leader ShardContext::leader_of(LogId log_id) const {
+  const multiraft::Leadership* known = leaders().find(log_id);
   if (known == nullptr || !std::binary_search(alive_.begin(), alive_.end(), known->leader)) return {};
   return {known->leader, known->term};
 }
 
-ShardContext::Leader ShardContext::other_leader_of(GroupId group) const {
-  const Leader leader = leader_of(group);
+ShardContext::Leader ShardContext::other_leader_of(LogId log_id) const {
+  const Leader leader = leader_of(log_id);
   return leader.node == self() ? Leader{} : leader;
 }
 

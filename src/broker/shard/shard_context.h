@@ -77,10 +77,10 @@ class ShardContext {
     Term term;
   };
   // The leader of a partition's group, as far as this broker knows.
-  Leader leader_of(GroupId group) const;
+  Leader leader_of(LogId log_id) const;
   // Where a client should go that this broker sends away; nowhere if only this one is known to lead. Clients
   // that are sent where they are come again at once.
-  Leader other_leader_of(GroupId group) const;
+  Leader other_leader_of(LogId log_id) const;
   // The same with the replicas that keep up.
   const multiraft::LeaderTable& leaders() const { return raft_.leaders(); }
 
@@ -91,7 +91,7 @@ class ShardContext {
   virtual void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) = 0;
 
   std::size_t shard_count() const { return node_.shard_count(); }
-  std::size_t shard_of(GroupId group) const { return node_.shard_of(group); }
+  std::size_t shard_of(LogId log_id) const { return node_.shard_of(log_id); }
   // Runs task(at) on shard `number`: at once if it is this one, else later, in the order of the calls.
   template <class Task>
   void to_shard(std::size_t number, Task task) {

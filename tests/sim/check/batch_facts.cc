@@ -26,7 +26,7 @@ BatchFacts facts(const RecordBatchView& batch) {
           .sequence = batch.base_sequence(),
           .is_transactional = batch.is_transactional(),
           .is_control = batch.is_control(),
-          .commits = end && end->kind == TransactionNews::Kind::kCommit};
+          .commits = end && end->kind == TransactionEvent::Kind::kCommit};
 }
 
 }  // namespace

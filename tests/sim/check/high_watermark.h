@@ -15,7 +15,7 @@ namespace kontiki::sim {
 class HighWatermark {
  public:
   struct Sample {
-    GroupId group;
+    LogId log_id;
     std::size_t node = 0;
     std::uint64_t life = 0;  // of the replica: it ends with its process, or when the partition moves away
     Term term;
@@ -31,8 +31,8 @@ class HighWatermark {
     Term term;
     Offset high_watermark{0};
   };
-  std::map<std::tuple<GroupId, std::size_t, std::uint64_t>, Sample> last_;
-  std::unordered_map<GroupId, Shown> shown_;  // by the serving leader of the latest term
+  std::map<std::tuple<LogId, std::size_t, std::uint64_t>, Sample> last_;
+  std::unordered_map<LogId, Shown> shown_;  // by the serving leader of the latest term
 };
 
 }  // namespace kontiki::sim

@@ -14,8 +14,7 @@ namespace kontiki::sim {
 class LogAgreement {
  public:
   // A committed entry of `group` on replica `who`, with a digest of its payload. Empty, or what is wrong.
-  std::string observe(GroupId group, const EntryHeader& header, std::uint64_t payload,
-                      const std::string& who);
+  std::string observe(LogId log_id, const EntryHeader& header, std::uint64_t payload, const std::string& who);
 
  private:
   struct Seen {
@@ -23,7 +22,7 @@ class LogAgreement {
     std::uint64_t payload = 0;  // digest
     std::string who;
   };
-  std::unordered_map<GroupId, std::map<Index, Seen>> groups_;
+  std::unordered_map<LogId, std::map<Index, Seen>> groups_;
 };
 
 }  // namespace kontiki::sim

@@ -40,13 +40,13 @@ std::string replay(const FoundLog& log, Index to, const Same& same) {
 
 }  // namespace
 
-std::optional<FoundLog> found_log(storage::Store& store, GroupId group, std::string& what) {
+std::optional<FoundLog> found_log(storage::Store& store, LogId log_id, std::string& what) {
   FoundLog log;
-  if (!store.has(group)) return log;
-  log.start = store.start(group);
-  const Index last = store.last(group);
+  if (!store.has(log_id)) return log;
+  log.start = store.start(log_id);
+  const Index last = store.last(log_id);
   for (Index next = log.start.index + 1; next <= last;) {
-    auto part = store.read(group, next, last, kReadBytes);
+    auto part = store.read(log_id, next, last, kReadBytes);
     if (!part || part->empty()) {
       what = fmt::format("entry {} cannot be read: {}", next.value,
                          part ? "nothing there" : part.error().message);
@@ -55,7 +55,7 @@ std::optional<FoundLog> found_log(storage::Store& store, GroupId group, std::str
     next = next + part->size();
     log.entries.insert(log.entries.end(), part->begin(), part->end());
   }
-  auto snapshot = store.load_snapshot(group);
+  auto snapshot = store.load_snapshot(log_id);
   if (!snapshot && snapshot.error().is_damage() && log.start.index == Index(0)) return log;  // as at a start
   if (!snapshot) {
     what = snapshot.error().message;

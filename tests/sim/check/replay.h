@@ -25,7 +25,7 @@ struct FoundLog {
 };
 
 // Reads it; an error is a sentence in `what`.
-std::optional<FoundLog> found_log(storage::Store& store, GroupId group, std::string& what);
+std::optional<FoundLog> found_log(storage::Store& store, LogId log_id, std::string& what);
 
 // Empty, or how the state rebuilt from the log differs from the live one.
 std::string replay_partition(const FoundLog& log, const partition::Partition& live);

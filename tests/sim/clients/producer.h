@@ -50,7 +50,7 @@ class Producer {
     bool on_its_way = false;
     std::uint32_t attempts = 0;
   };
-  struct Lane {
+  struct RequestQueue {
     std::int32_t partition = 0;
     std::deque<Batch> batches;  // oldest first; those on their way stand in front
     std::size_t on_their_way = 0;
@@ -66,20 +66,20 @@ class Producer {
 
   void ask_for_id();
   void arm();
-  void make_batch(Lane& lane);
-  Slice build(Lane& lane, std::int32_t count);
-  void pump(Lane& lane);
-  void send(Lane& lane, Batch& batch, Wire& wire);
-  void answered(Lane& lane, std::uint64_t records, std::optional<Answer> answer);
-  void succeeded(Lane& lane, std::deque<Batch>::iterator batch, Offset base);
-  void failed(Lane& lane, const Batch& batch, kafka::ErrorCode error);
-  void back_off(Lane& lane);
+  void make_batch(RequestQueue& request_queue);
+  Slice build(RequestQueue& request_queue, std::int32_t count);
+  void pump(RequestQueue& request_queue);
+  void send(RequestQueue& request_queue, Batch& batch, Wire& wire);
+  void answered(RequestQueue& request_queue, std::uint64_t records, std::optional<Answer> answer);
+  void succeeded(RequestQueue& request_queue, std::deque<Batch>::iterator batch, Offset base);
+  void failed(RequestQueue& request_queue, const Batch& batch, kafka::ErrorCode error);
+  void back_off(RequestQueue& request_queue);
   std::string who() const { return "producer " + std::to_string(options_.number); }
 
   KafkaClient client_;
   Watch& watch_;
   const Options options_;
-  std::vector<Lane> lanes_;
+  std::vector<RequestQueue> lanes_;
   ProducerId id_ = kNoProducer;
   std::int16_t epoch_ = -1;
   bool finishing_ = false;

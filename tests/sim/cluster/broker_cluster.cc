@@ -127,36 +127,36 @@ const metadata::Cluster* BrokerCluster::metadata() {
   return newest;
 }
 
-std::optional<GroupId> BrokerCluster::group(const std::string& topic, std::int32_t partition) {
+std::optional<LogId> BrokerCluster::group(const std::string& topic, std::int32_t partition) {
   const metadata::Cluster* cluster = metadata();
   if (cluster == nullptr) return std::nullopt;
   const auto* info = cluster->partition(topic, partition);
   if (info == nullptr) return std::nullopt;
-  return info->group;
+  return info->log_id;
 }
 
-multiraft::Group* BrokerCluster::member(std::size_t i, GroupId id) {
+multiraft::Replica* BrokerCluster::member(std::size_t i, LogId id) {
   if (!runs(i)) return nullptr;
   multiraft::Node& at = broker(i).node();
   return at.shard(at.shard_of(id)).find(id);
 }
 
-broker::ReplicaHost* BrokerCluster::replica(std::size_t i, GroupId id) {
+broker::ReplicaHost* BrokerCluster::replica(std::size_t i, LogId id) {
   if (!runs(i)) return nullptr;
   return broker(i).shard(broker(i).node().shard_of(id)).replica(id);
 }
 
-broker::CommandHost* BrokerCluster::coordinator(std::size_t i, GroupId id) {
+broker::CommandHost* BrokerCluster::coordinator(std::size_t i, LogId id) {
   if (!runs(i)) return nullptr;
   return broker(i).shard(broker(i).node().shard_of(id)).command_host(id);
 }
 
-broker::PartitionHost* BrokerCluster::host(std::size_t i, GroupId id) {
+broker::PartitionHost* BrokerCluster::host(std::size_t i, LogId id) {
   if (!runs(i)) return nullptr;
   return broker(i).shard(broker(i).node().shard_of(id)).host(id);
 }
 
-std::optional<std::size_t> BrokerCluster::leader(GroupId id) {
+std::optional<std::size_t> BrokerCluster::leader(LogId id) {
   for (std::size_t i = 0; i < size(); ++i) {
     if (!runs(i) || !node(i).running()) continue;
     broker::PartitionHost* at = host(i, id);

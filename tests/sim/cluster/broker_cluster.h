@@ -73,12 +73,12 @@ class BrokerCluster {
 
   // ---- for onlookers ----
   bool all_ready();  // every broker that runs
-  std::optional<GroupId> group(const std::string& topic, std::int32_t partition);
-  multiraft::Group* member(std::size_t i, GroupId id);          // null if not running or not there
-  broker::ReplicaHost* replica(std::size_t i, GroupId id);      // likewise
-  broker::PartitionHost* host(std::size_t i, GroupId id);       // likewise, or not of messages
-  broker::CommandHost* coordinator(std::size_t i, GroupId id);  // likewise, or of messages
-  std::optional<std::size_t> leader(GroupId id);                // that leads and serves
+  std::optional<LogId> group(const std::string& topic, std::int32_t partition);
+  multiraft::Replica* member(std::size_t i, LogId id);        // null if not running or not there
+  broker::ReplicaHost* replica(std::size_t i, LogId id);      // likewise
+  broker::PartitionHost* host(std::size_t i, LogId id);       // likewise, or not of messages
+  broker::CommandHost* coordinator(std::size_t i, LogId id);  // likewise, or of messages
+  std::optional<std::size_t> leader(LogId id);                // that leads and serves
   // The metadata of the running broker that has applied most; null if none runs.
   const metadata::Cluster* metadata();
 

@@ -1,6 +1,6 @@
 #include "sim/run/faults.h"
 
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 #include "storage/wal_scan.h"
 
 #include <fmt/format.h>
@@ -288,13 +288,13 @@ bool Faults::transfer() {
   if (topic == nullptr) return false;
   const auto& partitions = topic->partitions;
   const auto& partition = partitions[prng_.below(partitions.size())];
-  const auto leader = cluster_.leader(partition.group);
+  const auto leader = cluster_.leader(partition.log_id);
   if (!leader) return false;
   const NodeId to = partition.replicas[prng_.below(partition.replicas.size())];
-  const GroupId id = partition.group;
+  const LogId id = partition.log_id;
   const std::size_t shard = cluster_.broker(*leader).node().shard_of(id);
   cluster_.node(*leader).executor(shard).post([this, i = *leader, id, to] {
-    if (multiraft::Group* group = cluster_.member(i, id)) group->transfer_leader(to);
+    if (multiraft::Replica* replica = cluster_.member(i, id)) replica->transfer_leader(to);
   });
   note(fmt::format("fault: group {} shall be led by {}", id.value, to.value));
   return true;

@@ -35,16 +35,16 @@ std::string replay_coordinator(const FoundLog& log, const broker::CommandHost& h
 
 }  // namespace
 
-std::vector<Observer::Group> Observer::groups() {
-  std::vector<Group> all;
+std::vector<Observer::Partition> Observer::groups() {
+  std::vector<Partition> all;
   const metadata::Cluster* cluster = cluster_.metadata();
   if (cluster == nullptr) return all;
   for (const auto& [name, topic] : cluster->topics())
     for (std::size_t p = 0; p < topic.partitions.size(); ++p) {
-      Group group{.id = topic.partitions[p].group,
-                  .key = {topic.id, static_cast<std::int32_t>(p)},
-                  .name = fmt::format("{}-{}", name, p),
-                  .replicas = {}};
+      Partition group{.id = topic.partitions[p].log_id,
+                      .key = {topic.id, static_cast<std::int32_t>(p)},
+                      .name = fmt::format("{}-{}", name, p),
+                      .replicas = {}};
       for (const NodeId id : topic.partitions[p].replicas)
         if (const auto i = BrokerCluster::number_of(id)) group.replicas.push_back(*i);
       all.push_back(std::move(group));
@@ -72,23 +72,23 @@ void Observer::sample_metadata() {
 
 // A replica that went and came back begins anew. Which of its lives it is in shows in the metadata that its
 // broker follows.
-std::uint64_t Observer::seat(std::size_t i, GroupId group) const {
+std::uint64_t Observer::membership(std::size_t i, LogId log_id) const {
   broker::Broker& broker = cluster_.broker(i);
-  const auto ref = broker.shard(broker.node().shard_of(group)).cluster().partition(group);
-  const metadata::Seat* seat = ref ? ref->info().seat(BrokerCluster::node_id(i)) : nullptr;
-  return seat == nullptr ? 0 : seat->since;
+  const auto ref = broker.shard(broker.node().shard_of(log_id)).cluster().partition(log_id);
+  const metadata::Membership* membership = ref ? ref->info().membership(BrokerCluster::node_id(i)) : nullptr;
+  return membership == nullptr ? 0 : membership->since;
 }
 
 void Observer::sample_watermarks() {
-  for (const Group& group : groups())
+  for (const Partition& group : groups())
     for (const std::size_t i : group.replicas) {
       broker::PartitionHost* host = may_observe(i) ? cluster_.host(i, group.id) : nullptr;
-      if (host == nullptr || host->group() == nullptr) continue;
+      if (host == nullptr || host->replica() == nullptr) continue;
       watch_.judge("high watermark",
-                   watch_.watermarks.observe({.group = group.id,
+                   watch_.watermarks.observe({.log_id = group.id,
                                               .node = i,
-                                              .life = cluster_.life(i) << 32 | seat(i, group.id),
-                                              .term = host->group()->term(),
+                                              .life = cluster_.life(i) << 32 | membership(i, group.id),
+                                              .term = host->replica()->term(),
                                               .serves = host->serves(),
                                               .high_watermark = host->partition().high_watermark(),
                                               .log_start = host->log_start()}));
@@ -97,18 +97,18 @@ void Observer::sample_watermarks() {
 
 // A replica may have a snapshot of its state that is ahead of its log, after it lost what it had not synced:
 // then entries come again, and until then what stands in their place is not committed.
-std::string Observer::read(std::size_t i, const Group& group, Offset& from, Offset to, Log* log) {
+std::string Observer::read(std::size_t i, const Partition& group, Offset& from, Offset to, Log* log) {
   broker::PartitionHost* host = cluster_.host(i, group.id);
   const std::string who = fmt::format("n{}", i);
   const Undisturbed quiet(cluster_.node(i).disk());
   while (from < to) {
     // Its snapshot may also tell of deletions that its log has yet to come to.
-    if (log == nullptr && from >= host->group()->next_offset()) return {};
-    const auto entries = host->group()->read_from_offset(from, kObservedBytes);
+    if (log == nullptr && from >= host->replica()->next_offset()) return {};
+    const auto entries = host->replica()->read_from_offset(from, kObservedBytes);
     if (!entries)
       return fmt::format("{} on {}: cannot read offset {}: {}", group.name, who, from.value,
                          entries.error().message);
-    const raft::Core& core = host->group()->core();
+    const raft::Core& core = host->replica()->core();
     if (log == nullptr && (entries->empty() || entries->front().header.index > core.commit())) return {};
     if (entries->empty())
       return fmt::format("{} on {}: nothing at offset {} below the high watermark {}", group.name, who,
@@ -138,10 +138,10 @@ std::string Observer::read(std::size_t i, const Group& group, Offset& from, Offs
 }
 
 void Observer::sample_logs() {
-  for (const Group& group : groups())
+  for (const Partition& group : groups())
     for (const std::size_t i : group.replicas) {
       broker::PartitionHost* host = may_observe(i) ? cluster_.host(i, group.id) : nullptr;
-      if (host == nullptr || host->group() == nullptr) continue;
+      if (host == nullptr || host->replica() == nullptr) continue;
       Offset& seen = log_seen_[{i, cluster_.life(i), group.id}];
       seen = std::max(seen, host->log_start());
       std::string what = read(i, group, seen, host->partition().high_watermark(), nullptr);
@@ -149,9 +149,9 @@ void Observer::sample_logs() {
     }
 }
 
-std::string Observer::read_log(std::size_t i, const Group& group, Log& log) {
+std::string Observer::read_log(std::size_t i, const Partition& group, Log& log) {
   broker::PartitionHost* host = cluster_.host(i, group.id);
-  if (host == nullptr || host->group() == nullptr)
+  if (host == nullptr || host->replica() == nullptr)
     return fmt::format("{} has no replica on n{}", group.name, i);
   log.start = host->log_start();
   log.end = host->partition().high_watermark();
@@ -159,11 +159,11 @@ std::string Observer::read_log(std::size_t i, const Group& group, Log& log) {
   return read(i, group, from, log.end, &log);
 }
 
-bool Observer::can_read_all(std::size_t i, const Group& group) {
+bool Observer::can_read_all(std::size_t i, const Partition& group) {
   broker::PartitionHost* host = cluster_.host(i, group.id);
-  if (host == nullptr || host->group() == nullptr) return false;
-  for (Offset from = host->group()->log_start().next_offset; from < host->partition().high_watermark();) {
-    const auto entries = host->group()->read_from_offset(from, kObservedBytes);
+  if (host == nullptr || host->replica() == nullptr) return false;
+  for (Offset from = host->replica()->log_start().next_offset; from < host->partition().high_watermark();) {
+    const auto entries = host->replica()->read_from_offset(from, kObservedBytes);
     if (!entries || entries->empty()) return false;
     from = entries->back().header.next_offset();
   }
@@ -189,14 +189,14 @@ std::string Observer::replay(std::size_t i) {
 
 std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& store) {
   broker::Broker& broker = cluster_.broker(i);
-  std::vector<Group> all = groups();
-  if (shard == 0) all.push_back({.id = kMetadataGroup, .key = {}, .name = "metadata", .replicas = {i}});
-  for (const Group& group : all) {
+  std::vector<Partition> all = groups();
+  if (shard == 0) all.push_back({.id = kMetadataLog, .key = {}, .name = "metadata", .replicas = {i}});
+  for (const Partition& group : all) {
     const bool here = std::find(group.replicas.begin(), group.replicas.end(), i) != group.replicas.end();
     if (!here || broker.node().shard_of(group.id) != shard) continue;
     std::string what;
     const auto log = found_log(store, group.id, what);
-    if (log && group.id == kMetadataGroup) {
+    if (log && group.id == kMetadataLog) {
       what = replay_metadata(*log, broker.shard(0).cluster());
     } else if (const auto* coordinator = cluster_.coordinator(i, group.id)) {
       // Damage to what stands before the snapshot shows only when somebody needs it.
@@ -211,13 +211,13 @@ std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& s
 }
 
 void Observer::sample_cores() {
-  std::vector<Group> all = groups();
-  all.push_back({.id = kMetadataGroup, .key = {}, .name = "metadata", .replicas = {}});
+  std::vector<Partition> all = groups();
+  all.push_back({.id = kMetadataLog, .key = {}, .name = "metadata", .replicas = {}});
   for (std::size_t i = 0; i < cluster_.size(); ++i) all.back().replicas.push_back(i);
-  for (const Group& group : all) {
+  for (const Partition& group : all) {
     std::vector<const raft::Core*> cores;
     for (const std::size_t i : group.replicas) {
-      multiraft::Group* member = may_observe(i) ? cluster_.member(i, group.id) : nullptr;
+      multiraft::Replica* member = may_observe(i) ? cluster_.member(i, group.id) : nullptr;
       if (member != nullptr) cores.push_back(&member->core());
     }
     const std::string what = invariants_[group.id].observe(cores);

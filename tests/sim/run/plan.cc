@@ -108,7 +108,7 @@ void draw_transactions(Plan& plan) {
 // Likewise: topics with very many partitions for what a shard does at once.
 void draw_parts(Plan& plan) {
   Prng prng(plan.seed ^ 0x7061727473ull);
-  plan.node.groups_at_once = one_of<std::size_t>(prng, {1, 2, 5, 256});
+  plan.node.replicas_at_once = one_of<std::size_t>(prng, {1, 2, 5, 256});
   plan.admin_partitions_max = one_of<std::uint64_t>(prng, {3, 3, 3, 200});
 }
 

@@ -324,39 +324,41 @@ void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) 
 
 // ---- liveness -------------------------------------------------------------------------------------------
 
-std::string Run::describe(const Observer::Group& group) {
+std::string Run::describe(const Observer::Partition& group) {
   std::string out;
   for (const std::size_t i : group.replicas) {
-    multiraft::Group* member = cluster_.member(i, group.id);
+    multiraft::Replica* member = cluster_.member(i, group.id);
     out += fmt::format("[n{}: {}] ", i, member == nullptr ? "no member" : member->core().describe());
   }
   return out;
 }
 
-Observer::Group Run::metadata_group() const {
-  Observer::Group group{.id = kMetadataGroup, .key = {}, .name = "metadata", .replicas = {}};
+Observer::Partition Run::metadata_group() const {
+  Observer::Partition group{.id = kMetadataLog, .key = {}, .name = "metadata", .replicas = {}};
   for (std::size_t i = 0; i < plan_.nodes; ++i) group.replicas.push_back(i);
   return group;
 }
 
-std::string Run::what_is_missing(const Observer::Group& group) {
+std::string Run::what_is_missing(const Observer::Partition& group) {
   const auto leader = cluster_.leader(group.id);
   if (!leader) return group.name + " has no leader that serves: " + describe(group);
   broker::ReplicaHost* lead = cluster_.replica(*leader, group.id);
   for (const std::size_t i : group.replicas) {
     broker::ReplicaHost* host = cluster_.replica(i, group.id);
-    if (host == nullptr || host->group() == nullptr)
+    if (host == nullptr || host->replica() == nullptr)
       return fmt::format("{} has no replica on n{}", group.name, i);
-    if (host->group()->applied() != lead->group()->applied())
+    if (host->replica()->applied() != lead->replica()->applied())
       return fmt::format("{}: n{} has applied up to {}, the leader n{} up to {}: {}", group.name, i,
-                         host->group()->applied().value, *leader, lead->group()->applied().value,
+                         host->replica()->applied().value, *leader, lead->replica()->applied().value,
                          describe(group));
-    if (host->group()->core().persisted() != host->group()->core().last_index())
+    if (host->replica()->core().persisted() != host->replica()->core().last_index())
       return fmt::format("{}: n{} has entries up to {}, but only {} is on its disk", group.name, i,
-                         host->group()->core().last_index().value, host->group()->core().persisted().value);
-    if (host->group()->core().commit() != lead->group()->core().commit())
+                         host->replica()->core().last_index().value,
+                         host->replica()->core().persisted().value);
+    if (host->replica()->core().commit() != lead->replica()->core().commit())
       return fmt::format("{}: n{} knows as committed {}, the leader n{} {}", group.name, i,
-                         host->group()->core().commit().value, *leader, lead->group()->core().commit().value);
+                         host->replica()->core().commit().value, *leader,
+                         lead->replica()->core().commit().value);
   }
   if (topic_plan(group.key.topic) == nullptr) return {};
   const partition::Partition& partition = cluster_.host(*leader, group.id)->partition();
@@ -389,7 +391,7 @@ std::string Run::what_is_missing() {
   if (!faults_.all_running()) return "not every broker runs";
   if (!cluster_.all_ready()) return "not every broker is ready: metadata: " + describe(metadata_group());
   if (auto what = what_is_missing_in_metadata(); !what.empty()) return what;
-  for (const Observer::Group& group : observer_.groups())
+  for (const Observer::Partition& group : observer_.groups())
     if (auto what = what_is_missing(group); !what.empty()) return what;
   for (const auto& producer : producers_)
     if (!producer->finished()) return producer->state() + " has not finished";
@@ -440,7 +442,7 @@ bool Run::put_old_copy_back() {
 
 // ---- judgement ------------------------------------------------------------------------------------------
 
-bool Run::audit(const Observer::Group& group) {
+bool Run::audit(const Observer::Partition& group) {
   const TopicPlan* plan = topic_plan(group.key.topic);
   for (const std::size_t i : group.replicas) {
     if (cluster_.coordinator(i, group.id) != nullptr) continue;  // holds no messages
@@ -477,7 +479,7 @@ bool Run::audit_metadata() {
 // Damage in a file that nobody has read since shows when it is read, and is repaired then. That includes
 // records that were deleted and still stand in their segments: replay() reads those, too.
 bool Run::bring_damage_to_light() {
-  for (const Observer::Group& group : observer_.groups())
+  for (const Observer::Partition& group : observer_.groups())
     for (const std::size_t i : group.replicas) {
       if (cluster_.host(i, group.id) == nullptr) continue;  // holds no messages
       if (observer_.can_read_all(i, group)) continue;
@@ -499,7 +501,7 @@ bool Run::audit() {
   ++audits_;
   if (plan_.has(FaultKind::kDamage) && !bring_damage_to_light()) return false;
   watch_.transactions.forget_logs();
-  for (const Observer::Group& group : observer_.groups())
+  for (const Observer::Partition& group : observer_.groups())
     if (!audit(group)) return false;
   watch_.judge("transactions", watch_.transactions.check());
   for (std::size_t i = 0; i < cluster_.size(); ++i) watch_.judge("replay", observer_.replay(i));

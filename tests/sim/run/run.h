@@ -77,14 +77,14 @@ class Run {
   bool settle();
   bool bring_damage_to_light();
   bool audit();
-  bool audit(const Observer::Group& group);
+  bool audit(const Observer::Partition& group);
   bool audit_metadata();
   bool fall_and_rise();
   std::string what_is_missing();
   std::string what_is_missing_in_metadata();
-  std::string what_is_missing(const Observer::Group& group);
-  std::string describe(const Observer::Group& group);
-  Observer::Group metadata_group() const;
+  std::string what_is_missing(const Observer::Partition& group);
+  std::string describe(const Observer::Partition& group);
+  Observer::Partition metadata_group() const;
   // Lets the world go on until `done`, at most for `timeout_us`; false then, or when something is broken.
   bool run_until(const std::function<bool()>& done, std::int64_t timeout_us);
   bool run_for(std::int64_t duration_us);

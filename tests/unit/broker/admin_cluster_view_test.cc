@@ -14,7 +14,7 @@ class AdminClusterView : public AdminTest {
     add_nodes(3);
     topic_ = &add_topic("t", {{NodeId(10), NodeId(20), NodeId(30)}});
   }
-  GroupId group() const { return topic_->partitions[0].group; }
+  LogId replica() const { return topic_->partitions[0].log_id; }
   kafka::MetadataResponse::Partition partition() const { return view().describe(*topic_).partitions.at(0); }
 
   const metadata::Topic* topic_ = nullptr;
@@ -31,7 +31,7 @@ TEST_F(AdminClusterView, APartitionWithoutAKnownLeaderIsListedWithAnError) {
 }
 
 TEST_F(AdminClusterView, ShowsTheLeaderItsEpochAndWhoKeepsUp) {
-  leaders_.update({group(), Term(7), NodeId(20), {NodeId(20), NodeId(30)}});
+  leaders_.update({replica(), Term(7), NodeId(20), {NodeId(20), NodeId(30)}});
   const auto shown = partition();
   EXPECT_EQ(shown.error_code, kafka::ErrorCode::kNone);
   EXPECT_EQ(shown.leader_id, 20);
@@ -40,7 +40,7 @@ TEST_F(AdminClusterView, ShowsTheLeaderItsEpochAndWhoKeepsUp) {
 }
 
 TEST_F(AdminClusterView, ADeadLeaderIsNoLeaderAndADeadReplicaIsOffline) {
-  leaders_.update({group(), Term(7), NodeId(20), {NodeId(10), NodeId(20), NodeId(30)}});
+  leaders_.update({replica(), Term(7), NodeId(20), {NodeId(10), NodeId(20), NodeId(30)}});
   alive_ = {NodeId(10), NodeId(30)};
   const auto shown = partition();
   EXPECT_EQ(shown.error_code, kafka::ErrorCode::kLeaderNotAvailable);
@@ -88,9 +88,9 @@ TEST_F(AdminClusterView, ABrokerThatIsCutOffNamesAllBrokers) {
 
 TEST_F(AdminClusterView, ATopicIsLedIfEachOfItsPartitionsIs) {
   const auto& two = add_topic("two", {{NodeId(10)}, {NodeId(20)}});
-  leaders_.update({two.partitions[0].group, Term(1), NodeId(10), {}});
+  leaders_.update({two.partitions[0].log_id, Term(1), NodeId(10), {}});
   EXPECT_FALSE(view().is_led(two));
-  leaders_.update({two.partitions[1].group, Term(1), NodeId(20), {}});
+  leaders_.update({two.partitions[1].log_id, Term(1), NodeId(20), {}});
   EXPECT_TRUE(view().is_led(two));
 }
 

@@ -277,7 +277,7 @@ TEST(ElectLeaders, APreferredReplicaThatIsFarBehindIsNotAsked) {
   world.node(0).disk().set_sync_delay_us(300'000, 400'000);
   world.start(0);
   ASSERT_TRUE(world.wait([&] {
-    const auto peers = world.host(leader, "t", 0)->group()->core().peers();
+    const auto peers = world.host(leader, "t", 0)->replica()->core().peers();
     return std::ranges::find(peers, World::node_id(0), &raft::PeerStatus::peer)->mode ==
            raft::PeerStatus::Mode::kReplicate;
   }));

@@ -24,7 +24,7 @@ class CatchingUp : public testing::Test {
     written_ = last_of(*world_.leader("t", 0));
     world_.start(2);
   }
-  Index last_of(std::size_t i) { return world_.host(i, "t", 0)->group()->core().last_index(); }
+  Index last_of(std::size_t i) { return world_.host(i, "t", 0)->replica()->core().last_index(); }
 
   World world_{{.nodes = 3}};
   Index written_;

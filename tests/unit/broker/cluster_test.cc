@@ -264,7 +264,7 @@ TEST(Cluster, ACommitInOnePartitionNeverCompletesAnothersRequest) {
 TEST(Cluster, ADeletedTopicIsGoneOnEveryBrokerAlsoOnOneThatWasDown) {
   World world(kThree);
   world.create_topic("old", 2, 3);
-  const GroupId group = world.group("old", 0);
+  const LogId log_id = world.group("old", 0);
   const TopicId id = world.broker(0).shard(0).cluster().topic("old")->id;
   world.crash(2);
   EXPECT_EQ(world.submit(0, metadata::DeleteTopic{id})->error, metadata::Error::kNone);
@@ -273,8 +273,8 @@ TEST(Cluster, ADeletedTopicIsGoneOnEveryBrokerAlsoOnOneThatWasDown) {
   world.sim().run_for(kSecond);
   for (std::size_t i = 0; i < 3; ++i) {
     Broker& broker = world.broker(i);
-    multiraft::Shard& shard = broker.node().shard(broker.node().shard_of(group));
-    EXPECT_EQ(shard.find(group), nullptr);
+    multiraft::Shard& shard = broker.node().shard(broker.node().shard_of(log_id));
+    EXPECT_EQ(shard.find(log_id), nullptr);
     EXPECT_TRUE(shard.orphans().empty()) << i;
   }
   // The name can be taken again at once, and is empty.
@@ -308,7 +308,7 @@ TEST(Cluster, ATopicCreatedWhileABrokerWasDownIsServedByItLater) {
   ASSERT_TRUE(world.wait_ready());
   ASSERT_TRUE(world.wait([&] {
     for (std::int32_t p = 0; p < 3; ++p) {
-      const GroupId id = world.group("t", p);
+      const LogId id = world.group("t", p);
       if (world.broker(1).shard(world.broker(1).node().shard_of(id)).host(id) == nullptr) return false;
     }
     return true;
@@ -342,7 +342,7 @@ TEST(Cluster, AFetchThatWaitsIsToldWhenTheLeadIsLost) {
   TestClient client = world.client(leader);
   const auto id = client.send(fetch_of("t", 0, 0, 30'000), 12);
   world.sim().run_for(kSecond / 10);
-  world.host(leader, "t", 0)->group()->transfer_leader(World::node_id(other_than(leader)));
+  world.host(leader, "t", 0)->replica()->transfer_leader(World::node_id(other_than(leader)));
   const std::int64_t before = world.sim().now_us();
   EXPECT_EQ(only(client.receive<kafka::FetchRequest>(id, 12)).error_code, ErrorCode::kNotLeaderOrFollower);
   EXPECT_LT(world.sim().now_us() - before, kSecond);

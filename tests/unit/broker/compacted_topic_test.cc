@@ -46,7 +46,7 @@ class CompactedTopic : public testing::Test {
       }
     }
   }
-  std::uint64_t size(std::size_t i) { return world.host(i, "t", 0)->group()->size_bytes(); }
+  std::uint64_t size(std::size_t i) { return world.host(i, "t", 0)->replica()->size_bytes(); }
 
   World world{{.nodes = 3, .shards = 1}};
 };
@@ -158,7 +158,7 @@ TEST(CompactedTopics, OneThatCannotBeReadDoesNotKeepOthersFromTheirTurn) {
   for (const auto& path : disk.files())
     if (path.ends_with(".seg") && !path.contains(spared) && disk.flip_bit(path, 700, 1)) ++damaged;
   ASSERT_GE(damaged, topics.size() - 1);
-  const auto size = [&] { return world.host(0, sound, 0)->group()->size_bytes(); };
+  const auto size = [&] { return world.host(0, sound, 0)->replica()->size_bytes(); };
   ASSERT_GT(size(), 9000u);
   for (const auto& topic : topics)
     world.submit(0, metadata::SetTopicConfigs{.id = world.broker(0).shard(0).cluster().topic(topic)->id,

@@ -304,7 +304,7 @@ TEST(KafkaConnection, WhatHappensIsCounted) {
   EXPECT_EQ(all->connections, 1u);
   EXPECT_EQ(all->partitions_led, 2u);
   EXPECT_EQ(all->under_replicated, 0u);
-  EXPECT_EQ(all->groups_in_doubt, 0u);
+  EXPECT_EQ(all->replicas_in_doubt, 0u);
   EXPECT_EQ(all->partitions, 2u);
   EXPECT_EQ(all->topics, 1u);
   EXPECT_EQ(all->nodes_known, 1u);
@@ -446,7 +446,7 @@ TEST_F(ConnectionsMove, AndEndWithABrokerThatStopsMeanwhile) {
     world_.broker(0).stop([&] { stopped = true; });
     EXPECT_TRUE(world_.wait([&] { return stopped; }));
     EXPECT_TRUE(client.wait_closed());
-    EXPECT_EQ(world_.broker(0).shard(0).door().size(), 0u);
+    EXPECT_EQ(world_.broker(0).shard(0).quota().size(), 0u);
     world_.crash(0);
     world_.start(0);
     ASSERT_TRUE(world_.wait_leader("t", partition_on(0)));

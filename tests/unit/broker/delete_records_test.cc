@@ -50,8 +50,8 @@ void write(TestClient& client, const std::vector<std::string>& values) {
 }
 
 const PartitionHost* host(World& world, std::size_t i) {
-  const GroupId group = world.group("t", 0);
-  return world.broker(i).shard(world.broker(i).node().shard_of(group)).host(group);
+  const LogId log_id = world.group("t", 0);
+  return world.broker(i).shard(world.broker(i).node().shard_of(log_id)).host(log_id);
 }
 
 TEST(DeleteRecords, ConsumersMeetTheNewStart) {
@@ -230,7 +230,7 @@ TEST(DeleteRecords, GivesItsSegmentsBackToTheDisk) {
   TestClient client = world.client(0);
   const std::string large(200'000, 'x');
   for (int i = 0; i < 40; ++i) write(client, {large});
-  const auto size = [&] { return const_cast<PartitionHost*>(host(world, 0))->group()->size_bytes(); };
+  const auto size = [&] { return const_cast<PartitionHost*>(host(world, 0))->replica()->size_bytes(); };
   const auto files = [&] { return world.node(0).disk().files().size(); };
   // Small logs stay in the WAL until the broker is stopped.
   ASSERT_TRUE(world.stop(0));

@@ -60,7 +60,7 @@ struct DiskWatchTest : testing::Test {
     return false;
   }
   Offset end(std::size_t i, std::int32_t partition) {
-    return world.host(i, "t", partition)->group()->next_offset();
+    return world.host(i, "t", partition)->replica()->next_offset();
   }
 };
 
@@ -75,18 +75,18 @@ TEST_F(DiskWatchTest, TwoBrokersGoOnWithoutTheOneThatIsFull) {
   for (std::int32_t p = 0; p < 3; ++p) {
     EXPECT_NE(world.leader("t", p), std::size_t{0}) << "who cannot write does not lead who is written to";
     EXPECT_EQ(end(0, p), Offset(1));
-    EXPECT_FALSE(world.host(*world.leader("t", p), "t", p)->group()->is_in_step(World::node_id(0)));
+    EXPECT_FALSE(world.host(*world.leader("t", p), "t", p)->replica()->is_in_step(World::node_id(0)));
   }
   // Nobody asks it again and again for what it does not take.
   world.sim().run_for(5 * kSecond);
   for (std::int32_t p = 0; p < 3; ++p)
-    EXPECT_FALSE(world.host(*world.leader("t", p), "t", p)->group()->core().needs_tick());
+    EXPECT_FALSE(world.host(*world.leader("t", p), "t", p)->replica()->core().needs_tick());
 
   empty_disk(0);
   EXPECT_TRUE(world.wait(
       [&] { return end(0, 0) == Offset(21) && end(0, 1) == Offset(21) && end(0, 2) == Offset(21); }));
   EXPECT_TRUE(world.wait(
-      [&] { return world.host(*world.leader("t", 0), "t", 0)->group()->is_in_step(World::node_id(0)); }));
+      [&] { return world.host(*world.leader("t", 0), "t", 0)->replica()->is_in_step(World::node_id(0)); }));
 }
 
 TEST_F(DiskWatchTest, WithoutAMajorityOnlyMessagesAreRefused) {

@@ -122,7 +122,8 @@ TEST(RollCall, WhoWasHeldIsAnsweredInTheLane) {
   const std::int64_t asked_us = world.sim().now_us();
   const auto id = client.send(ask_for("t"), 12);
   world.sim().run_for(10'000);
-  world.broker(0).shard(0).connections().lane().worked(100'000);  // so others have three times as long
+  world.broker(0).shard(0).connections().request_queue().worked(
+      100'000);  // so others have three times as long
   client.receive<kafka::MetadataRequest>(id, 12);
   EXPECT_GT(world.sim().now_us() - asked_us, 300'000);
 }

@@ -43,8 +43,8 @@ std::vector<std::string> read(World& world) {
 // Of the metadata, as its leader has them.
 Configuration members(World& world) {
   for (std::size_t i = 0; i < world.size(); ++i)
-    if (world.runs(i) && world.broker(i).controller().group().is_leader())
-      return world.broker(i).controller().group().core().configuration();
+    if (world.runs(i) && world.broker(i).controller().replica().is_leader())
+      return world.broker(i).controller().replica().core().configuration();
   return {};
 }
 std::vector<NodeId> learners(World& world) {
@@ -116,11 +116,11 @@ TEST_F(GrownCluster, DoubtsWhoLostItsVote) {
   world.node(1).disk().wipe();
   world.start(1);
   world.sim().run_for(10 * kSecond);
-  EXPECT_TRUE(world.broker(1).controller().group().core().in_doubt());
+  EXPECT_TRUE(world.broker(1).controller().replica().core().in_doubt());
   EXPECT_EQ(world.broker(0).controller().leader(), kNoNode) << "two of three, but one of them cannot vote";
   world.start(2);
   ASSERT_TRUE(world.wait_ready());
-  EXPECT_TRUE(world.wait([&] { return !world.broker(1).controller().group().core().in_doubt(); }));
+  EXPECT_TRUE(world.wait([&] { return !world.broker(1).controller().replica().core().in_doubt(); }));
 }
 
 TEST_F(GrownCluster, FillsTheFirstBrokerWhenItsDiskWasReplaced) {
@@ -130,7 +130,7 @@ TEST_F(GrownCluster, FillsTheFirstBrokerWhenItsDiskWasReplaced) {
   ASSERT_TRUE(world.wait_ready());
   ASSERT_TRUE(world.wait([&] {
     PartitionHost* host = world.host(0, "t", 0);
-    return host != nullptr && host->group() != nullptr && !host->group()->core().in_doubt();
+    return host != nullptr && host->replica() != nullptr && !host->replica()->core().in_doubt();
   }));
   world.crash(1);
   produce(world, "two");
@@ -142,7 +142,7 @@ TEST_F(GrownCluster, IsNotFoundedAgainByAFirstBrokerThatWasBeingFilled) {
   world.node(0).disk().wipe();
   world.start(0);
   const auto& metadata = [this]() -> const raft::Core& {
-    return world.broker(0).controller().group().core();
+    return world.broker(0).controller().replica().core();
   };
   ASSERT_TRUE(world.wait([&] { return metadata().persisted() > Index(0); }));
   ASSERT_TRUE(metadata().in_doubt());
@@ -197,7 +197,7 @@ TEST(JoinedBroker, ComesBackWithAnEmptyDisk) {
   ASSERT_TRUE(world.wait_ready());
   ASSERT_TRUE(world.wait([&] {
     PartitionHost* host = world.host(3, "t", 0);
-    return host != nullptr && !host->group()->core().in_doubt() && host->group()->applied() > Index(1);
+    return host != nullptr && !host->replica()->core().in_doubt() && host->replica()->applied() > Index(1);
   }));
   world.crash(0);
   produce(world, "two");
@@ -279,7 +279,7 @@ TEST(JoinedBroker, TakesTheSeatOfASeedThatIsGone) {
   EXPECT_TRUE(world.wait([&] { return brokers[3]->ready(); }));
   EXPECT_EQ(brokers[0]->shard(0).cluster().node(World::node_id(3))->seed_slot, 2);
   EXPECT_TRUE(world.wait([&] {
-    const Configuration& members = brokers[0]->controller().group().core().configuration();
+    const Configuration& members = brokers[0]->controller().replica().core().configuration();
     return members.learners.empty();
   }));
   for (const auto& [i, broker] : brokers) world.node(i).crash();
@@ -300,13 +300,13 @@ TEST(JoinedBroker, KeepsWhatItHasWhenTheOnlySeedLosesItsData) {
   EXPECT_FALSE(world.broker(0).ready());
   TestClient client = world.client(joined);
   EXPECT_THAT(values_of(only(client.call(fetch_of("t", 0, 0), 12))), ElementsAre("one"));
-  const GroupId group = world.broker(joined).shard(0).cluster().topic("t")->partitions.front().group;
+  const LogId log_id = world.broker(joined).shard(0).cluster().topic("t")->partitions.front().log_id;
   world.crash(joined);  // to start it again is what anybody would try
   world.start(joined);
   world.sim().run_for(10 * kSecond);
   EXPECT_FALSE(world.broker(0).ready());
   const auto orphans = world.broker(joined).node().shard(0).orphans();
-  EXPECT_EQ(orphans, std::vector{group}) << "what it has is still there";
+  EXPECT_EQ(orphans, std::vector{log_id}) << "what it has is still there";
 }
 
 kafka::ErrorCode unregister(World& world, std::size_t broker) {

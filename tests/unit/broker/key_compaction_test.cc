@@ -90,22 +90,22 @@ TEST(KeyCompaction, ABatchThatLostAllIsAHeaderAndStaysSo) {
 
 // Producer 7 aborted what stands at 1 and 2, and committed 4.
 TEST(KeyCompaction, WhatWasAbortedGoesAndReplacesNothing) {
-  using Kind = TransactionNews::Kind;
-  const auto news = [](Kind kind, std::uint64_t number) {
-    return TransactionNews{.kind = kind, .producer = ProducerId(7), .number = number};
+  using Kind = TransactionEvent::Kind;
+  const auto event = [](Kind kind, std::uint64_t number) {
+    return TransactionEvent{.kind = kind, .producer = ProducerId(7), .number = number};
   };
   const auto written = [](std::int64_t offset, const std::string& value) {
     return entry_of(offset, {record("a", value)}, Codec::kNone, kTransactionalBatch);
   };
   auto of = compaction_options();
-  of.transactions.begin(news(Kind::kBegin, 1));
+  of.transactions.begin(event(Kind::kBegin, 1));
   of.transactions.wrote(ProducerId(7), Offset(1));
-  of.transactions.end(news(Kind::kAbort, 1), Offset(3));
-  of.transactions.begin(news(Kind::kBegin, 2));
+  of.transactions.end(event(Kind::kAbort, 1), Offset(3));
+  of.transactions.begin(event(Kind::kBegin, 2));
   of.transactions.wrote(ProducerId(7), Offset(4));
-  of.transactions.end(news(Kind::kCommit, 2), Offset(5));
+  of.transactions.end(event(Kind::kCommit, 2), Offset(5));
   const Entry before = entry_of(0, {record("a", "1")});
-  const Entry end = {entry_of(3, {record("a", "")}).header, build_end_marker(news(Kind::kAbort, 1), 1000)};
+  const Entry end = {entry_of(3, {record("a", "")}).header, build_end_marker(event(Kind::kAbort, 1), 1000)};
 
   KeyCompaction compaction(of);
   for (const Entry& entry : {before, written(1, "2"), written(2, "3"), end}) (void)compaction.note(entry);

@@ -34,7 +34,7 @@ TEST(Cluster, ANewLeaderSaysWhereAnEpochEndsOnceItHasAppliedItsLog) {
   World world(kThree);
   world.create_topic("t", 1, 3);
   const std::size_t old = *world.leader("t", 0);
-  const std::int32_t epoch = leader_epoch_of(world.host(old, "t", 0)->group()->term());
+  const std::int32_t epoch = leader_epoch_of(world.host(old, "t", 0)->replica()->term());
   TestClient client = world.client(old);
   ASSERT_EQ(only(client.call(produce_of("t", 0, batch_of({"x"})), 9)).error_code, ErrorCode::kNone);
   std::map<PartitionHost*, std::unique_ptr<TestClient>> others;
@@ -90,7 +90,7 @@ TEST(Cluster, ALeaderThatWasReplacedWithoutKnowingItSaysNothingOfEpochs) {
   }));
   ASSERT_EQ(only(world.client(next).call(produce_of("t", 0, batch_of({"x"})), 9)).error_code,
             ErrorCode::kNone);
-  const std::int32_t epoch = leader_epoch_of(world.host(next, "t", 0)->group()->term());
+  const std::int32_t epoch = leader_epoch_of(world.host(next, "t", 0)->replica()->term());
 
   kafka::OffsetForLeaderEpochRequest question;
   question.topics = {{.topic = "t", .partitions = {{.partition = 0, .leader_epoch = epoch}}}};

@@ -10,7 +10,7 @@ namespace {
 constexpr std::int32_t kManyPartitions = 120;
 
 World::Options few_at_once() {
-  return {.nodes = 3, .shards = 2, .seed = 41, .groups_at_once = 3};
+  return {.nodes = 3, .shards = 2, .seed = 41, .replicas_at_once = 3};
 }
 
 std::size_t groups_of(World& world, std::size_t i) {

@@ -49,7 +49,7 @@ class MovedBroker : public testing::Test {
       ASSERT_TRUE(started) << started.error().message;
       brokers[i] = {&at, std::move(*started)};
       // A slot may be another broker's by now, and must not get a second vote of the same term.
-      EXPECT_THAT(brokers[i].broker->controller().group().core().hard_state().voted_for,
+      EXPECT_THAT(brokers[i].broker->controller().replica().core().hard_state().voted_for,
                   testing::AnyOf(kNoNode, options_of(i).self_slot));
     }
   }
@@ -64,10 +64,10 @@ class MovedBroker : public testing::Test {
   }
 
   std::optional<std::size_t> leader(std::int32_t partition) {
-    const GroupId group = group_of[static_cast<std::size_t>(partition)];
+    const LogId log_id = group_of[static_cast<std::size_t>(partition)];
     for (std::size_t i = 0; i < brokers.size(); ++i) {
       Broker& broker = *brokers[i].broker;
-      const PartitionHost* host = broker.shard(broker.node().shard_of(group)).host(group);
+      const PartitionHost* host = broker.shard(broker.node().shard_of(log_id)).host(log_id);
       if (host != nullptr && host->serves()) return i;
     }
     return std::nullopt;
@@ -92,7 +92,7 @@ class MovedBroker : public testing::Test {
   };
   const sim::FatalThrows fatal_throws;
   World world{{.nodes = 3, .shards = 2, .seed = 1}};
-  std::vector<GroupId> group_of;  // by partition
+  std::vector<LogId> group_of;  // by partition
   std::map<std::string, sim::SimNode*> machines = {
       {"n0", &world.node(0)}, {"n1", &world.node(1)}, {"n2", &world.node(2)}};
   std::array<Running, 3> brokers;

@@ -49,16 +49,16 @@ class NewerState : public testing::Test {
     world.sim().run_for(60 * kSecond);
     EXPECT_TRUE(world.stop(0));
   }
-  std::vector<std::string> files_of(GroupId group) {
-    const std::string folder = kGroups + std::to_string(group.value) + "/";
+  std::vector<std::string> files_of(LogId log_id) {
+    const std::string folder = kGroups + std::to_string(log_id.value) + "/";
     std::vector<std::string> paths = world.node(0).disk().files();
     std::erase_if(paths, [&](const std::string& path) { return !path.starts_with(folder); });
     return paths;
   }
-  void expect_kept_for_the_newer_program(GroupId group) {
+  void expect_kept_for_the_newer_program(LogId log_id) {
     ASSERT_NO_FATAL_FAILURE(
-        make_newer(world.node(0).disk(), kGroups + std::to_string(group.value) + "/snapshot"));
-    const auto before = files_of(group);
+        make_newer(world.node(0).disk(), kGroups + std::to_string(log_id.value) + "/snapshot"));
+    const auto before = files_of(log_id);
     for (int start = 0; start < 2; ++start) {
       Problem problem{};
       try {
@@ -70,17 +70,17 @@ class NewerState : public testing::Test {
       if (world.runs(0)) world.crash(0);
       EXPECT_EQ(problem.reason, Reason::kDataMismatch) << problem.message;
       EXPECT_THAT(problem.message, HasSubstr("newer"));
-      EXPECT_THAT(files_of(group), IsSupersetOf(before));
+      EXPECT_THAT(files_of(log_id), IsSupersetOf(before));
     }
   }
 
   const sim::FatalThrows fatal_throws;
   World world{{.nodes = 1, .small_wal = true}};
-  GroupId partition;
+  LogId partition;
 };
 
 TEST_F(NewerState, OfTheMetadataEndsTheBroker) {
-  expect_kept_for_the_newer_program(kMetadataGroup);
+  expect_kept_for_the_newer_program(kMetadataLog);
 }
 
 TEST_F(NewerState, OfAPartitionEndsTheBroker) {

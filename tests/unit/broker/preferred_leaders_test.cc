@@ -60,7 +60,7 @@ TEST_F(PreferredLeadersTest, CoordinatorsOfGroupsComeBackAsWell) {
     std::size_t led = 0;
     const ShardBroker& shard = world.broker(1).shard(0);
     for (const auto& info : shard.cluster().topic(metadata::kGroupsTopic)->partitions)
-      led += shard.leader_of(info.group).node == World::node_id(0) ? 1 : 0;
+      led += shard.leader_of(info.log_id).node == World::node_id(0) ? 1 : 0;
     return led;
   };
   kafka::FindCoordinatorRequest request;

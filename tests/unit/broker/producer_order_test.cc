@@ -32,11 +32,11 @@ bool waits_for_earlier(World& world, std::size_t broker, std::int32_t sequence,
 
 // Tells `from` to hand the lead of the partition to `to`; false if it does not lead, or thinks `to` dead.
 bool transfer(World& world, std::size_t from, std::size_t to) {
-  const GroupId group = world.group("t", 0);
+  const LogId log_id = world.group("t", 0);
   Broker& broker = world.broker(from);
-  return broker.shard(broker.node().shard_of(group))
-      .host(group)
-      ->group()
+  return broker.shard(broker.node().shard_of(log_id))
+      .host(log_id)
+      ->replica()
       ->transfer_leader(World::node_id(to));
 }
 
@@ -183,7 +183,7 @@ TEST(ProducerOrder, ABatchIsRefusedInTimeBehindNewsOfATransaction) {
   TestClient client = world.client(leader);
   const auto taken = client.send(produce_of("t", 0, batch_of({"x"})), 9);
   PartitionHost& host = *world.host(leader, "t", 0);
-  ASSERT_TRUE(world.wait([&] { return host.group()->is_busy(); }, kSecond / 10));
+  ASSERT_TRUE(world.wait([&] { return host.replica()->is_busy(); }, kSecond / 10));
   bool is_told = false;
   host.tell({.producer = kProducer, .number = 1}, [&](bool told) { is_told = told; });
   kafka::ProduceRequest request = produce_of("t", 0, batch_of({"y"}));
@@ -212,14 +212,14 @@ TEST(Producers, ARoundOfExpiryWaitsForRoom) {
     if (i != leader) world.node(i).pause();
   TestClient client = world.client(leader);
   const auto id = client.send(produce_of("t", 0, batch_of({"x"})), 9);
-  ASSERT_TRUE(world.wait([&] { return host.group()->is_busy(); }, kSecond / 10));
+  ASSERT_TRUE(world.wait([&] { return host.replica()->is_busy(); }, kSecond / 10));
   host.upkeep(due_ms);
   for (std::size_t i = 0; i < 3; ++i)
     if (i != leader) world.node(i).resume();
   ASSERT_EQ(only(client.receive<kafka::ProduceRequest>(id, 9)).error_code, ErrorCode::kNone);
-  const Index before = host.group()->core().last_index();
+  const Index before = host.replica()->core().last_index();
   host.upkeep(due_ms);
-  EXPECT_EQ(host.group()->core().last_index(), before + 1);
+  EXPECT_EQ(host.replica()->core().last_index(), before + 1);
 }
 
 TEST(ProducerOrder, APartitionDoesNotWaitForeverForABatchThatItRefused) {

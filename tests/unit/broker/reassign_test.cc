@@ -37,7 +37,7 @@ class Reassign : public testing::Test {
     return 0;
   }
   // An empty list withdraws.
-  ErrorCode wish(const Nodes& nodes, const std::string& topic = "t", std::int32_t partition = 0) {
+  ErrorCode reassignment(const Nodes& nodes, const std::string& topic = "t", std::int32_t partition = 0) {
     kafka::AlterPartitionReassignmentsRequest request;
     auto& wanted = request.topics.emplace_back();
     wanted.name = topic;
@@ -110,9 +110,9 @@ class Reassign : public testing::Test {
   void expect_moved(const Nodes& nodes) {
     client_.reset();
     ASSERT_TRUE(world_->wait_ready() && world_->wait_leader("t", 0));
-    const GroupId group = world_->group("t", 0);
+    const LogId log_id = world_->group("t", 0);
     const auto host_of = [&](std::size_t i) {
-      return world_->broker(i).shard(world_->broker(i).node().shard_of(group)).host(group);
+      return world_->broker(i).shard(world_->broker(i).node().shard_of(log_id)).host(log_id);
     };
     const auto wanted = [&](std::size_t i) {
       return std::find(nodes.begin(), nodes.end(), i) != nodes.end();
@@ -152,7 +152,7 @@ TEST_F(Reassign, OneTwoAndAllReplicasMoveUnderLoad) {
   for (const Nodes& target : std::vector<Nodes>{{3, 0, 1}, {0, 3, 4}, {3, 4, 5}, {2}, {5, 4, 3, 2, 1}}) {
     open(6, 3);
     for (int i = 0; i < 20; ++i) write();
-    ASSERT_EQ(wish(target), ErrorCode::kNone);
+    ASSERT_EQ(reassignment(target), ErrorCode::kNone);
     write_until_done();
     for (int i = 0; i < 20; ++i) write();
     EXPECT_TRUE(list().empty());
@@ -164,7 +164,7 @@ TEST_F(Reassign, ThereAndBackAgain) {
   open(6, 3);
   for (int round = 0; round < 4; ++round) {
     const Nodes target = round % 2 == 0 ? Nodes{3, 4, 5} : Nodes{0, 1, 2};
-    ASSERT_EQ(wish(target), ErrorCode::kNone);
+    ASSERT_EQ(reassignment(target), ErrorCode::kNone);
     write_until_done();
     expect_moved(target);
   }
@@ -175,7 +175,7 @@ TEST_F(Reassign, WhatIsUnderWayIsShownAndCanBeWithdrawn) {
   for (int i = 0; i < 5; ++i) write();
   client_.reset();
   world_->crash(3);
-  ASSERT_EQ(wish({1, 2, 3}), ErrorCode::kNone);
+  ASSERT_EQ(reassignment({1, 2, 3}), ErrorCode::kNone);
   for (int i = 0; i < 5; ++i) write();
   world_->sim().run_for(3 * kSecond);
   const auto shown = list();
@@ -192,20 +192,20 @@ TEST_F(Reassign, WhatIsUnderWayIsShownAndCanBeWithdrawn) {
   std::sort(old.begin(), old.end());
   EXPECT_EQ(isr, old);
 
-  ASSERT_EQ(wish({}), ErrorCode::kNone);
+  ASSERT_EQ(reassignment({}), ErrorCode::kNone);
   write_until_done();
-  EXPECT_EQ(wish({}), ErrorCode::kNoReassignmentInProgress);
+  EXPECT_EQ(reassignment({}), ErrorCode::kNoReassignmentInProgress);
   world_->start(3);
   expect_moved({0, 1, 2});
 }
 
 TEST_F(Reassign, WishesThatCannotComeTrueAreRefused) {
   open(4, 3);
-  EXPECT_EQ(wish({}), ErrorCode::kNoReassignmentInProgress);
-  EXPECT_EQ(wish({1}, "nope"), ErrorCode::kUnknownTopicOrPartition);
-  EXPECT_EQ(wish({1}, "t", 1), ErrorCode::kUnknownTopicOrPartition);
-  EXPECT_EQ(wish({1}, "t", -1), ErrorCode::kUnknownTopicOrPartition);
-  EXPECT_EQ(wish({1, 1}), ErrorCode::kInvalidReplicaAssignment);
+  EXPECT_EQ(reassignment({}), ErrorCode::kNoReassignmentInProgress);
+  EXPECT_EQ(reassignment({1}, "nope"), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(reassignment({1}, "t", 1), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(reassignment({1}, "t", -1), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(reassignment({1, 1}), ErrorCode::kInvalidReplicaAssignment);
 
   kafka::AlterPartitionReassignmentsRequest request;
   request.topics.push_back({"t", {{0, std::vector<std::int32_t>()}, {0, std::nullopt}}});
@@ -230,10 +230,10 @@ TEST_F(Reassign, NoPartitionGetsFewerReplicasThanTheTopicsSettingsNeed) {
   const auto refused = client.call(request, 0).responses.at(0).partitions.at(0);
   EXPECT_EQ(refused.error_code, ErrorCode::kInvalidReplicaAssignment);
   EXPECT_NE(refused.error_message.value_or("").find("min.insync.replicas=2"), std::string::npos);
-  EXPECT_EQ(wish({3, 2}, "safe", 1), ErrorCode::kNone);
+  EXPECT_EQ(reassignment({3, 2}, "safe", 1), ErrorCode::kNone);
 
   world_->create_topic("free", 2, 3);
-  EXPECT_EQ(wish({3}, "free", 1), ErrorCode::kNone);
+  EXPECT_EQ(reassignment({3}, "free", 1), ErrorCode::kNone);
   kafka::IncrementalAlterConfigsRequest change;
   change.resources.push_back({2, "free", {{"min.insync.replicas", 0, "2"}}});
   EXPECT_EQ(client.call(change, 1).responses.at(0).error_code, ErrorCode::kInvalidConfig);
@@ -244,12 +244,15 @@ TEST_F(Reassign, ABrokerThatWasDownWhenItWasRemovedDeletesItsDataWhenItComesBack
   open(5, 3);
   for (int i = 0; i < 20; ++i) write();
   world_->crash(0);
-  ASSERT_EQ(wish({1, 2, 3}), ErrorCode::kNone);
+  ASSERT_EQ(reassignment({1, 2, 3}), ErrorCode::kNone);
   write_until_done();
   const std::size_t leader = *world_->leader("t", 0);
-  const GroupId group = world_->group("t", 0);
+  const LogId log_id = world_->group("t", 0);
   const auto term = [&] {
-    return world_->broker(leader).shard(world_->broker(leader).node().shard_of(group)).leader_of(group).term;
+    return world_->broker(leader)
+        .shard(world_->broker(leader).node().shard_of(log_id))
+        .leader_of(log_id)
+        .term;
   };
   const Term before = term();
   world_->start(0);
@@ -265,20 +268,20 @@ TEST_F(Reassign, ABrokerThatWasDownWhenItWasRemovedDeletesItsDataWhenItComesBack
 TEST_F(Reassign, ABrokerThatHearsLateKeepsWhatItWasGivenBack) {
   open(4, 1);
   const auto leads_metadata = [&](std::size_t i) {
-    return world_->broker(i).node().shard(0).find(kMetadataGroup)->is_leader();
+    return world_->broker(i).node().shard(0).find(kMetadataLog)->is_leader();
   };
   std::size_t controller = 0;
   while (!leads_metadata(controller)) ++controller;
   const std::size_t late = controller == 3 ? 2 : 3;
   const std::size_t other = controller == 1 ? 2 : 1;
-  ASSERT_EQ(wish({late}), ErrorCode::kNone);
+  ASSERT_EQ(reassignment({late}), ErrorCode::kNone);
   write_until_done();
 
   const auto heard = [&](std::size_t i, std::uint64_t wishes) {
     return info(i)->reassignments == wishes && !info(i)->reassignment;
   };
   const std::uint64_t before = info(controller)->reassignments;
-  ASSERT_EQ(wish({other}), ErrorCode::kNone);
+  ASSERT_EQ(reassignment({other}), ErrorCode::kNone);
   ASSERT_TRUE(world_->wait([&] { return info(late)->reassignments == before + 1; }));
   world_->sim().network().cut(World::name(late), World::name(controller));
   ASSERT_TRUE(world_->wait([&] { return heard(controller, before + 1); }));
@@ -290,7 +293,7 @@ TEST_F(Reassign, ABrokerThatHearsLateKeepsWhatItWasGivenBack) {
         .submit(metadata::SetTopicConfigs{.id = id, .set = {}, .remove = {}}, kSecond, [](const auto&) {});
     world_->sim().run_for(1'000);
   }
-  ASSERT_EQ(wish({late}), ErrorCode::kNone);
+  ASSERT_EQ(reassignment({late}), ErrorCode::kNone);
   ASSERT_TRUE(world_->wait([&] { return world_->leader("t", 0) == late; }));
   for (int i = 0; i < 10; ++i) write();
   world_->sim().network().heal_all();
@@ -310,7 +313,7 @@ TEST_F(Reassign, WishesComeTrueWhoeverDiesAndWhenever) {
       for (std::size_t i = nodes.size() - 1; i > 0; --i) std::swap(nodes[i], nodes[prng.below(i + 1)]);
       const Nodes target(nodes.begin(), nodes.begin() + 3);
       // Not answered, it may have been taken all the same; the same wish twice is one.
-      while (wish(target) != ErrorCode::kNone && !HasFailure()) world_->sim().run_for(100'000);
+      while (reassignment(target) != ErrorCode::kNone && !HasFailure()) world_->sim().run_for(100'000);
       for (std::uint64_t i = prng.below(25); i > 0; --i) write();
       const std::size_t victim =
           prng.chance(1, 2) ? world_->leader("t", 0).value_or(0) : static_cast<std::size_t>(prng.below(5));

@@ -204,7 +204,7 @@ TEST_F(ShareGroupsTest, LateWordsReachTheNextLeader) {
   Member a = member("a");
   EXPECT_EQ(a.get(a.fetch()), range(0, 3));
   const std::size_t old = leader(), next = (old + 1) % world.size();
-  world.host(old, "t", 0)->group()->transfer_leader(World::node_id(next));
+  world.host(old, "t", 0)->replica()->transfer_leader(World::node_id(next));
   ASSERT_TRUE(world.wait([&] { return world.leader("t", 0) == next; }));
   world.sim().run_for(kSecond);
   EXPECT_EQ(a.acknowledge(1, 0, 2), ErrorCode::kNone);

@@ -216,12 +216,11 @@ TEST_F(TransactionsTest, ACoordinatorThatIsCutOffDecidesNothing) {
   Producer producer = begin("a");
   EXPECT_EQ(add(producer, 0), ErrorCode::kNone);
   EXPECT_EQ(end(producer, true), ErrorCode::kNone);
-  const GroupId group =
-      *coordinator_of(world.broker(0).shard(0).cluster(), "a", metadata::kTransactionsTopic);
+  const LogId log_id = *coordinator_of(world.broker(0).shard(0).cluster(), "a", metadata::kTransactionsTopic);
   std::size_t old = 0;
   for (std::size_t i = 0; i < world.size(); ++i) {
     ShardBroker& home = world.broker(i).shard(0);
-    if (world.broker(i).shard(home.shard_of(group)).transaction_host(group)->serves()) old = i;
+    if (world.broker(i).shard(home.shard_of(log_id)).transaction_host(log_id)->serves()) old = i;
   }
   TestClient client = world.client(old);
   const kafka::EndTxnRequest request{producer.id, producer.producer.value, producer.epoch, true};

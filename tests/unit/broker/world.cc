@@ -68,7 +68,7 @@ World::World(Options options)
                                         .old_brokers = options.old_brokers,
                                         .node = {}};
         out.node.uncommitted_bytes_max = options.uncommitted_bytes_max;
-        out.node.groups_at_once = options.groups_at_once;
+        out.node.replicas_at_once = options.replicas_at_once;
         if (options.small_wal) {
           out.node.storage.wal_file_bytes = 64u << 10;
           out.node.storage.wal_bytes_max = 128u << 10;
@@ -130,8 +130,8 @@ void World::create_topic(const std::string& name, std::int32_t partitions, std::
   for (std::int32_t p = 0; p < partitions; ++p) ASSERT_TRUE(wait_leader(name, p));
 }
 
-GroupId World::group(const std::string& topic, std::int32_t partition) {
-  return cluster_.group(topic, partition).value_or(GroupId(~0ull));
+LogId World::group(const std::string& topic, std::int32_t partition) {
+  return cluster_.group(topic, partition).value_or(LogId(~0ull));
 }
 
 std::optional<std::size_t> World::leader(const std::string& topic, std::int32_t partition) {

@@ -104,7 +104,7 @@ class World {
     std::uint64_t seed = 1;
     BrokerLimits limits = {};
     std::size_t uncommitted_bytes_max = 64u << 20;  // per group
-    std::size_t groups_at_once = 256;               // that a shard deals with
+    std::size_t replicas_at_once = 256;             // that a shard deals with
     bool small_wal = false;                         // so that what is written soon stands in segments
     decltype(BrokerOptions::users) users = {};      // who may log in; none: nobody has to
     bool acls = false;                              // others may do what they are allowed
@@ -138,7 +138,7 @@ class World {
   void create_topic(const std::string& name, std::int32_t partitions, std::size_t replication,
                     metadata::Configs configs = {});
   SubmitResult submit(std::size_t i, metadata::CommandBody command);
-  GroupId group(const std::string& topic, std::int32_t partition);
+  LogId group(const std::string& topic, std::int32_t partition);
   // The running broker that leads and serves the partition.
   std::optional<std::size_t> leader(const std::string& topic, std::int32_t partition);
   // What node `i` has of the partition; null if nothing, or if it does not run.

@@ -47,7 +47,7 @@ std::vector<Command> samples() {
           DeleteTopicOffsets{"t", id},
           Expire{"g", 1ll << 50, 1000},
           StageOffsets{"g", ProducerId(5), offsets},
-          TellTransaction{{.kind = TransactionNews::Kind::kAbort, .producer = ProducerId(5), .number = 6}},
+          TellTransaction{{.kind = TransactionEvent::Kind::kAbort, .producer = ProducerId(5), .number = 6}},
           ChangeConsumers{"g", 10, 11, "range", 12, {{"c", consumer}}, {"d"}},
           ChangeShareMembers{{"g", 10, 11, "simple", 12, {{"c", consumer}}, {"d"}}}};
 }

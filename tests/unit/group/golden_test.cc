@@ -131,7 +131,7 @@ class Script {
     } else if (what == "commit") {
       coordinator.commit_offsets(asked(), commit_request(), now_ms);
     } else if (what == "begin" || what.starts_with("end-")) {
-      using Kind = TransactionNews::Kind;
+      using Kind = TransactionEvent::Kind;
       const Kind kind = what == "begin" ? Kind::kBegin : what == "end-commit" ? Kind::kCommit : Kind::kAbort;
       coordinator.tell(asked(), {.kind = kind,
                                  .producer = ProducerId(std::stoll(words_[1])),

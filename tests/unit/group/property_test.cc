@@ -118,12 +118,12 @@ class Storm {
     const auto producer = static_cast<std::int64_t>(prng_.below(3));
     if (prng_.chance(1, 2)) return commit(CommitRequest::Transaction{ProducerId(producer), 0});
     std::uint64_t& number = transactions_[producer];
-    TransactionNews news{.producer = ProducerId(producer), .number = number};
+    TransactionEvent event{.producer = ProducerId(producer), .number = number};
     if (prng_.chance(1, 2))
-      news.kind = prng_.chance(1, 2) ? TransactionNews::Kind::kCommit : TransactionNews::Kind::kAbort;
+      event.kind = prng_.chance(1, 2) ? TransactionEvent::Kind::kCommit : TransactionEvent::Kind::kAbort;
     else if (prng_.chance(3, 4))
-      news.number = ++number;
-    world_.coordinator->tell(ask(), news);
+      event.number = ++number;
+    world_.coordinator->tell(ask(), event);
   }
 
   void step() {

@@ -74,7 +74,7 @@ TEST_F(HttpPages, MetricsAreNamedAndCounted) {
   metrics_.bytes_in = 1'234'567'890'123;
   metrics_.partitions_offline = 4;
   metrics_.under_replicated = 5;
-  metrics_.groups_in_doubt = 6;
+  metrics_.replicas_in_doubt = 6;
   get("/");  // the pages exist from here on
   scheduler_.run_for(2'500'000);
   const auto page = get("/metrics");

@@ -29,7 +29,7 @@ TEST_F(ClusterTest, NodesHaveAnyIdAndMayComeBackWithAnotherKafkaAddress) {
   node.rack = "r1";
   const ApplyResult result = built.apply(RegisterNode{node});
   EXPECT_EQ(result.changes, std::vector<Change>{NodeChanged{NodeId(40)}});
-  node.first_group = built.cluster.next_group();
+  node.first_log_id = built.cluster.next_log_id();
   EXPECT_EQ(*built.cluster.node(NodeId(40)), node);
   EXPECT_TRUE(built.apply(RegisterNode{node}).changes.empty()) << "nothing new";
   EXPECT_EQ(built.cluster.node(NodeId(0)), nullptr);
@@ -38,16 +38,16 @@ TEST_F(ClusterTest, NodesHaveAnyIdAndMayComeBackWithAnotherKafkaAddress) {
 
 // Groups that are older than a node's data folder may be forgotten there, and only those.
 TEST_F(ClusterTest, ANewDataFolderOfANodeIsYoungerThanTheGroupsOfItsDay) {
-  const GroupId before = built.cluster.node(NodeId(3))->first_group;
+  const LogId before = built.cluster.node(NodeId(3))->first_log_id;
   built.apply(CreateTopic{"t", uuid(50), {}, {nodes({3})}});
   Node node = node_of(3);
   node.host = "moved";
   EXPECT_EQ(built.error_of(RegisterNode{node}), Error::kNone);
-  EXPECT_EQ(built.cluster.node(NodeId(3))->first_group, before) << "the folder is the same";
+  EXPECT_EQ(built.cluster.node(NodeId(3))->first_log_id, before) << "the folder is the same";
   node.incarnation = uuid(99);
   EXPECT_EQ(built.error_of(RegisterNode{node}), Error::kNone);
-  EXPECT_GT(built.cluster.node(NodeId(3))->first_group,
-            built.cluster.topic(std::string_view("t"))->partitions[0].group);
+  EXPECT_GT(built.cluster.node(NodeId(3))->first_log_id,
+            built.cluster.topic(std::string_view("t"))->partitions[0].log_id);
 }
 
 TEST_F(ClusterTest, ANodeIdBelongsToOnePeerAddressAndADataFolderToOneNode) {
@@ -150,14 +150,14 @@ TEST_F(ClusterTest, GroupIdsRiseFromOneAndAreNeverReused) {
   const ApplyResult result = built.apply(create("a", 1, {nodes({3, 40}), nodes({40, 700})}));
   EXPECT_EQ(result.outcome.topic_id, uuid(1));
   EXPECT_EQ(result.changes, std::vector<Change>{TopicCreated{uuid(1)}});
-  EXPECT_EQ(built.cluster.partition("a", 1)->group, GroupId(2));
+  EXPECT_EQ(built.cluster.partition("a", 1)->log_id, LogId(2));
   EXPECT_EQ(built.cluster.partition("a", 1)->replicas, nodes({40, 700}));
   const ApplyResult deleted = built.apply(DeleteTopic{uuid(1)});
   ASSERT_EQ(deleted.changes.size(), 1u);
-  EXPECT_EQ(std::get<TopicDeleted>(deleted.changes[0]).topic.partitions[1].group, GroupId(2));
-  EXPECT_EQ(built.cluster.partition(GroupId(2)), std::nullopt);
+  EXPECT_EQ(std::get<TopicDeleted>(deleted.changes[0]).topic.partitions[1].log_id, LogId(2));
+  EXPECT_EQ(built.cluster.partition(LogId(2)), std::nullopt);
   built.apply(create("a", 2));
-  EXPECT_EQ(built.cluster.topic("a")->partitions[0].group, GroupId(3)) << "the name may come back at once";
+  EXPECT_EQ(built.cluster.topic("a")->partitions[0].log_id, LogId(3)) << "the name may come back at once";
   EXPECT_EQ(built.cluster.topic("a")->id, uuid(2));
   EXPECT_EQ(built.cluster.topic(uuid(1)), nullptr);
 }
@@ -167,18 +167,18 @@ TEST_F(ClusterTest, TopicsThatLookAlikeWhenJoinedStayApart) {
   built.apply(create("a1", 2));
   built.apply(create("ab", 3));
   built.apply(create("abc", 4));
-  std::set<GroupId> groups;
+  std::set<LogId> log_ids;
   for (const auto& [name, topic] : built.cluster.topics())
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-      const auto ref = built.cluster.partition(topic.partitions[i].group);
+      const auto ref = built.cluster.partition(topic.partitions[i].log_id);
       ASSERT_TRUE(ref);
       EXPECT_EQ(ref->topic, &topic);
       EXPECT_EQ(ref->partition, static_cast<std::int32_t>(i));
-      groups.insert(topic.partitions[i].group);
+      log_ids.insert(topic.partitions[i].log_id);
     }
-  EXPECT_EQ(groups.size(), 5u);
+  EXPECT_EQ(log_ids.size(), 5u);
   EXPECT_LT((TopicPartition{"a", 1}), (TopicPartition{"a1", 0}));
-  EXPECT_NE(built.cluster.partition("a", 1)->group, built.cluster.partition("a1", 0)->group);
+  EXPECT_NE(built.cluster.partition("a", 1)->log_id, built.cluster.partition("a1", 0)->log_id);
 }
 
 TEST_F(ClusterTest, NamesAreCheckedAndMayNotCollide) {
@@ -207,7 +207,7 @@ TEST_F(ClusterTest, TopicsThatCannotBeAreRefusedAndLeaveNothingBehind) {
             Error::kInvalidConfig);
   EXPECT_EQ(built.error_of(DeleteTopic{uuid(1)}), Error::kUnknownTopic);
   EXPECT_EQ(built.cluster.topics(), before.topics());
-  EXPECT_EQ(built.cluster.next_group(), before.next_group());
+  EXPECT_EQ(built.cluster.next_log_id(), before.next_log_id());
 }
 
 TEST_F(ClusterTest, PartitionsAreAddedOnlyToTheNumberThatTheProposerSaw) {
@@ -218,7 +218,7 @@ TEST_F(ClusterTest, PartitionsAreAddedOnlyToTheNumberThatTheProposerSaw) {
   EXPECT_EQ(built.error_of(CreatePartitions{uuid(7), 2, {nodes({3, 40})}}), Error::kUnknownTopic);
   const ApplyResult result = built.apply(CreatePartitions{uuid(1), 2, {nodes({700, 40})}});
   EXPECT_EQ(result.changes, (std::vector<Change>{PartitionsAdded{uuid(1), 2}}));
-  EXPECT_EQ(built.cluster.partition(GroupId(3))->partition, 2);
+  EXPECT_EQ(built.cluster.partition(LogId(3))->partition, 2);
   EXPECT_EQ(built.cluster.partition_count(), 3u);
   EXPECT_EQ(built.cluster.partition("a", 3), nullptr);
   EXPECT_EQ(built.cluster.partition("a", -1), nullptr);

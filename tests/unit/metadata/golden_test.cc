@@ -128,7 +128,7 @@ class Script {
   }
   static std::string described(const TopicDeleted& c) {
     std::vector<std::uint64_t> groups;
-    for (const PartitionInfo& partition : c.topic.partitions) groups.push_back(partition.group.value);
+    for (const PartitionInfo& partition : c.topic.partitions) groups.push_back(partition.log_id.value);
     return fmt::format("topic {} deleted with groups {}", c.topic.id.bytes[15], fmt::join(groups, ","));
   }
   static std::string described(const PartitionsAdded& c) {
@@ -142,10 +142,11 @@ class Script {
   }
 
   static std::string described(const PartitionInfo& p) {
-    std::string out = fmt::format("group {} on {}", p.group.value, list_of(p.replicas));
+    std::string out = fmt::format("group {} on {}", p.log_id.value, list_of(p.replicas));
     if (p.founders != p.replicas) out += fmt::format(", founded on {}", list_of(p.founders));
-    for (const Seat& seat : p.seats)
-      out += fmt::format(", {} since {} in term {}", seat.node.value, seat.since, seat.term.value);
+    for (const Membership& membership : p.memberships)
+      out += fmt::format(", {} since {} in term {}", membership.node.value, membership.since,
+                         membership.term.value);
     if (p.reassignment)
       out += fmt::format(", wish {} is {}: adding [{}] removing [{}]", p.reassignments, list_of(p.target()),
                          list_of(p.adding()), list_of(p.removing()));

@@ -97,7 +97,7 @@ TEST(MetadataPropertyTest, TheReplayedStateEqualsTheLiveOneAtEveryPrefixAlsoThro
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     std::vector<Cluster> states;
     const Built built = random_history(seed, &states);
-    EXPECT_GT(built.cluster.next_group().value, 3u);
+    EXPECT_GT(built.cluster.next_log_id().value, 3u);
     Cluster replayed, through_snapshots;
     for (std::size_t i = 0; i < built.log.size(); ++i) {
       replayed.apply(built.log[i]);

@@ -7,10 +7,10 @@
 namespace kontiki {
 namespace {
 
-using Kind = TransactionNews::Kind;
+using Kind = TransactionEvent::Kind;
 using Verdict = Participation::Verdict;
 
-TransactionNews news(Kind kind, std::uint64_t number, std::int64_t producer = 7, std::int16_t epoch = 3) {
+TransactionEvent event(Kind kind, std::uint64_t number, std::int64_t producer = 7, std::int16_t epoch = 3) {
   return {.kind = kind,
           .producer = ProducerId(producer),
           .epoch = epoch,
@@ -20,7 +20,7 @@ TransactionNews news(Kind kind, std::uint64_t number, std::int64_t producer = 7,
 
 TEST(EndMarker, IsAControlBatchThatClientsUnderstand) {
   for (const Kind kind : {Kind::kCommit, Kind::kAbort}) {
-    const Slice bytes = build_end_marker(news(kind, 9), 1234);
+    const Slice bytes = build_end_marker(event(kind, 9), 1234);
     const auto batch = RecordBatchView::validate(bytes.bytes());
     ASSERT_TRUE(batch.has_value());
     EXPECT_TRUE(batch->is_control() && batch->is_transactional());
@@ -36,7 +36,7 @@ TEST(EndMarker, IsAControlBatchThatClientsUnderstand) {
       EXPECT_EQ(std::string(as_text(*record.value)).substr(0, 6), std::string("\0\0\0\0\0\5", 6));
       return true;
     });
-    EXPECT_EQ(read_end_marker(*batch), news(kind, 9));
+    EXPECT_EQ(read_end_marker(*batch), event(kind, 9));
   }
 }
 
@@ -51,48 +51,48 @@ TEST(EndMarker, OtherBatchesAreNone) {
 
 TEST(ParticipationTest, WhatComesLateOrAgainIsNoNews) {
   Participation known;
-  EXPECT_TRUE(known.take(news(Kind::kBegin, 1)));
-  EXPECT_FALSE(known.take(news(Kind::kBegin, 1)));
+  EXPECT_TRUE(known.take(event(Kind::kBegin, 1)));
+  EXPECT_FALSE(known.take(event(Kind::kBegin, 1)));
   EXPECT_TRUE(known.is_open(ProducerId(7), 3));
   EXPECT_FALSE(known.is_open(ProducerId(7), 2));
-  EXPECT_EQ(known.judge(news(Kind::kBegin, 2)), Verdict::kNotYet) << "the first is still open";
-  EXPECT_TRUE(known.take(news(Kind::kCommit, 1)));
-  EXPECT_FALSE(known.take(news(Kind::kCommit, 1)));
-  EXPECT_FALSE(known.take(news(Kind::kAbort, 1)));
-  EXPECT_FALSE(known.take(news(Kind::kBegin, 1))) << "it was on its way for long";
-  EXPECT_TRUE(known.take(news(Kind::kBegin, 2)));
-  EXPECT_FALSE(known.take(news(Kind::kCommit, 1))) << "of the one before";
+  EXPECT_EQ(known.judge(event(Kind::kBegin, 2)), Verdict::kNotYet) << "the first is still open";
+  EXPECT_TRUE(known.take(event(Kind::kCommit, 1)));
+  EXPECT_FALSE(known.take(event(Kind::kCommit, 1)));
+  EXPECT_FALSE(known.take(event(Kind::kAbort, 1)));
+  EXPECT_FALSE(known.take(event(Kind::kBegin, 1))) << "it was on its way for long";
+  EXPECT_TRUE(known.take(event(Kind::kBegin, 2)));
+  EXPECT_FALSE(known.take(event(Kind::kCommit, 1))) << "of the one before";
   EXPECT_TRUE(known.is_open(ProducerId(7), 3));
 }
 
 TEST(ParticipationTest, AnEndThatOvertakesItsBeginningClosesTheDoor) {
   Participation known;
-  EXPECT_TRUE(known.take(news(Kind::kAbort, 4)));
-  EXPECT_FALSE(known.take(news(Kind::kBegin, 4)));
+  EXPECT_TRUE(known.take(event(Kind::kAbort, 4)));
+  EXPECT_FALSE(known.take(event(Kind::kBegin, 4)));
   EXPECT_FALSE(known.is_open(ProducerId(7), 3));
 }
 
 TEST(ParticipationTest, WhatLateNewsHasOpenedAgainDoesNotStayOpen) {
   Participation known;
-  known.take(news(Kind::kBegin, 4));
-  EXPECT_FALSE(known.left_open_before(news(Kind::kCommit, 4)));
-  const auto left = known.left_open_before(news(Kind::kBegin, 5));
-  EXPECT_EQ(left, news(Kind::kAbort, 4));
+  known.take(event(Kind::kBegin, 4));
+  EXPECT_FALSE(known.left_open_before(event(Kind::kCommit, 4)));
+  const auto left = known.left_open_before(event(Kind::kBegin, 5));
+  EXPECT_EQ(left, event(Kind::kAbort, 4));
   EXPECT_TRUE(known.take(*left));
-  EXPECT_TRUE(known.take(news(Kind::kBegin, 5)));
+  EXPECT_TRUE(known.take(event(Kind::kBegin, 5)));
 }
 
 TEST(ParticipationTest, RemembersAllThatAreOpenAndSomeOfTheOthers) {
   Participation known;
-  known.take(news(Kind::kBegin, 1, 0));
+  known.take(event(Kind::kBegin, 1, 0));
   for (std::int64_t producer = 1; producer <= 2000; ++producer) {
-    known.take(news(Kind::kBegin, 1, producer));
-    known.take(news(Kind::kCommit, 1, producer));
+    known.take(event(Kind::kBegin, 1, producer));
+    known.take(event(Kind::kCommit, 1, producer));
   }
   EXPECT_TRUE(known.is_open(ProducerId(0), 3));
   EXPECT_EQ(known.find(ProducerId(1)), nullptr);
-  known.take(news(Kind::kAbort, 1, 0));
-  EXPECT_FALSE(known.take(news(Kind::kBegin, 1, 0))) << "the one that has ended last is known longest";
+  known.take(event(Kind::kAbort, 1, 0));
+  EXPECT_FALSE(known.take(event(Kind::kBegin, 1, 0))) << "the one that has ended last is known longest";
   EXPECT_NE(known.find(ProducerId(2000)), nullptr);
   ByteWriter out;
   known.write(out);

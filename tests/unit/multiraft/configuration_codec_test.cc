@@ -41,8 +41,8 @@ TEST(ConfigurationCodec, AStateWithoutItsConfigurationsIsRefused) {
 }
 
 std::optional<Frame> named_over_the_wire(const Configuration& named, const Slice& held) {
-  GroupMessage message;
-  message.group = GroupId(1);
+  RaftMessage message;
+  message.log_id = LogId(1);
   raft::AppendRequest request;
   request.count = 1;
   request.runs = {{Term(1), Index(1)}};
@@ -52,7 +52,7 @@ std::optional<Frame> named_over_the_wire(const Configuration& named, const Slice
   message.entries[0].header = {Index(1), Term(1), Offset(0), 0, -1, EntryKind::kConfiguration};
   message.entries[0].payload = held;
   std::string bytes;
-  for (const Slice& piece : encode_frame(GroupMessages{{message}})) bytes += piece.text();
+  for (const Slice& piece : encode_frame(RaftMessages{{message}})) bytes += piece.text();
   const Slice all = Slice::copy_of(bytes);
   const auto header = decode_frame_header(all.sub(0, kFrameHeaderBytes));
   auto frame = decode_frame(*header, all.sub(kFrameHeaderBytes));

@@ -21,10 +21,10 @@ Result<Frame, FrameError> through_the_wire(const Frame& frame) {
   return decode_frame(*header, bytes.sub(kFrameHeaderBytes));
 }
 
-GroupMessages sample_messages() {
-  GroupMessages frame;
-  GroupMessage append;
-  append.group = GroupId(1ull << 40);
+RaftMessages sample_messages() {
+  RaftMessages frame;
+  RaftMessage append;
+  append.log_id = LogId(1ull << 40);
   raft::AppendRequest request;
   request.prev_index = Index((1ull << 31) - 1);  // 2^31 lies within
   request.prev_term = Term(3);
@@ -39,11 +39,9 @@ GroupMessages sample_messages() {
                               EntryKind::kTermStart};
   frame.messages.push_back(append);
   frame.messages.push_back(
-      {GroupId(2),
-       {NodeId(-2), NodeId(-3), Term(9), raft::VoteRequest{true, false, Index(300), Term(8)}},
-       {}});
+      {LogId(2), {NodeId(-2), NodeId(-3), Term(9), raft::VoteRequest{true, false, Index(300), Term(8)}}, {}});
   frame.messages.push_back(
-      {GroupId(2),
+      {LogId(2),
        {NodeId(-2), NodeId(-3), Term(9), raft::AppendReply{true, Index(300), Term(8), Index(299), 4}},
        {}});
   return frame;
@@ -52,10 +50,10 @@ GroupMessages sample_messages() {
 TEST(Frame, CarriesTheMessagesOfManyGroups) {
   const auto back = through_the_wire(sample_messages());
   ASSERT_TRUE(back);
-  const auto& frame = std::get<GroupMessages>(*back);
+  const auto& frame = std::get<RaftMessages>(*back);
   ASSERT_EQ(frame.messages.size(), 3u);
-  const GroupMessages expected = sample_messages();
-  EXPECT_EQ(frame.messages[0].group, expected.messages[0].group);
+  const RaftMessages expected = sample_messages();
+  EXPECT_EQ(frame.messages[0].log_id, expected.messages[0].log_id);
   EXPECT_EQ(frame.messages[0].entries, expected.messages[0].entries);
   const auto& request = std::get<raft::AppendRequest>(frame.messages[0].message.body);
   EXPECT_EQ(request.prev_index, Index((1ull << 31) - 1));
@@ -81,7 +79,7 @@ TEST(Frame, AnIntroductionOfAnotherVersionIsUnderstoodWellEnoughToBeRefused) {
 
 TEST(Frame, CarriesASnapshot) {
   SnapshotTransfer transfer;
-  transfer.group = GroupId(3);
+  transfer.log_id = LogId(3);
   transfer.from = NodeId(1);
   transfer.to = NodeId(2);
   transfer.term = Term(4);
@@ -104,7 +102,7 @@ TEST(Frame, CarriesASnapshot) {
 }
 
 TEST(Frame, EntriesThatDoNotFitTheirMessageAreRefused) {
-  GroupMessages frame = sample_messages();
+  RaftMessages frame = sample_messages();
   frame.messages[0].entries[1].header.index = Index(5);
   EXPECT_FALSE(through_the_wire(frame));
   frame = sample_messages();

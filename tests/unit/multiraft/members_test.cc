@@ -28,7 +28,7 @@ TEST(Members, OneTwoAndAllReplicasAreReplacedUnderLoad) {
     Moves moves(7);
     moves.world.wait_for_leader(kMoved);
     for (int i = 0; i < 20; ++i) moves.turn();
-    moves.wish(target);
+    moves.reassignment(target);
     EXPECT_TRUE(moves.run(500));
     for (int i = 0; i < 20; ++i) moves.turn();
     moves.expect_moved();
@@ -41,7 +41,7 @@ TEST(Members, ReplicasWithSlowDisksAreReplacedUnderLoad) {
   moves.world.wait_for_leader(kMoved);
   for (int id : moves.world.ids()) moves.world.machine_of(id).disk().set_sync_delay_us(150'000, 250'000);
   for (int i = 0; i < 50; ++i) moves.turn();
-  moves.wish({2, 3, 4});
+  moves.reassignment({2, 3, 4});
   EXPECT_TRUE(moves.run(500));
   moves.expect_moved();
 }
@@ -50,7 +50,7 @@ TEST(Members, AMoveThereAndBackFindsEmptyMembersAgain) {
   Moves moves(8);
   moves.world.wait_for_leader(kMoved);
   for (int round = 0; round < 4; ++round) {
-    moves.wish(round % 2 == 0 ? std::vector<int>{4, 5, 6} : std::vector<int>{1, 2, 3});
+    moves.reassignment(round % 2 == 0 ? std::vector<int>{4, 5, 6} : std::vector<int>{1, 2, 3});
     EXPECT_TRUE(moves.run(500)) << "round " << round;
   }
   moves.expect_moved();
@@ -63,7 +63,7 @@ TEST(Members, ALeaderThatRemovesItselfHandsItsLeadOver) {
   std::vector<int> rest;
   for (int id : {1, 2, 3, 4})
     if (id != old_leader) rest.push_back(id);
-  moves.wish(rest);
+  moves.reassignment(rest);
   ASSERT_TRUE(moves.world.simulation.run_until(
       [&] {
         moves.turn();
@@ -87,7 +87,7 @@ TEST(Members, ALeaderThatDiesWhileItRemovesItselfIsReplaced) {
   for (int id : {1, 2, 3})
     if (id != old_leader) rest.voters.emplace_back(id);
   ASSERT_TRUE(moves.member(old_leader)->change_configuration(rest));
-  const Group& follower = *moves.member(rest.voters.front().value);
+  const Replica& follower = *moves.member(rest.voters.front().value);
   ASSERT_TRUE(moves.world.simulation.run_until(
       [&] { return !follower.core().configuration().is_member(NodeId(old_leader)); }, 1'000'000));
   EXPECT_EQ(follower.leader(), NodeId(old_leader));
@@ -100,7 +100,7 @@ TEST(Members, ARemovedMemberDisturbsNobody) {
   Moves moves(10);
   moves.keep_data = true;
   moves.world.wait_for_leader(kMoved);
-  moves.wish({4, 5, 6});
+  moves.reassignment({4, 5, 6});
   ASSERT_TRUE(moves.run(500));
   const int leader = moves.world.wait_for_leader(kMoved);
   const Term term = moves.member(leader)->term();
@@ -120,7 +120,7 @@ TEST(Members, ADeadNewReplicaIsWaitedForAndHoldsNothingUp) {
   Moves moves(11);
   moves.world.wait_for_leader(kMoved);
   moves.world.crash(4);
-  moves.wish({2, 3, 4});
+  moves.reassignment({2, 3, 4});
   EXPECT_FALSE(moves.run(200));
   EXPECT_EQ(moves.configuration()->voters.size(), 3u) << "promoted before it had caught up";
   EXPECT_TRUE(moves.configuration()->outgoing.empty());
@@ -141,7 +141,7 @@ TEST(Members, ReplicasThatStayAreWaitedForAndHoldNothingUp) {
     const int other = 6 - leader - staying;
     moves.world.crash(staying);
     if (is_emptied) moves.world.machine_of(staying).disk().remove_all("/data");
-    moves.wish({other, staying});
+    moves.reassignment({other, staying});
     EXPECT_FALSE(moves.run(200));
     const std::size_t before = moves.acknowledged.size();
     EXPECT_FALSE(moves.run(100));
@@ -157,17 +157,17 @@ TEST(Members, AReplicaThatWasDownWhenItLeftIsFilledWhenItComesBack) {
   Moves moves(16);
   moves.world.wait_for_leader(kMoved);
   moves.world.crash(5);
-  moves.wish({3, 4, 5});
+  moves.reassignment({3, 4, 5});
   EXPECT_FALSE(moves.run(50));
   ASSERT_TRUE(moves.configuration()->is_member(NodeId(4)));
   moves.world.crash(4);
   for (int i = 0; i < 20; ++i) moves.turn();
-  moves.wish({1, 2, 3});
+  moves.reassignment({1, 2, 3});
   ASSERT_TRUE(moves.run(200));
   moves.world.restart(4);
   moves.world.restart(5);
   for (int i = 0; i < 50; ++i) moves.turn();
-  moves.wish({3, 4, 5});
+  moves.reassignment({3, 4, 5});
   EXPECT_TRUE(moves.run(500));
   moves.expect_moved();
 }
@@ -177,12 +177,12 @@ TEST(Members, AReplicaThatIsEmptiedWhileItIsFilledIsFilledAnew) {
   Moves moves(23);
   moves.world.wait_for_leader(kMoved);
   moves.world.crash(5);
-  moves.wish({3, 4, 5});  // waits for 5
+  moves.reassignment({3, 4, 5});  // waits for 5
   for (int i = 0; i < 50; ++i) moves.turn();
   ASSERT_GT(moves.member(4)->core().last_index(), Index(100));
   moves.world.leave(4, kMoved);
   moves.world.simulation.run_for(10'000);
-  moves.world.join(4, kMoved, Seat{moves.epoch, moves.known_term});
+  moves.world.join(4, kMoved, Membership{moves.epoch, moves.known_term});
   for (int i = 0; i < 50; ++i) moves.turn();
   EXPECT_GT(moves.member(4)->core().last_index(), Index(200));
   moves.world.restart(5);
@@ -194,7 +194,7 @@ TEST(Members, AReplicaThatIsEmptiedWhileItIsFilledIsFilledAnew) {
 TEST(Members, AnEmptyMemberStartsInTheTermOfItsSeat) {
   Moves moves(17);
   moves.world.wait_for_leader(kMoved);
-  moves.world.join(4, kMoved, Seat{3, Term(9)});
+  moves.world.join(4, kMoved, Membership{3, Term(9)});
   EXPECT_EQ(moves.member(4)->term(), Term(9));
   moves.world.simulation.run_for(100'000);
   moves.world.power_off(4);
@@ -207,9 +207,9 @@ TEST(Members, AWithdrawnWishLeavesTheOldReplicas) {
   Moves moves(12);
   moves.world.wait_for_leader(kMoved);
   moves.world.crash(6);
-  moves.wish({4, 5, 6});
+  moves.reassignment({4, 5, 6});
   EXPECT_FALSE(moves.run(100));
-  moves.wish({1, 2, 3});
+  moves.reassignment({1, 2, 3});
   EXPECT_TRUE(moves.run(200));
   const Configuration* now = moves.configuration();
   ASSERT_NE(now, nullptr);
@@ -225,13 +225,14 @@ TEST(Members, AllNodesLosePowerBetweenTheTwoHalvesOfAChange) {
     Moves moves(seed);
     moves.world.wait_for_leader(kMoved);
     for (int i = 0; i < 5; ++i) moves.turn();
-    moves.wish({4, 5, 6});
+    moves.reassignment({4, 5, 6});
     // Somebody has the first half; where exactly everybody is, the seed says.
     moves.world.simulation.run_until(
         [&] {
           moves.turn();
           for (int id : moves.world.ids())
-            if (Group* group = moves.member(id); group && !group->core().configuration().outgoing.empty())
+            if (Replica* replica = moves.member(id);
+                replica && !replica->core().configuration().outgoing.empty())
               return true;
           return moves.done;
         },
@@ -252,12 +253,12 @@ TEST(Members, ChangesComeTrueWhoeverDiesAndWhenever) {
     Moves moves(1000 + seed);
     Prng prng(seed);
     moves.world.wait_for_leader(kMoved);
-    for (int wish = 0; wish < 4; ++wish) {
+    for (int reassignment = 0; reassignment < 4; ++reassignment) {
       std::vector<int> ids = moves.world.ids();
       for (std::size_t i = ids.size() - 1; i > 0; --i) std::swap(ids[i], ids[prng.below(i + 1)]);
       ids.resize(3);
       std::sort(ids.begin(), ids.end());
-      moves.wish(ids);
+      moves.reassignment(ids);
       for (int crash = 0; crash < 3; ++crash) {
         moves.run(static_cast<int>(prng.below(25)));
         moves.world.simulation.run_for(static_cast<std::int64_t>(prng.below(30'000)));
@@ -284,16 +285,16 @@ TEST(Members, TheMembersAreKnownWhenTheirEntriesWereCutAway) {
   moves.payload_bytes = 1000;
   const auto cut = [&] {
     for (int id : moves.world.ids())
-      if (Group* group = moves.member(id)) {
-        group->set_segment_bytes(16 << 10);
-        group->set_retention({.bytes = 64 << 10, .time_ms = -1});
+      if (Replica* replica = moves.member(id)) {
+        replica->set_segment_bytes(16 << 10);
+        replica->set_retention({.bytes = 64 << 10, .time_ms = -1});
       }
   };
   moves.world.wait_for_leader(kMoved);
   for (const auto& target : std::vector<std::vector<int>>{{2, 3, 4}, {4, 5, 6}, {1, 5, 6}}) {
     cut();
     for (int i = 0; i < 200; ++i) moves.turn();
-    moves.wish(target);
+    moves.reassignment(target);
     ASSERT_TRUE(moves.run(500));
     cut();
     const Index changed = moves.member(moves.world.wait_for_leader(kMoved))->core().configuration_index();
@@ -321,15 +322,15 @@ TEST(Members, AReplicaThatIsBeingRefilledDoesNotForgetAChange) {
   moves.world.crash(victim);
   const auto keep = [&](std::int64_t bytes) {
     for (int id : moves.world.ids())
-      if (Group* group = moves.member(id)) {
-        group->set_segment_bytes(16 << 10);
-        group->set_retention({.bytes = bytes, .time_ms = -1});
+      if (Replica* replica = moves.member(id)) {
+        replica->set_segment_bytes(16 << 10);
+        replica->set_retention({.bytes = bytes, .time_ms = -1});
       }
   };
   keep(64 << 10);
   for (int i = 0; i < 50; ++i) moves.turn();
   keep(-1);
-  moves.wish({leader, victim, 4});
+  moves.reassignment({leader, victim, 4});
   ASSERT_TRUE(moves.run(500));
   for (int i = 0; i < 100; ++i) moves.turn();
   ASSERT_EQ(moves.leader(), leader);
@@ -357,7 +358,7 @@ TEST(Members, ADamagedReplicaHearsOfAllChangesAgain) {
   moves.payload_bytes = 300;
   moves.world.wait_for_leader(kMoved);
   for (const auto& target : std::vector<std::vector<int>>{{1, 2, 4}, {1, 2, 3}}) {
-    moves.wish(target);
+    moves.reassignment(target);
     ASSERT_TRUE(moves.run(500));
     for (int i = 0; i < 50; ++i) moves.turn();
   }
@@ -365,15 +366,15 @@ TEST(Members, ADamagedReplicaHearsOfAllChangesAgain) {
   auto& disk = moves.world.machine_of(victim).disk();
   for (const std::string& path : disk.files())
     if (path.ends_with(".seg")) disk.flip_bit(path, disk.contents(path)->size() / 2, 3);
-  Group& group = *moves.member(victim);
-  for (Offset at{0}; at < group.next_offset();) {
-    const auto read = group.read_from_offset(at, 1);
+  Replica& replica = *moves.member(victim);
+  for (Offset at{0}; at < replica.next_offset();) {
+    const auto read = replica.read_from_offset(at, 1);
     if (!read) break;
     at = read->back().header.next_offset();
   }
   moves.world.simulation.run_for(1'000);
-  ASSERT_TRUE(group.core().in_doubt());
-  EXPECT_TRUE(moves.world.simulation.run_until([&] { return !group.core().in_doubt(); }, 10'000'000));
+  ASSERT_TRUE(replica.core().in_doubt());
+  EXPECT_TRUE(moves.world.simulation.run_until([&] { return !replica.core().in_doubt(); }, 10'000'000));
   moves.expect_moved();
 }
 
@@ -386,7 +387,7 @@ TEST(Members, ANewReplicaIsFilledNoFasterThanAllowed) {
   for (int i = 0; i < 15; ++i) moves.turn();  // 4.5 MB
   moves.payload_bytes = 0;
   const std::int64_t began_us = moves.world.simulation.now_us();
-  moves.wish({2, 3, 4});
+  moves.reassignment({2, 3, 4});
   const std::size_t acknowledged = moves.acknowledged.size();
   EXPECT_FALSE(moves.run(100)) << "within two seconds";
   EXPECT_GT(moves.acknowledged.size(), acknowledged + 200) << "the load waited for the new replica";
@@ -402,7 +403,7 @@ TEST(Members, ANewReplicaIsFilledThoughMoreIsWrittenThanMayBeFilled) {
   moves.world.wait_for_leader(kMoved);
   moves.payload_bytes = 20'000;  // 3 MB/s
   for (int i = 0; i < 50; ++i) moves.turn();
-  moves.wish({2, 3, 4});
+  moves.reassignment({2, 3, 4});
   EXPECT_TRUE(moves.run(500));
   moves.expect_moved();
 }

@@ -12,7 +12,7 @@
 
 namespace kontiki::multiraft::test {
 
-inline constexpr GroupId kMoved{5};
+inline constexpr LogId kMoved{5};
 
 class Moves {
  public:
@@ -26,20 +26,20 @@ class Moves {
   }
 
   // The nodes that are new get an empty member at once.
-  void wish(std::vector<int> replicas) {
+  void reassignment(std::vector<int> replicas) {
     target = std::move(replicas);
     ++epoch;
     done = false;
     for (int id : target)
-      if (!world.seats[kMoved].contains(id)) world.join(id, kMoved, Seat{epoch, known_term});
+      if (!world.memberships[kMoved].contains(id)) world.join(id, kMoved, Membership{epoch, known_term});
   }
 
   // A little time: producers write, the leader does its next step.
   void turn() {
     for (const int id : world.ids())
-      if (Group* group = member(id); group != nullptr && group->is_leader()) {
-        produce(id, *group);
-        drive(id, *group);
+      if (Replica* replica = member(id); replica != nullptr && replica->is_leader()) {
+        produce(id, *replica);
+        drive(id, *replica);
       }
     world.simulation.run_for(20'000);
     settle();
@@ -49,11 +49,11 @@ class Moves {
     return done;
   }
 
-  Group* member(int id) {
+  Replica* member(int id) {
     if (!world.is_running(id)) return nullptr;
-    const auto& groups = world.host(id).groups;
-    const auto at = groups.find(kMoved);
-    return at == groups.end() ? nullptr : at->second;
+    const auto& replicas = world.host(id).replicas;
+    const auto at = replicas.find(kMoved);
+    return at == replicas.end() ? nullptr : at->second;
   }
   int leader() { return world.leader(kMoved); }
   const Configuration* configuration() {
@@ -103,35 +103,35 @@ class Moves {
     std::string text;
   };
 
-  void produce(int id, Group& group) {
+  void produce(int id, Replica& replica) {
     for (int i = 0; i < 3; ++i) {
       const std::string text = fmt::format("{:08}", next_++) + std::string(payload_bytes, 'x');
       Proposal proposal;
       proposal.payload = Slice::copy_of(text);
       proposal.offset_count = 1;
-      const auto index = group.propose(std::span(&proposal, 1));
-      if (index) sent_.push_back({&world.host(id), id, *index, group.term(), text});
+      const auto index = replica.propose(std::span(&proposal, 1));
+      if (index) sent_.push_back({&world.host(id), id, *index, replica.term(), text});
     }
   }
-  void drive(int id, Group& group) {
+  void drive(int id, Replica& replica) {
     if (done || ++calls_[id] % 5 != 0) return;
-    if (changes_[id].drive(group, epoch, nodes_of(target)) != MemberChange::State::kDone) return;
+    if (changes_[id].drive(replica, epoch, nodes_of(target)) != MemberChange::State::kDone) return;
     done = true;
-    known_term = group.term();
+    known_term = replica.term();
     if (keep_data) return;
-    const auto seats = world.seats[kMoved];
-    for (const auto& [node, seat] : seats)
+    const auto memberships = world.memberships[kMoved];
+    for (const auto& [node, membership] : memberships)
       if (std::find(target.begin(), target.end(), node) == target.end()) world.leave(node, kMoved);
   }
   // What its proposer has applied is acknowledged.
   void settle() {
     std::deque<Sent> open;
     for (Sent& sent : sent_) {
-      Group* group = member(sent.id);
-      if (group == nullptr || &world.host(sent.id) != sent.host) continue;
-      if (group->applied() < sent.index) {
+      Replica* replica = member(sent.id);
+      if (replica == nullptr || &world.host(sent.id) != sent.host) continue;
+      if (replica->applied() < sent.index) {
         open.push_back(std::move(sent));
-      } else if (group->core().term_at(sent.index) == sent.term) {
+      } else if (replica->core().term_at(sent.index) == sent.term) {
         acknowledged.push_back(std::move(sent.text));
       }
     }

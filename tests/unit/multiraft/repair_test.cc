@@ -10,45 +10,45 @@ class Repair : public testing::Test {
   void SetUp() override {
     world.base_options.storage.wal_file_bytes = 8u << 10;
     world.base_options.storage.wal_bytes_max = 16u << 10;
-    world.start_all({kGroup});
+    world.start_all({kLog});
     write(100);
   }
   void write(int count) {
-    const int leader = world.wait_for_leader(kGroup);
+    const int leader = world.wait_for_leader(kLog);
     ASSERT_NE(leader, 0);
     for (int i = 0; i < count; ++i) {
-      ASSERT_TRUE(world.propose(leader, kGroup, std::string(300, 'a') + std::to_string(++written)));
+      ASSERT_TRUE(world.propose(leader, kLog, std::string(300, 'a') + std::to_string(++written)));
       if (i % 10 == 9) {
-        ASSERT_TRUE(world.wait_for_count(kGroup, written));
+        ASSERT_TRUE(world.wait_for_count(kLog, written));
       }
     }
-    ASSERT_TRUE(world.wait_for_count(kGroup, written));
+    ASSERT_TRUE(world.wait_for_count(kLog, written));
     world.simulation.run_for(3'000'000);  // seals, and moves to segments
   }
   int follower() {
-    const int leader = world.wait_for_leader(kGroup);
+    const int leader = world.wait_for_leader(kLog);
     return leader == 7 ? 11 : 7;
   }
   bool wait_repaired() {
     return world.simulation.run_until(
         [&] {
           for (auto& [id, host] : world.hosts) {
-            if (host->groups.at(kGroup)->core().in_doubt()) return false;
-            if (host->machines.at(kGroup)->count < written) return false;
+            if (host->replicas.at(kLog)->core().in_doubt()) return false;
+            if (host->machines.at(kLog)->count < written) return false;
           }
-          return world.leader(kGroup) != 0;
+          return world.leader(kLog) != 0;
         },
         90'000'000);  // who is needed at first has its turn to leave within a minute
   }
   void expect_whole() {
     ASSERT_TRUE(wait_repaired());
     write(10);
-    world.expect_same_everywhere(kGroup);
-    for (auto& [id, host] : world.hosts) EXPECT_EQ(host->machines.at(kGroup)->count, written) << id;
+    world.expect_same_everywhere(kLog);
+    for (auto& [id, host] : world.hosts) EXPECT_EQ(host->machines.at(kLog)->count, written) << id;
   }
   // The first file of the node's shard whose path holds `part`.
   std::string file(int id, const std::string& part) {
-    const std::string shard = "/data/shard-" + std::to_string(kGroup.value % 2) + "/";
+    const std::string shard = "/data/shard-" + std::to_string(kLog.value % 2) + "/";
     for (const auto& path : world.machine_of(id).disk().files())
       if (path.starts_with(shard) && path.find(part) != std::string::npos) return path;
     ADD_FAILURE() << "no file with " << part;
@@ -63,9 +63,9 @@ class Repair : public testing::Test {
     for (int id : {7, 11}) world.restart(id);
   }
   bool can_read_all(int id) {
-    Group* group = world.host(id).groups.at(kGroup);
-    for (Offset at{0}; at < group->next_offset();) {
-      const auto read = group->read_from_offset(at, 1 << 20);
+    Replica* replica = world.host(id).replicas.at(kLog);
+    for (Offset at{0}; at < replica->next_offset();) {
+      const auto read = replica->read_from_offset(at, 1 << 20);
       if (!read || read->empty()) return false;
       at = read->back().header.next_offset();
     }
@@ -101,17 +101,17 @@ TEST_F(Repair, WhatTheDeviceOfAFollowerDoesNotGiveAnyMoreIsRepairedByThePeers) {
     world.crash(victim);
     ASSERT_TRUE(world.machine_of(victim).disk().make_unreadable(file(victim, part), 20, 1));
     world.restart(victim);
-    EXPECT_TRUE(world.host(victim).groups.at(kGroup)->core().in_doubt());
+    EXPECT_TRUE(world.host(victim).replicas.at(kLog)->core().in_doubt());
     expect_whole();
     // A store that replaced another is not given up for this.
-    world.host(victim).node->shard(kGroup.value % 2).groups_complete();
+    world.host(victim).node->shard(kLog.value % 2).replicas_complete();
     ASSERT_TRUE(world.simulation.run_until([&] { return !has_set_aside(victim); }, 5'000'000));
     world.simulation.run_for(1'000'000);  // its files go beside the shard
   }
 }
 
 TEST_F(Repair, WhatIsDamagedWhileTheNodeRunsIsFoundWhenItIsReadAndRepaired) {
-  const int leader = world.wait_for_leader(kGroup);
+  const int leader = world.wait_for_leader(kLog);
   const int victim = follower();
   world.crash(victim);
   write(100);
@@ -124,56 +124,56 @@ TEST_F(Repair, WhatIsDamagedWhileTheNodeRunsIsFoundWhenItIsReadAndRepaired) {
 }
 
 TEST_F(Repair, DamageThatAReaderFindsCostsTheLeaderItsLead) {
-  const int leader = world.wait_for_leader(kGroup);
-  Group* group = world.host(leader).groups.at(kGroup);
+  const int leader = world.wait_for_leader(kLog);
+  Replica* replica = world.host(leader).replicas.at(kLog);
   const std::string path = file(leader, ".seg");
   auto& disk = world.machine_of(leader).disk();
   ASSERT_TRUE(disk.flip_bit(path, disk.contents(path)->size() / 2, 3));
   bool found = false;
-  for (Offset at{0}; !found && at < group->next_offset();) {
-    const auto read = group->read_from_offset(at, 1);
+  for (Offset at{0}; !found && at < replica->next_offset();) {
+    const auto read = replica->read_from_offset(at, 1);
     found = !read;
     if (read) at = read->back().header.next_offset();
   }
   ASSERT_TRUE(found);
-  EXPECT_FALSE(group->is_leader());
-  ASSERT_TRUE(world.simulation.run_until([&] { return world.leader(kGroup) != 0; }, 10'000'000));
-  EXPECT_NE(world.leader(kGroup), leader);
+  EXPECT_FALSE(replica->is_leader());
+  ASSERT_TRUE(world.simulation.run_until([&] { return world.leader(kLog) != 0; }, 10'000'000));
+  EXPECT_NE(world.leader(kLog), leader);
   expect_whole();
 }
 
 TEST_F(Repair, WhatTheDeviceRefusesForSecondsCostsTheLeaderItsLeadAndNothingSooner) {
-  const int leader = world.wait_for_leader(kGroup);
-  Group* group = world.host(leader).groups.at(kGroup);
-  const auto can_read = [&] { return group->read_from_offset(Offset(0), 1).has_value(); };
+  const int leader = world.wait_for_leader(kLog);
+  Replica* replica = world.host(leader).replicas.at(kLog);
+  const auto can_read = [&] { return replica->read_from_offset(Offset(0), 1).has_value(); };
   ASSERT_TRUE(can_read());
   ASSERT_TRUE(world.machine_of(leader).disk().make_unreadable(file(leader, ".seg"), 100, 1));
   for (int tenths = 0; tenths < 95; ++tenths) {
     ASSERT_FALSE(can_read());
     world.simulation.run_for(100'000);
   }
-  EXPECT_TRUE(group->is_leader()) << "it may have been a cable";
+  EXPECT_TRUE(replica->is_leader()) << "it may have been a cable";
   world.simulation.run_for(1'000'000);
   EXPECT_FALSE(can_read());
-  EXPECT_FALSE(group->is_leader());
-  ASSERT_TRUE(world.simulation.run_until([&] { return world.leader(kGroup) != 0; }, 10'000'000));
-  EXPECT_NE(world.leader(kGroup), leader);
+  EXPECT_FALSE(replica->is_leader());
+  ASSERT_TRUE(world.simulation.run_until([&] { return world.leader(kLog) != 0; }, 10'000'000));
+  EXPECT_NE(world.leader(kLog), leader);
   expect_whole();
 }
 
 // Another replica is being filled, for which the leader's old log is read: it may find a lost sector then,
 // and if it left as well, nobody could be elected ever again.
 TEST_F(Repair, WhoCannotBeMissedStaysWithWhatItHasUntilTheOthersAreWhole) {
-  const int leader = world.wait_for_leader(kGroup);
+  const int leader = world.wait_for_leader(kLog);
   const int victim = follower();
   world.crash(victim);
   world.machine_of(victim).disk().remove_all("/data");
   ASSERT_TRUE(world.machine_of(leader).disk().make_unreadable(file(leader, ".seg"), 100, 1));
   world.restart(victim, Origin::kLost);
   world.simulation.run_for(15'000'000);
-  EXPECT_FALSE(world.host(leader).groups.at(kGroup)->core().in_doubt());
+  EXPECT_FALSE(world.host(leader).replicas.at(kLog)->core().in_doubt());
   expect_whole();
-  EXPECT_NE(world.leader(kGroup), leader) << "which could not fill it";
+  EXPECT_NE(world.leader(kLog), leader) << "which could not fill it";
   // It does not stay as it is.
   world.simulation.run_for(90'000'000);
   expect_whole();
@@ -185,12 +185,12 @@ TEST(RepairOfTwo, WhoCannotApplyAnEntryLeavesTheLeadToTheOther) {
   World world(32, {7, 11});
   world.base_options.storage.wal_file_bytes = 8u << 10;
   world.base_options.storage.wal_bytes_max = 16u << 10;
-  world.start_all({kGroup});
-  const int whole = world.wait_for_leader(kGroup);
+  world.start_all({kLog});
+  const int whole = world.wait_for_leader(kLog);
   const int victim = whole == 7 ? 11 : 7;
   for (std::uint64_t i = 1; i <= 100; ++i) {
-    ASSERT_TRUE(world.propose(whole, kGroup, std::string(300, 'x')));
-    ASSERT_TRUE(world.wait_for_count(kGroup, i));
+    ASSERT_TRUE(world.propose(whole, kLog, std::string(300, 'x')));
+    ASSERT_TRUE(world.wait_for_count(kLog, i));
   }
   world.simulation.run_for(3'000'000);
   for (int id : {7, 11}) world.crash(id);
@@ -200,68 +200,68 @@ TEST(RepairOfTwo, WhoCannotApplyAnEntryLeavesTheLeadToTheOther) {
       ASSERT_TRUE(disk.flip_bit(path, disk.contents(path)->size() / 2, 3));
     }
   for (int id : {victim, whole}) world.restart(id);
-  Group* unfit = world.host(victim).groups.at(kGroup);
+  Replica* unfit = world.host(victim).replicas.at(kLog);
   for (int i = 0; i < 100 && !unfit->is_leader(); ++i) {
     unfit->campaign();
     world.simulation.run_for(20'000);
   }
   ASSERT_TRUE(unfit->is_leader());
-  EXPECT_TRUE(world.simulation.run_until([&] { return world.leader(kGroup) == whole; }, 3'000'000));
+  EXPECT_TRUE(world.simulation.run_until([&] { return world.leader(kLog) == whole; }, 3'000'000));
   // Nor does it take the lead when it is offered.
-  world.host(whole).groups.at(kGroup)->transfer_leader(NodeId(victim));
+  world.host(whole).replicas.at(kLog)->transfer_leader(NodeId(victim));
   world.simulation.run_for(1'000'000);
-  EXPECT_EQ(world.leader(kGroup), whole);
-  EXPECT_TRUE(world.propose(whole, kGroup, "after"));
+  EXPECT_EQ(world.leader(kLog), whole);
+  EXPECT_TRUE(world.propose(whole, kLog, "after"));
 }
 
 // The state is in memory: nobody has to be repaired for that.
 TEST_F(Repair, ASnapshotThatIsLostIsWrittenAnew) {
   for (auto& [id, host] : world.hosts) {
-    host->groups.at(kGroup)->set_segment_bytes(8 << 10);
-    host->groups.at(kGroup)->set_retention({.bytes = 16 << 10, .time_ms = -1});
+    host->replicas.at(kLog)->set_segment_bytes(8 << 10);
+    host->replicas.at(kLog)->set_retention({.bytes = 16 << 10, .time_ms = -1});
   }
   write(200);
-  const int leader = world.wait_for_leader(kGroup);
+  const int leader = world.wait_for_leader(kLog);
   const int victim = follower();
-  const Group* group = world.host(leader).groups.at(kGroup);
-  ASSERT_GT(group->log_start().index, Index(0));
+  const Replica* replica = world.host(leader).replicas.at(kLog);
+  ASSERT_GT(replica->log_start().index, Index(0));
   world.crash(victim);
   world.machine_of(victim).disk().remove_all("/data");
   ASSERT_TRUE(world.machine_of(leader).disk().flip_bit(file(leader, "/snapshot"), 70, 3));
   world.restart(victim);
   ASSERT_TRUE(wait_repaired());
-  EXPECT_EQ(world.leader(kGroup), leader);
+  EXPECT_EQ(world.leader(kLog), leader);
   expect_whole();
   world.power_off(leader);
   world.restart(leader);
-  EXPECT_FALSE(world.host(leader).groups.at(kGroup)->core().in_doubt());
+  EXPECT_FALSE(world.host(leader).replicas.at(kLog)->core().in_doubt());
 }
 
 TEST_F(Repair, ADeviceThatStumblesNowAndThenHasLostNothing) {
-  const int leader = world.wait_for_leader(kGroup);
-  Group* group = world.host(leader).groups.at(kGroup);
+  const int leader = world.wait_for_leader(kLog);
+  Replica* replica = world.host(leader).replicas.at(kLog);
   for (int times = 0; times < 3; ++times) {
     world.machine_of(leader).disk().fail_nth(sim::DiskOp::kRead, 1, env::DiskError::kUnreadable, ".seg");
-    EXPECT_FALSE(group->read_from_offset(Offset(0), 1));
-    EXPECT_TRUE(group->read_from_offset(Offset(0), 1));
+    EXPECT_FALSE(replica->read_from_offset(Offset(0), 1));
+    EXPECT_TRUE(replica->read_from_offset(Offset(0), 1));
     world.simulation.run_for(700'000'000);
   }
-  EXPECT_TRUE(group->is_leader());
+  EXPECT_TRUE(replica->is_leader());
 }
 
 TEST_F(Repair, ANodeWithAnEmptyDiskIsFilledAndVotesOnlyThen) {
   const int victim = follower();
   world.crash(victim);
   world.machine_of(victim).disk().remove_all("/data");
-  const int leader = world.leader(kGroup);
+  const int leader = world.leader(kLog);
   world.restart(victim);
-  EXPECT_TRUE(world.host(victim).groups.at(kGroup)->core().in_doubt());
+  EXPECT_TRUE(world.host(victim).replicas.at(kLog)->core().in_doubt());
   // The one that could vote with it is gone: nobody is elected by what it forgot.
   const int other = 7 + 11 + 42 - leader - victim;
   world.crash(leader);
   world.simulation.run_for(10'000'000);
-  EXPECT_TRUE(world.host(victim).groups.at(kGroup)->core().in_doubt());
-  EXPECT_FALSE(world.host(other).groups.at(kGroup)->is_leader());
+  EXPECT_TRUE(world.host(victim).replicas.at(kLog)->core().in_doubt());
+  EXPECT_FALSE(world.host(other).replicas.at(kLog)->is_leader());
   world.restart(leader);
   expect_whole();
 }
@@ -272,11 +272,11 @@ TEST_F(Repair, WhatWasSetAsideGoesWhenItIsReplacedAndNotBefore) {
   ASSERT_TRUE(world.machine_of(victim).disk().flip_bit(file(victim, ".wal"), 100, 3));
   world.restart(victim);
   EXPECT_TRUE(has_set_aside(victim));
-  Shard& shard = world.host(victim).node->shard(kGroup.value % 2);
+  Shard& shard = world.host(victim).node->shard(kLog.value % 2);
   ASSERT_TRUE(wait_repaired());
   world.simulation.run_for(3'000'000);
   EXPECT_TRUE(has_set_aside(victim)) << "groups that are not created yet may need it";
-  shard.groups_complete();
+  shard.replicas_complete();
   world.simulation.run_for(3'000'000);
   EXPECT_FALSE(has_set_aside(victim));
 }
@@ -291,15 +291,15 @@ TEST_F(Repair, WhatWasSetAsideStaysWhileAGroupIsNotStarted) {
   world.restart(victim);
   world.simulation.run_for(1'000'000);
   world.crash(victim);
-  const auto seat = world.seats[kGroup].extract(victim).mapped();
+  const auto membership = world.memberships[kLog].extract(victim).mapped();
   world.restart(victim);
-  Shard& shard = world.host(victim).node->shard(kGroup.value % 2);
-  ASSERT_EQ(shard.orphans(), std::vector{kGroup});
-  shard.groups_complete();
+  Shard& shard = world.host(victim).node->shard(kLog.value % 2);
+  ASSERT_EQ(shard.orphans(), std::vector{kLog});
+  shard.replicas_complete();
   world.simulation.run_for(3'000'000);
   EXPECT_TRUE(has_set_aside(victim));
 
-  world.join(victim, kGroup, seat);
+  world.join(victim, kLog, membership);
   for (int id : others) world.restart(id);
   ASSERT_TRUE(wait_repaired());
   world.simulation.run_for(3'000'000);
@@ -309,12 +309,12 @@ TEST_F(Repair, WhatWasSetAsideStaysWhileAGroupIsNotStarted) {
 TEST_F(Repair, AGroupWithAMajorityDamagedStopsAndKeepsWhatThereIs) {
   damage_two(".wal");
   world.simulation.run_for(20'000'000);
-  EXPECT_EQ(world.leader(kGroup), 0);
+  EXPECT_EQ(world.leader(kLog), 0);
   for (int id : {7, 11}) {
-    EXPECT_TRUE(world.host(id).groups.at(kGroup)->core().in_doubt());
+    EXPECT_TRUE(world.host(id).replicas.at(kLog)->core().in_doubt());
     EXPECT_TRUE(has_set_aside(id));
   }
-  EXPECT_EQ(world.host(42).machines.at(kGroup)->count, written);
+  EXPECT_EQ(world.host(42).machines.at(kLog)->count, written);
 }
 
 // What they promised is in their logs all the same, so the third is elected, and fills them one by one.

@@ -6,17 +6,17 @@ namespace {
 
 TEST(Restart, TermAndVoteAreKnownAgain) {
   World world(21);
-  world.start_all({kGroup});
-  const int leader = world.wait_for_leader(kGroup);
-  ASSERT_TRUE(world.propose(leader, kGroup, "x"));
-  ASSERT_TRUE(world.wait_for_count(kGroup, 1));
+  world.start_all({kLog});
+  const int leader = world.wait_for_leader(kLog);
+  ASSERT_TRUE(world.propose(leader, kLog, "x"));
+  ASSERT_TRUE(world.wait_for_count(kLog, 1));
   int votes = 0;
   for (const int id : {7, 11, 42}) {
-    const HardState before = world.host(id).groups.at(kGroup)->core().hard_state();
+    const HardState before = world.host(id).replicas.at(kLog)->core().hard_state();
     votes += before.voted_for == NodeId(leader) ? 1 : 0;
     world.power_off(id);
     world.restart(id);
-    EXPECT_EQ(world.host(id).groups.at(kGroup)->core().hard_state(), before) << "node " << id;
+    EXPECT_EQ(world.host(id).replicas.at(kLog)->core().hard_state(), before) << "node " << id;
   }
   EXPECT_GE(votes, 2) << "or there was nothing to forget";
 }
@@ -29,12 +29,12 @@ class SavedState : public testing::Test {
     world.base_options.storage.wal_file_bytes = 16 << 10;
     world.base_options.storage.wal_bytes_max = 32 << 10;
     world.base_options.snapshot_bytes = 32 << 10;
-    world.start_all({kGroup});
-    ASSERT_EQ(world.wait_for_leader(kGroup), 7);
-    world.host(7).groups.at(kGroup)->set_segment_bytes(16 << 10);
+    world.start_all({kLog});
+    ASSERT_EQ(world.wait_for_leader(kLog), 7);
+    world.host(7).replicas.at(kLog)->set_segment_bytes(16 << 10);
     for (std::uint64_t i = 1; i <= kEntries; ++i) {
-      ASSERT_TRUE(world.propose(7, kGroup, std::string(1000, 'x')));
-      ASSERT_TRUE(world.wait_for_count(kGroup, i));
+      ASSERT_TRUE(world.propose(7, kLog, std::string(1000, 'x')));
+      ASSERT_TRUE(world.wait_for_count(kLog, i));
     }
     world.simulation.run_for(3'000'000);
     world.crash(7);
@@ -51,23 +51,23 @@ class SavedState : public testing::Test {
 TEST_F(SavedState, IsMadeAnewFromAWholeLogIfItIsDamaged) {
   ASSERT_TRUE(disk.flip_bit(snapshot, 70, 3));
   world.restart(7);
-  EXPECT_FALSE(world.host(7).groups.at(kGroup)->core().in_doubt());
-  EXPECT_EQ(world.wait_for_leader(kGroup), 7);
-  EXPECT_TRUE(world.wait_for_count(kGroup, kEntries));
+  EXPECT_FALSE(world.host(7).replicas.at(kLog)->core().in_doubt());
+  EXPECT_EQ(world.wait_for_leader(kLog), 7);
+  EXPECT_TRUE(world.wait_for_count(kLog, kEntries));
 }
 
 // A disk that was full has no room for another snapshot before something goes.
 TEST_F(SavedState, LetsTheLogBeCutAfterARestart) {
   const Slice before = *disk.contents(snapshot);
   world.restart(7);
-  Group* group = world.host(7).groups.at(kGroup);
-  group->set_retention({.bytes = 200 << 10, .time_ms = -1});
-  ASSERT_TRUE(world.simulation.run_until([&] { return group->log_start().index > Index(0); }, 5'000'000));
+  Replica* replica = world.host(7).replicas.at(kLog);
+  replica->set_retention({.bytes = 200 << 10, .time_ms = -1});
+  ASSERT_TRUE(world.simulation.run_until([&] { return replica->log_start().index > Index(0); }, 5'000'000));
   EXPECT_EQ(disk.contents(snapshot)->text(), before.text()) << "another one was written first";
   // What the log was cut for is durable.
   world.power_off(7);
   world.restart(7);
-  ASSERT_TRUE(world.wait_for_count(kGroup, 300));
+  ASSERT_TRUE(world.wait_for_count(kLog, 300));
 }
 
 }  // namespace

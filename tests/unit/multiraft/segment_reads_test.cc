@@ -10,18 +10,18 @@ namespace {
 
 constexpr std::size_t kPayload = 50'000;
 
-std::vector<GroupId> groups(std::uint64_t count) {
-  std::vector<GroupId> ids;
+std::vector<LogId> replicas(std::uint64_t count) {
+  std::vector<LogId> ids;
   for (std::uint64_t i = 1; i <= count; ++i) ids.emplace_back(i);
   return ids;
 }
 
 // One entry more for each group, applied on every node that runs.
 void write(World& world, std::uint64_t& written) {
-  for (GroupId group : world.group_ids)
-    ASSERT_TRUE(world.propose(world.leader(group), group, std::string(kPayload, 'x')));
+  for (LogId log_id : world.log_ids)
+    ASSERT_TRUE(world.propose(world.leader(log_id), log_id, std::string(kPayload, 'x')));
   ++written;
-  for (GroupId group : world.group_ids) ASSERT_TRUE(world.wait_for_count(group, written));
+  for (LogId log_id : world.log_ids) ASSERT_TRUE(world.wait_for_count(log_id, written));
 }
 
 bool has_applied(World& world, int id, std::uint64_t count) {
@@ -52,8 +52,8 @@ std::uint64_t most_read_at_once(World& world, const std::function<bool()>& done)
 
 TEST(SegmentReads, AStartAppliesTheGroupsLogsLittleByLittle) {
   World world(1, {7}, 1);
-  world.start_all(groups(50));
-  for (GroupId group : world.group_ids) world.wait_for_leader(group);
+  world.start_all(replicas(50));
+  for (LogId log_id : world.log_ids) world.wait_for_leader(log_id);
   std::uint64_t written = 0;
   for (int i = 0; i < 20; ++i) write(world, written);
   bool closed = false;  // which moves all of it to segments
@@ -70,8 +70,8 @@ TEST(SegmentReads, AStartAppliesAFewTimesWhatTheWriteAheadLogMayHold) {
   World world(2, {7}, 1);
   world.base_options.storage.wal_file_bytes = 512u << 10;
   world.base_options.storage.wal_bytes_max = 2u << 20;
-  world.start_all(groups(20));
-  for (GroupId group : world.group_ids) world.wait_for_leader(group);
+  world.start_all(replicas(20));
+  for (LogId log_id : world.log_ids) world.wait_for_leader(log_id);
   std::uint64_t written = 0;
   for (int i = 0; i < 20; ++i) {
     write(world, written);
@@ -86,7 +86,7 @@ TEST(SegmentReads, AStartAppliesAFewTimesWhatTheWriteAheadLogMayHold) {
   world.restart(7);
   ASSERT_TRUE(world.simulation.run_until([&] { return has_applied(world, 7, written); }, 10'000'000));
   std::uint64_t applied_bytes = 0;
-  for (const auto& [group, machine] : world.host(7).machines)
+  for (const auto& [log_id, machine] : world.host(7).machines)
     applied_bytes += machine->applied_texts.size() * kPayload;
   EXPECT_LE(applied_bytes, 4 * world.base_options.storage.wal_bytes_max);
 }
@@ -95,8 +95,8 @@ TEST(SegmentReads, ManyGroupsWithLittleEachSaveNoStates) {
   World world(3, {7}, 1);
   world.base_options.storage.wal_file_bytes = 128u << 10;
   world.base_options.storage.wal_bytes_max = 512u << 10;
-  world.start_all(groups(40));
-  for (GroupId group : world.group_ids) world.wait_for_leader(group);
+  world.start_all(replicas(40));
+  for (LogId log_id : world.log_ids) world.wait_for_leader(log_id);
   std::uint64_t written = 0;
   write(world, written);
   world.simulation.run_for(5'000'000);
@@ -108,10 +108,10 @@ TEST(SegmentReads, ANodeThatComesBackIsFedLittleByLittle) {
   World world(4, {7, 11, 42}, 1);
   world.base_options.storage.wal_file_bytes = 256u << 10;
   world.base_options.storage.wal_bytes_max = 512u << 10;
-  world.start_all(groups(20));
-  for (GroupId group : world.group_ids) world.wait_for_leader(group);
+  world.start_all(replicas(20));
+  for (LogId log_id : world.log_ids) world.wait_for_leader(log_id);
   world.crash(42);
-  for (GroupId group : world.group_ids) world.wait_for_leader(group);
+  for (LogId log_id : world.log_ids) world.wait_for_leader(log_id);
   std::uint64_t written = 0;
   for (int i = 0; i < 16; ++i) write(world, written);
   world.simulation.run_for(3'000'000);

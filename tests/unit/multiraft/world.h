@@ -19,7 +19,7 @@
 
 namespace kontiki::multiraft::test {
 
-inline constexpr GroupId kGroup{5};
+inline constexpr LogId kLog{5};
 
 // Remembers the payloads of all entries applied, or their number and checksum beyond a snapshot.
 class Recorder : public StateMachine {
@@ -72,19 +72,19 @@ class Recorder : public StateMachine {
 
 class Host : public NodeEvents {
  public:
-  void leadership_changed(std::size_t shard, const Leadership& news) override {
-    leaders[shard][news.group] = news;
+  void leadership_changed(std::size_t shard, const Leadership& leadership) override {
+    leaders[shard][leadership.log_id] = leadership;
   }
   void nodes_changed() override { ++node_changes; }
   void call(NodeId from, const Slice& request, Reply reply) override {
     reply(Slice::copy_of(fmt::format("{} from {}", request.text(), from.value)));
   }
 
-  std::map<std::size_t, std::map<GroupId, Leadership>> leaders;
+  std::map<std::size_t, std::map<LogId, Leadership>> leaders;
   int node_changes = 0;
   std::unique_ptr<Node> node;  // null while the process is down
-  std::map<GroupId, std::unique_ptr<Recorder>> machines;
-  std::map<GroupId, Group*> groups;
+  std::map<LogId, std::unique_ptr<Recorder>> machines;
+  std::map<LogId, Replica*> replicas;
 };
 
 class World {
@@ -104,9 +104,9 @@ class World {
 
   // Starts the process of a node with the groups given.
   void start(int id, Origin origin = Origin::kNew) {
-    for (GroupId group : group_ids)
-      if (!seats.contains(group))
-        for (int founder : founders()) seats[group][founder] = {};
+    for (LogId log_id : log_ids)
+      if (!memberships.contains(log_id))
+        for (int founder : founders()) memberships[log_id][founder] = {};
     NodeOptions options = base_options;
     options.self = NodeId(id);
     for (std::size_t i = 0; i < ids_.size(); ++i) {
@@ -127,39 +127,40 @@ class World {
     ASSERT_TRUE(node) << node.error().message;
     host->node = std::move(*node);
     hosts[id] = std::move(host);
-    for (GroupId group : group_ids)
-      if (seats[group].contains(id)) create(id, group, origin);
+    for (LogId log_id : log_ids)
+      if (memberships[log_id].contains(id)) create(id, log_id, origin);
     ASSERT_TRUE(hosts[id]->node->start());
   }
-  void create(int id, GroupId group, Origin origin = Origin::kNew) {
+  void create(int id, LogId log_id, Origin origin = Origin::kNew) {
     Host& host = *hosts[id];
     auto machine = std::make_unique<Recorder>();
     machine->ballast_bytes = ballast_bytes;
-    Shard& shard = host.node->shard(host.node->shard_of(group));
+    Shard& shard = host.node->shard(host.node->shard_of(log_id));
     Configuration members;
     for (int member : founders()) members.voters.emplace_back(member);
     std::sort(members.voters.begin(), members.voters.end());
-    auto created = shard.create_group(group, NodeId(id), members, *machine, origin, seats[group].at(id));
+    auto created =
+        shard.create_replica(log_id, NodeId(id), members, *machine, origin, memberships[log_id].at(id));
     ASSERT_TRUE(created) << created.error().message;
-    host.groups[group] = *created;
-    host.machines[group] = std::move(machine);
+    host.replicas[log_id] = *created;
+    host.machines[log_id] = std::move(machine);
   }
-  void start_all(std::vector<GroupId> groups) {
-    group_ids = std::move(groups);
+  void start_all(std::vector<LogId> replicas) {
+    log_ids = std::move(replicas);
     for (int id : ids_) start(id);
   }
   // The node becomes a member of a group that runs already; its log is empty.
-  void join(int id, GroupId group, const Seat& seat) {
-    seats[group][id] = seat;
-    if (hosts.contains(id)) create(id, group);
+  void join(int id, LogId log_id, const Membership& membership) {
+    memberships[log_id][id] = membership;
+    if (hosts.contains(id)) create(id, log_id);
   }
   // Its data goes.
-  void leave(int id, GroupId group) {
-    seats[group].erase(id);
-    if (!hosts.contains(id) || !host(id).groups.contains(group)) return;
-    host(id).node->shard(host(id).node->shard_of(group)).remove_group(group);
-    host(id).groups.erase(group);
-    host(id).machines.erase(group);
+  void leave(int id, LogId log_id) {
+    memberships[log_id].erase(id);
+    if (!hosts.contains(id) || !host(id).replicas.contains(log_id)) return;
+    host(id).node->shard(host(id).node->shard_of(log_id)).remove_replica(log_id);
+    host(id).replicas.erase(log_id);
+    host(id).machines.erase(log_id);
   }
   bool is_running(int id) const { return hosts.contains(id); }
   const std::vector<int>& ids() const { return ids_; }
@@ -179,42 +180,42 @@ class World {
   void forget(int id) { hosts.erase(id); }
 
   // The node that leads the group and has applied the entry that opened its term, or 0.
-  int leader(GroupId group) {
+  int leader(LogId log_id) {
     for (auto& [id, host] : hosts) {
-      if (!host->groups.contains(group)) continue;
-      Group* member = host->groups.at(group);
+      if (!host->replicas.contains(log_id)) continue;
+      Replica* member = host->replicas.at(log_id);
       const auto& core = member->core();
       if (member->is_leader() && core.term_at(member->applied()) == core.term()) return id;
     }
     return 0;
   }
-  int wait_for_leader(GroupId group, std::int64_t timeout_us = 10'000'000) {
-    simulation.run_until([&] { return leader(group) != 0; }, timeout_us);
-    EXPECT_NE(leader(group), 0) << "no leader in time";
-    return leader(group);
+  int wait_for_leader(LogId log_id, std::int64_t timeout_us = 10'000'000) {
+    simulation.run_until([&] { return leader(log_id) != 0; }, timeout_us);
+    EXPECT_NE(leader(log_id), 0) << "no leader in time";
+    return leader(log_id);
   }
-  bool propose(int id, GroupId group, const std::string& text) {
+  bool propose(int id, LogId log_id, const std::string& text) {
     Proposal proposal;
     proposal.payload = Slice::copy_of(text);
     proposal.offset_count = 1;
-    return host(id).groups.at(group)->propose(std::span(&proposal, 1)).has_value();
+    return host(id).replicas.at(log_id)->propose(std::span(&proposal, 1)).has_value();
   }
   // Runs until every running node has applied `count` payloads of the group.
-  bool wait_for_count(GroupId group, std::uint64_t count, std::int64_t timeout_us = 10'000'000) {
+  bool wait_for_count(LogId log_id, std::uint64_t count, std::int64_t timeout_us = 10'000'000) {
     return simulation.run_until(
         [&] {
           return std::all_of(hosts.begin(), hosts.end(), [&](const auto& host) {
-            const auto machine = host.second->machines.find(group);
+            const auto machine = host.second->machines.find(log_id);
             return machine == host.second->machines.end() || machine->second->count >= count;
           });
         },
         timeout_us);
   }
-  void expect_same_everywhere(GroupId group) {
+  void expect_same_everywhere(LogId log_id) {
     const Recorder* first = nullptr;
     for (auto& [id, host] : hosts) {
-      if (!host->machines.contains(group)) continue;
-      const Recorder& machine = *host->machines.at(group);
+      if (!host->machines.contains(log_id)) continue;
+      const Recorder& machine = *host->machines.at(log_id);
       if (first == nullptr) first = &machine;
       EXPECT_EQ(machine.count, first->count) << "node " << id;
       EXPECT_EQ(machine.checksum, first->checksum) << "node " << id;
@@ -223,10 +224,10 @@ class World {
 
   std::size_t ballast_bytes = 0;   // of each machine
   std::vector<int> first_members;  // of groups; empty: all nodes
-  std::map<GroupId, std::map<int, Seat>> seats;
+  std::map<LogId, std::map<int, Membership>> memberships;
   NodeOptions base_options;
   sim::Simulation simulation;
-  std::vector<GroupId> group_ids;
+  std::vector<LogId> log_ids;
   std::map<int, std::unique_ptr<Host>> hosts;
 
  private:

@@ -89,15 +89,15 @@ struct Replica {
   }
   void propose(const Command& command) { append(EntryKind::kCommand, encode(command)); }
   // What a leader makes of the news of a transaction's coordinator.
-  Participation::Verdict tell(const TransactionNews& news) {
-    const auto verdict = partition.judge(news);
-    if (verdict != Participation::Verdict::kNews) return verdict;
-    if (news.is_begin()) {
-      propose(BeginTransaction{news});
+  Participation::Verdict tell(const TransactionEvent& event) {
+    const auto verdict = partition.judge(event);
+    if (verdict != Participation::Verdict::kNew) return verdict;
+    if (event.is_begin()) {
+      propose(BeginTransaction{event});
       return verdict;
     }
     const Admission admission = partition.admit_end(1000);
-    const Slice marker = build_end_marker(news, 1000);
+    const Slice marker = build_end_marker(event, 1000);
     partition.stamp(marker.writable(), admission);
     append(EntryKind::kData, marker, admission.offset_count, admission.max_timestamp);
     partition.appended(*RecordBatchView::parse(marker.bytes()), admission.base_offset, term);

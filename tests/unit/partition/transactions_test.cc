@@ -13,10 +13,10 @@
 namespace kontiki::partition {
 namespace {
 
-using Kind = TransactionNews::Kind;
+using Kind = TransactionEvent::Kind;
 using Told = Participation::Verdict;
 
-TransactionNews news(Kind kind, std::uint64_t number, std::int64_t producer = 7, std::int16_t epoch = 0) {
+TransactionEvent event(Kind kind, std::uint64_t number, std::int64_t producer = 7, std::int16_t epoch = 0) {
   return {.kind = kind, .producer = ProducerId(producer), .epoch = epoch, .number = number};
 }
 Batch batch(std::int32_t sequence, std::int64_t producer = 7, std::int16_t epoch = 0) {
@@ -26,8 +26,8 @@ Batch batch(std::int32_t sequence, std::int64_t producer = 7, std::int16_t epoch
 class TransactionsTest : public testing::Test {
  protected:
   TransactionsTest() { replica.elect(Term(1)); }
-  void tell(const TransactionNews& told) {
-    EXPECT_EQ(replica.tell(told), Told::kNews);
+  void tell(const TransactionEvent& told) {
+    EXPECT_EQ(replica.tell(told), Told::kNew);
     replica.commit();
   }
   Replica replica;
@@ -36,28 +36,28 @@ class TransactionsTest : public testing::Test {
 
 TEST_F(TransactionsTest, RecordsNeedAnOpenTransaction) {
   EXPECT_EQ(replica.produce(batch(0)).error, AdmitError::kInvalidTxnState);
-  tell(news(Kind::kBegin, 1));
+  tell(event(Kind::kBegin, 1));
   EXPECT_EQ(replica.produce(batch(0)).error, AdmitError::kNone);
   EXPECT_EQ(replica.produce(batch(0, 7, 1)).error, AdmitError::kInvalidTxnState)
       << "an epoch that nobody gave";
   Batch plain = batch(1);
   plain.is_transactional = false;
   EXPECT_EQ(replica.produce(plain).error, AdmitError::kInvalidTxnState);
-  EXPECT_EQ(replica.tell(news(Kind::kCommit, 1)), Told::kNews);
+  EXPECT_EQ(replica.tell(event(Kind::kCommit, 1)), Told::kNew);
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kInvalidTxnState) << "its end is on its way";
-  EXPECT_EQ(replica.tell(news(Kind::kCommit, 1)), Told::kNotYet);
+  EXPECT_EQ(replica.tell(event(Kind::kCommit, 1)), Told::kNotYet);
   replica.commit();
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kInvalidTxnState);
   EXPECT_EQ(replica.produce(batch(0)).verdict, Admission::Verdict::kDuplicate)
       << "a late repeat is told its offset";
-  tell(news(Kind::kBegin, 2));
+  tell(event(Kind::kBegin, 2));
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kNone) << "sequences go on";
 }
 
 TEST_F(TransactionsTest, NothingComesBetweenAnEndAndItsPlaceInTheLog) {
-  tell(news(Kind::kBegin, 1));
+  tell(event(Kind::kBegin, 1));
   EXPECT_EQ(replica.produce(batch(0)).error, AdmitError::kNone);
-  EXPECT_EQ(replica.tell(news(Kind::kCommit, 1)), Told::kNews);
+  EXPECT_EQ(replica.tell(event(Kind::kCommit, 1)), Told::kNew);
   Batch plain = batch(1);
   plain.is_transactional = false;
   EXPECT_EQ(replica.produce(plain).error, AdmitError::kInvalidTxnState);
@@ -71,9 +71,9 @@ TEST_F(TransactionsTest, NothingComesBetweenAnEndAndItsPlaceInTheLog) {
 // Each one takes the offsets from 10 * its number on, and ends at 5 behind them.
 void take_part(Transactions& transactions, std::int64_t producer, std::uint64_t number, Kind end) {
   const Offset first(static_cast<std::int64_t>(number) * 10);
-  transactions.begin(news(Kind::kBegin, number, producer));
+  transactions.begin(event(Kind::kBegin, number, producer));
   transactions.wrote(ProducerId(producer), first);
-  transactions.end(news(end, number, producer), first + 5);
+  transactions.end(event(end, number, producer), first + 5);
 }
 
 TEST(FatesTest, OneThatAlwaysAbortsCostsNoMoreWithTime) {
@@ -116,11 +116,11 @@ TEST(FatesTest, WhatIsGoneIsForgottenForWantOfRoomOnly) {
 }
 
 TEST_F(TransactionsTest, AFencedProducerIsToldSo) {
-  tell(news(Kind::kBegin, 1));
+  tell(event(Kind::kBegin, 1));
   replica.produce(batch(0));
-  tell(news(Kind::kAbort, 1, 7, 1));
+  tell(event(Kind::kAbort, 1, 7, 1));
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kInvalidProducerEpoch);
-  tell(news(Kind::kBegin, 2, 7, 2));
+  tell(event(Kind::kBegin, 2, 7, 2));
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kInvalidProducerEpoch);
   EXPECT_EQ(replica.produce(batch(0, 7, 2)).error, AdmitError::kNone);
 }
@@ -128,9 +128,9 @@ TEST_F(TransactionsTest, AFencedProducerIsToldSo) {
 // A transaction that took too long: its producer may go on after this, and not after "there is no
 // transaction".
 TEST_F(TransactionsTest, AnEndThatIsOnItsWayFencesAlready) {
-  tell(news(Kind::kBegin, 1));
+  tell(event(Kind::kBegin, 1));
   EXPECT_EQ(replica.produce(batch(0)).error, AdmitError::kNone);
-  EXPECT_EQ(replica.tell(news(Kind::kAbort, 1, 7, 1)), Told::kNews);
+  EXPECT_EQ(replica.tell(event(Kind::kAbort, 1, 7, 1)), Told::kNew);
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kInvalidProducerEpoch);
   replica.commit();
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kInvalidProducerEpoch);
@@ -140,8 +140,8 @@ TEST_F(TransactionsTest, StableIsWhatIsDecided) {
   replica.produce(Batch{});
   replica.commit();
   EXPECT_EQ(partition.last_stable_offset(), Offset(1));
-  tell(news(Kind::kBegin, 1, 1));
-  tell(news(Kind::kBegin, 1, 2));
+  tell(event(Kind::kBegin, 1, 1));
+  tell(event(Kind::kBegin, 1, 2));
   EXPECT_EQ(partition.last_stable_offset(), Offset(1)) << "nothing is written yet";
   replica.produce(batch(0, 1));
   replica.produce(Batch{});
@@ -149,23 +149,23 @@ TEST_F(TransactionsTest, StableIsWhatIsDecided) {
   replica.commit();
   EXPECT_EQ(partition.high_watermark(), Offset(4));
   EXPECT_EQ(partition.last_stable_offset(), Offset(1));
-  tell(news(Kind::kAbort, 1, 1));
+  tell(event(Kind::kAbort, 1, 1));
   EXPECT_EQ(partition.last_stable_offset(), Offset(3));
-  tell(news(Kind::kCommit, 1, 2));
+  tell(event(Kind::kCommit, 1, 2));
   EXPECT_EQ(partition.last_stable_offset(), partition.high_watermark());
   EXPECT_TRUE(partition.transactions().is_aborted(ProducerId(1), Offset(1)));
   EXPECT_FALSE(partition.transactions().is_aborted(ProducerId(2), Offset(3)));
 }
 
 TEST_F(TransactionsTest, AnOpenTransactionSurvivesItsLeader) {
-  tell(news(Kind::kBegin, 1));
+  tell(event(Kind::kBegin, 1));
   replica.produce(batch(0));
   replica.commit();
-  replica.tell(news(Kind::kCommit, 1));  // and is lost
+  replica.tell(event(Kind::kCommit, 1));  // and is lost
   replica.elect(Term(2));
   EXPECT_EQ(partition.last_stable_offset(), Offset(0));
   EXPECT_EQ(replica.produce(batch(1)).error, AdmitError::kNone);
-  tell(news(Kind::kCommit, 1));
+  tell(event(Kind::kCommit, 1));
   EXPECT_EQ(partition.last_stable_offset(), Offset(3));
 }
 
@@ -174,7 +174,7 @@ TEST_F(TransactionsTest, StatesWithoutTransactionsAreReadByReleasesBeforeThem) {
   replica.produce(Batch{.producer = 7, .epoch = 0, .sequence = 0});
   replica.commit();
   EXPECT_EQ(version(), 1);
-  tell(news(Kind::kBegin, 1, 8));
+  tell(event(Kind::kBegin, 1, 8));
   EXPECT_EQ(version(), 2);
 }
 
@@ -243,7 +243,8 @@ TEST(TransactionsPropertyTest, FollowFromTheLogAtEveryPrefix) {
           break;
         case 1:
           if (is_open)
-            replica.tell(news(prng.chance(1, 2) ? Kind::kCommit : Kind::kAbort, numbers[producer], producer));
+            replica.tell(
+                event(prng.chance(1, 2) ? Kind::kCommit : Kind::kAbort, numbers[producer], producer));
           break;
         case 2:
           replica.elect(replica.term + 1);
@@ -253,7 +254,7 @@ TEST(TransactionsPropertyTest, FollowFromTheLogAtEveryPrefix) {
               sequences[p] = known->last().last_sequence + 1;
           break;
         default:
-          if (!is_open) replica.tell(news(Kind::kBegin, ++numbers[producer], producer));
+          if (!is_open) replica.tell(event(Kind::kBegin, ++numbers[producer], producer));
           replica.commit();
           if (replica.produce(batch(sequences[producer], producer)).verdict == Admission::Verdict::kAppend)
             ++sequences[producer];

@@ -41,7 +41,7 @@ BatchFacts produced(std::int64_t base, std::int32_t count, std::int32_t sequence
 class TransactionHistoryTest : public testing::Test {
  protected:
   using Fate = TransactionHistory::Fate;
-  using Kind = TransactionNews::Kind;
+  using Kind = TransactionEvent::Kind;
 
   // Of producer 7.
   Slice written(const std::string& value) {
@@ -219,20 +219,20 @@ Entry entry(std::uint64_t index, std::uint64_t term, std::int64_t offset) {
 
 TEST(LogAgreementTest, ReplicasThatDifferAreFound) {
   LogAgreement logs;
-  const GroupId group(4);
-  EXPECT_THAT(logs.observe(group, entry(1, 1, 0).header, 11, "n1"), IsEmpty());
-  EXPECT_THAT(logs.observe(group, entry(1, 1, 0).header, 11, "n2"), IsEmpty());
-  EXPECT_THAT(logs.observe(group, entry(1, 1, 0).header, 12, "n2"), HasSubstr("n1 had"));
-  EXPECT_THAT(logs.observe(group, entry(1, 2, 0).header, 11, "n2"), HasSubstr("n1 had"));
-  EXPECT_THAT(logs.observe(GroupId(5), entry(1, 2, 0).header, 13, "n2"), IsEmpty());
-  EXPECT_THAT(logs.observe(group, entry(2, 1, 0).header, 14, "n1"), HasSubstr("ends at 1"))
+  const LogId log_id(4);
+  EXPECT_THAT(logs.observe(log_id, entry(1, 1, 0).header, 11, "n1"), IsEmpty());
+  EXPECT_THAT(logs.observe(log_id, entry(1, 1, 0).header, 11, "n2"), IsEmpty());
+  EXPECT_THAT(logs.observe(log_id, entry(1, 1, 0).header, 12, "n2"), HasSubstr("n1 had"));
+  EXPECT_THAT(logs.observe(log_id, entry(1, 2, 0).header, 11, "n2"), HasSubstr("n1 had"));
+  EXPECT_THAT(logs.observe(LogId(5), entry(1, 2, 0).header, 13, "n2"), IsEmpty());
+  EXPECT_THAT(logs.observe(log_id, entry(2, 1, 0).header, 14, "n1"), HasSubstr("ends at 1"))
       << "an offset given twice";
 }
 
 TEST(HighWatermarkTest, AFallIsFound) {
   const auto sample = [](std::size_t node, std::uint64_t life, std::uint64_t term, bool serves,
                          std::int64_t watermark) {
-    return HighWatermark::Sample{GroupId(1), node, life, Term(term), serves, Offset(watermark), Offset(0)};
+    return HighWatermark::Sample{LogId(1), node, life, Term(term), serves, Offset(watermark), Offset(0)};
   };
   HighWatermark watermarks;
   EXPECT_THAT(watermarks.observe(sample(0, 1, 1, true, 10)), IsEmpty());
@@ -241,7 +241,7 @@ TEST(HighWatermarkTest, AFallIsFound) {
       << "a new process has to learn it again";
   EXPECT_THAT(watermarks.observe(sample(0, 2, 1, false, 2)), HasSubstr("fell"));
   EXPECT_THAT(watermarks.observe(sample(1, 1, 2, true, 9)), HasSubstr("shows less"));
-  EXPECT_THAT(watermarks.observe({GroupId(2), 0, 1, Term(1), false, Offset(3), Offset(4)}),
+  EXPECT_THAT(watermarks.observe({LogId(2), 0, 1, Term(1), false, Offset(3), Offset(4)}),
               HasSubstr("below the log's start"));
 }
 

@@ -13,17 +13,17 @@ class CompactionTest : public testing::Test {
  protected:
   CompactionTest() {
     make_small(world);
-    world.open().create(kGroup);
+    world.open().create(kLog);
   }
 
   void put(const std::string& payload, std::int64_t timestamp = 1000) {
-    const std::uint64_t index = world.store().last(kGroup).value + 1;
-    const Entry entry = data_entry(index, 1 + index / 100, world.store().next_offset(kGroup).value, payload,
+    const std::uint64_t index = world.store().last(kLog).value + 1;
+    const Entry entry = data_entry(index, 1 + index / 100, world.store().next_offset(kLog).value, payload,
                                    1 + static_cast<std::uint32_t>(index % 3), timestamp);
     headers.push_back(entry.header);
-    world.store().append(kGroup, std::span(&entry, 1));
+    world.store().append(kLog, std::span(&entry, 1));
     world.flush();
-    world.store().set_committed(kGroup, entry.header.index);
+    world.store().set_committed(kLog, entry.header.index);
   }
   // 200 keys in turn, each with a value that names the round.
   void put_rounds(int from, int to) {
@@ -34,7 +34,7 @@ class CompactionTest : public testing::Test {
   }
   Result<void, Error> compact(std::int64_t now_ms = 1, std::int64_t gone_after_ms = 0, bool thorough = true) {
     std::optional<Result<void, Error>> result;
-    world.store().compact(kGroup, {}, now_ms,
+    world.store().compact(kLog, {}, now_ms,
                           std::make_unique<ByKey>(now_ms, gone_after_ms, thorough, keys_max),
                           [&](Result<void, Error> done) { result = std::move(done); });
     EXPECT_TRUE(world.store().is_compacting());
@@ -46,7 +46,7 @@ class CompactionTest : public testing::Test {
   // What a reader who takes the newest value of each key ends up with; and no header has changed.
   std::map<std::string, std::string> newest() {
     std::map<std::string, std::string> values;
-    const auto entries = all_entries(world.store(), kGroup);
+    const auto entries = all_entries(world.store(), kLog);
     EXPECT_EQ(entries.size(), headers.size());
     for (std::size_t i = 0; i < std::min(entries.size(), headers.size()); ++i) {
       EXPECT_EQ(entries[i].header, headers[i]);
@@ -58,7 +58,7 @@ class CompactionTest : public testing::Test {
   }
   std::size_t whole_payloads() {
     return static_cast<std::size_t>(
-        std::ranges::count_if(all_entries(world.store(), kGroup),
+        std::ranges::count_if(all_entries(world.store(), kLog),
                               [](const Entry& entry) { return entry.payload.text().contains('='); }));
   }
   void expect_whole_after_power_loss(std::uint64_t loss) {
@@ -67,7 +67,7 @@ class CompactionTest : public testing::Test {
     const auto found = (*other.opened)->take_recovered();
     ASSERT_EQ(found.size(), 1u);
     ASSERT_FALSE(found[0].damage) << *found[0].damage;
-    ASSERT_EQ(all_entries(**other.opened, kGroup).size(), headers.size());
+    ASSERT_EQ(all_entries(**other.opened, kLog).size(), headers.size());
   }
   bool has_copies() {
     return std::ranges::any_of(world.disk().files(),
@@ -84,22 +84,22 @@ class CompactionTest : public testing::Test {
 TEST_F(CompactionTest, WhatIsReplacedGoesAndEveryEntryStays) {
   put_rounds(0, 5);
   const auto before = newest();
-  const auto share = world.store().compaction_share(kGroup, {});
+  const auto share = world.store().compaction_share(kLog, {});
   EXPECT_GT(share.dirty_bytes, 50'000u);
   EXPECT_EQ(share.clean_bytes, 0u);
-  const std::uint64_t size = world.store().size_bytes(kGroup);
+  const std::uint64_t size = world.store().size_bytes(kLog);
 
   ASSERT_TRUE(compact());
   EXPECT_EQ(newest(), before);
-  EXPECT_LT(world.store().size_bytes(kGroup), size * 2 / 3);
+  EXPECT_LT(world.store().size_bytes(kLog), size * 2 / 3);
   EXPECT_FALSE(has_copies());
-  const auto after = world.store().compaction_share(kGroup, {});
+  const auto after = world.store().compaction_share(kLog, {});
   EXPECT_EQ(after.dirty_bytes, 0u);
   EXPECT_GT(after.clean_bytes, 0u);
 
   world.restart_machine();
   EXPECT_EQ(newest(), before);
-  EXPECT_EQ(world.store().compaction_share(kGroup, {}).clean_bytes, after.clean_bytes);
+  EXPECT_EQ(world.store().compaction_share(kLog, {}).clean_bytes, after.clean_bytes);
   put_rounds(5, 8);
   const auto later = newest();
   ASSERT_TRUE(compact());
@@ -111,12 +111,11 @@ TEST_F(CompactionTest, OffsetsAndTimesAreFoundAsBefore) {
   put_rounds(0, 4);
   ASSERT_TRUE(compact());
   for (const auto& header : headers) {
-    const auto read =
-        world.store().read_from_offset(kGroup, header.base_offset, world.store().last(kGroup), 1);
+    const auto read = world.store().read_from_offset(kLog, header.base_offset, world.store().last(kLog), 1);
     ASSERT_TRUE(read && !read->empty());
     EXPECT_EQ(read->front().header, header);
   }
-  const auto found = world.store().find_timestamp(kGroup, 1000, Offset(0), world.store().last(kGroup));
+  const auto found = world.store().find_timestamp(kLog, 1000, Offset(0), world.store().last(kLog));
   ASSERT_TRUE(found && *found);
   EXPECT_EQ((*found)->header, headers.front());
 }
@@ -125,13 +124,13 @@ TEST_F(CompactionTest, NothingBehindTheLimitTakesPart) {
   for (int i = 0; i < 600; ++i) put("same=" + std::string(50, 'x'), i);
   world.settle();
   const Offset below(300);
-  EXPECT_EQ(world.store().clean_below(kGroup), Offset(0));
-  world.store().compact(kGroup, {.below = below}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
+  EXPECT_EQ(world.store().clean_below(kLog), Offset(0));
+  world.store().compact(kLog, {.below = below}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
   world.settle();
-  EXPECT_EQ(world.store().compaction_share(kGroup, {.below = below}).dirty_bytes, 0u);
-  EXPECT_GT(world.store().clean_below(kGroup), Offset(100));
-  EXPECT_LE(world.store().clean_below(kGroup), below);
-  for (const auto& entry : all_entries(world.store(), kGroup)) {
+  EXPECT_EQ(world.store().compaction_share(kLog, {.below = below}).dirty_bytes, 0u);
+  EXPECT_GT(world.store().clean_below(kLog), Offset(100));
+  EXPECT_LE(world.store().clean_below(kLog), below);
+  for (const auto& entry : all_entries(world.store(), kLog)) {
     if (entry.header.base_offset >= below) {
       EXPECT_TRUE(entry.payload.text().contains('='));
     }
@@ -141,13 +140,13 @@ TEST_F(CompactionTest, NothingBehindTheLimitTakesPart) {
 TEST_F(CompactionTest, NothingNewerThanTheLimitTakesPart) {
   for (int i = 0; i < 600; ++i) put("same=" + std::string(50, 'x'), i);
   world.settle();
-  const auto some = world.store().compaction_share(kGroup, {.newest_ms = 200});
-  const auto all = world.store().compaction_share(kGroup, {});
+  const auto some = world.store().compaction_share(kLog, {.newest_ms = 200});
+  const auto all = world.store().compaction_share(kLog, {});
   EXPECT_GT(some.dirty_bytes, 0u);
   EXPECT_LT(some.dirty_bytes, all.dirty_bytes);
-  world.store().compact(kGroup, {.newest_ms = 200}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
+  world.store().compact(kLog, {.newest_ms = 200}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
   world.settle();
-  const auto entries = all_entries(world.store(), kGroup);
+  const auto entries = all_entries(world.store(), kLog);
   for (const auto& entry : entries) {
     if (entry.header.max_timestamp <= 200) continue;
     EXPECT_TRUE(entry.payload.text().contains('='));
@@ -164,8 +163,7 @@ TEST_F(CompactionTest, MoreThanCanBeLearnedAtOnceTakesRounds) {
   const auto before = newest();
   keys_max = 37;
   int turns = 0;
-  for (; world.store().compaction_share(kGroup, {}).dirty_bytes != 0; ++turns)
-    ASSERT_TRUE(compact(1000, 100));
+  for (; world.store().compaction_share(kLog, {}).dirty_bytes != 0; ++turns) ASSERT_TRUE(compact(1000, 100));
   EXPECT_GT(turns, 3) << "others have to have their turn";
   EXPECT_EQ(newest(), before);
   EXPECT_LT(whole_payloads(), 300u) << "as if it had been learned at once";
@@ -179,17 +177,17 @@ TEST_F(CompactionTest, MoreThanCanBeLearnedAtOnceTakesRounds) {
 // would wait for what comes after it.
 TEST_F(CompactionTest, SegmentsWithoutRecordsAreNoReason) {
   put_rounds(0, 3);
-  world.store().complete_segment(kGroup);
+  world.store().complete_segment(kLog);
   ASSERT_TRUE(compact());
   for (int i = 0; i < 400; ++i) {
-    const std::uint64_t index = world.store().last(kGroup).value + 1;
-    const Entry entry = other_entry(index, 100, world.store().next_offset(kGroup).value);
-    world.store().append(kGroup, std::span(&entry, 1));
+    const std::uint64_t index = world.store().last(kLog).value + 1;
+    const Entry entry = other_entry(index, 100, world.store().next_offset(kLog).value);
+    world.store().append(kLog, std::span(&entry, 1));
     world.flush();
-    world.store().set_committed(kGroup, entry.header.index);
+    world.store().set_committed(kLog, entry.header.index);
   }
-  world.store().complete_segment(kGroup);
-  EXPECT_EQ(world.store().compaction_share(kGroup, {}).dirty_bytes, 0u);
+  world.store().complete_segment(kLog);
+  EXPECT_EQ(world.store().compaction_share(kLog, {}).dirty_bytes, 0u);
 }
 
 // A reader who has seen the value must get to see that it is gone, and one who begins later must not see the
@@ -236,16 +234,16 @@ TEST_F(CompactionTest, KeptFilesGoWhenNothingPointsToThemAnyMore) {
 TEST_F(CompactionTest, ALogThatGoesOrBeginsAnewMeanwhileIsLeftAlone) {
   put_rounds(0, 3);
   for (int steps = 1; steps < 60; steps += 3) {
-    world.store().compact(kGroup, {}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
+    world.store().compact(kLog, {}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
     for (int i = 0; i < steps; ++i) world.scheduler().step();
     headers.clear();
     if (steps % 2 == 0) {
-      const LogStart start{world.store().last(kGroup), Term(20), world.store().next_offset(kGroup)};
-      world.store().reset(kGroup, start);
+      const LogStart start{world.store().last(kLog), Term(20), world.store().next_offset(kLog)};
+      world.store().reset(kLog, start);
     } else {
-      world.store().remove(kGroup);
+      world.store().remove(kLog);
       world.flush();
-      world.store().create(kGroup);
+      world.store().create(kLog);
     }
     world.flush();
     world.settle();
@@ -260,20 +258,20 @@ TEST_F(CompactionTest, ALogThatGoesOrBeginsAnewMeanwhileIsLeftAlone) {
 // Retention takes the segment that is being copied, or those around it.
 TEST_F(CompactionTest, RetentionGoesOnMeanwhile) {
   put_rounds(0, 5);
-  world.store().compact(kGroup, {}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
-  while (world.store().is_compacting() && world.store().size_bytes(kGroup) > 20'000) {
+  world.store().compact(kLog, {}, 1, std::make_unique<ByKey>(1, 0), [](const auto&) {});
+  while (world.store().is_compacting() && world.store().size_bytes(kLog) > 20'000) {
     for (int i = 0; i < 7; ++i) world.scheduler().step();
-    const auto bytes = static_cast<std::int64_t>(world.store().size_bytes(kGroup)) - 9'000;
-    world.store().retain(kGroup, {.bytes = bytes}, 1, world.store().last(kGroup));
+    const auto bytes = static_cast<std::int64_t>(world.store().size_bytes(kLog)) - 9'000;
+    world.store().retain(kLog, {.bytes = bytes}, 1, world.store().last(kLog));
     world.flush();
   }
   world.settle();
   EXPECT_FALSE(has_copies());
-  const auto entries = all_entries(world.store(), kGroup);
+  const auto entries = all_entries(world.store(), kLog);
   ASSERT_FALSE(entries.empty());
   EXPECT_EQ(entries.back().header, headers.back());
   world.restart_machine();
-  EXPECT_EQ(all_entries(world.store(), kGroup), entries);
+  EXPECT_EQ(all_entries(world.store(), kLog), entries);
 }
 
 // The log is moved to segments in steps, and how far it got is durable with the next flush only. If that does
@@ -325,9 +323,9 @@ TEST_F(CompactionTest, TheMoreSegmentsThereAreTheLaterTheNextIsComplete) {
   int completed = 0;
   for (std::int64_t now_ms = 1; now_ms < 7'200'000; now_ms += 2'000) {
     put("key=value");
-    if (!world.store().is_segment_due(kGroup, 1'000, now_ms)) continue;
-    world.store().complete_segment(kGroup);
-    EXPECT_FALSE(world.store().is_segment_due(kGroup, 0, now_ms)) << "nothing is left";
+    if (!world.store().is_segment_due(kLog, 1'000, now_ms)) continue;
+    world.store().complete_segment(kLog);
+    EXPECT_FALSE(world.store().is_segment_due(kLog, 0, now_ms)) << "nothing is left";
     ++completed;
   }
   EXPECT_GT(completed, 15);
@@ -346,12 +344,12 @@ TEST_F(CompactionTest, ALongSegmentIsCompleteAfterAFewCalls) {
   world.flush();
   world.restart_process();
   for (int i = 0; i < 200; ++i) put("k" + std::to_string(i % 5) + "=" + std::string(50'000, 'v'));
-  EXPECT_FALSE(world.store().is_segment_due(kGroup, 1'000, 1));
+  EXPECT_FALSE(world.store().is_segment_due(kLog, 1'000, 1));
   int calls = 0;
-  for (; world.store().is_segment_due(kGroup, 1'000, 2'000 + calls); ++calls)
-    world.store().complete_segment(kGroup);
+  for (; world.store().is_segment_due(kLog, 1'000, 2'000 + calls); ++calls)
+    world.store().complete_segment(kLog);
   EXPECT_EQ(calls, 3);
-  EXPECT_GT(world.store().compaction_share(kGroup, {}).dirty_bytes, 9'000'000u);
+  EXPECT_GT(world.store().compaction_share(kLog, {}).dirty_bytes, 9'000'000u);
 }
 
 // A copy is nothing that anybody counts on yet.
@@ -368,7 +366,7 @@ TEST_F(CompactionTest, ADiskThatRefusesTheCopyCostsNothing) {
     EXPECT_EQ(newest(), before);
   }
   ASSERT_TRUE(compact());
-  EXPECT_EQ(world.store().compaction_share(kGroup, {}).dirty_bytes, 0u);
+  EXPECT_EQ(world.store().compaction_share(kLog, {}).dirty_bytes, 0u);
 }
 
 TEST_F(CompactionTest, DamageIsSaid) {

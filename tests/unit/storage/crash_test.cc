@@ -12,7 +12,7 @@ namespace kontiki::storage {
 namespace {
 
 // What a group looks like after some of the staged operations.
-struct ModelGroup {
+struct ModelLog {
   HardState hard;
   LogStart start;
   std::vector<Entry> log;  // after `start`
@@ -21,7 +21,7 @@ struct ModelGroup {
     return log.empty() ? start.next_offset.value : log.back().header.next_offset().value;
   }
 };
-using Model = std::map<GroupId, ModelGroup>;
+using Model = std::map<LogId, ModelLog>;
 
 // Runs a random load against a Store and remembers the model after every operation since the last
 // acknowledged flush.
@@ -35,32 +35,32 @@ class Load {
     Store& store = world_.store();
     const auto kind = prng_.below(40);
     if (next.size() < 3 || (kind == 0 && next.size() < 8)) {
-      const GroupId id(next_group_++);
+      const LogId id(next_log_id_++);
       next[id] = {};
       store.create(id);
       term_[id] = 1;
     } else {
       auto it = next.begin();
       std::advance(it, static_cast<std::ptrdiff_t>(prng_.below(next.size())));
-      const GroupId id = it->first;
-      ModelGroup& group = it->second;
+      const LogId id = it->first;
+      ModelLog& log = it->second;
       if (kind == 1) {
         store.remove(id);
         next.erase(id);
       } else if (kind == 2) {
         // A snapshot of any place that is not known to be committed yet, within the log or beyond.
-        const Index committed = std::max(committed_[id], group.start.index);
-        const Index at = committed + prng_.below(group.last() - committed + 5);
-        const LogStart start{at, Term(++term_[id]), Offset(group.next_offset() + 3)};
+        const Index committed = std::max(committed_[id], log.start.index);
+        const Index at = committed + prng_.below(log.last() - committed + 5);
+        const LogStart start{at, Term(++term_[id]), Offset(log.next_offset() + 3)};
         store.reset(id, start);
-        group.start = start;
-        group.log.clear();
+        log.start = start;
+        log.log.clear();
         committed_[id] = start.index;
       } else if (kind <= 6) {
-        group.hard = {Term(++term_[id]), NodeId(static_cast<std::int32_t>(prng_.below(5)))};
-        store.set_hard_state(id, group.hard);
+        log.hard = {Term(++term_[id]), NodeId(static_cast<std::int32_t>(prng_.below(5)))};
+        store.set_hard_state(id, log.hard);
       } else if (kind <= 8) {
-        retain(id, group);
+        retain(id, log);
       } else if (kind == 9) {
         if (!store.is_compacting())
           store.compact(id, {}, 1, std::make_unique<LeavesMarks>(),
@@ -86,21 +86,21 @@ class Load {
   void check_and_adopt() {
     Store& store = world_.store();
     Model found;
-    for (const auto& group : world_.recovered) {
-      ASSERT_FALSE(group.damage.has_value()) << *group.damage;
-      ModelGroup& into = found[group.group];
-      into.hard = group.hard_state;
-      into.start = group.start;
-      into.log = all_entries(store, group.group);
-      ASSERT_EQ(into.last(), group.last);
-      ASSERT_EQ(into.next_offset(), group.next_offset.value);
-      ASSERT_EQ(store.last(group.group), group.last);
-      Index expected = group.start.index;
+    for (const auto& log : world_.recovered) {
+      ASSERT_FALSE(log.damage.has_value()) << *log.damage;
+      ModelLog& into = found[log.log_id];
+      into.hard = log.hard_state;
+      into.start = log.start;
+      into.log = all_entries(store, log.log_id);
+      ASSERT_EQ(into.last(), log.last);
+      ASSERT_EQ(into.next_offset(), log.next_offset.value);
+      ASSERT_EQ(store.last(log.log_id), log.last);
+      Index expected = log.start.index;
       for (const auto& entry : into.log) {
         ASSERT_EQ(entry.header.index, ++expected) << "a hole in the log";
-        ASSERT_EQ(store.term_at(group.group, expected), entry.header.term);
+        ASSERT_EQ(store.term_at(log.log_id, expected), entry.header.term);
       }
-      ASSERT_LE(group.committed, group.last);
+      ASSERT_LE(log.committed, log.last);
     }
     const auto same = [&](const Model& model) { return describe(model) == describe(found); };
     const auto match = std::ranges::find_if(history_, same);
@@ -110,24 +110,24 @@ class Load {
                                      << describe(history_.back());
     history_.clear();
     history_.push_back(std::move(found));
-    for (const auto& group : world_.recovered) {
-      Index& index = committed_[group.group];
-      index = std::max(group.committed, std::min(index, group.last));
+    for (const auto& log : world_.recovered) {
+      Index& index = committed_[log.log_id];
+      index = std::max(log.committed, std::min(index, log.last));
     }
   }
 
  private:
   // Entry by entry, because a flush of several batches may tear between any two.
-  void append(GroupId id, Model& next) {
-    ModelGroup& group = next[id];
-    Index first = group.last() + 1;
-    const Index committed = std::max(committed_[id], group.start.index);
-    if (prng_.chance(1, 4) && group.last() > committed) {
-      first = committed + 1 + prng_.below(group.last() - committed);
-      group.log.resize(static_cast<std::size_t>(first - group.start.index) - 1);
+  void append(LogId id, Model& next) {
+    ModelLog& log = next[id];
+    Index first = log.last() + 1;
+    const Index committed = std::max(committed_[id], log.start.index);
+    if (prng_.chance(1, 4) && log.last() > committed) {
+      first = committed + 1 + prng_.below(log.last() - committed);
+      log.log.resize(static_cast<std::size_t>(first - log.start.index) - 1);
       ++term_[id];
     }
-    std::int64_t offset = group.next_offset();
+    std::int64_t offset = log.next_offset();
     for (std::uint64_t i = 0, n = 1 + prng_.below(4); i < n; ++i) {
       const std::uint64_t index = first.value + i;
       const auto size = prng_.chance(1, 20) ? 600 + prng_.below(2500) : prng_.below(120);
@@ -137,42 +137,42 @@ class Load {
       offset = entry.header.next_offset().value;
       if (i != 0) history_.push_back(next);
       world_.store().append(id, std::span(&entry, 1));
-      group.log.push_back(entry);
+      log.log.push_back(entry);
     }
   }
-  void retain(GroupId id, ModelGroup& group) {
+  void retain(LogId id, ModelLog& log) {
     const Retention by_size{.bytes = 2000};
     const Retention by_time{.time_ms = 0};  // takes all that it may, the newest segment too
     const Retention deleted{.below = Offset(static_cast<std::int64_t>(
-                                prng_.below(static_cast<std::uint64_t>(group.next_offset()) + 1)))};
-    const Retention& wish = prng_.chance(1, 3) ? by_time : prng_.chance(1, 2) ? by_size : deleted;
-    const LogStart start = world_.store().retain(id, wish, 1'000'000, committed_[id]);
-    if (start == group.start) return;
-    if (&wish == &deleted) {
+                                prng_.below(static_cast<std::uint64_t>(log.next_offset()) + 1)))};
+    const Retention& reassignment = prng_.chance(1, 3) ? by_time : prng_.chance(1, 2) ? by_size : deleted;
+    const LogStart start = world_.store().retain(id, reassignment, 1'000'000, committed_[id]);
+    if (start == log.start) return;
+    if (&reassignment == &deleted) {
       ASSERT_LE(start.next_offset, deleted.below);
     }
-    const auto cut = static_cast<std::ptrdiff_t>(start.index - group.start.index);
+    const auto cut = static_cast<std::ptrdiff_t>(start.index - log.start.index);
     ASSERT_LE(start.index, committed_[id]);
-    group.log.erase(group.log.begin(), group.log.begin() + cut);
-    group.start = start;
+    log.log.erase(log.log.begin(), log.log.begin() + cut);
+    log.start = start;
   }
   void acknowledged() {
     done_ = true;
     history_.erase(history_.begin(), history_.begin() + static_cast<std::ptrdiff_t>(flushing_));
-    for (const auto& [id, group] : history_.front()) {
+    for (const auto& [id, log] : history_.front()) {
       if (prng_.chance(1, 3) || !world_.store().has(id)) continue;
       // Only what no staged append contradicts.
-      Index limit = group.last();
+      Index limit = log.last();
       for (const auto& later : history_) {
         const auto it = later.find(id);
-        if (it == later.end() || it->second.start != group.start) {
+        if (it == later.end() || it->second.start != log.start) {
           limit = Index(0);
           break;
         }
-        Index same = group.start.index;
-        for (std::size_t i = 0; i < std::min(group.log.size(), it->second.log.size()); ++i) {
-          if (!(group.log[i] == it->second.log[i])) break;
-          same = group.log[i].header.index;
+        Index same = log.start.index;
+        for (std::size_t i = 0; i < std::min(log.log.size(), it->second.log.size()); ++i) {
+          if (!(log.log[i] == it->second.log[i])) break;
+          same = log.log[i].header.index;
         }
         limit = std::min(limit, same);
       }
@@ -184,12 +184,12 @@ class Load {
   }
   static std::string describe(const Model& model) {
     std::string out;
-    for (const auto& [id, group] : model) {
-      out += "group " + std::to_string(id.value) + " term " + std::to_string(group.hard.term.value) +
-             " vote " + std::to_string(group.hard.voted_for.value) + " start " +
-             std::to_string(group.start.index.value) + "/" + std::to_string(group.start.term.value) + "/" +
-             std::to_string(group.start.next_offset.value) + ":";
-      for (const auto& entry : group.log) {
+    for (const auto& [id, log] : model) {
+      out += "group " + std::to_string(id.value) + " term " + std::to_string(log.hard.term.value) + " vote " +
+             std::to_string(log.hard.voted_for.value) + " start " + std::to_string(log.start.index.value) +
+             "/" + std::to_string(log.start.term.value) + "/" + std::to_string(log.start.next_offset.value) +
+             ":";
+      for (const auto& entry : log.log) {
         out += " " + std::to_string(entry.header.index.value) + "@" +
                std::to_string(entry.header.term.value) + "#" +
                std::to_string(LeavesMarks::digest_of(entry.payload.text()));
@@ -204,9 +204,9 @@ class Load {
   std::deque<Model> history_;  // front: acknowledged; then after each operation since
   std::size_t flushing_ = 0;
   bool done_ = true;
-  std::uint64_t next_group_ = 1;
-  std::map<GroupId, std::uint64_t> term_;
-  std::map<GroupId, Index> committed_;
+  std::uint64_t next_log_id_ = 1;
+  std::map<LogId, std::uint64_t> term_;
+  std::map<LogId, Index> committed_;
 };
 
 void make_small(World& world, std::uint64_t seed) {
@@ -290,10 +290,10 @@ Result<std::string, Error> found_by_opening(sim::SimDisk& disk, const Options& o
   auto opened = Store::open(disk, executor, clock, World::kDir, options);
   if (!opened) return unexpected(opened.error());
   std::string out;
-  for (const auto& group : (*opened)->take_recovered()) {
-    out += std::to_string(group.group.value) + ": " + std::to_string(group.hard_state.term.value) + " " +
-           std::to_string(group.start.index.value) + " " + std::to_string(group.last.value) + " " +
-           std::to_string(group.next_offset.value) + (group.damage ? *group.damage : "") + "\n";
+  for (const auto& log : (*opened)->take_recovered()) {
+    out += std::to_string(log.log_id.value) + ": " + std::to_string(log.hard_state.term.value) + " " +
+           std::to_string(log.start.index.value) + " " + std::to_string(log.last.value) + " " +
+           std::to_string(log.next_offset.value) + (log.damage ? *log.damage : "") + "\n";
   }
   return out;
 }
@@ -344,9 +344,9 @@ TEST(Crash, AnInterruptedFirstStartIsBegunAgain) {
       world.disk().clear_faults();
       world.disk().power_loss();
       Store& store = world.open();
-      store.create(GroupId(1));
+      store.create(LogId(1));
       world.flush();
-      EXPECT_TRUE(world.restart_machine().has(GroupId(1)));
+      EXPECT_TRUE(world.restart_machine().has(LogId(1)));
     }
   }
 }
@@ -363,18 +363,18 @@ void run_while_files_are_emptied(std::size_t kept_payload_bytes_min) {
       world.options.wal_file_bytes = 1000;
       world.options.wal_bytes_max = 3000;
       world.options.kept_payload_bytes_min = kept_payload_bytes_min;
-      world.open().create(GroupId(1));
+      world.open().create(LogId(1));
       std::uint64_t acknowledged = 0;
       const auto write = [&](std::uint64_t until) {
         Store& store = world.store();
-        store.set_committed(GroupId(1), store.last(GroupId(1)));
+        store.set_committed(LogId(1), store.last(LogId(1)));
         while (acknowledged < until) {
-          const std::uint64_t index = store.last(GroupId(1)).value + 1;
-          store.append(GroupId(1), std::vector{data_entry(index, 1, static_cast<std::int64_t>(index) - 1,
-                                                          filler(300, index))});
+          const std::uint64_t index = store.last(LogId(1)).value + 1;
+          store.append(LogId(1), std::vector{data_entry(index, 1, static_cast<std::int64_t>(index) - 1,
+                                                        filler(300, index))});
           world.flush();
           acknowledged = index;
-          store.set_committed(GroupId(1), Index(index));
+          store.set_committed(LogId(1), Index(index));
           world.settle();
         }
       };
@@ -384,8 +384,8 @@ void run_while_files_are_emptied(std::size_t kept_payload_bytes_min) {
           const auto& opened = other.opened;
           ASSERT_TRUE(opened.has_value()) << opened.error().message;
           ASSERT_FALSE((*opened)->set_aside()) << *(*opened)->set_aside();
-          ASSERT_GE((*opened)->last(GroupId(1)), Index(acknowledged));
-          const auto found = all_entries(**opened, GroupId(1));
+          ASSERT_GE((*opened)->last(LogId(1)), Index(acknowledged));
+          const auto found = all_entries(**opened, LogId(1));
           ASSERT_GE(found.size(), acknowledged);
           for (const auto& entry : found)
             ASSERT_EQ(entry.payload.text(), filler(300, entry.header.index.value));

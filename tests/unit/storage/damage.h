@@ -27,9 +27,9 @@ class DamageTest : public testing::Test {
       const std::uint64_t index = entries.size() + 1;
       entries.push_back(data_entry(index, 1 + index / 20, static_cast<std::int64_t>(index) - 1,
                                    filler(20 + index % 60, index), 1, static_cast<std::int64_t>(index)));
-      world.store().append(kGroup, std::span(&entries.back(), 1));
+      world.store().append(kLog, std::span(&entries.back(), 1));
       world.flush();
-      world.store().set_committed(kGroup, Index(index));
+      world.store().set_committed(kLog, Index(index));
     }
     world.settle();
   }

@@ -55,7 +55,7 @@ class DamageFound : public DamageTest {
     }
     bool found = marked;
     for (Index next(1); next <= Index(entries.size());) {
-      const auto got = store.read(kGroup, next, Index(entries.size()), 1000);
+      const auto got = store.read(kLog, next, Index(entries.size()), 1000);
       if (!got) {
         EXPECT_EQ(got.error().code, marked && got.error().code == ErrorCode::kNotFound ? ErrorCode::kNotFound
                                                                                        : ErrorCode::kDamaged)
@@ -70,7 +70,7 @@ class DamageFound : public DamageTest {
     }
     if (!found) {
       for (std::int64_t at = 1; at <= static_cast<std::int64_t>(entries.size()); at += 9) {
-        const auto got = store.find_timestamp(kGroup, at, Offset(0), Index(entries.size()));
+        const auto got = store.find_timestamp(kLog, at, Offset(0), Index(entries.size()));
         EXPECT_TRUE(got && *got && (*got)->header.index == Index(static_cast<std::uint64_t>(at)));
       }
     }
@@ -79,8 +79,8 @@ class DamageFound : public DamageTest {
 };
 
 TEST_F(DamageFound, AnyFlippedBitIsFoundOrHarmless) {
-  world.open().create(kGroup);
-  world.store().set_hard_state(kGroup, hard);
+  world.open().create(kLog);
+  world.store().set_hard_state(kLog, hard);
   fill(150);
   stop_sealed();
   Prng prng(11);
@@ -109,8 +109,8 @@ TEST_F(DamageFound, AnyFlippedBitIsFoundOrHarmless) {
 }
 
 TEST_F(DamageFound, AnyCutFileIsFoundOrHarmless) {
-  world.open().create(kGroup);
-  world.store().set_hard_state(kGroup, hard);
+  world.open().create(kLog);
+  world.store().set_hard_state(kLog, hard);
   fill(150);
   world.store().upkeep();
   world.settle();
@@ -138,8 +138,8 @@ TEST_F(DamageFound, AnyCutFileIsFoundOrHarmless) {
 }
 
 TEST_F(DamageFound, WhatTheDeviceDoesNotGiveIsDamageIfItIsRefusedTwice) {
-  world.open().create(kGroup);
-  world.store().set_hard_state(kGroup, hard);
+  world.open().create(kLog);
+  world.store().set_hard_state(kLog, hard);
   fill(150);
   stop_sealed();
   // Whether the replica is whole; the store opens in any case.
@@ -168,8 +168,8 @@ TEST_F(DamageFound, WhatTheDeviceDoesNotGiveIsDamageIfItIsRefusedTwice) {
 }
 
 TEST_F(DamageFound, WhatReplacedADamagedStoreIsNotDeletedSinceTheDeviceRefusesItNow) {
-  world.open().create(kGroup);
-  world.store().set_hard_state(kGroup, hard);
+  world.open().create(kLog);
+  world.store().set_hard_state(kLog, hard);
   fill(150);
   stop_sealed();
   const auto all = world.disk().files();
@@ -188,8 +188,8 @@ TEST_F(DamageFound, WhatReplacedADamagedStoreIsNotDeletedSinceTheDeviceRefusesIt
 }
 
 TEST_F(DamageFound, AMissingFileIsFoundOrHarmless) {
-  world.open().create(kGroup);
-  world.store().set_hard_state(kGroup, hard);
+  world.open().create(kLog);
+  world.store().set_hard_state(kLog, hard);
   fill(150);
   stop_sealed();
   const auto files = world.disk().files();
@@ -210,13 +210,13 @@ TEST_F(DamageTest, ATornEndIsCutAndDamageInTheMiddleIsNot) {
   world.options.wal_file_bytes = 1 << 20;
   world.options.wal_bytes_max = 1 << 20;
   Store& store = world.open();
-  store.create(kGroup);
+  store.create(kLog);
   world.flush();
   const std::size_t first_end = world.disk().contents(wal_path("1"))->size();
-  store.append(kGroup, std::vector{data_entry(1, 1, 0, "first")});
+  store.append(kLog, std::vector{data_entry(1, 1, 0, "first")});
   world.flush();
   const std::size_t second_end = world.disk().contents(wal_path("1"))->size();
-  store.append(kGroup, std::vector{data_entry(2, 1, 1, "second")});
+  store.append(kLog, std::vector{data_entry(2, 1, 1, "second")});
   world.flush();
   world.stop();
 
@@ -230,7 +230,7 @@ TEST_F(DamageTest, ATornEndIsCutAndDamageInTheMiddleIsNot) {
     disk->flip_bit(wal_path("1"), second_end + 60, 0);
     const auto opened = open_copy(*disk);
     ASSERT_TRUE(opened.has_value()) << opened.error().message;
-    EXPECT_EQ((*opened)->last(kGroup), Index(1));
+    EXPECT_EQ((*opened)->last(kLog), Index(1));
     EXPECT_EQ(disk->contents(wal_path("1"))->size(), second_end) << "the torn end was not cut";
   }
   const auto disk = world.disk().clone(1);  // the one before: the last batch proves that it was synced
@@ -244,10 +244,10 @@ TEST_F(DamageTest, ATornEndIsCutAndDamageInTheMiddleIsNot) {
 
 TEST_F(DamageTest, ASealMakesDamageInTheLastBatchVisible) {
   Store& store = world.open();
-  store.create(kGroup);
+  store.create(kLog);
   world.flush();
   const std::size_t before = world.disk().contents(wal_path("1"))->size();
-  store.append(kGroup, std::vector{data_entry(1, 1, 0, "last")});
+  store.append(kLog, std::vector{data_entry(1, 1, 0, "last")});
   world.flush();
   const auto syncs = world.disk().counters().syncs;
   store.upkeep();
@@ -263,10 +263,10 @@ TEST_F(DamageTest, ASealMakesDamageInTheLastBatchVisible) {
 }
 
 TEST_F(DamageTest, WhatADeadProcessWroteLastIsSealedByTheNext) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   world.flush();
   const std::size_t before = world.disk().contents(wal_path("1"))->size();
-  world.store().append(kGroup, std::vector{data_entry(1, 1, 0, "last")});
+  world.store().append(kLog, std::vector{data_entry(1, 1, 0, "last")});
   world.flush();
   world.restart_process().upkeep();
   world.stop();
@@ -277,8 +277,8 @@ TEST_F(DamageTest, WhatADeadProcessWroteLastIsSealedByTheNext) {
 
 TEST_F(DamageTest, ZerosGarbageAndOldBytesAfterTheEndAreCut) {
   Store& store = world.open();
-  store.create(kGroup);
-  store.append(kGroup, std::vector{data_entry(1, 1, 0, "kept")});
+  store.create(kLog);
+  store.append(kLog, std::vector{data_entry(1, 1, 0, "kept")});
   world.flush();
   world.stop();
   const Slice good = *world.disk().contents(wal_path("1"));
@@ -293,13 +293,13 @@ TEST_F(DamageTest, ZerosGarbageAndOldBytesAfterTheEndAreCut) {
     sim::SimExecutor executor(world.scheduler());
     const auto opened = Store::open(*disk, executor, clock, World::kDir, world.options);
     ASSERT_TRUE(opened.has_value()) << opened.error().message;
-    EXPECT_EQ((*opened)->last(kGroup), Index(1));
+    EXPECT_EQ((*opened)->last(kLog), Index(1));
     EXPECT_EQ(disk->contents(wal_path("1"))->size(), good.size());
   }
 }
 
 TEST_F(DamageTest, ABatchThatNamesAnotherPredecessorIsNotTheNext) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   world.flush();
   world.stop();
   const Slice good = *world.disk().contents(wal_path("1"));
@@ -309,7 +309,7 @@ TEST_F(DamageTest, ABatchThatNamesAnotherPredecessorIsNotTheNext) {
   for (const std::uint32_t twist : {0u, 1u}) {
     BatchBuilder builder;
     const Entry entry = data_entry(1, 1, 0, "of another life");
-    builder.append(RecordType::kAppend, kGroup, entry.header, entry.payload);
+    builder.append(RecordType::kAppend, kLog, entry.header, entry.payload);
     WalBatchHeader header{.sequence = last->sequence + 1,
                           .synced_below = last->sequence + 1,
                           .first_file = 1,
@@ -322,13 +322,13 @@ TEST_F(DamageTest, ABatchThatNamesAnotherPredecessorIsNotTheNext) {
     sim::SimExecutor executor(world.scheduler());
     const auto opened = Store::open(*disk, executor, clock, World::kDir, world.options);
     ASSERT_TRUE(opened.has_value());
-    EXPECT_EQ((*opened)->last(kGroup), Index(twist == 0 ? 1 : 0));
+    EXPECT_EQ((*opened)->last(kLog), Index(twist == 0 ? 1 : 0));
   }
 }
 
 // Records that no Store would write, behind right checksums.
 TEST_F(DamageTest, LiesBehindRightChecksumsDoNotCrash) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   world.flush();
   world.stop();
   const Slice good = *world.disk().contents(wal_path("1"));
@@ -354,7 +354,7 @@ TEST_F(DamageTest, LiesBehindRightChecksumsDoNotCrash) {
   for (int i = 0; i < 3000; ++i) {
     BatchBuilder builder;
     for (std::uint64_t n = 1 + prng.below(4); n > 0; --n) {
-      const GroupId group(prng.chance(1, 2) ? 7 : odd());
+      const LogId log_id(prng.chance(1, 2) ? 7 : odd());
       const auto start = [&] {
         return LogStart{Index(odd()), Term(odd()), Offset(static_cast<std::int64_t>(odd()))};
       };
@@ -362,14 +362,14 @@ TEST_F(DamageTest, LiesBehindRightChecksumsDoNotCrash) {
       if (type <= RecordType::kCarry) {
         Entry entry = data_entry(odd(), odd(), static_cast<std::int64_t>(odd()), filler(prng.below(40), 1),
                                  static_cast<std::uint32_t>(odd()), static_cast<std::int64_t>(odd()));
-        builder.append(type, group, entry.header, entry.payload);
+        builder.append(type, log_id, entry.header, entry.payload);
       } else if (type <= RecordType::kReset) {
-        builder.state(type, group,
+        builder.state(type, log_id,
                       {{Term(odd()), NodeId(static_cast<std::int32_t>(odd()))},
                        start(),
                        {start(), Index(odd()), odd()}});
       } else {
-        builder.plain(type, group);
+        builder.plain(type, log_id);
       }
     }
     WalBatchHeader header{.sequence = last->sequence + 1,
@@ -384,19 +384,19 @@ TEST_F(DamageTest, LiesBehindRightChecksumsDoNotCrash) {
     sim::SimExecutor executor(world.scheduler());
     const auto opened = Store::open(*disk, executor, clock, World::kDir, world.options);
     if (!opened) continue;
-    for (const auto& group : (*opened)->take_recovered()) {
-      if (group.last <= group.start.index || group.damage) continue;
-      (void)(*opened)->read(group.group, group.last, group.last, 100);
-      (void)(*opened)->read_from_offset(group.group, group.start.next_offset, group.last, 100);
-      (void)(*opened)->find_timestamp(group.group, 0, Offset(0), group.last);
+    for (const auto& log : (*opened)->take_recovered()) {
+      if (log.last <= log.start.index || log.damage) continue;
+      (void)(*opened)->read(log.log_id, log.last, log.last, 100);
+      (void)(*opened)->read_from_offset(log.log_id, log.start.next_offset, log.last, 100);
+      (void)(*opened)->find_timestamp(log.log_id, 0, Offset(0), log.last);
     }
   }
 }
 
 // The length field of an entry says more than there is, behind a right checksum.
 TEST_F(DamageTest, ALyingLengthInASegmentIsDamage) {
-  world.open().create(kGroup);
-  world.store().set_hard_state(kGroup, hard);
+  world.open().create(kLog);
+  world.store().set_hard_state(kLog, hard);
   fill(150);
   stop_sealed();
   const auto files = world.disk().files();
@@ -405,10 +405,10 @@ TEST_F(DamageTest, ALyingLengthInASegmentIsDamage) {
     const auto disk = world.disk().clone(1);
     std::string bytes(disk->contents(path)->text());
     std::memcpy(bytes.data() + 64 + 4, &lie, 4);
-    const std::uint64_t group = kGroup.value;
+    const std::uint64_t log_id = kLog.value;
     const std::size_t covered = std::min<std::size_t>(44 + std::size_t{lie}, bytes.size() - 68);
     const std::uint32_t crc = crc32c(as_bytes(std::string_view(bytes).substr(68, covered)),
-                                     crc32c(std::as_bytes(std::span(&group, 1))));
+                                     crc32c(std::as_bytes(std::span(&log_id, 1))));
     std::memcpy(bytes.data() + 64, &crc, 4);
     auto file = disk->open(path, env::OpenMode::kWrite);
     const Slice all = Slice::copy_of(bytes);
@@ -417,43 +417,43 @@ TEST_F(DamageTest, ALyingLengthInASegmentIsDamage) {
     sim::SimExecutor executor(world.scheduler());
     const auto opened = Store::open(*disk, executor, clock, World::kDir, world.options);
     if (!opened) continue;
-    const auto got = (*opened)->read(kGroup, Index(2), Index(3), 10);
+    const auto got = (*opened)->read(kLog, Index(2), Index(3), 10);
     ASSERT_FALSE(got.has_value());
     EXPECT_EQ(got.error().code, ErrorCode::kDamaged);
   }
 }
 
 TEST_F(DamageTest, SnapshotsAreReplacedWholeAndTheirDamageIsFound) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   world.flush();
   int done = 0;
   for (int i = 1; i <= 5; ++i) {
-    world.store().save_snapshot(kGroup, Index(i), Slice::copy_of(filler(500, i)), [&] { ++done; });
+    world.store().save_snapshot(kLog, Index(i), Slice::copy_of(filler(500, i)), [&] { ++done; });
   }
   EXPECT_EQ(done, 0) << "answered within the call";
   world.settle();
   EXPECT_EQ(done, 5);
   Store& again = world.restart_machine();
-  const auto loaded = again.load_snapshot(kGroup);
+  const auto loaded = again.load_snapshot(kLog);
   ASSERT_TRUE(loaded && *loaded);
   EXPECT_EQ((*loaded)->applied, Index(5));
   EXPECT_EQ((*loaded)->state.text(), filler(500, 5));
   const std::string path = std::string(World::kDir) + "/groups/7/snapshot";
   for (std::size_t at = 0; at < kSnapshotHeaderBytes + 500; ++at) {
     ASSERT_TRUE(world.disk().flip_bit(path, at, at % 8));
-    const auto broken = world.store().load_snapshot(kGroup);
+    const auto broken = world.store().load_snapshot(kLog);
     ASSERT_FALSE(broken.has_value()) << at;
     EXPECT_EQ(broken.error().code, ErrorCode::kDamaged);
     world.disk().flip_bit(path, at, at % 8);
   }
   world.disk().truncate_file(path, 100);
-  EXPECT_EQ(world.store().load_snapshot(kGroup).error().code, ErrorCode::kDamaged);
+  EXPECT_EQ(world.store().load_snapshot(kLog).error().code, ErrorCode::kDamaged);
 }
 
 TEST_F(DamageTest, DumpReadsEveryFileAndNamesTheDamagedByte) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(150);
-  world.store().save_snapshot(kGroup, Index(3), Slice::copy_of("state"), [] {});
+  world.store().save_snapshot(kLog, Index(3), Slice::copy_of("state"), [] {});
   world.settle();
   stop_sealed();
   for (const auto& path : world.disk().files()) {

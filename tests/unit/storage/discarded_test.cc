@@ -10,18 +10,18 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-constexpr GroupId kOther{8};
+constexpr LogId kOther{8};
 const std::string kDir = World::kDir;
 
 class DiscardedTest : public DamageTest {
  protected:
   // Many segments of the one group, and something of another.
   DiscardedTest() {
-    world.open().create(kGroup);
+    world.open().create(kLog);
     world.store().create(kOther);
     world.store().append(kOther, std::vector{data_entry(1, 1, 0, "stays")});
     fill(700);
-    world.store().save_snapshot(kGroup, Index(400), Slice::copy_of("state"), [] {});
+    world.store().save_snapshot(kLog, Index(400), Slice::copy_of("state"), [] {});
     world.settle();
     EXPECT_GT(segments(world.disk()), 20u);
   }
@@ -48,7 +48,7 @@ class DiscardedTest : public DamageTest {
 
 TEST_F(DiscardedTest, TheShardRemovesNoFileOfADeletedGroupItself) {
   const auto before = world.disk().counters().removes;
-  world.store().remove(kGroup);
+  world.store().remove(kLog);
   EXPECT_THAT(*world.disk().list(kDir + "/groups"), ElementsAre("7")) << "its removal is not durable yet";
   world.flush();
   EXPECT_THAT(*world.disk().list(kDir + "/groups"), IsEmpty());
@@ -61,12 +61,12 @@ TEST_F(DiscardedTest, TheShardRemovesNoFileOfADeletedGroupItself) {
 TEST_F(DiscardedTest, NorOfSegmentsThatRetentionOrASnapshotOfTheLeaderDrops) {
   const auto all = segments(world.disk());
   const auto before = world.disk().counters().removes;
-  world.store().retain(kGroup, {.below = Offset(250)}, 0, Index(400));
+  world.store().retain(kLog, {.below = Offset(250)}, 0, Index(400));
   world.flush();
   world.settle();
   EXPECT_LT(segments(world.disk()), all - 5);
-  EXPECT_EQ(all_entries(world.store(), kGroup).back(), entries.back());
-  world.store().reset(kGroup, {Index(1000), Term(50), Offset(999)});
+  EXPECT_EQ(all_entries(world.store(), kLog).back(), entries.back());
+  world.store().reset(kLog, {Index(1000), Term(50), Offset(999)});
   world.flush();
   world.settle();
   EXPECT_EQ(segments(world.disk()), 0u);
@@ -75,9 +75,9 @@ TEST_F(DiscardedTest, NorOfSegmentsThatRetentionOrASnapshotOfTheLeaderDrops) {
 
 // At any moment of the removal.
 TEST_F(DiscardedTest, ACrashMeanwhileLeavesNothingBehindAndTakesNothingElse) {
-  world.store().retain(kGroup, {.below = Offset(250)}, 0, Index(400));
+  world.store().retain(kLog, {.below = Offset(250)}, 0, Index(400));
   world.flush();
-  world.store().remove(kGroup);
+  world.store().remove(kLog);
   world.flush();
   std::vector<std::unique_ptr<sim::SimDisk>> crashed;
   for (std::uint64_t seed = 1; !world.disk().list(kDir + "/discarded")->empty(); ++seed) {
@@ -89,7 +89,7 @@ TEST_F(DiscardedTest, ACrashMeanwhileLeavesNothingBehindAndTakesNothingElse) {
   for (const auto& disk : crashed) {
     const auto store = open(*disk);
     ASSERT_TRUE(store);
-    EXPECT_FALSE(store->has(kGroup));
+    EXPECT_FALSE(store->has(kLog));
     EXPECT_EQ(all_entries(*store, kOther).at(0).payload.text(), "stays");
     world.settle();
     expect_no_leftover(*disk);
@@ -100,17 +100,17 @@ TEST_F(DiscardedTest, ACrashMeanwhileLeavesNothingBehindAndTakesNothingElse) {
 //   1. it is removed, with its snapshot;  2. it is created again, and that is durable;
 //   3. the power goes: the folder has its old name again, unless that was gone for good before 2.
 TEST_F(DiscardedTest, WhatAReplicaHadBeforeItCameBackStaysAway) {
-  world.store().remove(kGroup);
+  world.store().remove(kLog);
   world.flush();
-  world.store().create(kGroup);
+  world.store().create(kLog);
   world.flush();
   for (std::uint64_t seed = 1; seed <= 50 && !HasFailure(); ++seed) {
     const auto disk = world.disk().clone(seed);
     disk->power_loss();
     const auto store = open(*disk);
-    ASSERT_TRUE(store && store->has(kGroup));
-    EXPECT_EQ(store->last(kGroup), Index(0));
-    EXPECT_FALSE(store->load_snapshot(kGroup)->has_value());
+    ASSERT_TRUE(store && store->has(kLog));
+    EXPECT_EQ(store->last(kLog), Index(0));
+    EXPECT_FALSE(store->load_snapshot(kLog)->has_value());
   }
 }
 

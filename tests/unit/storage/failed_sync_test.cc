@@ -34,16 +34,16 @@ class Attempt {
   void overtaken(std::uint64_t events) {
     const std::uint64_t bytes_max = world_.options.wal_bytes_max;
     world_.disk().fail_nth(sim::DiskOp::kSync, 1, env::DiskError::kIo, ".seg");
-    world_.open().create(kGroup);
+    world_.open().create(kLog);
     Store& store = world_.store();
     try {
       while (store.stats().wal_bytes <= bytes_max) {
         append(acknowledged_ + 1);
         world_.flush();
-        store.set_committed(kGroup, Index(++acknowledged_));
+        store.set_committed(kLog, Index(++acknowledged_));
       }
       for (std::uint64_t i = 0; i < events; ++i) world_.scheduler().step();
-      while (store.stats().wal_bytes <= 2 * bytes_max) append(store.last(kGroup).value + 1);
+      while (store.stats().wal_bytes <= 2 * bytes_max) append(store.last(kLog).value + 1);
       world_.flush();
       ADD_FAILURE() << "the process goes on";
     } catch (const Fatal&) {
@@ -53,7 +53,7 @@ class Attempt {
   // Counts on what it finds, and adds to it.
   void second_process() {
     Store& store = world_.restart_process();
-    const std::uint64_t found = store.has(kGroup) ? store.last(kGroup).value : 0;
+    const std::uint64_t found = store.has(kLog) ? store.last(kLog).value : 0;
     EXPECT_GE(found, acknowledged_);
     for (std::uint64_t i = found + 1; i <= found + 3; ++i) write(i);
   }
@@ -64,7 +64,7 @@ class Attempt {
     const auto opened = world_.try_open();
     ASSERT_TRUE(opened.has_value()) << opened.error().message;
     ASSERT_TRUE(world_.recovered.size() == 1 && !world_.recovered[0].damage);
-    const auto entries = all_entries(world_.store(), kGroup);
+    const auto entries = all_entries(world_.store(), kLog);
     ASSERT_GE(entries.size(), acknowledged_);
     for (std::uint64_t i = 1; i <= acknowledged_; ++i) EXPECT_EQ(entries[i - 1], entry(i));
   }
@@ -75,15 +75,15 @@ class Attempt {
   }
   void append(std::uint64_t i) {
     const Entry next = entry(i);
-    world_.store().append(kGroup, std::span(&next, 1));
+    world_.store().append(kLog, std::span(&next, 1));
   }
   void write(std::uint64_t i) {
     Store& store = world_.store();
-    if (!store.has(kGroup)) store.create(kGroup);
+    if (!store.has(kLog)) store.create(kLog);
     append(i);
     world_.flush();
     acknowledged_ = i;
-    store.set_committed(kGroup, Index(i));
+    store.set_committed(kLog, Index(i));
     store.upkeep();
     world_.settle();
   }

@@ -10,14 +10,14 @@ struct TailMemory : testing::Test {
     world.options.wal_file_bytes = kBound / 4;
     world.options.wal_bytes_max = kBound;
     world.options.entry_memory_bytes = Options().entry_memory_bytes;
-    world.open().create(kGroup);
+    world.open().create(kLog);
   }
   void write(int count, std::size_t bytes, bool commits = true) {
     for (int i = 0; i < count; ++i, ++last)
       world.store().append(
-          kGroup, std::vector{data_entry(last + 1, 1, static_cast<std::int64_t>(last), filler(bytes, last))});
+          kLog, std::vector{data_entry(last + 1, 1, static_cast<std::int64_t>(last), filler(bytes, last))});
     world.flush();
-    if (commits) world.store().set_committed(kGroup, Index(last));
+    if (commits) world.store().set_committed(kLog, Index(last));
     world.scheduler().run_for(50'000);
   }
   void rest(int seconds) {
@@ -37,7 +37,7 @@ TEST_F(TailMemory, SmallEntriesCountWithTheirOverhead) {
     const std::uint64_t entries = world.store().stats().tail_bytes / 10;
     ASSERT_LE(entries * (10 + world.options.entry_memory_bytes), kBound + kBound / 8) << round;
   }
-  EXPECT_EQ(all_entries(world.restart_machine(), kGroup).size(), last);
+  EXPECT_EQ(all_entries(world.restart_machine(), kLog).size(), last);
 }
 
 TEST_F(TailMemory, EntriesLargerThanFilesLeaveWithoutFurtherWrites) {
@@ -46,7 +46,7 @@ TEST_F(TailMemory, EntriesLargerThanFilesLeaveWithoutFurtherWrites) {
   ASSERT_GT(world.store().stats().tail_memory_bytes, 3 * kBound);
   rest(2);
   EXPECT_LE(world.store().stats().tail_memory_bytes, kBound);
-  EXPECT_EQ(all_entries(world.restart_machine(), kGroup).size(), last);
+  EXPECT_EQ(all_entries(world.restart_machine(), kLog).size(), last);
 }
 
 TEST_F(TailMemory, UncommittedEntriesAreNotCopiedAgainAndAgain) {

@@ -15,7 +15,7 @@ struct RoomTest : testing::Test {
   void append(std::size_t bytes) {
     ++last;
     world.store().append(
-        kGroup, std::vector{data_entry(last, 1, static_cast<std::int64_t>(last) - 1, filler(bytes, last))});
+        kLog, std::vector{data_entry(last, 1, static_cast<std::int64_t>(last) - 1, filler(bytes, last))});
   }
   // Whether it is durable after two seconds.
   bool flushes(std::shared_ptr<bool> done = std::make_shared<bool>(false)) {
@@ -28,7 +28,7 @@ struct RoomTest : testing::Test {
 };
 
 TEST_F(RoomTest, AFlushWaitsForRoom) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   append(100'000);
   world.flush();
   fill_disk(10'000);
@@ -41,17 +41,17 @@ TEST_F(RoomTest, AFlushWaitsForRoom) {
   EXPECT_TRUE(world.scheduler().run_until([done] { return *done; }, kSecondUs));
   EXPECT_FALSE(world.store().waits_for_room());
   if (world.store().has_staged()) world.flush();
-  EXPECT_EQ(all_entries(world.restart_machine(), kGroup).size(), 3u);
+  EXPECT_EQ(all_entries(world.restart_machine(), kLog).size(), 3u);
 }
 
 TEST_F(RoomTest, TheSpareFileIsTheLastRoom) {
   world.options.wal_file_bytes = 64 << 10;
   world.options.wal_bytes_max = 128 << 10;
-  world.open().create(kGroup);
+  world.open().create(kLog);
   while (!world.disk().exists(std::string(World::kDir) + "/wal/spare") || last % 10 != 0) {
     append(2'000);
     world.flush();
-    world.store().set_committed(kGroup, Index(last));
+    world.store().set_committed(kLog, Index(last));
     world.scheduler().run_for(10'000);
     ASSERT_LT(last, 10'000u);
   }
@@ -64,13 +64,13 @@ TEST_F(RoomTest, TheSpareFileIsTheLastRoom) {
   EXPECT_GE(last - before, 30u) << "what is written there may be what frees some";
   world.disk().set_capacity(std::nullopt);
   world.scheduler().run_until([&] { return !world.store().in_flight(); }, 5 * kSecondUs);
-  const auto entries = all_entries(world.restart_machine(), kGroup);
+  const auto entries = all_entries(world.restart_machine(), kLog);
   ASSERT_EQ(entries.size(), last);
   for (std::uint64_t i = 1; i <= last; ++i)
     EXPECT_EQ(entries[i - 1].payload, Slice::copy_of(filler(i <= before ? 2'000 : 1'000, i))) << i;
 }
 
-void expect_begins_with(Store& store, GroupId id, const std::vector<std::string>& log) {
+void expect_begins_with(Store& store, LogId id, const std::vector<std::string>& log) {
   const auto entries = all_entries(store, id);
   ASSERT_GE(entries.size(), log.size()) << "group " << id.value;
   for (std::size_t i = 0; i < log.size(); ++i) ASSERT_EQ(entries[i].payload, Slice::copy_of(log[i])) << i;
@@ -87,18 +87,18 @@ TEST(Room, ADiskThatIsFullNowAndThenLosesNothing) {
     world.options.index_interval_bytes = 512;
     world.options.kept_payload_bytes_min = prng.chance(1, 2) ? 1'000 : 64 << 10;
     world.open();
-    std::map<GroupId, std::vector<std::string>> durable;
+    std::map<LogId, std::vector<std::string>> durable;
     for (std::uint64_t id = 1; id <= 3; ++id) {
-      durable[GroupId(id)];
-      world.store().create(GroupId(id));
-      world.store().set_segment_bytes(GroupId(id), 8 << 10);
+      durable[LogId(id)];
+      world.store().create(LogId(id));
+      world.store().set_segment_bytes(LogId(id), 8 << 10);
     }
     world.flush();
     for (int round = 0; round < 40; ++round) {
       if (prng.chance(1, 3)) world.disk().set_capacity(world.disk().bytes_used() + prng.below(20'000));
       auto written = durable;
       for (int i = 0; i < 8; ++i) {
-        const GroupId id(1 + prng.below(3));
+        const LogId id(1 + prng.below(3));
         auto& log = written[id];
         const std::string payload = filler(1 + prng.below(3'000), prng.next());
         world.store().append(

@@ -34,23 +34,23 @@ class SegmentTest : public testing::Test {
   SegmentTest() { make_small(world); }
 
   // Appends, flushes and commits `count` entries one by one. With `unordered`, some timestamps jump ahead.
-  void fill(GroupId group, std::uint64_t count, bool unordered = false) {
-    auto& entries = model[group];
+  void fill(LogId log_id, std::uint64_t count, bool unordered = false) {
+    auto& entries = model[log_id];
     for (std::uint64_t i = 0; i < count; ++i) {
       const std::int64_t offset = entries.empty() ? 0 : entries.back().header.next_offset().value;
       entries.push_back(entry_at(entries.size() + 1, offset));
       if (unordered && i % 7 == 3)
         entries.back().header.max_timestamp += static_cast<std::int64_t>(i % 91) * 40;
-      world.store().append(group, std::span(&entries.back(), 1));
+      world.store().append(log_id, std::span(&entries.back(), 1));
       world.flush();
-      world.store().set_committed(group, entries.back().header.index);
+      world.store().set_committed(log_id, entries.back().header.index);
     }
     world.settle();
   }
-  std::size_t segments_of(GroupId group) {
+  std::size_t segments_of(LogId log_id) {
     std::size_t count = 0;
     for (const auto& path : world.disk().files()) {
-      const std::string folder = "groups/" + std::to_string(group.value) + "/";
+      const std::string folder = "groups/" + std::to_string(log_id.value) + "/";
       count += path.find(folder) != std::string::npos && path.ends_with(".seg") ? 1 : 0;
     }
     return count;
@@ -59,14 +59,14 @@ class SegmentTest : public testing::Test {
   // After a look that finds all that there is, and one that finds it rested.
   LogStart retain_rested(const Retention& retention, std::int64_t wall_ms, Index up_to = Index(10'000)) {
     for (int looks = 2; looks > 0; --looks) {
-      world.store().retain(kGroup, retention, wall_ms, Index(0));
+      world.store().retain(kLog, retention, wall_ms, Index(0));
       world.scheduler().run_for(world.options.retention_rest_ms * 1000);
     }
-    return world.store().retain(kGroup, retention, wall_ms, up_to);
+    return world.store().retain(kLog, retention, wall_ms, up_to);
   }
 
   World world;
-  std::map<GroupId, std::vector<Entry>> model;
+  std::map<LogId, std::vector<Entry>> model;
 };
 
 }  // namespace kontiki::storage

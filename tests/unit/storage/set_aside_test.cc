@@ -10,7 +10,7 @@ class SetAside : public DamageTest {};
 TEST_F(SetAside, WhatIsSetAsideStaysUntilItIsReplaced) {
   world.options.wal_file_bytes = 1 << 20;
   world.options.wal_bytes_max = 1 << 20;
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(30);
   stop_sealed();
   world.disk().flip_bit(wal_path("1"), 125, 1);
@@ -24,7 +24,7 @@ TEST_F(SetAside, WhatIsSetAsideStaysUntilItIsReplaced) {
   EXPECT_TRUE(world.store().set_aside());
   EXPECT_EQ(world.store().id(), second);
   // Damaged again before the repair was done: the first is what counts.
-  world.store().create(kGroup);
+  world.store().create(kLog);
   world.flush();
   world.store().upkeep();
   world.settle();
@@ -43,11 +43,11 @@ TEST_F(SetAside, WhatIsSetAsideStaysUntilItIsReplaced) {
 // Some of its files, without the damaged ones, could pass for a whole store that has forgotten the rest.
 TEST_F(SetAside, ARepairThatIsDamagedGoesAsAWhole) {
   world.options.wal_bytes_max = 1 << 20;  // all files are needed
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(1);
   stop_sealed();
   world.disk().flip_bit(wal_path("1"), 125, 1);
-  world.open().create(kGroup);
+  world.open().create(kLog);
   ASSERT_TRUE(world.store().set_aside());
   entries.clear();
   fill(20);
@@ -60,7 +60,7 @@ TEST_F(SetAside, ARepairThatIsDamagedGoesAsAWhole) {
     const auto opened = Store::open(disk, executor, clock, World::kDir, world.options);
     ASSERT_TRUE(opened.has_value()) << opened.error().message;
     EXPECT_NE((*opened)->id(), id) << "of " << entries.size() << " entries it has "
-                                   << ((*opened)->has(kGroup) ? (*opened)->last(kGroup).value : 0);
+                                   << ((*opened)->has(kLog) ? (*opened)->last(kLog).value : 0);
     EXPECT_EQ(*disk.list("data"), (std::vector<std::string>{"shard-0", "shard-0.damaged"}));
   };
   std::uint64_t interrupted = 0;
@@ -82,23 +82,23 @@ TEST_F(SetAside, ARepairThatIsDamagedGoesAsAWhole) {
 }
 
 TEST_F(SetAside, ADiscardedLogStartsAnewAndIsKeptAsideUntilTheDoubtIsSettled) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(150);
   int done = 0;
-  world.store().save_snapshot(kGroup, Index(3), Slice::copy_of("on its way"), [&] { ++done; });
+  world.store().save_snapshot(kLog, Index(3), Slice::copy_of("on its way"), [&] { ++done; });
   hard.doubt = {.token = 99, .open = true};
-  world.store().discard(kGroup, hard);
-  EXPECT_EQ(world.store().last(kGroup), Index(0));
-  EXPECT_EQ(world.store().next_offset(kGroup), Offset(0));
+  world.store().discard(kLog, hard);
+  EXPECT_EQ(world.store().last(kLog), Index(0));
+  EXPECT_EQ(world.store().next_offset(kLog), Offset(0));
   const auto kept = [&] { return world.disk().list(std::string(World::kDir) + "/damaged/7").has_value(); };
   EXPECT_TRUE(kept());
   world.flush();
   world.settle();
   EXPECT_EQ(done, 0) << "the snapshot of what was thrown away was saved";
-  EXPECT_FALSE(*world.store().load_snapshot(kGroup));
+  EXPECT_FALSE(*world.store().load_snapshot(kLog));
 
   const auto first = data_entry(1, 9, 0, "sent by the leader");
-  world.store().append(kGroup, std::span(&first, 1));
+  world.store().append(kLog, std::span(&first, 1));
   world.flush();
   world.restart_machine();
   ASSERT_NE(world.found(7), nullptr);
@@ -107,7 +107,7 @@ TEST_F(SetAside, ADiscardedLogStartsAnewAndIsKeptAsideUntilTheDoubtIsSettled) {
   EXPECT_FALSE(world.found(7)->damage);
   EXPECT_TRUE(kept());
   hard.doubt.open = false;
-  world.store().set_hard_state(kGroup, hard);
+  world.store().set_hard_state(kLog, hard);
   EXPECT_TRUE(kept()) << "gone before the end of the doubt is durable";
   world.flush();
   EXPECT_FALSE(kept());
@@ -115,10 +115,10 @@ TEST_F(SetAside, ADiscardedLogStartsAnewAndIsKeptAsideUntilTheDoubtIsSettled) {
 
 // The rest of it would be kept at the next damage, and what is whole by then be removed.
 TEST_F(SetAside, WhatIsReplacedGoesAsAWhole) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(150);
   hard.doubt = {.token = 99, .open = true};
-  world.store().discard(kGroup, hard);
+  world.store().discard(kLog, hard);
   world.flush();
   const auto check = [&](const std::string& aside, const std::function<void()>& drop) {
     const auto files = [&aside](sim::SimDisk& disk) {
@@ -138,7 +138,7 @@ TEST_F(SetAside, WhatIsReplacedGoesAsAWhole) {
   };
   check(std::string(World::kDir) + "/damaged/7", [&] {
     hard.doubt.open = false;
-    world.store().set_hard_state(kGroup, hard);
+    world.store().set_hard_state(kLog, hard);
     world.flush();
   });
   entries.clear();
@@ -155,18 +155,18 @@ TEST_F(SetAside, WhatIsReplacedGoesAsAWhole) {
 // The end of the first doubt is not durable yet when the second begins.
 TEST_F(SetAside, WhatIsDamagedRightAfterItsRepairIsKept) {
   const auto kept = [&] { return world.disk().list(std::string(World::kDir) + "/damaged/7"); };
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(60);
   hard.doubt = {.token = 99, .open = true};
-  world.store().discard(kGroup, hard);
+  world.store().discard(kLog, hard);
   world.flush();
   const std::size_t before = kept()->size();
   entries.clear();
   fill(200);
   hard.doubt.open = false;
-  world.store().set_hard_state(kGroup, hard);
+  world.store().set_hard_state(kLog, hard);
   hard.doubt = {.token = 100, .open = true};
-  world.store().discard(kGroup, hard);
+  world.store().discard(kLog, hard);
   const auto after = kept();
   ASSERT_TRUE(after);
   EXPECT_GT(after->size(), before) << "the older copy has less";
@@ -177,17 +177,17 @@ TEST_F(SetAside, WhatIsDamagedRightAfterItsRepairIsKept) {
 // It may have been half of a terabyte by now, which takes long to remove.
 TEST_F(SetAside, ARepairThatIsDamagedBeforeItIsDoneGoesBesideTheShard) {
   const std::string dir = World::kDir;
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(200);
   hard.doubt = {.token = 99, .open = true};
-  world.store().discard(kGroup, hard);
+  world.store().discard(kLog, hard);
   world.flush();
   const auto kept = world.disk().list(dir + "/damaged/7");
   ASSERT_TRUE(kept);
   entries.clear();
   fill(60);
   hard.doubt.token = 100;
-  world.store().discard(kGroup, hard);
+  world.store().discard(kLog, hard);
   EXPECT_EQ(world.disk().list(dir + "/damaged/7"), kept) << "the older copy holds more";
   EXPECT_EQ(world.disk().list(dir + "/discarded")->size(), 1u) << "the whole folder";
   EXPECT_FALSE(world.disk().list(dir + "/groups/7"));
@@ -195,15 +195,15 @@ TEST_F(SetAside, ARepairThatIsDamagedBeforeItIsDoneGoesBesideTheShard) {
 
 // The files are aside, but the power goes before the log says so: found damaged again, and kept.
 TEST_F(SetAside, ADiscardThatIsCutOffIsFoundAgain) {
-  world.open().create(kGroup);
+  world.open().create(kLog);
   fill(150);
   hard.doubt = {.token = 99, .open = true};
-  world.store().discard(kGroup, hard);
+  world.store().discard(kLog, hard);
   world.restart_machine();
   ASSERT_NE(world.found(7), nullptr);
   EXPECT_TRUE(world.found(7)->damage);
   EXPECT_TRUE(world.disk().list(std::string(World::kDir) + "/damaged/7").has_value());
-  world.store().discard(kGroup, hard);
+  world.store().discard(kLog, hard);
   world.flush();
   world.restart_machine();
   EXPECT_FALSE(world.found(7)->damage);

@@ -16,7 +16,7 @@
 
 namespace kontiki::storage {
 
-inline constexpr GroupId kGroup{7};
+inline constexpr LogId kLog{7};
 
 // Thrown out of fatal() by the handler that World installs, for tests of a broken disk.
 struct Fatal {
@@ -110,11 +110,11 @@ class World {
     return open();
   }
   // All data from offset 0 on, by reads that do not wait for the device; what they miss is loaded.
-  std::vector<Entry> read_without_waiting(GroupId group, std::size_t bytes_max) {
+  std::vector<Entry> read_without_waiting(LogId log_id, std::size_t bytes_max) {
     std::vector<Entry> all;
     Offset from{0};
-    for (int tries = 0; from < store_->next_offset(group); ++tries) {
-      auto got = store_->read_from_offset(group, from, store_->last(group), bytes_max, Wait::kNo);
+    for (int tries = 0; from < store_->next_offset(log_id); ++tries) {
+      auto got = store_->read_from_offset(log_id, from, store_->last(log_id), bytes_max, Wait::kNo);
       if (!got && got.error().code == ErrorCode::kNotCached && tries < 10'000) {
         bool loaded = false;
         store_->load(*got.error().piece, [&] { loaded = true; });
@@ -132,13 +132,13 @@ class World {
     }
     return all;
   }
-  const RecoveredGroup* found(std::uint64_t group) const {
+  const RecoveredLog* found(std::uint64_t log_id) const {
     for (const auto& g : recovered) {
-      if (g.group == GroupId(group)) return &g;
+      if (g.log_id == LogId(log_id)) return &g;
     }
     return nullptr;
   }
-  std::vector<RecoveredGroup> recovered;
+  std::vector<RecoveredLog> recovered;
 
  private:
   sim::Scheduler scheduler_{1};
@@ -167,10 +167,10 @@ class AfterPowerLoss {
 };
 
 // All entries of the log, read in steps of `bytes_max`.
-inline std::vector<Entry> all_entries(Store& store, GroupId group, std::size_t bytes_max = 1u << 20) {
+inline std::vector<Entry> all_entries(Store& store, LogId log_id, std::size_t bytes_max = 1u << 20) {
   std::vector<Entry> out;
-  for (Index next = store.start(group).index + 1; next <= store.last(group);) {
-    const auto got = store.read(group, next, store.last(group), bytes_max);
+  for (Index next = store.start(log_id).index + 1; next <= store.last(log_id);) {
+    const auto got = store.read(log_id, next, store.last(log_id), bytes_max);
     EXPECT_TRUE(got.has_value()) << (got ? "" : got.error().message);
     if (!got || got->empty()) break;
     out.insert(out.end(), got->begin(), got->end());

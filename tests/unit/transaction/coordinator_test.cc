@@ -8,7 +8,7 @@
 namespace kontiki::transaction {
 namespace {
 
-constexpr GroupId kA(10), kB(11), kC(12);
+constexpr LogId kA(10), kB(11), kC(12);
 
 class CoordinatorTest : public testing::Test {
  protected:
@@ -23,19 +23,19 @@ class CoordinatorTest : public testing::Test {
                        .epoch = has.epoch,
                        .fresh = ProducerId(++fresh_)};
   }
-  static Request add_of(const Answer& producer, std::set<GroupId> groups) {
-    return AddRequest{"id", producer.producer, producer.epoch, std::move(groups)};
+  static Request add_of(const Answer& producer, std::set<LogId> log_ids) {
+    return AddRequest{"id", producer.producer, producer.epoch, std::move(log_ids)};
   }
   static Request end_of(const Answer& producer, bool commits) {
     return EndRequest{"id", producer.producer, producer.epoch, commits};
   }
-  Error add(const Answer& producer, std::set<GroupId> groups) {
-    return world.call(add_of(producer, std::move(groups))).error;
+  Error add(const Answer& producer, std::set<LogId> log_ids) {
+    return world.call(add_of(producer, std::move(log_ids))).error;
   }
   Error end(const Answer& producer, bool commits) { return world.call(end_of(producer, commits)).error; }
   const Transaction& known() { return *world.transactions.find("id"); }
-  bool is_open(GroupId group, const Answer& producer) {
-    return world.participants[group].is_open(producer.producer, producer.epoch);
+  bool is_open(LogId log_id, const Answer& producer) {
+    return world.participants[log_id].is_open(producer.producer, producer.epoch);
   }
 
   World world;
@@ -70,7 +70,7 @@ TEST_F(CoordinatorTest, WhoComesLaterFencesWhoWasBefore) {
   EXPECT_EQ(now.producer, old.producer);
   EXPECT_GT(now.epoch, old.epoch);
   EXPECT_EQ(known().number, 1u);
-  EXPECT_EQ((world.ends[{kA, old.producer, 1}]), TransactionNews::Kind::kAbort);
+  EXPECT_EQ((world.ends[{kA, old.producer, 1}]), TransactionEvent::Kind::kAbort);
   EXPECT_EQ(add(old, {kA}), Error::kProducerFenced);
   EXPECT_EQ(end(old, true), Error::kProducerFenced);
   EXPECT_EQ(init(old).error, Error::kProducerFenced);
@@ -150,7 +150,7 @@ TEST_F(CoordinatorTest, ADecisionStandsThoughNotAllHaveHeardOfIt) {
   world.deaf = false;
   world.pump();
   EXPECT_EQ(world.answer_to(next).value().error, Error::kNone);
-  EXPECT_EQ((world.ends[{kA, producer.producer, 1}]), TransactionNews::Kind::kCommit);
+  EXPECT_EQ((world.ends[{kA, producer.producer, 1}]), TransactionEvent::Kind::kCommit);
 }
 
 TEST_F(CoordinatorTest, ANewCoordinatorGoesOnWithWhatWasDecided) {
@@ -161,14 +161,14 @@ TEST_F(CoordinatorTest, ANewCoordinatorGoesOnWithWhatWasDecided) {
   world.deaf = false;
   world.new_leader();
   EXPECT_EQ(known().state, State::kCompleteCommit);
-  EXPECT_EQ((world.ends[{kB, producer.producer, 1}]), TransactionNews::Kind::kCommit);
+  EXPECT_EQ((world.ends[{kB, producer.producer, 1}]), TransactionEvent::Kind::kCommit);
   EXPECT_EQ(end(producer, true), Error::kNone);
 
   EXPECT_EQ(add(producer, {kA}), Error::kNone);
   world.new_leader();
   EXPECT_EQ(add(producer, {kB}), Error::kNone) << "the transaction is still open";
   EXPECT_EQ(end(producer, false), Error::kNone);
-  EXPECT_EQ((world.ends[{kA, producer.producer, 2}]), TransactionNews::Kind::kAbort);
+  EXPECT_EQ((world.ends[{kA, producer.producer, 2}]), TransactionEvent::Kind::kAbort);
 }
 
 TEST_F(CoordinatorTest, NobodyIsServedBeforeTheTermIsOpenOrAfterTheLead) {
@@ -228,8 +228,8 @@ TEST_F(CoordinatorTest, AnswersSayWhetherAnythingWasWrittenForThem) {
 
 TEST_F(CoordinatorTest, TransactionsAreBounded) {
   const Answer producer = init({}, 10'000);
-  std::set<GroupId> many;
-  for (std::uint64_t i = 0; i <= limits::kTransactionParticipantsMax; ++i) many.insert(GroupId(i + 1));
+  std::set<LogId> many;
+  for (std::uint64_t i = 0; i <= limits::kTransactionParticipantsMax; ++i) many.insert(LogId(i + 1));
   EXPECT_EQ(add(producer, many), Error::kPolicyViolation);
   world.wait(20'000);
   many.erase(many.begin());

@@ -12,13 +12,13 @@
 namespace kontiki::transaction {
 namespace {
 
-using Kind = TransactionNews::Kind;
+using Kind = TransactionEvent::Kind;
 
 struct Client {
   std::string id;
   Answer has;
   bool is_ready = false;
-  std::set<GroupId> wrote;       // in its open transaction: each was acknowledged
+  std::set<LogId> wrote;         // in its open transaction: each was acknowledged
   std::optional<bool> deciding;  // it asked for that end, and may not have heard
 };
 
@@ -91,12 +91,12 @@ class Storm {
   void use(Client& client) {
     if (!client.is_ready || prng_.chance(1, 30)) return init(client);
     if (client.deciding || (!client.wrote.empty() && prng_.chance(1, 3))) return end(client);
-    const GroupId group(1 + prng_.below(5));
+    const LogId log_id(1 + prng_.below(5));
     const auto answer =
-        world_.answer_to(world_.ask(AddRequest{client.id, client.has.producer, client.has.epoch, {group}}));
+        world_.answer_to(world_.ask(AddRequest{client.id, client.has.producer, client.has.epoch, {log_id}}));
     if (answer && answer->error == Error::kNone) {
-      ASSERT_TRUE(world_.participants[group].is_open(client.has.producer, client.has.epoch));
-      client.wrote.insert(group);
+      ASSERT_TRUE(world_.participants[log_id].is_open(client.has.producer, client.has.epoch));
+      client.wrote.insert(log_id);
     } else if (answer && answer->error == Error::kProducerFenced) {
       client.is_ready = false;
     }
@@ -126,8 +126,8 @@ class Storm {
         world_.ask(EndRequest{client.id, client.has.producer, client.has.epoch, *client.deciding}));
     if (answer && answer->error == Error::kProducerFenced) client.is_ready = false;
     if (!answer || answer->error != Error::kNone) return;
-    for (const GroupId group : client.wrote)
-      told_[{group, client.has.producer, number}] = *client.deciding ? Kind::kCommit : Kind::kAbort;
+    for (const LogId log_id : client.wrote)
+      told_[{log_id, client.has.producer, number}] = *client.deciding ? Kind::kCommit : Kind::kAbort;
     client.wrote.clear();
     client.deciding.reset();
   }
@@ -136,7 +136,7 @@ class Storm {
   World world_;
   std::vector<Client> clients_;
   std::int64_t fresh_ = 0;
-  std::map<std::tuple<GroupId, ProducerId, std::uint64_t>, Kind> told_;
+  std::map<std::tuple<LogId, ProducerId, std::uint64_t>, Kind> told_;
   std::size_t committed_ = 0;
 };
 
@@ -155,7 +155,7 @@ TEST(TransactionPropertyTest, AllWhoTakePartHearOfTheSameEnd) {
 TEST(TransactionPropertyTest, EveryFlippedOrMissingByteOfASnapshotIsRefused) {
   World world;
   world.ask(InitRequest{.id = "a", .timeout_ms = 1000, .fresh = ProducerId(5)});
-  world.ask(AddRequest{"a", ProducerId(5), 0, {GroupId(3), GroupId(4)}});
+  world.ask(AddRequest{"a", ProducerId(5), 0, {LogId(3), LogId(4)}});
   const Slice good = world.transactions.snapshot();
   Transactions target;
   for (std::size_t at = 0; at < good.size(); ++at) {

@@ -56,9 +56,9 @@ class World {
   void deliver(bool answered) {
     const Telling telling = tellings.front();
     tellings.pop_front();
-    for (const GroupId group : telling.participants)
-      if (participants[group].take(telling.news))
-        ends[{group, telling.news.producer, telling.news.number}] = telling.news.kind;
+    for (const LogId log_id : telling.participants)
+      if (participants[log_id].take(telling.event))
+        ends[{log_id, telling.event.producer, telling.event.number}] = telling.event.kind;
     coordinator->told(telling, answered, now_ms);
   }
   void wait(std::int64_t ms) {
@@ -99,9 +99,9 @@ class World {
   std::deque<Slice> held;
   std::deque<Telling> tellings;
   std::vector<Answer> answers;
-  std::map<GroupId, Participation> participants;
+  std::map<LogId, Participation> participants;
   // By group, producer and number: what came last.
-  std::map<std::tuple<GroupId, ProducerId, std::uint64_t>, TransactionNews::Kind> ends;
+  std::map<std::tuple<LogId, ProducerId, std::uint64_t>, TransactionEvent::Kind> ends;
   Term term{0};
   std::int64_t now_ms = 1'000'000;
   bool holding = false;  // nothing is committed

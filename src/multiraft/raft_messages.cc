@@ -1,4 +1,4 @@
-#include "multiraft/group_messages.h"
+#include "multiraft/raft_messages.h"
 
 #include "multiraft/configuration_codec.h"
 #include "multiraft/frame_fields.h"
@@ -164,7 +164,7 @@ bool configurations_fit(const raft::AppendRequest& request, const std::vector<En
 
 // An AppendRequest must bring exactly the entries that it names, one index after the other, in the terms of
 // its runs.
-bool entries_fit(const GroupMessage& m) {
+bool entries_fit(const RaftMessage& m) {
   const auto* request = std::get_if<raft::AppendRequest>(&m.message.body);
   if (request == nullptr) return m.entries.empty();
   if (request->count != m.entries.size()) return false;
@@ -183,10 +183,10 @@ bool entries_fit(const GroupMessage& m) {
 
 }  // namespace
 
-void write_group_messages(ByteWriter& meta, const GroupMessages& f, std::vector<Slice>& payload) {
+void write_raft_messages(ByteWriter& meta, const RaftMessages& f, std::vector<Slice>& payload) {
   meta.fixed(static_cast<std::uint32_t>(f.messages.size()));
-  for (const GroupMessage& m : f.messages) {
-    put(meta, m.group);
+  for (const RaftMessage& m : f.messages) {
+    put(meta, m.log_id);
     put(meta, m.message.from);
     put(meta, m.message.to);
     put(meta, m.message.term);
@@ -199,10 +199,10 @@ void write_group_messages(ByteWriter& meta, const GroupMessages& f, std::vector<
   }
 }
 
-bool read_group_messages(ByteReader& in, Slice payload, GroupMessages& f) {
+bool read_raft_messages(ByteReader& in, Slice payload, RaftMessages& f) {
   f.messages.resize(in.count(8 + 4 + 4 + 8 + 1 + 4));
-  for (GroupMessage& m : f.messages) {
-    m.group = take_group(in);
+  for (RaftMessage& m : f.messages) {
+    m.log_id = take_log_id(in);
     m.message.from = take_node(in);
     m.message.to = take_node(in);
     m.message.term = take_term(in);

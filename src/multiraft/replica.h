@@ -1,6 +1,6 @@
-// Group: one raft group on this node: the core, its log in the shard's store, and the state machine that it
-// feeds. Owned by its Shard; used only there. The broker holds a Group* from Shard::create_group until
-// Shard::remove_group.
+// Replica: this node's member of one raft log: the core, its log in the shard's store, and the state machine that it
+// feeds. Owned by its Shard; used only there. The broker holds a Replica* from Shard::create_replica until
+// Shard::remove_replica.
 #pragma once
 
 #include "base/result.h"
@@ -23,7 +23,7 @@ namespace kontiki::multiraft {
 
 struct ShardParts;
 
-// An entry to be appended; index, term and base offset are given by the group.
+// An entry to be appended; index, term and base offset are given by the replica.
 struct Proposal {
   EntryKind kind = EntryKind::kData;
   Slice payload;  // kData: the stamped batch, with base offset == next_offset() at the proposal
@@ -36,20 +36,20 @@ enum class ProposeError : std::uint8_t {
   kBusy,  // more is uncommitted than limits allow: try again when entries have been applied
 };
 
-// How this node came to be a member, for one that was added after the group was created: see
+// How this node came to be a member, for one that was added after the log was created: see
 // raft::Options::member_since. An empty member starts in `term`, so that entries of leaders that did not know
 // of its removal are refused; whatever its node was a member of before, it has forgotten.
-struct Seat {
+struct Membership {
   std::uint64_t since = 0;  // epoch of the configurations that mean it
   Term term;
 };
 
-class Group {
+class Replica {
  public:
-  Group(ShardParts& shard, GroupId id, const raft::Options& options, const raft::Restored& restored,
-        Prng prng, StateMachine& machine);
+  Replica(ShardParts& shard, LogId id, const raft::Options& options, const raft::Restored& restored,
+          Prng prng, StateMachine& machine);
 
-  GroupId id() const { return id_; }
+  LogId id() const { return id_; }
   const raft::Core& core() const { return state.core; }
   bool is_leader() const { return state.core.role() == raft::Role::kLeader && !state.damaged; }
   Term term() const { return state.core.term(); }
@@ -65,7 +65,7 @@ class Group {
   Result<Index, ProposeError> propose(std::span<const Proposal> proposals);
   // Whether propose() would say kBusy to a leader.
   bool is_busy() const;
-  // Whether more of what was proposed on this shard waits for the disk than its log may hold, this group's
+  // Whether more of what was proposed on this shard waits for the disk than its log may hold, this replica's
   // entries among it. The followers commit them without this node, so what is uncommitted does not tell.
   // propose() takes more all the same: who proposes much has to ask.
   bool is_disk_behind() const;
@@ -102,7 +102,7 @@ class Group {
   // Asks the leader (this node) to hand its lead to `to`; best effort. False if this node does not lead, or
   // if `to` is seconds behind: nothing can be written while it catches up.
   bool transfer_leader(NodeId to);
-  // Starts an election now instead of after a timeout; for the preferred leader of a new group.
+  // Starts an election now instead of after a timeout; for the preferred leader of a new log.
   void campaign();
   void set_segment_bytes(std::size_t bytes);
   void set_retention(const storage::Retention& retention) { state.retention = retention; }
@@ -120,7 +120,7 @@ class Group {
   Result<T, storage::Error> noticed(Result<T, storage::Error> read);
 
   ShardParts& shard_;
-  const GroupId id_;
+  const LogId id_;
   // Calls of confirm_lead() that wait, by rising number. raft::Options::pending_reads_max bounds them.
   std::vector<std::pair<std::uint64_t, Confirmed>> reads_;
 };

@@ -1,5 +1,5 @@
-// Group: the state that a Store keeps in memory for one raft group. Owned by the Store's table; plain data
-// with the arithmetic of a log on it, no I/O. A quiet group costs a few hundred bytes.
+// Log: the state that a Store keeps in memory for one log. Owned by the Store's table; plain data
+// with the arithmetic of a log on it, no I/O. A quiet log costs a few hundred bytes.
 #pragma once
 
 #include "storage/segment_format.h"
@@ -46,8 +46,8 @@ struct ReadHint {
   std::uint64_t position = 0;
 };
 
-struct Group {
-  GroupId id;
+struct Log {
+  LogId id;
   HardState hard;
   LogStart start;
   SegmentsEnd durable;  // what the newest staged state says is in segments and synced
@@ -90,9 +90,9 @@ struct Group {
   Index whole_to() const;
   bool is_open() const { return !segments.empty() && !segments.back().sealed; }
   Offset complete_to() const;  // where the last complete segment ends, or the log begins
-  GroupState state() const { return {hard, start, durable}; }
+  LogState state() const { return {hard, start, durable}; }
 };
 
-using GroupTable = std::unordered_map<GroupId, std::unique_ptr<Group>>;
+using LogTable = std::unordered_map<LogId, std::unique_ptr<Log>>;
 
 }  // namespace kontiki::storage

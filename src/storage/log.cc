@@ -1,17 +1,17 @@
-#include "storage/group.h"
+#include "storage/log.h"
 
 #include <algorithm>
 
 namespace kontiki::storage {
 
-LogStart Group::segments_end() const {
+LogStart Log::segments_end() const {
   if (damage) return durable.last;
   if (segments.empty()) return start;
   const Segment& newest = segments.back();
   return {newest.last, term_at(newest.last).value_or(newest.prev.term), newest.next_offset};
 }
 
-std::optional<Term> Group::term_at(Index index) const {
+std::optional<Term> Log::term_at(Index index) const {
   if (index == start.index) return start.term;
   if (index < start.index || (damage && index <= durable.last.index)) return std::nullopt;
   const auto span = std::ranges::lower_bound(terms, index, {}, &TermSpan::last);
@@ -19,7 +19,7 @@ std::optional<Term> Group::term_at(Index index) const {
   return span->term;
 }
 
-void Group::push_term(Term term, Index index) {
+void Log::push_term(Term term, Index index) {
   if (!terms.empty() && terms.back().term == term) {
     terms.back().last = index;
   } else {
@@ -27,7 +27,7 @@ void Group::push_term(Term term, Index index) {
   }
 }
 
-void Group::cut_terms(Index from) {
+void Log::cut_terms(Index from) {
   while (!terms.empty()) {
     const Index before = terms.size() > 1 ? terms[terms.size() - 2].last : start.index;
     if (before + 1 >= from) {
@@ -39,11 +39,11 @@ void Group::cut_terms(Index from) {
   }
 }
 
-void Group::drop_terms(Index to) {
+void Log::drop_terms(Index to) {
   std::erase_if(terms, [to](const TermSpan& span) { return span.last <= to; });
 }
 
-Index Group::whole_to() const {
+Index Log::whole_to() const {
   Index to = start.index;
   for (const auto& segment : segments) {
     if (segment.version == kSegmentVersion) break;
@@ -52,12 +52,12 @@ Index Group::whole_to() const {
   return to;
 }
 
-Offset Group::complete_to() const {
+Offset Log::complete_to() const {
   if (segments.empty()) return start.next_offset;
   return is_open() ? segments.back().prev.next_offset : segments.back().next_offset;
 }
 
-std::uint64_t Group::segment_payload_bytes() const {
+std::uint64_t Log::segment_payload_bytes() const {
   std::uint64_t bytes = 0;
   for (const auto& segment : segments) bytes += segment.bytes;
   return bytes;

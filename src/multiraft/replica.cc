@@ -1,4 +1,4 @@
-#include "multiraft/group.h"
+#include "multiraft/replica.h"
 
 #include "multiraft/shard_parts.h"
 
@@ -8,13 +8,13 @@
 namespace kontiki::multiraft {
 
 // A broker may have a hundred thousand, and the allocator's next size is 768.
-static_assert(sizeof(Group) <= 640, "what few groups need belongs into a Lazy");
+static_assert(sizeof(Replica) <= 640, "what few groups need belongs into a Lazy");
 
-Group::Group(ShardParts& shard, GroupId id, const raft::Options& options, const raft::Restored& restored,
-             Prng prng, StateMachine& machine)
+Replica::Replica(ShardParts& shard, LogId id, const raft::Options& options, const raft::Restored& restored,
+                 Prng prng, StateMachine& machine)
     : state{raft::Core(options, restored, prng), machine}, shard_(shard), id_(id) {}
 
-void Group::restart(const raft::Restored& restored, Prng prng) {
+void Replica::restart(const raft::Restored& restored, Prng prng) {
   state.core = raft::Core(state.core.options(), restored, prng);
   state.notices.clear();
   state.notices.push_back(raft::RoleChange{raft::Role::kFollower, state.core.term(), kNoNode});
@@ -26,29 +26,29 @@ void Group::restart(const raft::Restored& restored, Prng prng) {
   state.introduced = {};
 }
 
-Offset Group::next_offset() const {
+Offset Replica::next_offset() const {
   return shard_.store->next_offset(id_);
 }
-LogStart Group::log_start() const {
+LogStart Replica::log_start() const {
   return shard_.store->start(id_);
 }
-std::uint64_t Group::size_bytes() const {
+std::uint64_t Replica::size_bytes() const {
   return shard_.store->size_bytes(id_);
 }
-void Group::set_segment_bytes(std::size_t bytes) {
+void Replica::set_segment_bytes(std::size_t bytes) {
   shard_.store->set_segment_bytes(id_, bytes);
 }
 
-bool Group::is_busy() const {
+bool Replica::is_busy() const {
   return state.proposed_bytes > shard_.options.uncommitted_bytes_max;
 }
 
-bool Group::is_disk_behind() const {
+bool Replica::is_disk_behind() const {
   const std::size_t waiting = shard_.loop.unflushed_bytes();
   return waiting > shard_.options.storage.wal_bytes_max && state.core.persisted() < state.core.last_index();
 }
 
-Result<Index, ProposeError> Group::propose(std::span<const Proposal> proposals) {
+Result<Index, ProposeError> Replica::propose(std::span<const Proposal> proposals) {
   CHECK(!proposals.empty());
   if (!is_leader()) return unexpected(ProposeError::kNotLeader);
   if (is_busy()) return unexpected(ProposeError::kBusy);
@@ -81,38 +81,38 @@ Result<Index, ProposeError> Group::propose(std::span<const Proposal> proposals) 
 
 // Damage that a reader finds ends this replica's part as well as any other.
 template <class T>
-Result<T, storage::Error> Group::noticed(Result<T, storage::Error> read) {
+Result<T, storage::Error> Replica::noticed(Result<T, storage::Error> read) {
   if (!read && read.error().code != storage::ErrorCode::kNotCached)
     shard_.repairs.cannot_read(*this, read.error());
   return read;
 }
 
-Result<std::vector<Entry>, storage::Error> Group::read_from_offset(Offset from, std::size_t bytes_max,
-                                                                   storage::Wait wait) {
+Result<std::vector<Entry>, storage::Error> Replica::read_from_offset(Offset from, std::size_t bytes_max,
+                                                                     storage::Wait wait) {
   return noticed(shard_.store->read_from_offset(id_, from, state.applied, bytes_max, wait));
 }
 
-void Group::load(const storage::Piece& piece, env::Task done) {
+void Replica::load(const storage::Piece& piece, env::Task done) {
   shard_.store->load(piece, std::move(done));
 }
 
-Result<std::optional<storage::TimestampOffset>, storage::Error> Group::find_timestamp(
+Result<std::optional<storage::TimestampOffset>, storage::Error> Replica::find_timestamp(
     std::int64_t timestamp_ms, Offset from) {
   return noticed(shard_.store->find_timestamp(id_, timestamp_ms, from, state.applied));
 }
 
-Result<std::optional<storage::TimestampOffset>, storage::Error> Group::find_max_timestamp(Offset from) {
+Result<std::optional<storage::TimestampOffset>, storage::Error> Replica::find_max_timestamp(Offset from) {
   return noticed(shard_.store->find_max_timestamp(id_, from, state.applied));
 }
 
-void Group::confirm_lead(Confirmed done) {
+void Replica::confirm_lead(Confirmed done) {
   if (!is_leader()) return done(false);
   const std::uint64_t read = ++shard_.last_read;
   reads_.emplace_back(read, std::move(done));
   if (!shard_.loop.step(*this, raft::ReadIndex{read})) confirmed_or_not(read, false);
 }
 
-void Group::confirmed_or_not(std::uint64_t read, bool leads) {
+void Replica::confirmed_or_not(std::uint64_t read, bool leads) {
   const auto waiting =
       std::find_if(reads_.begin(), reads_.end(), [&](const auto& r) { return r.first == read; });
   if (waiting == reads_.end()) return;
@@ -121,15 +121,15 @@ void Group::confirmed_or_not(std::uint64_t read, bool leads) {
   done(leads);
 }
 
-void Group::refuse_reads() {
+void Replica::refuse_reads() {
   for (auto& [read, done] : std::exchange(reads_, {})) done(false);
 }
 
-void Group::campaign() {
+void Replica::campaign() {
   shard_.loop.step(*this, raft::Campaign{});
 }
 
-Result<void, ProposeError> Group::change_configuration(const Configuration& next) {
+Result<void, ProposeError> Replica::change_configuration(const Configuration& next) {
   if (!is_leader()) return unexpected(ProposeError::kNotLeader);
   const Index before = state.core.configuration_index();
   shard_.loop.step(*this, raft::ProposeConfiguration{next});
@@ -137,19 +137,19 @@ Result<void, ProposeError> Group::change_configuration(const Configuration& next
   return {};
 }
 
-bool Group::is_in_step(NodeId member) const {
+bool Replica::is_in_step(NodeId member) const {
   const auto peers = state.core.peers();
   const auto peer = std::ranges::find(peers, member, &raft::PeerStatus::peer);
   return peer != peers.end() && shard_.leaders.keeps_up(*peer, Leaders::kInStepUs);
 }
 
-bool Group::transfer_leader(NodeId to) {
+bool Replica::transfer_leader(NodeId to) {
   const bool has_less_room =
       state.machine.holds_messages() && shard_.rooms.room_of(to) > shard_.rooms.room_of(state.core.self());
   return is_leader() && is_in_step(to) && !has_less_room && shard_.loop.step(*this, raft::TransferLeader{to});
 }
 
-bool Group::finds_room() {
+bool Replica::finds_room() {
   return shard_.rooms.finds_room(*this);
 }
 

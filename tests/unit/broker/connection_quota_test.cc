@@ -1,4 +1,4 @@
-#include "broker/connections/door.h"
+#include "broker/connections/connection_quota.h"
 
 #include "broker/shard/remote_host.h"
 
@@ -8,15 +8,15 @@ namespace kontiki::broker {
 namespace {
 
 TEST(DoorTest, LetsInAsManyAsThereAreAllowed) {
-  Door door(3, 2);
-  EXPECT_TRUE(door.enter("a"));
-  EXPECT_TRUE(door.enter("a"));
-  EXPECT_FALSE(door.enter("a")) << "of one address";
-  EXPECT_TRUE(door.enter("b"));
-  EXPECT_FALSE(door.enter("c")) << "in total";
-  door.leave("a");
-  EXPECT_EQ(door.size(), 2u);
-  EXPECT_TRUE(door.enter("a"));
+  ConnectionQuota quota(3, 2);
+  EXPECT_TRUE(quota.enter("a"));
+  EXPECT_TRUE(quota.enter("a"));
+  EXPECT_FALSE(quota.enter("a")) << "of one address";
+  EXPECT_TRUE(quota.enter("b"));
+  EXPECT_FALSE(quota.enter("c")) << "in total";
+  quota.leave("a");
+  EXPECT_EQ(quota.size(), 2u);
+  EXPECT_TRUE(quota.enter("a"));
 }
 
 TEST(DoorTest, KnowsTheHostOfAnAddress) {

@@ -1,4 +1,4 @@
-// Lane: where requests that may take long to answer take turns, so that all of them together get a quarter of
+// RequestQueue: where requests that may take long to answer take turns, so that all of them together get a quarter of
 // the shard's time and the rest is for those that produce and fetch. Nobody in it is served either while
 // there is no room for answers. Owned by the shard's Connections, used on its shard.
 //
@@ -15,10 +15,10 @@
 
 namespace kontiki::broker {
 
-class Lane {
+class RequestQueue {
  public:
-  // All outlive the lane.
-  Lane(env::Clock& clock, Deadlines& deadlines, std::function<bool()> has_room)
+  // All outlive the request queue.
+  RequestQueue(env::Clock& clock, Deadlines& deadlines, std::function<bool()> has_room)
       : clock_(clock), deadlines_(deadlines), has_room_(std::move(has_room)) {}
 
   // True: nobody is before you, and there is time.
@@ -26,7 +26,7 @@ class Lane {
   // Runs the task later, behind all others that wait.
   void wait(env::Task task);
   // Runs the task when it is its turn, now or later, and counts its time. For what goes on after its request
-  // has passed the lane once.
+  // has passed the request queue once.
   void enter(env::Task task);
   // What was let through has taken this long.
   void worked(std::int64_t us);

@@ -1,16 +1,16 @@
-#include "broker/connections/lane.h"
+#include "broker/connections/request_queue.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
 
-void Lane::wait(env::Task task) {
+void RequestQueue::wait(env::Task task) {
   waiting_.push_back(std::move(task));
   arm();
 }
 
-void Lane::enter(env::Task task) {
+void RequestQueue::enter(env::Task task) {
   auto timed = [this, task = std::move(task)]() mutable {
     const std::int64_t since_us = clock_.monotonic_us();
     task();
@@ -20,13 +20,13 @@ void Lane::enter(env::Task task) {
   timed();
 }
 
-void Lane::worked(std::int64_t us) {
+void RequestQueue::worked(std::int64_t us) {
   worked_us_ += us;
   if (worked_us_ < kTurnUs) return;
   rest_until_us_ = clock_.monotonic_us() + kRestPerWork * std::exchange(worked_us_, 0);
 }
 
-void Lane::arm() {
+void RequestQueue::arm() {
   if (std::exchange(armed_, true)) return;
   const std::int64_t rest_us = rest_until_us_ - clock_.monotonic_us();
   deadlines_.after(has_room_() ? std::max<std::int64_t>(rest_us, 0) : std::max(rest_us, kRetryUs), [this] {
@@ -35,7 +35,7 @@ void Lane::arm() {
   });
 }
 
-void Lane::run() {
+void RequestQueue::run() {
   while (!waiting_.empty() && may_work()) {
     auto task = std::move(waiting_.front());
     waiting_.pop_front();

@@ -11,8 +11,8 @@
 namespace kontiki::multiraft {
 
 // Appends to `meta`, and the entries' payloads, without a copy, to `payload`.
-void write_group_messages(ByteWriter& meta, const GroupMessages& messages, std::vector<Slice>& payload);
-// False if that is not what write_group_messages() makes, or a message does not fit its entries.
-bool read_group_messages(ByteReader& in, Slice payload, GroupMessages& messages);
+void write_raft_messages(ByteWriter& meta, const RaftMessages& messages, std::vector<Slice>& payload);
+// False if that is not what write_raft_messages() makes, or a message does not fit its entries.
+bool read_raft_messages(ByteReader& in, Slice payload, RaftMessages& messages);
 
 }  // namespace kontiki::multiraft

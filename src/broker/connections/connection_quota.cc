@@ -1,10 +1,10 @@
-#include "broker/connections/door.h"
+#include "broker/connections/connection_quota.h"
 
 #include "base/check.h"
 
 namespace kontiki::broker {
 
-bool Door::enter(const std::string& host) {
+bool ConnectionQuota::enter(const std::string& host) {
   if (total_ >= total_max_) return false;
   const auto known = by_host_.find(host);
   if (known != by_host_.end() && known->second >= per_host_max_) return false;
@@ -13,7 +13,7 @@ bool Door::enter(const std::string& host) {
   return true;
 }
 
-void Door::leave(const std::string& host) {
+void ConnectionQuota::leave(const std::string& host) {
   const auto known = by_host_.find(host);
   CHECK(known != by_host_.end(), "only who came in leaves");
   if (--known->second == 0) by_host_.erase(known);

@@ -1,4 +1,4 @@
-// Door: how many clients are connected to a broker, in total and from each address, and whether one more may
+// ConnectionQuota: how many clients are connected to a broker, in total and from each address, and whether one more may
 // come in. A plain value. Owned by Broker, used on shard 0 only: the other shards ask by posting, so that the
 // limits are the broker's and not each shard's part of them.
 //
@@ -11,9 +11,9 @@
 
 namespace kontiki::broker {
 
-class Door {
+class ConnectionQuota {
  public:
-  Door(std::size_t total_max, std::size_t per_host_max)
+  ConnectionQuota(std::size_t total_max, std::size_t per_host_max)
       : total_max_(total_max), per_host_max_(per_host_max) {}
 
   // False if there are as many as there may be. Everybody who came in leaves once.
