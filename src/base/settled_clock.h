@@ -1,6 +1,6 @@
-// SettledClock: the wall clock for what is deleted when it is old. Until somebody sets it right it may be wrong
-// for a moment, or for the first seconds after a start: that must delete nothing. So it is believed as far as it
-// was ahead in the window before, too. In between, time goes by with the steady clock.
+// SettledClock: the wall clock for what is deleted when it is old. It may be wrong
+// for a moment, or for the first seconds after a start: that must delete nothing. So it counts only as far as
+// it was ahead in the window before, too. In between, time goes by with the steady clock.
 #pragma once
 
 #include <algorithm>

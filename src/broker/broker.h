@@ -1,4 +1,4 @@
-// Broker: one node of the cluster as a whole: the raft node, the metadata group's member, the Kafka listener
+// Broker: one node of the cluster as a whole: the raft node, the metadata log's member, the Kafka listener
 // and one ShardBroker per shard. Built and owned by the composition root (or a test), on top of the four
 // interfaces of env/ and nothing else.
 //

@@ -33,8 +33,8 @@ multiraft::Membership membership_of(const metadata::PartitionInfo& info, NodeId 
                                : multiraft::Membership{membership->since, membership->term};
 }
 
-// The partition was wished elsewhere, and here again, since: its leader heard of that before this broker
-// does, and may count on the replica. What follows from the later wish follows when it is known here.
+// The partition has been reassigned away and back since. Its leader learns that before this broker does, and
+// may count on the replica. This broker acts on the later reassignment when it arrives here.
 bool is_ahead(ReplicaHost& replica, const metadata::PartitionInfo& info) {
   return replica.replica() != nullptr && replica.replica()->core().configuration().epoch > info.reassignments;
 }

@@ -73,15 +73,15 @@ class Disk {
   virtual ~Disk() = default;
   virtual DiskResult<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) = 0;
   virtual DiskResult<void> remove(const std::string& path) = 0;  // a file
-  virtual DiskResult<void> remove_all(
-      const std::string& path) = 0;  // a folder and all below; fine if missing
+  // A folder and all below; fine if missing.
+  virtual DiskResult<void> remove_all(const std::string& path) = 0;
   // Removes what is in a folder by now, off the shard and one file after the other: to give back the space of
   // large ones takes the file system long. Who has one open may find it cut. What cannot be removed stays
   // until the next call, and so does what is left when the process ends.
   virtual void empty_async(const std::string& dir) = 0;
   virtual DiskResult<void> rename(const std::string& from, const std::string& to) = 0;  // replaces `to`
-  virtual DiskResult<void> make_dirs(
-      const std::string& path) = 0;  // with parents; fine if present; durable at once
+  // With parents; fine if present; durable at once.
+  virtual DiskResult<void> make_dirs(const std::string& path) = 0;
   virtual DiskResult<std::vector<std::string>> list(const std::string& dir) = 0;  // names, sorted
   virtual DiskResult<void> sync_dir(const std::string& dir) = 0;
   virtual DiskResult<DiskSpace> space(const std::string& dir) = 0;

@@ -1,4 +1,4 @@
-// The commands of a coordinator's log (EntryKind::kCommand of its raft group). Values; made by the
+// The commands of a coordinator's log (EntryKind::kCommand of its raft log). Values; made by the
 // Coordinator of the leader, decoded by Groups::apply on every replica. They are decisions, not requests: the
 // coordinator has checked each against everything before it in the log, so applying one refuses nothing.
 //

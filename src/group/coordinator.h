@@ -1,13 +1,13 @@
 // Coordinator: the leader's part of consumer groups (Kafka's classic protocol: JoinGroup, SyncGroup,
 // Heartbeat, LeaveGroup; KIP-848: ConsumerGroupHeartbeat; and both: OffsetCommit and the admin calls).
-// Volatile: sessions, deadlines and waiting requests are made anew from Groups when the lead is taken.
-// docs/design/consumer-groups.md. Owned, beside its Groups, by the broker's host of the raft group; used only
-// on the group's shard. The time that comes with each call is steady (from any start, never back); the wall
-// clock's goes into commands and is known by its distance to that.
+// Volatile: sessions, deadlines and waiting requests are made anew from Groups when this replica becomes the
+// leader. docs/design/consumer-groups.md. Owned, beside its Groups, by the broker's host of the raft log;
+// used only on its shard. The time that comes with each call is steady (from any start, never back);
+// the wall clock's goes into commands and is known by its distance to that.
 //
 // Every decision becomes a command. The live state is the one after all commands that were proposed; an
 // answer that rests on a command waits until it is applied, and so does every later answer about the same
-// group. So nobody is told what a change of coordinators could take back.
+// group. So no client gets an answer that a change of coordinators could take back.
 //
 // The host's part, before any call set_wall_ahead(), and after it:
 //   for (Slice& command : coordinator.take_proposals()) propose it, in order
@@ -141,8 +141,8 @@ class Coordinator {
                std::vector<Answer> answers = {});
   void wake(const std::string& name, LiveGroup& group, std::int64_t now_ms);
   void expire_offsets(std::int64_t now_ms);
-  void settle(
-      const std::string& name);  // after each call: timers, and groups that need no live part any more
+  // After each call: timers, and groups that need no live part any more.
+  void settle(const std::string& name);
   void forget(Live::iterator it);
 
   // ---- rebalance.cc: the join phase, from either side ----

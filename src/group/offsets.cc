@@ -71,7 +71,7 @@ void Coordinator::tell(RequestToken token, const TransactionEvent& event) {
   const bool is_full = verdict == Participation::Verdict::kNew && event.is_begin() && known.is_full();
   if (error == Error::kNone && (verdict == Participation::Verdict::kNotYet || is_full)) {
     error = Error::kCoordinatorNotAvailable;
-    // Opened by news that came very late: all have heard of its end before another one begins.
+    // A very late event opened it: all participants log its end before the next transaction begins.
     if (const auto left = known.left_open_before(event)) propose(std::nullopt, TellTransaction{*left});
   }
   if (error != Error::kNone) return answers_.push_back({token, ErrorAnswer{error}});

@@ -160,8 +160,8 @@ struct Answer {
 // ---- queries ----
 
 struct GroupDescription {
-  Error error =
-      Error::kNone;  // kGroupIdNotFound: then the state is Dead, and older clients are told only that
+  // kGroupIdNotFound: then the state is Dead, and older clients are told only that.
+  Error error = Error::kNone;
   State state = State::kDead;
   std::string protocol_type = {};
   std::string protocol_name = {};    // only when Stable

@@ -1,5 +1,5 @@
 // Cluster: the metadata of the whole cluster (nodes, topics, their settings and placement) as a pure state
-// machine, the one of raft group 0. A function of the applied log entries and of nothing else. Every shard of
+// machine, the one of raft log 0. A function of the applied log entries and of nothing else. Every shard of
 // every broker owns a copy, applies the same entries to it and reads it without asking anyone.
 //
 // Pointers and references into it are valid until the next apply() or restore().
@@ -53,7 +53,7 @@ struct ConfigChanged {
   TopicId id;
   friend bool operator==(const ConfigChanged&, const ConfigChanged&) = default;
 };
-struct ReplicasChanged {  // of one partition, or the wish for them
+struct ReplicasChanged {  // of one partition, or their reassignment
   TopicId id;
   std::int32_t partition = 0;
   friend bool operator==(const ReplicasChanged&, const ReplicasChanged&) = default;
@@ -103,7 +103,7 @@ class Cluster {
   const Topic* topic(const TopicId& id) const;
   std::optional<PartitionRef> partition(LogId log_id) const;
   const PartitionInfo* partition(std::string_view topic, std::int32_t partition) const;
-  // Partitions for which other replicas are wished.
+  // Partitions with a running reassignment.
   const std::set<LogId>& reassigning() const { return reassigning_; }
   // Who clients may log in as, beside those that each broker is told of at its start.
   const std::map<std::string, ScramCredentials, std::less<>>& users() const { return users_; }

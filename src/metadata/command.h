@@ -1,4 +1,4 @@
-// The commands of the metadata group's log (EntryKind::kCommand of group 0). Values; encoded by the broker
+// The commands of the metadata log's log (EntryKind::kCommand of group 0). Values; encoded by the broker
 // that proposes or forwards one, decoded by Cluster::apply on every shard of every broker.
 //
 // Encoding, little-endian: u8 version (1), u8 kind, token (16 bytes), then the fields of the kind; nothing
@@ -73,7 +73,7 @@ struct AllocateProducerIds {
   friend bool operator==(const AllocateProducerIds&, const AllocateProducerIds&) = default;
 };
 
-// Wishes other replicas for a partition; a wish that is under way is replaced. Empty: it is withdrawn.
+// Starts the reassignment of a partition, or replaces the running one. An empty list cancels it.
 struct ReassignPartition {
   TopicId id;
   std::int32_t partition = 0;
@@ -81,8 +81,8 @@ struct ReassignPartition {
   friend bool operator==(const ReassignPartition&, const ReassignPartition&) = default;
 };
 
-// The partition's leader says that the wish `number` has come true: its configuration is committed, and this
-// was known in `term`.
+// The partition's leader says that reassignment `number` is complete: its configuration is committed, and
+// this was known in `term`.
 struct FinishReassignment {
   TopicId id;
   std::int32_t partition = 0;

@@ -11,7 +11,7 @@ bool is_valid_topic_name(std::string_view name);
 // The name with every '.' as '_': two topics with the same key would share their metric names, as in Kafka.
 std::string collision_key(std::string_view name);
 
-// The topic whose partitions are the coordinators of consumer groups: raft groups that keep members and
+// The topic whose partitions are the coordinators of consumer groups: raft logs that keep members and
 // committed offsets instead of messages. Made by the brokers when the first consumer group needs it; clients
 // may look at it and move its replicas, nothing else.
 inline constexpr std::string_view kGroupsTopic = "__consumer_offsets";

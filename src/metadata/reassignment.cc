@@ -9,7 +9,7 @@
 namespace kontiki::metadata {
 namespace {
 
-// Whoever held data when wishes followed on each other faster than they came true is among the replicas until
+// A broker that held data when one reassignment replaced another is among the replicas until
 // one does.
 constexpr std::size_t kReplicasUnderWayMax = 4 * limits::kReplicasMax;
 

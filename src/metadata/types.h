@@ -31,13 +31,13 @@ struct Node {
   std::string host;                  // advertised to Kafka clients
   std::uint16_t port = 0;            // likewise
   std::string peer_address;          // "host:port" where other brokers reach it
-  std::int32_t seed_slot = kNoSlot;  // its slot among the seeds, if it votes in the metadata group
+  std::int32_t seed_slot = kNoSlot;  // its slot among the seeds, if it votes in the metadata log
   std::string rack;                  // empty: none
   // Groups below are older than the data folder: what this node once had of them it may have forgotten. Given
   // by the cluster when the folder is registered.
   LogId first_log_id{0};
-  std::optional<Endpoint> external =
-      {};  // what clients of the external listener are told; none: as the others
+  // What clients of the external listener are told; none: as the others.
+  std::optional<Endpoint> external = {};
 
   Endpoint endpoint(Listener listener) const {
     return listener == Listener::kExternal && external ? *external : Endpoint{host, port};
@@ -56,7 +56,7 @@ struct Membership {
   friend bool operator==(const Membership&, const Membership&) = default;
 };
 
-// A wish for other replicas that has not come true yet.
+// A reassignment that is not complete yet.
 struct Reassignment {
   Replicas before;  // what it is withdrawn to
   Replicas target;
@@ -65,18 +65,18 @@ struct Reassignment {
 
 struct PartitionInfo {
   LogId log_id;
-  // Every node that may hold data: during a reassignment those wished, then those to be removed. Whoever is
-  // not among them deletes what it has.
+  // Every node that may hold data: during a reassignment the target replicas, then those to be removed. A
+  // node that is not among them deletes what it has.
   Replicas replicas;
   Replicas founders = {};                    // the replicas at its creation: the group's first members
   std::vector<Membership> memberships = {};  // of the replicas that were added later
-  std::uint64_t reassignments = 0;           // so many were wished; the number of the newest
+  std::uint64_t reassignments = 0;           // so many were started; the number of the newest
   Term term = {};                            // in which the newest that came true was known to be committed
   std::optional<Reassignment> reassignment = {};
 
   const Replicas& target() const { return reassignment ? reassignment->target : replicas; }
-  Replicas adding() const;    // wished, and not there before
-  Replicas removing() const;  // not wished any more
+  Replicas adding() const;    // in the target, and not there before
+  Replicas removing() const;  // not in the target
   const Membership* membership(NodeId node) const;
   friend bool operator==(const PartitionInfo&, const PartitionInfo&) = default;
 };

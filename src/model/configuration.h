@@ -1,4 +1,4 @@
-// Configuration: the members of one raft group. `outgoing` is non-empty only in joint consensus (Raft paper,
+// Configuration: the members of one raft log. `outgoing` is non-empty only in joint consensus (Raft paper,
 // section 6): decisions then need a majority of both sets.
 #pragma once
 
@@ -14,8 +14,8 @@ struct Configuration {
   std::vector<NodeId> voters;    // sorted
   std::vector<NodeId> outgoing;  // sorted; the old voters while a change is under way
   std::vector<NodeId> learners;  // sorted; replicate but do not vote
-  // Of the wish that it serves: wishes are numbered by whoever orders the change, one after the other, and a
-  // configuration of an older wish is never appended after one of a newer. 0 for the first one.
+  // The number of the reassignment that it serves; 0 for the first configuration. A configuration of an older
+  // reassignment is never appended after one of a newer.
   std::uint64_t epoch = 0;
 
   static bool has(const std::vector<NodeId>& set, NodeId node) {

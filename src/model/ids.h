@@ -12,7 +12,7 @@
 
 namespace kontiki {
 
-// A broker (Kafka's node id, >= 0). Ids below -1 name the seed slots that vote in the metadata group:
+// A broker (Kafka's node id, >= 0). Ids below -1 name the seed slots that vote in the metadata log:
 // see metadata/seeds.h. kNoNode means none.
 using NodeId = StrongId<struct NodeIdTag, std::int32_t>;
 // A raft log; files and metrics call it a group. Log 0 is the cluster's metadata, which gives out the other ids,

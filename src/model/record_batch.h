@@ -37,7 +37,7 @@ class RecordBatchView {
 
   // Reads the header at the start of `bytes`; the batch may be followed by others. Does not check the CRC.
   static Result<RecordBatchView, BatchError> parse(Bytes bytes);
-  // All that a broker checks at the door: exactly one batch, magic, CRC, counts, codec, and, where it is not
+  // All that a broker checks on arrival: exactly one batch, magic, CRC, counts, codec, and, where it is not
   // compressed, every record's structure.
   static Result<RecordBatchView, BatchError> validate(Bytes bytes);
 

@@ -1,5 +1,5 @@
-// Transactions as their participants see them: the notices that a coordinator sends, what a raft group
-// remembers of them, and the control batch that ends a transaction in a partition. Values. See
+// Transactions as their participants see them: the events that a coordinator sends, the state that a
+// participant keeps of them, and the control batch that ends a transaction in a partition. Values. See
 // docs/design/transactions.md.
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace kontiki {
 
-// It may come late, again, or from a coordinator that was replaced: the number tells what is news.
+// An event may come late, twice, or from a replaced coordinator. Its number shows whether it is new.
 struct TransactionEvent {
   enum class Kind : std::uint8_t { kBegin = 1, kCommit = 2, kAbort = 3 };  // never renumber
   Kind kind = Kind::kBegin;
@@ -35,8 +35,8 @@ Slice build_end_marker(const TransactionEvent& event, std::int64_t now_ms);
 // None if the batch is no such marker.
 std::optional<TransactionEvent> read_end_marker(const RecordBatchView& batch);
 
-// Participation: the newest transaction of each producer in which a raft group takes part. A function of the
-// news in its log. Bounded: of those that have ended, the ones that did so first are forgotten.
+// Participation: the newest transaction of each producer in which a raft log takes part. A function of the
+// events in its log. Bounded: of those that have ended, the ones that did so first are forgotten.
 class Participation {
  public:
   struct Newest {
@@ -52,10 +52,10 @@ class Participation {
     kNotYet,  // an earlier one is still open
   };
   Verdict judge(const TransactionEvent& event) const;
-  // The end of an earlier one that is open where `news` says that it cannot be; none if there is no such
+  // The end of an earlier one that is open where `event` says that it cannot be; none if there is no such
   // thing.
   std::optional<TransactionEvent> left_open_before(const TransactionEvent& event) const;
-  // From the log. False, and without effect, unless it is news.
+  // From the log. False, and without effect, unless it is new.
   bool take(const TransactionEvent& event);
 
   const Newest* find(ProducerId producer) const;

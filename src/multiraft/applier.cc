@@ -80,7 +80,7 @@ void Applier::deliver_notices(Replica& replica) {
       replica.refuse_reads();
     }
     replica.state.machine.role_changed(change);
-    // The lead may have been lost again since: then this is no news, and its term would be a newer leader's.
+    // The leadership may be lost again by now. An announcement would then carry a newer leader's term.
     if (change.role == raft::Role::kLeader && replica.is_leader() && replica.term() == change.term)
       shard_.leaders.refresh_in_sync(replica);
   }

@@ -1,5 +1,5 @@
-// What the disk of a broker takes while it fills up. A log has to be written to be shortened, so messages are
-// refused long before nothing fits any more; everything else goes on.
+// DiskRoom: the stages of a broker's disk while it fills up. A log has to be written to be shortened, so
+// messages are refused long before nothing fits any more; everything else goes on.
 #pragma once
 
 #include <cstdint>

@@ -60,7 +60,7 @@ void Founding::met(NodeId slot, const Uuid& incarnation) {
 
 void Founding::met_cluster(const Uuid& id) {
   if (id.is_zero()) return;
-  // Who has forgotten its cluster belongs to the first that greets it, never to two.
+  // A node that has forgotten its cluster joins the first one that connects, never two.
   if (!node_.options().may_found && node_.cluster_id_.is_zero()) node_.set_cluster_id(id);
   if (!is_open() || !is_founding(replica()->core().hard_state().doubt)) return;
   lost_cluster_ = id;

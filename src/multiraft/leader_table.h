@@ -21,7 +21,7 @@ struct Leadership {
 
 class LeaderTable {
  public:
-  // True if this was news.
+  // Returns true if the table has changed.
   bool update(const Leadership& leadership) {
     auto& known = table_[leadership.log_id];
     if (leadership.term < known.term || (leadership.term == known.term && known == leadership)) return false;

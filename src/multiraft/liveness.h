@@ -1,12 +1,12 @@
-// Liveness: which other brokers answer. One heartbeat per pair of brokers and direction, however many replicas
-// they share; any frame counts as one, and so does a part of a large one. A broken connection means "down" at
-// once; so does silence after `peer_silence_us`, and the hello of a new process. Runs on shard 0 and reports
-// to every shard, whose replicas get PeerUp and PeerDown.
+// Liveness: tracks the other brokers that answer. One heartbeat per pair of brokers and direction, however
+// many replicas they share; any frame counts as one, and so does a part of a large one. A broken connection
+// means "down" at once; so does silence after `peer_silence_us`, and the hello of a new process. Runs on
+// shard 0 and reports to every shard, whose replicas get PeerUp and PeerDown.
 //
 // Why replicas need no heartbeats of their own: links keep order and lose nothing silently (transport.h). So a
 // follower whose leader's broker lives has everything that the leader sent. A leader that stops leading says
-// so (NotLeader, or a vote in a newer term) over the same links. Whatever got lost, got lost with a link,
-// which is a PeerDown.
+// so (NotLeader, or a vote in a newer term) over the same links. A message is lost only with its link, and a
+// lost link is a PeerDown.
 #pragma once
 
 #include "base/uuid.h"

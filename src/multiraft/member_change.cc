@@ -11,7 +11,7 @@ namespace {
 // A second. Slow disks need several tenths of it for one flush, and always have one to wait for.
 constexpr std::uint32_t kRoundCallsMax = 10;
 
-// From the joint configuration on nothing is committed without a majority of the wished replicas. Those that
+// From the joint configuration on nothing is committed without a majority of the target replicas. Those that
 // were members before may be down, or be refilled, which only a leader can do.
 bool can_work(const Replica& replica, const std::vector<NodeId>& replicas,
               const std::vector<NodeId>& filled) {

@@ -20,11 +20,11 @@ class MemberChange {
   enum class State : std::uint8_t {
     kNotLeader,  // nothing to do here
     kUnderWay,
-    kDone,  // the members are the ones wished, and the configuration that says so is committed
+    kDone,  // the members are the target, and the configuration that says so is committed
   };
 
   // The next step, if its time has come; to be called every tenth of a second or so while it is not kDone.
-  // Wishes of one log are numbered by rising `epoch`s, from 1; `replicas` are voters, not empty.
+  // Reassignments of one log are numbered by rising `epoch`s, from 1; `replicas` are voters, not empty.
   State drive(Replica& replica, std::uint64_t epoch, std::vector<NodeId> replicas);
 
  private:

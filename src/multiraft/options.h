@@ -61,8 +61,8 @@ struct NodeOptions {
   // That one task of a shard deals with: heartbeats and all other replicas' work run between two. A replica takes
   // some microseconds, and who is silent for peer_silence_us is given up.
   std::size_t replicas_at_once = 256;
-  std::size_t link_bytes_max =
-      64u << 20;  // unsent to one peer by one shard; raft messages beyond are dropped
+  // Unsent to one peer by one shard; raft messages beyond are dropped.
+  std::size_t link_bytes_max = 64u << 20;
   std::size_t uncommitted_bytes_max = 64u << 20;  // per replica; proposals beyond get kBusy
   // To replicas that are being filled, all together; what is written meanwhile comes on top.
   std::size_t learner_bytes_per_second = 64u << 20;

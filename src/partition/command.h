@@ -1,5 +1,5 @@
 // The commands of a partition's log (EntryKind::kCommand): changes of its state that are not records. Values;
-// encoded by whoever proposes them, decoded by Partition::apply on every replica.
+// encoded by the leader, decoded by Partition::apply on every replica.
 //
 // Encoding, little-endian: u8 version (1), u8 kind, then the fields of the kind; nothing after them.
 // A command of an unknown version or kind is not skipped, for a replica that skips what others apply is no

@@ -1,4 +1,4 @@
-// LeaderEpochs: where in the offsets of a partition each leader's term begins; answers Kafka's
+// LeaderEpochs: the offset at which each leader's term begins; answers Kafka's
 // OffsetForLeaderEpoch. A plain value, a function of the term-start entries and of the log start; part of
 // Partition.
 //

@@ -4,8 +4,8 @@
 // shard. Copyable.
 //
 // On top of that, while this replica leads, a pending overlay: the batches appended by this leader and not
-// yet applied, so that a retry of a batch that is still on its way is recognised. It is dropped whenever the
-// lead is lost; whatever of it survives comes back as entries to apply().
+// yet applied, so that a retry of a batch that is still on its way is recognised. It is dropped with the
+// leadership; its committed part comes back as entries to apply().
 //
 // The leader's path of one batch, all within one turn of the shard:
 //   Admission a = partition.admit(batch, now_ms);
@@ -16,9 +16,8 @@
 //   kDuplicate: answer a.base_offset; at once, or if a.pending when high_watermark() > a.last_offset
 //   kRefused:   answer a.error; a.message says why
 //
-// The producers of transactional batches need an open transaction here: what the leader does with the news of
-// a coordinator is judge()'s to say, and the control batch that ends one goes the way of any other batch,
-// admitted by admit_end().
+// The producers of transactional batches need an open transaction here. judge() decides on each event of a
+// coordinator. The control batch that ends one goes the way of any other batch, admitted by admit_end().
 #pragma once
 
 #include "base/lazy.h"
@@ -122,7 +121,7 @@ class Partition {
   void appended(const RecordBatchView& batch, Offset base_offset, Term term);
   // What a coordinator says of a transaction: whether it belongs into the log now. Requires can_produce().
   Participation::Verdict judge(const TransactionEvent& event) const;
-  // Admits the control batch of news that judge() calls news.
+  // Admits the control batch of an event that judge() calls new.
   Admission admit_end(std::int64_t now_ms) const;
   // A command that the leader should propose now, if any: today, an expiry round of producers once in
   // producer_id_expiration_ms while there are any. Call it now and then (minutes) on every replica, so that

@@ -207,7 +207,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   // Each time anew: with every answer the kernel goes back to acknowledging late.
   void acknowledge() {
     const int on = 1;
-    ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);  // a wish
+    ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);  // best effort
   }
 
   // Moves what the buffer holds into the result of the pending read. The result has its own bytes: a slice of

@@ -16,7 +16,7 @@ class LoopContext : public boost::asio::io_context {
  public:
   LoopContext() : io_context(1) {}  // run by one thread; still safe to post to from others
   void post(env::Task task);
-  // What is done when the kernel has news, and then what that posts.
+  // Handlers of the kernel's events, and then the tasks that they post.
   template <typename Work>
   void turn(Work work) {
     const bool was_due = std::exchange(is_due_, true);

@@ -1,6 +1,6 @@
-// MachineShare: how much of the machine this process may use. It may be kept to some of the processors, and its
-// control groups (of either version) give it a share of them and of the memory. Asked once, at the start, by
-// server/.
+// MachineShare: the processors and memory that this process may use. It may be kept to some of the
+// processors, and its control groups (of either version) give it a share of them and of the memory. Asked
+// once, at the start, by server/.
 #pragma once
 
 #include <cstddef>

@@ -38,9 +38,9 @@ struct SchedulingAttributes {
   std::uint64_t period_ns;
 };
 
-// The calling thread lets everybody else go first; a wish. The lowest priority is not enough: who wakes up
-// still waits until the slice of who runs is over, a millisecond or more, but for one that is longer than its
-// own (since Linux 6.12; kernels before that do not look at the slice).
+// The calling thread lets all others go first, as a best effort. The lowest priority is not enough: a thread
+// that wakes up still waits until the slice of who runs is over, a millisecond or more, but for one that is
+// longer than its own (since Linux 6.12; kernels before that do not look at the slice).
 void give_way() {
   SchedulingAttributes attributes{};
   attributes.size = sizeof attributes;

@@ -1,8 +1,8 @@
-// Core: the consensus state of ONE raft group, as a function over values: step(event) -> effects.
+// Core: the consensus state of ONE raft log, as a function over values: step(event) -> effects.
 //
 // No clock, thread, lock, log line, random device or payload byte: ticks, a seeded Prng and the lengths of
 // things come in, effects are data. Copyable, so that a test can explore every interleaving. Owned by the
-// group in multiraft, used only on the group's shard.
+// group in multiraft, used only on its shard.
 //
 // Sources: Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm" (the Raft paper);
 // Ongaro's dissertation (pre-vote 9.6, check-quorum 6.2, leader transfer 3.10, read index 6.4).

@@ -1,4 +1,4 @@
-// Durability: which part of the own log is known to be on disk. Steps that write are numbered; their
+// Durability: the part of the own log that is known to be on disk. Steps that write are numbered; their
 // acknowledgements may come in any order, but one counts only once all before it came. Owned by the Core.
 //
 // Invariant: persisted() never covers an entry whose bytes are not durable. The subtle case:

@@ -1,4 +1,4 @@
-// The messages between the members of one raft group: one struct each, values only, no payload bytes. The
+// The messages between the members of one raft log: one struct each, values only, no payload bytes. The
 // bytes of the entries that an AppendRequest names travel beside it (multiraft fills and strips them).
 #pragma once
 
@@ -23,8 +23,8 @@ using Trail = std::vector<TermRun>;
 // Dissertation 9.6 (pre-vote: asks without raising anybody's term) and Raft paper 5.2.
 struct VoteRequest {
   bool pre_vote = false;
-  bool transfer =
-      false;  // sent on the leader's own wish (TimeoutNow): not refused for the sake of a live leader
+  // Sent at the leader's request (TimeoutNow): not refused for the sake of a live leader.
+  bool transfer = false;
   Index last_index;
   Term last_term;
 };
@@ -33,7 +33,7 @@ struct VoteReply {
   bool granted = false;
 };
 // Entries (prev_index, prev_index + count]; `runs` are their terms, the last run ends with the last entry.
-// With count 0 it is a probe, a heartbeat or news of the commit index.
+// With count 0 it is a probe, a heartbeat or a new commit index.
 struct AppendRequest {
   Index prev_index;
   Term prev_term;

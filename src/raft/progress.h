@@ -49,8 +49,8 @@ struct Progress {
   Index commit_sent;               // the commit index that it must know if nothing was lost
   std::uint64_t round = 0;         // the last read-index round that it answered
   std::uint32_t silent_ticks = 0;  // since it answered or was asked, while something is missing
-  std::uint64_t sent_in_step =
-      0;  // at most one message with entries per step, so that Filled can bound the next
+  // At most one message with entries per step, so that Filled can bound the next.
+  std::uint64_t sent_in_step = 0;
   std::uint64_t inflight_bytes = 0;
   std::vector<Inflight> inflight;  // Bound: Options::inflight_messages_max
   // Of a peer in doubt (doubt.cc).

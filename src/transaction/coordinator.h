@@ -1,15 +1,16 @@
 // Coordinator: the leader's part of transactions: it gives producers their epochs, and decides when a
-// transaction begins, commits and aborts. Volatile; made anew from Transactions when the lead is taken.
-// docs/design/transactions.md. Owned, beside its Transactions, by the broker's host of the raft group; used
-// only on the group's shard. The time that comes with each call is steady (from any start, never back).
+// transaction begins, commits and aborts. Volatile; made anew from Transactions when this replica becomes the
+// leader. docs/design/transactions.md. Owned, beside its Transactions, by the broker's host of the raft
+// group; used only on its shard. The time that comes with each call is steady (from any start, never
+// back).
 //
-// Of each transactional id there is at most one thing under way: a command on its way into the log, or news
-// on their way to the participants. Requests wait for their turn meanwhile, so each is judged by what is
-// applied. One that waits too long is told kConcurrentTransactions, upon which clients try again.
+// Each transactional id has at most one thing under way: a command on its way into the log, or an event on
+// its way to the participants. Requests wait for their turn meanwhile, so each is judged by what is applied.
+// One that waits too long is told kConcurrentTransactions, upon which clients try again.
 //   a participant is added:  Put(Ongoing, with it) -> it is told of the beginning -> answer
 //   commit or abort:         Put(Prepare...) -> all are told of the end -> answer, Put(Complete...)
-// So a participant takes a producer's records only while the log here knows of it, and whoever leads next
-// goes on with what was decided.
+// So a participant takes a producer's records only while the log here knows of it, and the next leader
+// carries out the decision.
 //
 // The host's part, before any call set_wall_ahead(), and after it:
 //   for (Slice& command : take_proposals()) propose it, in order; not the leader any more: step_down()
@@ -42,7 +43,7 @@ struct Config {
   std::int64_t expiry_interval_ms = 3'600'000;  // between two looks for such ids
 };
 
-// News for participants. Those that begin have so much time to hear of it; of an end they have to hear.
+// An event for participants. A beginning has so much time to reach them. An end is repeated until it does.
 struct Telling {
   std::string id;
   TransactionEvent event;

@@ -1,6 +1,6 @@
-// Transactions: the transactional ids of one coordinator, as every replica of its raft group knows them: a
+// Transactions: the transactional ids of one coordinator, as every replica of its raft log knows them: a
 // function of the applied log entries and of nothing else. Its commands are decisions of the Coordinator that
-// leads (coordinator.h). Owned by the broker's host of the raft group; used only on the group's shard.
+// leads (coordinator.h). Owned by the broker's host of the raft log; used only on its shard.
 //
 // Commands (EntryKind::kCommand), little-endian: u8 version (1), u8 kind, then 1 Put: id (text), transaction;
 // 2 Remove: id (text). docs/format/transactions.md.

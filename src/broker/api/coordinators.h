@@ -30,7 +30,7 @@ inline constexpr std::int16_t kFencedSince = 2;  // of AddPartitionsToTxn, AddOf
 // `knows_fenced`: the version of the request has PRODUCER_FENCED; before, that was INVALID_PRODUCER_EPOCH.
 kafka::ErrorCode code_of(transaction::Error error, bool knows_fenced = true);
 
-// The raft group that coordinates, one of those of the internal topic; none while there are no coordinators.
+// The raft log that coordinates, one of those of the internal topic; none while there are no coordinators.
 std::optional<LogId> coordinator_of(const metadata::Cluster& cluster, std::string_view name,
                                     std::string_view internal_topic = metadata::kGroupsTopic);
 

@@ -245,8 +245,8 @@ void FetchRun::read(std::size_t granted) {
   send(FetchPass::Kind::kRead, granted_);
 }
 
-// There is news. Who wants more than a few bytes waits for many commits, and everything would be read again
-// after each of them.
+// A partition has changed. A fetch that wants more than a few bytes waits for many commits, and everything
+// would be read again after each of them.
 void FetchRun::read_again() {
   const std::int64_t since_us = shard_.clock().monotonic_us() - read_us_;
   if (min_bytes_ <= 1 || expired_ || since_us >= kGatheringUs) return read();

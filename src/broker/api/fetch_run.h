@@ -1,10 +1,10 @@
 // FetchRun: one Fetch request under way: it visits the shards of its partitions one after the other, since
 // what one partition gives leaves less room for the next, and waits in their purgatories while there is too
-// little to tell. What only the device has is brought into memory while the shard goes on with others; the
-// fetch waits for it only if nothing else can be told (docs/design/memory-and-latency.md). An answer without
-// records says that there are none: until a partition's leader knows that, and until there is memory for those
-// that there are, the fetch waits, also when its time is up. Owned by the ShardBroker of the connection, used
-// only there; what travels between the shards is a FetchPass, which belongs to one shard at a time.
+// little to tell. Another thread loads records that only the disk has. The fetch waits for them only if it
+// has nothing else to return (docs/design/memory-and-latency.md). An answer without records says that there
+// are none: until a partition's leader knows that, and until there is memory for those that there are, the
+// fetch waits, also when its time is up. Owned by the ShardBroker of the connection, used only there; what
+// travels between the shards is a FetchPass, which belongs to one shard at a time.
 #pragma once
 
 #include "broker/api/fetch_sessions.h"
@@ -29,14 +29,14 @@ struct FetchRead {
   std::size_t shard = 0;
   kafka::FetchRequest::Partition want;
   FetchAnswer answer;
-  std::uint64_t changes = 0;  // PartitionHost::news() before the read
+  std::uint64_t changes = 0;  // PartitionHost::changes() before the read
 };
 
 struct FetchPass {
   enum class Kind : std::uint8_t {
     kRead,
     kLoad,     // go to the first partition that misses something, and wait until that is in memory
-    kWatch,    // wait in the purgatories, unless there is news since the read
+    kWatch,    // wait in the purgatories, unless a partition has changed since the read
     kUnwatch,  // leave them
   };
   Kind kind = Kind::kRead;

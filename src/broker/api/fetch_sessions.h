@@ -42,7 +42,7 @@ class FetchSession {
   std::vector<FetchItem> items() const;
   void put(const FetchKey& key, const kafka::FetchRequest::Partition& want);
   void forget(const FetchKey& key);
-  // Whether the client must be told of `answer` (records, an error, news of the watermarks); remembers it as
+  // Whether the client must be told of `answer` (records, an error, new watermarks); remembers it as
   // told, and moves a partition that had records to the end of the order.
   bool told(const FetchKey& key, const kafka::FetchResponse::Partition& answer);
 

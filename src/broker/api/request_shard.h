@@ -1,5 +1,5 @@
-// RequestShard: one shard with the requests of its clients that are under way. What the handlers of Kafka's
-// APIs may use.
+// RequestShard: one shard with the requests of its clients that are under way. The handlers of Kafka's APIs
+// use it.
 #pragma once
 
 #include "broker/api/fetch_sessions.h"

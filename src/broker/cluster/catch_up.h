@@ -1,5 +1,5 @@
-// CatchUp: which replicas of a shard have not been in step with their leaders since the broker started. Until
-// they are, another broker that stops may leave their partitions without a majority.
+// CatchUp: the replicas of a shard that have not been in step with their leaders since the broker started.
+// Until they are, another broker that stops may leave their partitions without a majority.
 //
 // Owned by the ShardBroker, used on its shard.
 #pragma once

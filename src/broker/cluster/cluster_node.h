@@ -1,4 +1,4 @@
-// ClusterNode: this broker as a member of the cluster: its raft node, its member of the metadata group, what
+// ClusterNode: this broker as a member of the cluster: its raft node, its member of the metadata log, what
 // its data folder says of the cluster, and its shards.
 //
 // The base of the Broker. Used on shard 0, but for what is constant: options, clock, disk, node().shard_of().

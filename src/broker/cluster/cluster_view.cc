@@ -79,7 +79,7 @@ kafka::MetadataResponse::Partition ClusterView::describe(std::int32_t number,
       shown.offline_replicas.push_back(replica.value);
       continue;
     }
-    // Without news from a leader, those that answer are taken to keep up.
+    // Until a leader announces itself, the brokers that answer count as in sync.
     const bool in_sync =
         known == nullptr || known->in_sync.empty() ||
         std::find(known->in_sync.begin(), known->in_sync.end(), replica) != known->in_sync.end();

@@ -1,5 +1,5 @@
-// ClusterView: what this broker knows of the cluster at one moment, as clients are told it. Pure functions of
-// a shard's copy of the metadata, its leader table and the nodes that answer. Lives during one call of a
+// ClusterView: the brokers and leaders at one moment, as this broker reports them to clients. Pure functions
+// of a shard's copy of the metadata, its leader table and the nodes that answer. Lives during one call of a
 // handler: it refers to the shard's state.
 #pragma once
 
@@ -36,7 +36,7 @@ struct ClusterView {
   // since a client forgets those that are not named, and would know of nobody else to ask.
   std::vector<const metadata::Node*> brokers() const;
   // Where clients send administrative requests. Any broker takes them, so this is never "none": the leader of
-  // the metadata group if it answers, else this broker.
+  // the metadata log if it answers, else this broker.
   NodeId controller() const;
   // Null until the cluster has one.
   std::optional<std::string> cluster_id() const;

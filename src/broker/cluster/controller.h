@@ -1,4 +1,4 @@
-// Controller: this broker's member of the metadata group (raft group 0), on shard 0. It applies the log to
+// Controller: this broker's replica of the metadata (log 0), on shard 0. It applies the log to
 // every shard's copy of the metadata, carries commands to the leader, registers this node, and, when it
 // leads, gives the cluster its id.
 //

@@ -1,8 +1,8 @@
-// FolderAge: tells an old copy of a data folder from the folder itself. Who goes on with one has forgotten
-// what it acknowledged since, and a majority that counts on it may have lost that. So a number rises at each
-// start, before the partitions take part, and about once a minute while anything is written: first in the
-// folder and then with the other brokers, who remember it in their folders. Who comes back with a smaller one
-// ends.
+// FolderAge: tells an old copy of a data folder from the folder itself. A broker that goes on with one has
+// forgotten what it acknowledged since, and a majority that counts on it may have lost that. So a number
+// rises at each start, before the partitions take part, and about once a minute while anything is written:
+// first in the folder and then with the other brokers, which store it in their folders. A broker that comes
+// back with a smaller one ends.
 //
 // Owned by the Broker, used on shard 0. The file: docs/format/age.md.
 #pragma once

@@ -1,4 +1,4 @@
-// Brings the notice of a transaction's beginning or end from its coordinator to the raft groups that take
+// Brings the notice of a transaction's beginning or end from its coordinator to the raft logs that take
 // part, wherever their leaders are, again and again until it is in the log of each.
 #pragma once
 

@@ -1,6 +1,6 @@
-// What brokers ask each other beside the commands of the metadata (those: controller.h): that a partition's
-// leader hands its lead over, how far the metadata group's members are, whether they are there, how old their
-// folders are, and what happens to transactions. Nothing here has state. Used on shard 0, where
+// PeerCalls: the requests between brokers, except for commands of the metadata (controller.h). They transfer
+// leadership, report the progress of the metadata's replicas, check liveness, exchange the ages of data
+// folders, and deliver transaction events. Nothing here has state. Used on shard 0, where
 // multiraft::Node::call lives.
 //
 // A call: u8 version, u8 kind, then the fields of the kind. The answer: u8 version, u8 status, then, if that
@@ -32,11 +32,12 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kHandOver = 2,                      // u64 group, i32 node
   kQuorum = 3,
   kPresence = 4,
-  kAskAge = 5,            // i32 node, 16 name of its folder; the answer adds u64 age
-  kTellAge = 6,           // i32 node, 16 name of its folder, u64 age
-  kTellParticipants = 7,  // the news, list of u64 group; the answer adds u8 for each: 1 if it has heard
-  kTellRoom = 8,          // i32 node, u8 what its disk takes
-  kLevel = 9,             // the answer adds u32 level that is known there; not understood: 0
+  kAskAge = 5,   // i32 node, 16 name of its folder; the answer adds u64 age
+  kTellAge = 6,  // i32 node, 16 name of its folder, u64 age
+  kTellParticipants =
+      7,          // the event, list of u64 log id; the answer adds u8 for each: 1 if it is in that log
+  kTellRoom = 8,  // i32 node, u8 what its disk takes
+  kLevel = 9,     // the answer adds u32 level that is known there; not understood: 0
   // Since level 1.
   kShareOffsets = 10,         // ShareOffsetsCall; the answer adds the offsets
   kLateAcknowledgement = 11,  // LateAcknowledgement; the answer adds i16 error, text message
@@ -48,10 +49,10 @@ enum class CallStatus : std::uint8_t {
   kNotUnderstood = 3,
 };
 
-// The metadata group as its leader knows it.
+// The metadata log as its leader knows it.
 struct QuorumState {
   struct Member {
-    NodeId node;  // kNoNode: nobody has come to this seat yet
+    NodeId node;  // kNoNode: no broker has filled this voter slot yet
     Index held;   // durable there
     bool alive = false;
     friend bool operator==(const Member&, const Member&) = default;

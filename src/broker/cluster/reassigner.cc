@@ -52,7 +52,7 @@ void Reassigner::report(LogId log_id, std::uint64_t number, Term term) {
   changes_[log_id].reporting = true;
   shard_.submit(metadata::FinishReassignment{ref->topic->id, ref->partition, number, term}, kReportTimeoutUs,
                 [this, log_id](const SubmitResult&) {
-                  // Refused: another wish came. Not answered: the next turn reports again.
+                  // Refused: a newer reassignment came. Not answered: the next turn reports again.
                   if (const auto at = changes_.find(log_id); at != changes_.end())
                     at->second.reporting = false;
                 });

@@ -389,7 +389,7 @@ bool Connection::is_stalled() const {
   const std::int64_t now = shard_.clock().monotonic_us();
   if (watching_ && now - progress_us_ > kStalledUs) return true;
   // Nor does it take what stands behind a request that is not answered yet, such as a fetch that waits for
-  // news. That may be honest if it is little.
+  // records. That may be honest if it is little.
   const auto first = in_service_.find(replies_.first());
   if (!holds_answers() || first == in_service_.end()) return false;
   return now - first->second.since_us > (held_bytes_ > kProgressBytes ? kStalledUs : kLittleStalledUs);

@@ -1,7 +1,7 @@
 // Connection: one Kafka client's connection: frames in, answers out in the order of the requests. It reads no
 // further while too many of its requests are in service, while the shard's budget for requests is used up,
-// while a request of its own waits in the request queue, or while the client does not take its answers. Whatever is
-// too large or does not parse ends this connection and no other, with one line in the log.
+// while a request of its own waits in the request queue, or while the client does not take its answers. A
+// request that is too large or does not parse ends this connection and no other, with one line in the log.
 //
 // A client that produces one request at a time, all of them to partitions of one other shard, is handed over
 // to that shard, where a new Connection goes on with the stream. That saves each request two hand-offs

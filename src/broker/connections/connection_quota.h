@@ -1,5 +1,5 @@
-// ConnectionQuota: how many clients are connected to a broker, in total and from each address, and whether one more may
-// come in. A plain value. Owned by Broker, used on shard 0 only: the other shards ask by posting, so that the
+// ConnectionQuota: counts the clients of a broker, in total and by address, and decides whether one more may
+// connect. A plain value. Owned by Broker, used on shard 0 only: the other shards ask by posting, so that the
 // limits are the broker's and not each shard's part of them.
 //
 // Bounded by `total_max`.

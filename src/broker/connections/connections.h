@@ -3,7 +3,7 @@
 //
 // Bounded: a connection is read from only after the broker's ConnectionQuota has let it in; requests are read only while
 // the shard's budget for them lasts; fetches read records, and large answers are made, only while its budget
-// for answers lasts. Who holds that up by not taking answers is thrown out.
+// for answers lasts. A client that blocks others by not reading its answers is disconnected.
 #pragma once
 
 #include "broker/api/answer_budget.h"

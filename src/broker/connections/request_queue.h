@@ -1,6 +1,6 @@
-// RequestQueue: where requests that may take long to answer take turns, so that all of them together get a quarter of
-// the shard's time and the rest is for those that produce and fetch. Nobody in it is served either while
-// there is no room for answers. Owned by the shard's Connections, used on its shard.
+// RequestQueue: lets slow requests take turns. Together they get a quarter of the shard's time, and Produce
+// and Fetch get the rest. The queue stops while there is no memory for answers. Owned by the shard's
+// Connections, used on its shard.
 //
 // Bounded by its users: each connection waits in it once, and what goes on later by the requests under way.
 #pragma once

@@ -1,5 +1,5 @@
-// KeyCompaction: what compaction takes from the log of a topic: records that a newer one of their key
-// replaces, deletions of keys (records without a value) that are old enough, and what was never committed.
+// KeyCompaction: removes from the log of a topic records that a newer one of their key
+// replaces, deletions of keys (records without a value) that are old enough, and aborted records.
 // Batches keep their place and all that partition::Partition takes from them; one that has lost all its
 // records is only a header.
 //

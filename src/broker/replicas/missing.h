@@ -1,4 +1,5 @@
-// Missing: what a read from a partition would give next, and only the device has. See PartitionHost::load.
+// Missing: the next piece of a partition that a read needs and that is not in memory. See
+// PartitionHost::load.
 #pragma once
 
 #include "multiraft/replica.h"

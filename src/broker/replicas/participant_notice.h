@@ -1,4 +1,4 @@
-// ParticipantNotice: tells the raft groups that take part in a transaction that it has begun or ended, again
+// ParticipantNotice: tells the raft logs that take part in a transaction that it has begun or ended, again
 // and again until it stands in the log of each (cluster/participants.h).
 #pragma once
 

@@ -35,7 +35,7 @@ void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {
   switch (partition_.judge(event)) {
     case Participation::Verdict::kNotYet:
       // A transaction begins when all have heard of the end of the one before. So what is still open here was
-      // opened by news of that one that came very late.
+      // opened by an event of that one that came very late.
       if (const auto left = partition_.transactions().known().left_open_before(event))
         tell(*left, [](bool) {});
       return done(false);

@@ -1,5 +1,5 @@
-// PartitionHost: one topic-partition of messages on this broker: the replica's state machine, what its
-// leader has promised to producers, and who waits to read.
+// PartitionHost: one partition on this broker. It holds the state machine of the replica, and the produce and
+// fetch requests that wait for it.
 #pragma once
 
 #include "base/lazy.h"

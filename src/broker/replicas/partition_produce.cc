@@ -247,7 +247,7 @@ void PartitionHost::count_queued(std::int64_t bytes) {
 }
 
 void PartitionHost::drain() {
-  // News of transactions comes first: consumers wait for their ends.
+  // Transaction events come first: consumers wait for their ends.
   while (!rare_->events.empty() && has_room()) {
     auto& event = rare_.edit().events;
     QueuedEvent next = std::move(event.front());

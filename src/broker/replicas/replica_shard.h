@@ -1,4 +1,4 @@
-// ReplicaShard: one shard with the replicas that it holds, one ReplicaHost for each raft group of a topic.
+// ReplicaShard: one shard with the replicas that it holds, one ReplicaHost for each raft log of a topic.
 // The ShardBroker creates and removes them as the metadata says.
 #pragma once
 

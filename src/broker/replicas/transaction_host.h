@@ -1,4 +1,4 @@
-// TransactionHost: the coordinator of some transactional ids on this broker: one raft group, with their state
+// TransactionHost: the coordinator of some transactional ids on this broker: one raft log, with their state
 // as its state machine (transaction::Transactions) and, while this broker leads it, the part that decides
 // (transaction::Coordinator). Brings its decisions to the log and its notices to the participants. See
 // docs/design/transactions.md.

@@ -47,7 +47,7 @@ struct Metrics {
   ShareMetrics share;
 
   // Of the groups; filled in by collect().
-  std::uint64_t groups = 0;              // members of raft groups on this broker
+  std::uint64_t groups = 0;              // members of raft logs on this broker
   std::uint64_t replicas_in_doubt = 0;   // of these: damaged or lost here, and not repaired yet
   std::uint64_t partitions_led = 0;      // by this broker
   std::uint64_t consumer_groups = 0;     // coordinated by this broker

@@ -1,6 +1,6 @@
-// ShardContext: what every part of the broker may use of its shard: options, clock, executor, metrics, the
-// shard's copy of the cluster's metadata, and the way to the other shards. Nothing is shared between shards;
-// they post tasks to each other.
+// ShardContext: the parts of a shard that every room of the broker may use: options, clock, executor,
+// metrics, the shard's copy of the cluster's metadata, and the way to the other shards. Nothing is shared
+// between shards; they post tasks to each other.
 //
 // The base of the ShardBroker. Each room of the broker adds what it keeps on a shard (ReplicaShard,
 // ClusterShard, RequestShard, ClientShard), and code sees a shard as its own room knows it. Used only on the
@@ -84,7 +84,7 @@ class ShardContext {
   // The same with the replicas that keep up.
   const multiraft::LeaderTable& leaders() const { return raft_.leaders(); }
 
-  // Changes the metadata: the command is sent to the leader of the metadata group, as often as it takes
+  // Changes the metadata: the command is sent to the leader of the metadata log, as often as it takes
   // within `timeout_us`, and carried out once. `done` runs on this shard when this shard's own cluster() has
   // applied it, so whatever a client asks next is answered with the change. The caller has checked placement
   // and settings.

@@ -90,8 +90,8 @@ struct ConsumerGroupDescribeResponse {
     std::int32_t assignment_epoch = 0;
     std::string assignor_name;
     std::vector<Member> members;
-    std::int32_t authorized_operations =
-        std::numeric_limits<std::int32_t>::min();  // the minimum: not asked for
+    // The minimum: not asked for.
+    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();
 
     friend bool operator==(const Group&, const Group&) = default;
     template <class V>

@@ -26,8 +26,8 @@ struct CreatePartitionsRequest {
   struct Topic {
     std::string name;
     std::int32_t count = 0;
-    std::optional<std::vector<Assignment>> assignments =
-        std::vector<Assignment>();  // null: the broker places the new partitions
+    // Null: the broker places the new partitions.
+    std::optional<std::vector<Assignment>> assignments = std::vector<Assignment>();
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>

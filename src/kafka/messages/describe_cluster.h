@@ -53,8 +53,8 @@ struct DescribeClusterResponse {
   std::string cluster_id;
   std::int32_t controller_id = -1;
   std::vector<Broker> brokers;
-  std::int32_t cluster_authorized_operations =
-      std::numeric_limits<std::int32_t>::min();  // the minimum: not asked for
+  // The minimum: not asked for.
+  std::int32_t cluster_authorized_operations = std::numeric_limits<std::int32_t>::min();
 
   friend bool operator==(const DescribeClusterResponse&, const DescribeClusterResponse&) = default;
   template <class V>

@@ -55,8 +55,8 @@ struct DescribeGroupsResponse {
     std::string protocol_type;
     std::string protocol_data;  // the name of the chosen protocol
     std::vector<Member> members;
-    std::int32_t authorized_operations =
-        std::numeric_limits<std::int32_t>::min();  // the minimum: not asked for
+    // The minimum: not asked for.
+    std::int32_t authorized_operations = std::numeric_limits<std::int32_t>::min();
 
     friend bool operator==(const Group&, const Group&) = default;
     template <class V>

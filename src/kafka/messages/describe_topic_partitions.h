@@ -87,8 +87,8 @@ struct DescribeTopicPartitionsResponse {
     Uuid topic_id;
     bool is_internal = false;
     std::vector<Partition> partitions;
-    std::int32_t topic_authorized_operations =
-        std::numeric_limits<std::int32_t>::min();  // the minimum: not asked for
+    // The minimum: not asked for.
+    std::int32_t topic_authorized_operations = std::numeric_limits<std::int32_t>::min();
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>

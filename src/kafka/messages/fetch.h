@@ -168,8 +168,8 @@ struct FetchResponse {
     SnapshotId snapshot_id;
     std::optional<std::vector<AbortedTransaction>> aborted_transactions = std::vector<AbortedTransaction>();
     std::int32_t preferred_read_replica = -1;
-    std::optional<Pieces> records =
-        Pieces();  // empty, never null, when there are none: librdkafka drops a response with null
+    // Empty, never null, when there are none: librdkafka drops a response with null.
+    std::optional<Pieces> records = Pieces();
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>

@@ -1,4 +1,4 @@
-// Heartbeat (API key 12): a member of a classic group is alive, and hears of a rebalance.
+// Heartbeat (API key 12): a member of a classic group is alive, and learns of a rebalance.
 #pragma once
 
 #include "kafka/api.h"

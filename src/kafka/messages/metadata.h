@@ -27,8 +27,8 @@ struct MetadataRequest {
     }
   };
 
-  std::optional<std::vector<Topic>> topics =
-      std::vector<Topic>();  // null: all topics; in version 0, empty: all topics
+  // Null: all topics; in version 0, empty: all topics.
+  std::optional<std::vector<Topic>> topics = std::vector<Topic>();
   bool allow_auto_topic_creation = true;
   bool include_cluster_authorized_operations = false;
   bool include_topic_authorized_operations = false;
@@ -88,8 +88,8 @@ struct MetadataResponse {
     Uuid topic_id;
     bool is_internal = false;
     std::vector<Partition> partitions;
-    std::int32_t topic_authorized_operations =
-        std::numeric_limits<std::int32_t>::min();  // the minimum: not asked for
+    // The minimum: not asked for.
+    std::int32_t topic_authorized_operations = std::numeric_limits<std::int32_t>::min();
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
@@ -108,8 +108,8 @@ struct MetadataResponse {
   std::optional<std::string> cluster_id;
   std::int32_t controller_id = -1;
   std::vector<Topic> topics;
-  std::int32_t cluster_authorized_operations =
-      std::numeric_limits<std::int32_t>::min();  // the minimum: not asked for
+  // The minimum: not asked for.
+  std::int32_t cluster_authorized_operations = std::numeric_limits<std::int32_t>::min();
   ErrorCode error_code = ErrorCode::kNone;
 
   friend bool operator==(const MetadataResponse&, const MetadataResponse&) = default;

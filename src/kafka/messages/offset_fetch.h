@@ -29,8 +29,8 @@ struct OffsetFetchRequest {
     std::string group_id;
     std::optional<std::string> member_id;
     std::int32_t member_epoch = -1;
-    std::optional<std::vector<Topic>> topics =
-        std::vector<Topic>();  // null: all that the group has committed
+    // Null: all that the group has committed.
+    std::optional<std::vector<Topic>> topics = std::vector<Topic>();
 
     friend bool operator==(const Group&, const Group&) = default;
     template <class V>
