@@ -36,7 +36,7 @@ Problem listen_problem(const char* what, const env::Address& address, env::Netwo
   const bool in_use = error == env::NetworkError::kAddressInUse;
   const bool is_wrong = error == env::NetworkError::kBadAddress || error == env::NetworkError::kNotLocal;
   const Reason reason = is_wrong ? Reason::kUsage : Reason::kPortInUse;
-  const char* advice = in_use ? " Stop what uses it, or choose another port." : "";
+  const char* advice = in_use ? " Stop the program that uses it, or choose another port." : "";
   if (error == env::NetworkError::kNotLocal)
     advice =
         " Give a host name instead: for one that stands for another machine, it listens on all addresses.";

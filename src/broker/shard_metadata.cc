@@ -135,7 +135,7 @@ void ShardBroker::remove_orphans() {
   for (const LogId id : raft_.orphans()) {
     const auto ref = cluster_.partition(id);
     if (id == kMetadataLog || (ref && is_replica(ref->info()))) continue;
-    log(LogLevel::kInfo, "Deleting the data of group {}: {}.", id.value,
+    log(LogLevel::kInfo, "Deleting the data of log {}: {}.", id.value,
         ref ? "this broker is no replica of it any more" : "its topic was deleted");
     raft_.remove_replica(id);
     recovered_.erase(id);
@@ -179,7 +179,7 @@ ShardBroker::Started ShardBroker::ensure_partition(const metadata::Topic& topic,
                                             is_younger ? multiraft::Origin::kNew : multiraft::Origin::kLost,
                                             membership_of(info, self()));
   if (!created) {
-    log(LogLevel::kError, "Partition {}-{} (group {}) is not served by this broker: {}; trying again",
+    log(LogLevel::kError, "Partition {}-{} (log {}) is not served by this broker: {}; trying again",
         topic.name, partition, info.log_id.value, created.error().message);
     ensure_later(info.log_id, kUnreadableRetryUs);
     return Started::kKnown;

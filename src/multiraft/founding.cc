@@ -155,7 +155,7 @@ void Founding::tick() {
   if (!node_.options().listen && !is_new && !shard.parts().store->has_staged())
     fatal(Reason::kDataDamaged,
           fmt::format("The cluster's metadata was damaged or lost, and no other broker has it. Nothing was "
-                      "deleted: what was left of it is kept in {}. Restore the whole data folder {} from a "
+                      "deleted: its remains are kept in {}. Restore the whole data folder {} from a "
                       "backup, or begin anew with an empty one.",
                       kept, dir));
   if (++ticks_ % kTicksBetweenWarnings != 0) return;
@@ -171,12 +171,12 @@ void Founding::tick() {
         "This broker's copy of the cluster's metadata was damaged or lost, and no majority of the brokers "
         "that vote on it can be reached to replace it. Start them. {}",
         node_.options().may_found
-            ? fmt::format("What was left of it is kept in {}.", kept)
+            ? fmt::format("Its remains are kept in {}.", kept)
             : "If the cluster is new, start with an empty folder and --seeds instead of --join.");
   } else if (unheard > 0) {
     log(LogLevel::kWarning,
         "Waiting for {} of the {} seeds: a new broker needs either all seeds, if the cluster is new, or a "
-        "majority of those that have been there before.",
+        "majority of the existing voters.",
         unheard, seeds_.size() + 1);
   } else {
     log(LogLevel::kWarning,

@@ -109,8 +109,8 @@ void Leaders::hand_over_stalled() {
   }
   if (count != 0)
     log(LogLevel::kWarning,
-        "shard {}: the disk has not finished a flush for {} s; others shall lead {} groups", shard_.number,
-        shard_.loop.flush_us() / 1'000'000, count);
+        "shard {}: the disk has not finished a flush for {} s; the leadership of {} partitions moves to other brokers",
+        shard_.number, shard_.loop.flush_us() / 1'000'000, count);
 }
 
 // Whether a lead would be of use to this replica.

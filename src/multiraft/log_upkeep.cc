@@ -97,7 +97,7 @@ bool LogUpkeep::save_snapshot(Replica& replica) {
 void LogUpkeep::save_anew(Replica& replica, const storage::Error& error) {
   replica.state.snapshot_applied = Index(0);
   if (save_snapshot(replica))
-    log(LogLevel::kWarning, "group {}: {}; it is written anew", replica.id().value, error.message);
+    log(LogLevel::kWarning, "{}: {}; it is written anew", replica.state.machine.log_name(), error.message);
 }
 
 // A start applies again what came after the newest snapshots. All replicas together keep that near a few times

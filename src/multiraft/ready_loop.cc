@@ -114,7 +114,7 @@ bool ReadyLoop::step_now(Replica& replica, const raft::Event& event, std::span<c
   const bool refused = effects_.refused;
   carry_out(replica, effects_, entries);
   if (doubtful && !replica.core().in_doubt())
-    log(LogLevel::kInfo, "group {}: this replica is sure of its data again", replica.id().value);
+    log(LogLevel::kInfo, "{}: this replica is sure of its data again", replica.state.machine.log_name());
   // How much of each append went into its message lets the core plan the next one.
   bool is_held = false;
   for (std::size_t i = 0; i < filled_.size(); ++i) {

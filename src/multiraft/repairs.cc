@@ -34,8 +34,8 @@ void Repairs::cannot_read(Replica& replica, const storage::Error& error) {
   const std::int64_t now = shard_.clock.monotonic_us();
   if (now - warned_of_reads_us_ < kWarnEachUs) return;
   warned_of_reads_us_ = now;
-  log(LogLevel::kWarning, "group {}: {}; {}", replica.id().value, error.message,
-      is_gone ? "the other replicas cannot do without this one now, which goes on with what it has"
+  log(LogLevel::kWarning, "{}: {}; {}", replica.state.machine.log_name(), error.message,
+      is_gone ? "the other replicas have no majority without this one, so it goes on with its readable data"
               : "it may work again later");
 }
 
@@ -126,8 +126,8 @@ bool Repairs::is_its_turn(const Replica& replica) const {
 
 void Repairs::set_aside(Replica& replica, const storage::Error& error) {
   if (replica.state.damaged) return;
-  log(LogLevel::kError, "group {}: {}; this replica is set aside until its peers have repaired it",
-      replica.id().value, error.message);
+  log(LogLevel::kError, "{}: {}; this replica is set aside until its peers have repaired it",
+      replica.state.machine.log_name(), error.message);
   // Whoever follows us must look for another leader; nothing else will tell them.
   for (const raft::PeerStatus& peer : replica.core().peers())
     shard_.sender.send(

@@ -8,7 +8,7 @@
 namespace kontiki::multiraft {
 
 // A broker may have a hundred thousand, and the allocator's next size is 768.
-static_assert(sizeof(Replica) <= 640, "what few groups need belongs into a Lazy");
+static_assert(sizeof(Replica) <= 640, "fields that few replicas need belong into a Lazy");
 
 Replica::Replica(ShardParts& shard, LogId id, const raft::Options& options, const raft::Restored& restored,
                  Prng prng, StateMachine& machine)

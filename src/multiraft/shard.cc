@@ -85,8 +85,8 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
       applied = recovered->applied;
       covered = recovered->covered;
     } else {
-      log(LogLevel::kError, "group {}: {}; this replica is set aside until its peers have repaired it",
-          id.value, recovered.error().message);
+      log(LogLevel::kError, "{}: {}; this replica is set aside until its peers have repaired it",
+          machine.log_name(), recovered.error().message);
       restored.hard_state = Repairs::doubt(at->second.hard_state, parts_->repairs.new_token(id));
       restored.configuration = configuration;
       parts_->store->discard(id, restored.hard_state);
@@ -106,7 +106,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
     if (origin == Origin::kLost) {
       const bool is_new_here = membership.since > 0 || (id == kMetadataLog && self == parts_->options.self);
       log(is_new_here ? LogLevel::kInfo : LogLevel::kWarning,
-          "group {}: its data is not here; its peers will have to bring it", id.value);
+          "{}: its data is not here; its peers will have to bring it", machine.log_name());
     }
     if (origin != Origin::kNew)
       restored.hard_state =

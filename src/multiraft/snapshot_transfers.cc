@@ -84,7 +84,7 @@ void SnapshotTransfers::send(Replica& replica, NodeId to) {
   transfer.bytes = saved->state.size();
   transfer.state = std::move(saved->state);
   CHECK(transfer.applied >= transfer.start.index, "retention went past the newest snapshot");
-  log(LogLevel::kInfo, "group {}: sending a snapshot at {} to node {}", replica.id().value,
+  log(LogLevel::kInfo, "{}: sending a snapshot at {} to node {}", replica.state.machine.log_name(),
       transfer.applied.value, peer->broker.value);
   send_piece(replica, transfer, 0);
   if (transfer.bytes <= shard_.options.snapshot_piece_bytes) transfer.state = {};

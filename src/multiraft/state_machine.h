@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 
 namespace kontiki::multiraft {
 
@@ -30,6 +31,8 @@ struct CompactionRule {
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
+  // Names the replica in log lines.
+  virtual std::string log_name() const = 0;
   // The next committed entries. Those up to a restored snapshot's index do not come again.
   virtual void apply(std::span<const Entry> entries) = 0;
   // The member's role changed; comes before the first entry applied under it, and after the last one before

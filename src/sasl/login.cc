@@ -47,7 +47,7 @@ Result<Login::Answer, std::string> Login::next_plain(std::string_view message) {
   user_ = message.substr(user_at, password_at - user_at - 1);
   const std::string_view on_behalf_of = message.substr(0, user_at - 1);
   if (!on_behalf_of.empty() && on_behalf_of != user_)
-    return unexpected<std::string>("the wish to act for somebody else");
+    return unexpected<std::string>("a request to act as another user");
   const ScramCredentials* credentials = find_(user_);
   if (credentials == nullptr) return unexpected<std::string>("an unknown user");
   if (!passwords_.is_right(user_, *credentials, message.substr(password_at)))

@@ -143,7 +143,7 @@ Result<std::string, std::string> ScramServer::first(std::string_view message) {
   if (!user || !client_nonce || client_nonce->empty()) return malformed("a user and a nonce were expected");
   if (!rest.empty()) return malformed("it has extensions, such as those for delegation tokens");
   if (on_behalf_of && !on_behalf_of->empty() && unescaped(*on_behalf_of) != *user)
-    return unexpected<std::string>("the wish to act for somebody else");
+    return unexpected<std::string>("a request to act as another user");
   user_ = *user;
   auto credential = find_(user_);
   if (!credential)

@@ -118,7 +118,7 @@ void disk_fatal(std::string_view action, const std::string& path, env::DiskError
                       action, path));
   }
   fatal(Reason::kDiskFailed,
-        fmt::format("cannot {} {}: {}. What is on the disk is unknown after this, so nothing is "
+        fmt::format("cannot {} {}: {}. The content of the file is unknown now, so nothing is "
                     "retried; check the disk and start again",
                     action, path, env::to_string(error)));
 }

@@ -112,7 +112,7 @@ void KeptFiles::settle() {
   for (const auto number : numbers) {
     const auto payloads = read_list(number);
     if (!payloads) {
-      log(LogLevel::kWarning, "{} stays for good, as it is unknown what is in it: {}", path(number),
+      log(LogLevel::kWarning, "{} stays for good, because its content is unknown: {}", path(number),
           payloads.error().message);
       continue;
     }

@@ -125,10 +125,9 @@ Result<void, Error> adopt_tail(Log& log, ReplayedLog& from, const std::string& w
   for (auto& [index, item] : from.entries) {
     if (index < next) continue;
     if (index != next || item.entry.header.term < term) {
-      return unexpected(
-          damaged(Wal::path_of(wal_dir, item.file), 0,
-                  fmt::format("entry {} of group {} is missing or does not follow the one before", next.value,
-                              log.id.value)));
+      return unexpected(damaged(Wal::path_of(wal_dir, item.file), 0,
+                                fmt::format("entry {} of log {} is missing or does not follow the one before",
+                                            next.value, log.id.value)));
     }
     term = item.entry.header.term;
     log.push_term(term, index);

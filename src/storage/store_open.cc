@@ -154,11 +154,11 @@ void StoreParts::remove_stale_damaged() {
 
 Result<void, Error> StoreParts::recover_log(LogId id, ReplayedLog& from, bool folder) {
   if (!from.known) {
-    return unexpected(damaged(dir + "/wal", 0, fmt::format("the state of group {} is missing", id.value)));
+    return unexpected(damaged(dir + "/wal", 0, fmt::format("the state of log {} is missing", id.value)));
   }
   if (from.state.end.last.index < from.state.start.index) {
     return unexpected(
-        damaged(dir + "/wal", 0, fmt::format("the state of group {} contradicts itself", id.value)));
+        damaged(dir + "/wal", 0, fmt::format("the state of log {} contradicts itself", id.value)));
   }
   auto log = std::make_unique<Log>();
   log->id = id;

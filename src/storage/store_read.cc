@@ -20,7 +20,7 @@ std::size_t chunk_for(std::size_t bytes_max) {
 
 Error not_found(LogId log_id, std::string_view what, auto asked, auto first, auto end) {
   return {ErrorCode::kNotFound,
-          fmt::format("group {}: {} {} is not in the log [{}, {})", log_id.value, what, asked, first, end)};
+          fmt::format("log {}: {} {} is not in the log [{}, {})", log_id.value, what, asked, first, end)};
 }
 
 Error broken(const Log& log) {

@@ -114,7 +114,7 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
       row(
           "offsets.retention.check.interval.ms", kLong,
           [](O o) { return o.groups.retention_check_interval_ms; },
-          "How often committed offsets are looked through for those that are too old."),
+          "How often the coordinator removes expired offsets."),
       row(
           "offsets.retention.minutes", kInt, [](O o) { return o.groups.offsets_retention_ms / 60'000; },
           "How long committed offsets outlive their group's last member."),

@@ -71,7 +71,7 @@ AdminError judge(const ClusterView& view, const metadata::PartitionInfo& info, s
             fmt::format("The preferred replica on broker {} {}.", preferred.value,
                         !view.is_alive(preferred) ? "does not answer"
                         : is_led                  ? "does not keep up with the leader"
-                                                  : "cannot be given the lead while nobody leads")};
+                                                  : "cannot take over while the partition has no leader")};
   return {};
 }
 
@@ -85,7 +85,7 @@ void look(const std::shared_ptr<ElectRun>& run) {
     if (leader == election.preferred) return true;
     if (now >= run->deadline_us) {
       fail(run->response.replica_election_results[election.topic].partition_result[election.partition],
-           {ErrorCode::kRequestTimedOut, "The lead was not handed over in time."});
+           {ErrorCode::kRequestTimedOut, "The leadership was not handed over in time."});
       return true;
     }
     if (leader == kNoNode || now < election.ask_us || ++asked > kAskedAtOnceMax) return false;

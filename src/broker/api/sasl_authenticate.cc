@@ -12,7 +12,7 @@ void handle(const RequestContext& context, kafka::SaslAuthenticateRequest,
             Respond<kafka::SaslAuthenticateResponse> respond) {
   kafka::SaslAuthenticateResponse response;
   response.error_code = kafka::ErrorCode::kIllegalSaslState;
-  response.error_message = "There is nothing to log in for: it is done, or this broker asks nobody to.";
+  response.error_message = "The client has logged in already, or this broker requires no login.";
   context.shard.count_error(response.error_code);
   respond(response);
 }

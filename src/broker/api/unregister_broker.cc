@@ -41,11 +41,13 @@ void when_it_has_no_vote(RequestShard& shard, NodeId id, std::int64_t deadline_u
                          std::move_only_function<void(AdminError)> done) {
   if (std::ranges::count(shard.quorum().voters, id) == 0) return done({});
   if (shard.clock().monotonic_us() >= deadline_us)
-    return done({kafka::ErrorCode::kRequestTimedOut,
-                 fmt::format("Broker {} is removed, but its vote on the metadata still counts: another one "
-                             "has to take it, or all that vote to be up to date. Start those that are down "
-                             "before you stop or remove another one.",
-                             id.value)});
+    return done(
+        {kafka::ErrorCode::kRequestTimedOut,
+         fmt::format(
+             "Broker {} is removed, but its vote on the metadata still counts: another "
+             "broker has to take it, or all voters have to be up to date. Start the brokers that are down "
+             "before you stop or remove another one.",
+             id.value)});
   shard.deadlines().after(kLookAgainUs, [&shard, id, deadline_us, done = std::move(done)]() mutable {
     when_it_has_no_vote(shard, id, deadline_us, std::move(done));
   });

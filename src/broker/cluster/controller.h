@@ -33,6 +33,7 @@ class Controller final : public multiraft::StateMachine {
 
   explicit Controller(ClusterNode& broker);
   ~Controller() override;
+  std::string log_name() const override { return "The cluster's metadata (log 0)"; }
 
   // Before the executors run: the member of the group, made by Shard::create_replica.
   void set_replica(multiraft::Replica* replica) { replica_ = replica; }

@@ -165,16 +165,17 @@ void FolderAge::compare(NodeId by, std::uint64_t remembered) {
   if (remembered <= (is_told ? state_.own : found_)) return;
   const BrokerOptions& options = broker_.options();
   if (!options.accept_old_copy)
-    fatal(Reason::kDataMismatch,
-          fmt::format(
-              "{} is an old copy of this broker's data folder: broker {} remembers a newer state of it, or "
-              "another folder in its place. What was acknowledged since could be lost with it. Start this "
-              "broker with an empty folder, which the others fill. If it has partitions that nobody else "
-              "has, or if all brokers were put back to copies, start it (or all of them) with "
-              "--accept-old-copy true.",
-              options.data_dir, by.value));
+    fatal(
+        Reason::kDataMismatch,
+        fmt::format(
+            "{} is an old copy of this broker's data folder: broker {} remembers a newer state of it, or "
+            "another folder in its place. Messages acknowledged since the copy could be lost. Start this "
+            "broker with an empty folder, which the others fill. If it has partitions that "
+            "no other broker has, or if all brokers were put back to copies, start it (or all of them) with "
+            "--accept-old-copy true.",
+            options.data_dir, by.value));
   log(LogLevel::kWarning,
-      "{} is an old copy, and is used all the same: what was acknowledged since may be lost.",
+      "{} is an old copy, and is used all the same: messages acknowledged since the copy may be lost.",
       options.data_dir);
   found_ = state_.own = std::max(state_.own, remembered) + 1;
   is_written_ = false;

@@ -145,8 +145,8 @@ Result<Identity, IdentityProblem> claim_folder(env::Disk& disk, const std::strin
   if (!*known || ((*known)->node_id == kNoNode && (*known)->shards == wanted.shards)) {
     if (*known)
       log(LogLevel::kError,
-          "{} is damaged or missing. Going on as node {} with another incarnation; what this node has "
-          "forgotten is replaced by its peers.",
+          "{} is damaged or missing. Going on as node {} with another incarnation; the "
+          "other brokers replace any data that this one has lost.",
           path_of(dir), wanted.node_id.value);
     if (wanted.seeds != kJoined) wanted.seeds = 0;
     wanted.incarnation = Uuid::random(prng);

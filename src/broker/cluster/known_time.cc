@@ -38,7 +38,7 @@ void write_known_time(env::Disk& disk, const std::string& dir, std::int64_t know
   auto written = [dir, done = std::move(done)](const env::DiskResult<void>& result) mutable {
     if (!result)
       log(LogLevel::kWarning,
-          "Cannot write {}/{}: {}. After the next start, what has expired may stay some minutes longer.", dir,
+          "Cannot write {}/{}: {}. After the next start, expired records may stay some minutes longer.", dir,
           kClockName, env::to_string(result.error()));
     done();
   };

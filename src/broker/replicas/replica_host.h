@@ -29,6 +29,9 @@ class ReplicaHost : public multiraft::StateMachine {
   const TopicPartition& name() const { return name_; }
   multiraft::Replica* replica() { return replica_; }
   void set_replica(multiraft::Replica* replica) { replica_ = replica; }
+  std::string log_name() const override {
+    return fmt::format("Partition {}-{} (log {})", name_.topic, name_.partition, id_.value);
+  }
   bool leads() const { return replica_ != nullptr && replica_->is_leader(); }
 
   virtual void set_settings(const metadata::TopicSettings& settings) = 0;

@@ -24,6 +24,7 @@ inline constexpr LogId kLog{5};
 // Remembers the payloads of all entries applied, or their number and checksum beyond a snapshot.
 class Recorder : public StateMachine {
  public:
+  std::string log_name() const override { return "recorder"; }
   void apply(std::span<const Entry> entries) override {
     for (const Entry& entry : entries) {
       EXPECT_EQ(entry.header.index, applied + 1) << "gap or repetition in what is applied";
