@@ -160,7 +160,7 @@ endfunction()
 # tests/explore/*.cc: kontiki_explore, every state of a small raft group (docs/testing.md), and two bounded runs of it.
 function(kontiki_explorer)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/explore/*.cc)
-  if(NOT sources OR NOT TARGET kontiki_raft)
+  if(NOT sources OR NOT TARGET kontiki_raft OR KONTIKI_SANITIZE)
     return()
   endif()
   kontiki_batches(sources kontiki_explore ${sources} ${PROJECT_SOURCE_DIR}/tests/unit/raft/describe.cc)

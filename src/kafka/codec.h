@@ -40,8 +40,4 @@ std::vector<Slice> encode_request(std::int32_t correlation_id, const std::option
 template <class M>
 Slice encode_body(const M& message, std::int16_t version);
 
-// One line for logs and tests, of bounded length.
-template <class M>
-std::string to_text(const M& message, std::int16_t version);
-
 }  // namespace kontiki::kafka

@@ -6,7 +6,6 @@
 #include "kafka/codec.h"
 #include "kafka/decoder.h"
 #include "kafka/encoder.h"
-#include "kafka/printer.h"
 
 #include <optional>
 #include <utility>
@@ -73,19 +72,11 @@ Slice encode_body(const M& message, std::int16_t version) {
   return join(writer.take());
 }
 
-template <class M>
-std::string to_text(const M& message, std::int16_t version) {
-  Printer printer(detail::require_version<M>(version));
-  printer.show_struct(message);
-  return printer.take();
-}
-
 }  // namespace kontiki::kafka
 
 #define KONTIKI_KAFKA_DEFINE_MESSAGE(M)                                  \
   template Result<M, DecodeError> decode<M>(const Slice&, std::int16_t); \
-  template Slice encode_body<M>(const M&, std::int16_t);                 \
-  template std::string to_text<M>(const M&, std::int16_t);
+  template Slice encode_body<M>(const M&, std::int16_t);
 
 #define KONTIKI_KAFKA_DEFINE_CODEC(name)                                                                     \
   namespace kontiki::kafka {                                                                                 \

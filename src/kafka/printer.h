@@ -5,6 +5,7 @@
 
 #include "base/slice.h"
 #include "base/uuid.h"
+#include "kafka/api.h"
 #include "kafka/error.h"
 #include "kafka/field.h"
 #include "kafka/pieces.h"
@@ -86,5 +87,13 @@ class Printer {
   std::string text_;
   bool first_ = true;  // no field of the struct shown yet
 };
+
+// One line for logs and tests, of bounded length.
+template <class M>
+std::string to_text(const M& message, std::int16_t version) {
+  Printer printer({version, version >= MessageOf<M>::kFlexibleSince});
+  printer.show_struct(message);
+  return printer.take();
+}
 
 }  // namespace kontiki::kafka
