@@ -19,7 +19,7 @@ EDITED_ALONE ?= ON
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
-  'cmake --preset $(1) --log-level=WARNING -DKONTIKI_EDITED_ALONE=$(EDITED_ALONE) >/dev/null \
+  'cmake --preset $(1) --log-level=WARNING -DKONTIKI_EDITED_ALONE=$(EDITED_ALONE) $(if $(BATCH),-DKONTIKI_BATCH=$(BATCH),-UKONTIKI_BATCH) >/dev/null \
   && cmake --build --preset $(1) -j $(JOBS) $(if $(2),--target $(2))'
 
 help:

@@ -100,7 +100,7 @@ def page(served, results):
     lines = ["# What of Kafka is there", "",
              "<!-- Written by `make kafka-support`; do not edit. -->", "",
              "The first table is what a running broker answers to ApiVersions. The others are results of real clients against a",
-             f"cluster of three brokers (`make clients`, last run on {results['date']}). *yes*: the scenario in `tests/clients` passes.",
+             "cluster of three brokers (`make clients`). *yes*: the scenario in `tests/clients` passes.",
              "–: the client cannot do that by itself; the number says why.", "",
              "## APIs and the versions served", "", row(["key", "API", "versions"]), row(["---"] * 3)]
     lines += [row([str(key), names.get(key, "?"), span(low, high)]) for key, low, high in sorted(served)]
