@@ -120,7 +120,7 @@ Outcome<std::unique_ptr<Client>> connect(const TopicOptions& options) {
 
 // Until every partition of a new topic has a leader, or the time to wait for that is over.
 Outcome<TopicInfo> wait_for_leaders(Client& client, const std::string& name) {
-  constexpr std::chrono::milliseconds kPause{50};
+  constexpr std::chrono::milliseconds kTopicPause{50};
   const auto deadline = std::chrono::steady_clock::now() + kReachTimeout;
   while (true) {
     auto topic = client.topic(name);
@@ -129,7 +129,7 @@ Outcome<TopicInfo> wait_for_leaders(Client& client, const std::string& name) {
       for (const PartitionInfo& partition : topic->partitions) is_led = is_led && partition.leader >= 0;
     }
     if (is_led || std::chrono::steady_clock::now() >= deadline) return topic;
-    std::this_thread::sleep_for(kPause);
+    std::this_thread::sleep_for(kTopicPause);
   }
 }
 

@@ -42,6 +42,7 @@
 #include "kafka/messages/sync_group.h"
 #include "kafka/messages/txn_offset_commit.h"
 #include "kafka/messages/unregister_broker.h"
+#include "kafka/messages/write_txn_markers.h"
 #include "kafka/printer.h"
 #include "login.h"
 #include "world.h"

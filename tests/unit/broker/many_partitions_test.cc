@@ -15,7 +15,8 @@ World::Options few_at_once() {
 
 std::size_t groups_of(World& world, std::size_t i) {
   std::size_t count = 0;
-  for (std::size_t shard = 0; shard < 2; ++shard) count += world.broker(i).node().shard(shard).group_count();
+  for (std::size_t shard = 0; shard < 2; ++shard)
+    count += world.broker(i).node().shard(shard).replica_count();
   return count;
 }
 
