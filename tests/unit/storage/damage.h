@@ -19,6 +19,7 @@ class DamageTest : public testing::Test {
   DamageTest() {
     world.options.wal_file_bytes = 1500;
     world.options.wal_bytes_max = 4500;
+    world.options.entry_memory_bytes = 0;  // the sizes here are those of files
     world.options.segment_bytes = 2000;
     world.options.index_interval_bytes = 300;
   }

@@ -19,6 +19,7 @@ class KeptTest : public testing::Test {
   KeptTest() {
     world.options.wal_file_bytes = 64u << 10;
     world.options.wal_bytes_max = 128u << 10;
+    world.options.entry_memory_bytes = 0;  // the sizes here are those of files
     world.options.segment_bytes = 32u << 10;
     world.options.index_interval_bytes = 4096;
     world.options.kept_payload_bytes_min = 2048;
