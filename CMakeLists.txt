@@ -32,6 +32,12 @@ kontiki_module(client LIBS cli11 rdkafka json openssl)
 kontiki_module(server LIBS spdlog cli11 yaml json)
 kontiki_module(main LIBS cli11 EXECUTABLE kontiki)
 kontiki_commit(kontiki)
+if(KONTIKI_SANITIZE AND NOT KONTIKI_FUZZ)
+  # No simulation runs these, so optimising them would take longer than their tests.
+  foreach(module http posix cli client server)
+    target_compile_options(kontiki_${module} PRIVATE -O0)
+  endforeach()
+endif()
 
 # Clients of a cluster that show or test it; see kontiki_program.
 kontiki_program(kontiki_demo tools/demo)

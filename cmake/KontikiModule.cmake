@@ -111,7 +111,12 @@ function(kontiki_test name)
   add_executable(test_${name} ${sources})
   kontiki_link(test_${name} PRIVATE kontiki_flags kontiki_support ${arg_DEPS} kontiki_${name} GTest::gmock_main)
   target_include_directories(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-  target_compile_options(test_${name} PRIVATE -O0)  # the code under test keeps the flags of the preset
+  # The code under test keeps the flags of the preset. Optimising the tests pays only for long random runs.
+  if(name MATCHES "^(raft|storage|multiraft)$")
+    target_compile_options(test_${name} PRIVATE -O1)
+  else()
+    target_compile_options(test_${name} PRIVATE -O0)
+  endif()
   add_dependencies(kontiki_tests test_${name})
   add_test(NAME unit_${name} COMMAND test_${name} --gtest_brief=1)
   set_tests_properties(unit_${name} PROPERTIES LABELS unit TIMEOUT 600)  # a minute, but beside other work

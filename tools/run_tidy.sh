@@ -7,9 +7,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-preset=tsan # compiled by clang, so that clang-tidy understands every flag; configured only, not built
+# A build directory of clang, configured and never built. Each module is one batch, so names that clash show here.
+folder=build/tidy
 mkdir -p build
-flock "build/$preset.lock" cmake --preset "$preset" --log-level=WARNING -DKONTIKI_EDITED_ALONE=ON >/dev/null
+flock "$folder.lock" cmake --preset debug -B "$folder" --log-level=WARNING -DKONTIKI_BATCH=1000 >/dev/null
 
 unlisted() {
     grep -vxFf tools/lint_exempt.txt || true
@@ -19,7 +20,7 @@ case "${1:-all}" in
     all)
         # src/ as it is compiled, several files at a time: their headers are read once.
         mapfile -t files < <(
-            sed -n "s|^ *\"file\": \"$PWD/\(.*\)\",\?$|\1|p" "build/$preset/compile_commands.json" |
+            sed -n "s|^ *\"file\": \"$PWD/\(.*\)\",\?$|\1|p" "$folder/compile_commands.json" |
                 grep -E '^(build/[^/]*/batches/[^/]*/)?src/'
             git ls-files --cached --others --exclude-standard -- '*.cc' ':!src' | unlisted)
         ;;
@@ -39,7 +40,7 @@ fi
 code=0
 printf '%s\0' "${files[@]}" |
     timeout "${MINUTES:-20}m" xargs -0 -n 1 -P "${JOBS:-$(nproc)}" \
-        clang-tidy-19 -p "build/$preset" --quiet 2> >(grep -v 'warnings\? generated' >&2) || code=$?
+        clang-tidy-19 -p "$folder" --quiet 2> >(grep -v 'warnings\? generated' >&2) || code=$?
 if [[ $code -eq 124 ]]; then
     echo "clang-tidy: not done after ${MINUTES:-20} minutes; look for the slow file, or raise MINUTES" >&2
 elif [[ $code -ne 0 ]]; then
