@@ -2,8 +2,8 @@
 // headers, to see what a broker can hand out where librdkafka, which makes an object of each message, would
 // be the limit. A "message" of theirs is what one answer has of one partition. Everything else is the driver
 // "kafka".
-#include "client/client.h"
-#include "client/offsets.h"
+#include "client/connection/client.h"
+#include "client/requests/offsets.h"
 #include "driver.h"
 #include "env/network.h"
 #include "kafka/codec.h"

@@ -1,7 +1,7 @@
 // The driver for everything that speaks the Kafka protocol, through librdkafka, the client that users have.
-#include "client/admin.h"
-#include "client/client.h"
-#include "client/offsets.h"
+#include "client/connection/client.h"
+#include "client/requests/admin.h"
+#include "client/requests/offsets.h"
 #include "driver.h"
 #include "readable.h"
 

@@ -2,7 +2,7 @@
 // bench/run.py calls it, and a person can.
 #include "bare_kafka.h"
 #include "cli/command.h"
-#include "client/client_config.h"
+#include "client/connection/client_config.h"
 #include "clock.h"
 #include "driver.h"
 #include "limits.h"

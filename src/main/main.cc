@@ -1,6 +1,6 @@
 // The `kontiki` binary: parses the command line and runs the one command that it names.
 #include "cli/version.h"
-#include "client/client_commands.h"
+#include "client/commands/client_commands.h"
 #include "main/commit.h"
 #include "server/server_commands.h"
 

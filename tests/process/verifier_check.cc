@@ -1,4 +1,4 @@
-#include "client/client.h"
+#include "client/connection/client.h"
 #include "verifier.h"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 #include "cli/command.h"
-#include "client/client.h"
+#include "client/connection/client.h"
 #include "verifier.h"
 
 #include <fmt/format.h>

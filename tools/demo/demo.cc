@@ -5,8 +5,8 @@
 //   altered
 #include "brokers.h"
 #include "cli/command.h"
-#include "client/admin.h"
-#include "client/cluster_command.h"
+#include "client/commands/cluster_command.h"
+#include "client/requests/admin.h"
 #include "packages.h"
 #include "receiving.h"
 #include "sending.h"

@@ -2,7 +2,7 @@
 // thread.
 #pragma once
 
-#include "client/client.h"
+#include "client/connection/client.h"
 #include "packages.h"
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 // poll().
 #pragma once
 
-#include "client/client.h"
+#include "client/connection/client.h"
 #include "packages.h"
 #include "pauses.h"
 

@@ -1,6 +1,6 @@
 // Administration, with librdkafka's C interface.
 #include "adapter.h"
-#include "client/rdkafka.h"
+#include "client/connection/rdkafka.h"
 
 #include <array>
 

@@ -1,6 +1,6 @@
 // Usage: kontiki_client_librdkafka <brokers>
 #include "adapter.h"
-#include "client/client_config.h"
+#include "client/connection/client_config.h"
 
 #include <cstdlib>
 #include <iostream>

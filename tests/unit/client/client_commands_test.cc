@@ -1,8 +1,8 @@
 // The client commands against librdkafka's own mock brokers: what they write, and how they fail.
-#include "client/cluster_command.h"
-#include "client/consume_command.h"
-#include "client/produce_command.h"
-#include "client/topic_command.h"
+#include "client/commands/cluster_command.h"
+#include "client/commands/consume_command.h"
+#include "client/commands/produce_command.h"
+#include "client/commands/topic_command.h"
 #include "unit/client/mock_cluster.h"
 
 #include <boost/json/parse.hpp>

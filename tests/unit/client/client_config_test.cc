@@ -1,8 +1,8 @@
 // Which cluster a command reaches, and what its file of settings says.
-#include "client/client_config.h"
+#include "client/connection/client_config.h"
 
-#include "client/client_commands.h"
-#include "client/topic_command.h"
+#include "client/commands/client_commands.h"
+#include "client/commands/topic_command.h"
 #include "unit/client/mock_cluster.h"
 
 #include <CLI/CLI.hpp>

@@ -1,8 +1,8 @@
 // What the group commands make of what they are told and what they ask: times, partitions, new offsets, lag.
-#include "client/group_command.h"
+#include "client/commands/group_command.h"
 
-#include "client/consume_group.h"
-#include "client/reset_offsets.h"
+#include "client/commands/consume_group.h"
+#include "client/commands/reset_offsets.h"
 #include "unit/client/mock_cluster.h"
 
 #include <gmock/gmock.h>

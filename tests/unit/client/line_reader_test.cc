@@ -1,5 +1,5 @@
 // Lines are the same text from every system, unless all bytes are wanted.
-#include "client/line_reader.h"
+#include "client/terminal/line_reader.h"
 
 #include "unit/client/mock_cluster.h"
 

@@ -2,8 +2,8 @@
 // client commands against. Owned by one test.
 #pragma once
 
-#include "client/rdkafka.h"
-#include "client/shared.h"
+#include "client/connection/rdkafka.h"
+#include "client/terminal/shared.h"
 
 #include <gtest/gtest.h>
 #include <librdkafka/rdkafka_mock.h>

@@ -1,7 +1,7 @@
 // How consumed messages are written.
-#include "client/record_format.h"
+#include "client/records/record_format.h"
 
-#include "client/line_reader.h"
+#include "client/terminal/line_reader.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

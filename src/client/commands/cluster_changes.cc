@@ -1,0 +1,267 @@
+#include "client/commands/cluster_changes.h"
+
+#include "base/limits.h"
+#include "cli/whole_number.h"
+#include "client/commands/client_commands.h"
+#include "client/commands/reassignments.h"
+#include "client/connection/ask.h"
+#include "client/terminal/table.h"
+#include "kafka/messages/alter_partition_reassignments.h"
+#include "kafka/messages/metadata.h"
+#include "kafka/messages/unregister_broker.h"
+#include "metadata/spread.h"
+
+#include <CLI/CLI.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+
+namespace kontiki::client {
+namespace {
+
+namespace json = boost::json;
+
+constexpr int kClusterChangeSeconds = 35;        // longer than a broker tries to get a majority to agree
+constexpr std::size_t kPartitionsAtOnce = 1000;  // in one request
+
+// ---- spread ---------------------------------------------------------------------------------------------
+
+struct SpreadOptions {
+  std::string brokers;
+  bool json = false;
+  std::vector<std::int32_t> without;
+  std::size_t replicas = 0;  // that each partition should have, at least
+  bool dry_run = false;
+};
+
+struct Move {
+  std::string topic;
+  std::int32_t partition = 0;
+  metadata::Replicas before;
+  metadata::Replicas after;
+};
+
+std::vector<std::int32_t> numbers(const metadata::Replicas& replicas) {
+  std::vector<std::int32_t> ids;
+  for (const NodeId node : replicas) ids.push_back(node.value);
+  return ids;
+}
+
+// By topic, each partition with the replicas that it has, or will have when what is under way has come true.
+std::vector<std::vector<Move>> partitions_of(const kafka::MetadataResponse& cluster,
+                                             const std::vector<Reassigned>& under_way) {
+  std::map<std::pair<std::string, std::int32_t>, std::vector<std::int32_t>> leaving;
+  for (const Reassigned& one : under_way) leaving[{one.topic, one.partition}] = one.removing;
+  std::vector<std::vector<Move>> all;
+  for (const auto& topic : cluster.topics) {
+    auto& moves = all.emplace_back();
+    for (const auto& partition : topic.partitions) {
+      Move& move = moves.emplace_back(Move{topic.name.value_or(""), partition.partition_index, {}, {}});
+      const auto& gone = leaving[{move.topic, move.partition}];
+      for (const std::int32_t id : partition.replica_nodes)
+        if (std::ranges::count(gone, id) == 0) move.before.emplace_back(id);
+    }
+  }
+  return all;
+}
+
+// What the partitions' replicas should be, of those that are to change.
+Outcome<std::vector<Move>> plan(const kafka::MetadataResponse& cluster,
+                                const std::vector<Reassigned>& under_way,
+                                const std::vector<std::int32_t>& without, std::size_t replicas_min) {
+  std::vector<metadata::Shelf> nodes;
+  std::set<NodeId> known;
+  for (const std::int32_t id : without) known.emplace(id);
+  for (const auto& broker : cluster.brokers)
+    if (known.emplace(broker.node_id).second)
+      nodes.push_back({NodeId(broker.node_id), broker.rack.value_or("")});
+
+  auto topics = partitions_of(cluster, under_way);
+  std::vector<metadata::TopicReplicas> replicas;
+  std::set<NodeId> used;
+  for (const auto& moves : topics) {
+    auto& partitions = replicas.emplace_back();
+    for (const Move& move : moves) {
+      partitions.push_back(move.before);
+      // A replica on no node is one to be placed.
+      while (partitions.back().size() < replicas_min) partitions.back().push_back(kNoNode);
+    }
+    for (const Move& move : moves) used.insert(move.before.begin(), move.before.end());
+  }
+  for (const NodeId node : used)
+    if (!known.contains(node))
+      return unexpected(
+          Failure{ExitCode::kRefused,
+                  fmt::format("broker {} is down: start it, or say --without {} to replace what it has",
+                              node.value, node.value)});
+  for (const std::int32_t id : without)
+    if (!used.contains(NodeId(id)) &&
+        std::ranges::count(cluster.brokers, id, &kafka::MetadataResponse::Broker::node_id) == 0)
+      return unexpected(Failure{ExitCode::kNotFound,
+                                fmt::format("broker {} has no replicas, and none with this id answers", id)});
+  if (replicas_min > nodes.size())
+    return unexpected(
+        Failure{ExitCode::kRefused, fmt::format("{} replicas need as many brokers that run, and there are {}",
+                                                replicas_min, nodes.size())});
+  auto after = metadata::spread(nodes, replicas);
+  if (!after)
+    return unexpected(Failure{ExitCode::kRefused,
+                              fmt::format("there are partitions with more replicas than the {} that are left",
+                                          count_of(nodes.size(), "broker"))});
+  std::vector<Move> changes;
+  for (std::size_t topic = 0; topic < topics.size(); ++topic)
+    for (std::size_t i = 0; i < topics[topic].size(); ++i) {
+      Move& move = topics[topic][i];
+      move.after = std::move((*after)[topic][i]);
+      if (move.before != move.after) changes.push_back(std::move(move));
+    }
+  return changes;
+}
+
+std::size_t replicas_moved(const std::vector<Move>& moves) {
+  std::size_t count = 0;
+  for (const Move& move : moves)
+    count += static_cast<std::size_t>(
+        std::ranges::count_if(move.after, [&](NodeId node) { return !metadata::has(move.before, node); }));
+  return count;
+}
+
+Outcome<void> carry_out(Client& client, std::span<const Move> moves) {
+  while (!moves.empty()) {
+    const auto some = moves.first(std::min(moves.size(), kPartitionsAtOnce));
+    moves = moves.subspan(some.size());
+    kafka::AlterPartitionReassignmentsRequest request;
+    request.timeout_ms = (kClusterChangeSeconds - 5) * 1000;
+    for (const Move& move : some) {
+      if (request.topics.empty() || request.topics.back().name != move.topic)
+        request.topics.push_back({move.topic, {}});
+      request.topics.back().partitions.push_back({move.partition, numbers(move.after)});
+    }
+    const auto answer = ask(client, request, 0, kClusterChangeSeconds);
+    if (!answer)
+      return unexpected(unanswered(client, "no broker answered; `kontiki cluster` shows what was taken"));
+    for (const auto& topic : answer->responses)
+      for (const auto& partition : topic.partitions)
+        if (partition.error_code != kafka::ErrorCode::kNone)
+          return unexpected(Failure{
+              ExitCode::kRefused,
+              fmt::format("partition {} of topic {} cannot move: {} ({}); say it again for what is left",
+                          partition.partition_index, topic.name,
+                          partition.error_message.value_or("the cluster does not say why"),
+                          kafka::to_string(partition.error_code))});
+  }
+  return {};
+}
+
+void print_moves(Io& io, const SpreadOptions& options, const std::vector<Move>& moves) {
+  if (options.json) {
+    json::array all;
+    for (const Move& move : moves) {
+      const auto before = numbers(move.before), after = numbers(move.after);
+      all.push_back({{"topic", move.topic},
+                     {"partition", move.partition},
+                     {"before", json::array(before.begin(), before.end())},
+                     {"after", json::array(after.begin(), after.end())}});
+    }
+    fmt::print(io.out, "{}\n", json::serialize(json::value(std::move(all))));
+    return;
+  }
+  if (moves.empty()) {
+    fmt::print(io.out, "everything is where it should be\n");
+    return;
+  }
+  if (options.dry_run) {
+    Table table({"topic", "partition", "before", "after"});
+    for (const Move& move : moves)
+      table.add({move.topic, std::to_string(move.partition), join(numbers(move.before)),
+                 join(numbers(move.after))});
+    table.print(io.out);
+    fmt::print(io.out, "would move {}\n", count_of(replicas_moved(moves), "replica"));
+  } else {
+    fmt::print(io.out, "{} on the way, and {} changed; `kontiki cluster` shows them until they are there\n",
+               count_of(replicas_moved(moves), "replica"), count_of(moves.size(), "partition"));
+  }
+}
+
+int run_spread(Io& io, const SpreadOptions& options) {
+  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
+  if (!client) return fail(io, client.error());
+  kafka::MetadataRequest all;
+  all.topics.reset();
+  const auto cluster = ask(**client, all, 12, kClusterChangeSeconds);
+  const auto under_way = list_reassignments(**client);
+  if (!cluster || !under_way)
+    return fail(io, unanswered(**client, "no broker says which partitions there are"));
+  const auto moves = plan(*cluster, *under_way, options.without, options.replicas);
+  if (!moves) return fail(io, moves.error());
+  if (!options.dry_run)
+    if (const auto done = carry_out(**client, *moves); !done) return fail(io, done.error());
+  print_moves(io, options, *moves);
+  return 0;
+}
+
+// ---- remove ---------------------------------------------------------------------------------------------
+
+struct RemoveOptions {
+  std::string brokers;
+  std::int32_t id = 0;
+};
+
+int run_remove(Io& io, const RemoveOptions& options) {
+  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
+  if (!client) return fail(io, client.error());
+  const auto answer = ask(**client, kafka::UnregisterBrokerRequest{options.id}, 0, kClusterChangeSeconds);
+  if (!answer)
+    return fail(io, unanswered(**client, "no broker answered; say it again to see whether it was done"));
+  if (answer->error_code != kafka::ErrorCode::kNone)
+    return fail(io, {answer->error_code == kafka::ErrorCode::kBrokerIdNotRegistered ? ExitCode::kNotFound
+                                                                                    : ExitCode::kRefused,
+                     fmt::format("cannot remove broker {}: {} ({})", options.id,
+                                 answer->error_message.value_or("the cluster does not say why"),
+                                 kafka::to_string(answer->error_code))});
+  fmt::print(io.out, "broker {} is none of the cluster any more\n", options.id);
+  return 0;
+}
+
+}  // namespace
+
+void add_cluster_changes(CLI::App& cluster, Command& selected) {
+  CLI::App* spreading = cluster.add_subcommand(
+      "spread",
+      "Spread what there is evenly over all brokers, while it is used: after one has come, or before one "
+      "goes");
+  auto spread_options = std::make_shared<SpreadOptions>();
+  cli::whole_number(
+      spreading->add_option("--without", spread_options->without,
+                            "brokers that shall have nothing: they are to go, or are gone for good"),
+      0)
+      ->delimiter(',')
+      ->type_name("ID,ID,...");
+  cli::whole_number(spreading->add_option("--replicas", spread_options->replicas,
+                                          "give partitions that have fewer replicas so many"),
+                    1, limits::kReplicasMax);
+  spreading->add_flag("--dry-run", spread_options->dry_run, "only say what would move");
+  add_brokers_option(*spreading, spread_options->brokers);
+  add_json_option(*spreading, spread_options->json);
+  spreading->footer(client_exit_codes_help());
+  spreading->callback([spread_options, &selected] {
+    selected = [spread_options](Io& io) { return run_spread(io, *spread_options); };
+  });
+
+  CLI::App* removing = cluster.add_subcommand(
+      "remove", "Forget a broker that is gone for good and has no replicas any more; none of the seeds");
+  auto remove_options = std::make_shared<RemoveOptions>();
+  cli::whole_number(removing->add_option("ID", remove_options->id, "its --node-id"), 0)->required();
+  add_brokers_option(*removing, remove_options->brokers);
+  removing->footer(client_exit_codes_help());
+  removing->callback([remove_options, &selected] {
+    selected = [remove_options](Io& io) { return run_remove(io, *remove_options); };
+  });
+}
+
+}  // namespace kontiki::client

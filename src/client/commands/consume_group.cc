@@ -1,0 +1,206 @@
+#include "client/commands/consume_group.h"
+
+#include "client/connection/client.h"
+#include "client/connection/silence.h"
+#include "client/records/ends.h"
+#include "client/records/message_writer.h"
+#include "client/terminal/progress.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace kontiki::client {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr int kGroupPollMs = 100;
+constexpr std::chrono::seconds kFlushEach(1);  // while there is always more
+
+Client::Settings settings_of(const ConsumeOptions& options) {
+  const bool from_end = options.from.kind == StartAt::Kind::kEnd;
+  return {{"group.id", options.group},
+          {"auto.offset.reset", from_end ? "latest" : "earliest"},
+          {"enable.partition.eof", "true"},
+          {"enable.auto.commit", "true"},
+          {"auto.commit.interval.ms", "1000"},
+          {"enable.auto.offset.store", "false"},  // only what was written counts as read
+          {"fetch.wait.max.ms", "100"}};
+}
+
+// The membership of one group, for one topic.
+class Member {
+ public:
+  Member(Io& io, Client& client, const ConsumeOptions& options)
+      : io_(io),
+        client_(client),
+        options_(options),
+        writer_(io, options.topic, options.format, options.json) {
+    rd_kafka_poll_set_consumer(client.handle());
+  }
+  ~Member() { rd_kafka_consumer_close(client_.handle()); }  // leaves the group
+  Member(const Member&) = delete;
+  Member& operator=(const Member&) = delete;
+
+  Outcome<void> join(const TopicInfo& topic) {
+    if (options_.exit_at_end) {
+      std::vector<std::int32_t> partitions;
+      for (const PartitionInfo& partition : topic.partitions) partitions.push_back(partition.id);
+      ends_.emplace(client_, options_.topic, partitions);
+    }
+    const PartitionList topics(rd_kafka_topic_partition_list_new(1));
+    rd_kafka_topic_partition_list_add(topics.get(), options_.topic.c_str(), RD_KAFKA_PARTITION_UA);
+    const auto error = rd_kafka_subscribe(client_.handle(), topics.get());
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
+    return unexpected(client_.failure(error, fmt::format("join group '{}'", options_.group)));
+  }
+
+  // Until the count, the end, Ctrl-C or an error. A signal also ends a write that waits for whoever reads the
+  // messages: what had gone out before counts as read.
+  Outcome<void> run() {
+    auto done = read();
+    if (!done && !interrupted()) return done;
+    if (!done) writer_.drop();
+    return commit();
+  }
+
+ private:
+  Outcome<void> read() {
+    Progress progress(io_.err, "consumed");
+    Silence silence(client_, io_.err);
+    while (!interrupted() && !is_complete()) {
+      const Message message(
+          rd_kafka_consumer_poll(client_.handle(), writer_.is_flushed() ? kGroupPollMs : 0));
+      if (!message) {
+        if (auto flushed = flush(); !flushed) return flushed;
+        if (writer_.messages() == 0) progress.say("nothing yet");
+        silence.lasts();
+        continue;
+      }
+      if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+        silence.ended();
+      if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        if (auto written = write(*message); !written) return written;
+        progress.show(writer_.messages());
+        if (Clock::now() - flushed_at_ < kFlushEach) continue;
+        if (auto flushed = flush(); !flushed) return flushed;
+      } else if (auto noted = note(*message); !noted) {
+        return noted;
+      }
+    }
+    return flush();
+  }
+
+  bool is_complete() {
+    if (options_.count > 0 && writer_.messages() >= options_.count) return true;
+    // The assignment may be long: it is looked at when a partition has come to its end, and when nothing comes.
+    const std::size_t reached = ends_ ? ends_->reached().size() : 0;
+    if (reached == 0 || (reached == judged_ && !writer_.is_flushed())) return false;
+    judged_ = reached;
+    const auto partitions = assigned();  // what was read before may be somebody else's by now
+    return !partitions.empty() && std::ranges::includes(ends_->reached(), partitions);
+  }
+
+  std::set<std::int32_t> assigned() const {
+    rd_kafka_topic_partition_list_t* list = nullptr;
+    std::set<std::int32_t> partitions;
+    if (rd_kafka_assignment(client_.handle(), &list) != RD_KAFKA_RESP_ERR_NO_ERROR) return partitions;
+    const PartitionList owned(list);
+    for (int i = 0; i < list->cnt; ++i) partitions.insert(list->elems[i].partition);
+    return partitions;
+  }
+
+  Outcome<void> write(const rd_kafka_message_t& message) {
+    if (ends_) ends_->read(message.partition, message.offset);
+    next_[message.partition] = message.offset + 1;
+    return writer_.write(message);
+  }
+
+  // What has gone out counts as read.
+  Outcome<void> flush() {
+    if (auto flushed = writer_.flush(); !flushed) return flushed;
+    flushed_at_ = Clock::now();
+    if (next_.empty()) return {};
+    const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(next_.size())));
+    for (const auto& [partition, offset] : next_)
+      rd_kafka_topic_partition_list_add(list.get(), options_.topic.c_str(), partition)->offset = offset;
+    next_.clear();
+    // A partition that went to another member is that one's to commit.
+    rd_kafka_offsets_store(client_.handle(), list.get());
+    return {};
+  }
+
+  Outcome<void> commit() {
+    const auto error = rd_kafka_commit(client_.handle(), nullptr, 0);
+    const bool is_deleted = error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;  // then nothing is read again
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR__NO_OFFSET || is_deleted) return {};
+    return unexpected(client_.failure(
+        error, fmt::format("commit what was read for group '{}', so it will be read again", options_.group)));
+  }
+
+  // An event that is not a message. Trouble with brokers passes: librdkafka goes on trying.
+  Outcome<void> note(const rd_kafka_message_t& event) {
+    switch (event.err) {
+      // Behind the last message there may be ends of transactions, and what was deleted: that is read, too.
+      case RD_KAFKA_RESP_ERR__PARTITION_EOF:
+        if (ends_) ends_->reached(event.partition);
+        next_[event.partition] = event.offset;
+        return {};
+      // Whoever reads our output took a break, and the group went on without us: the next poll joins it
+      // again.
+      case RD_KAFKA_RESP_ERR__MAX_POLL_EXCEEDED:
+        next_.clear();  // perhaps another member's by now
+        return {};
+      case RD_KAFKA_RESP_ERR__TRANSPORT:
+      case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
+      case RD_KAFKA_RESP_ERR__TIMED_OUT:
+      case RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE:
+      case RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS:
+      case RD_KAFKA_RESP_ERR_NOT_COORDINATOR:
+        return {};
+      default:
+        return unexpected(Failure{exit_code_of(event.err),
+                                  fmt::format("cannot read topic '{}' in group '{}': {}", options_.topic,
+                                              options_.group, describe(event.err))});
+    }
+  }
+
+  Io& io_;
+  Client& client_;
+  const ConsumeOptions& options_;
+  MessageWriter writer_;
+  std::map<std::int32_t, std::int64_t> next_;  // after what was written since the last flush, by partition
+  Clock::time_point flushed_at_ = Clock::now();
+  std::optional<Ends> ends_;  // if it is to stop there
+  std::size_t judged_ = 0;    // partitions at their end when is_complete() last looked
+};
+
+}  // namespace
+
+int run_consume_in_group(Io& io, const ConsumeOptions& options) {
+  using Kind = StartAt::Kind;
+  if (!options.partitions.empty())
+    return fail(io,
+                {ExitCode::kUsage, "--partition and --group exclude each other: a group shares them out"});
+  if (options.from.kind != Kind::kBeginning && options.from.kind != Kind::kEnd)
+    return fail(io, {ExitCode::kUsage,
+                     "with --group, --from must be beginning or end; `kontiki group reset-offsets` sets "
+                     "where a group goes on"});
+  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers, settings_of(options));
+  if (!client) return fail(io, client.error());
+  const auto info = (*client)->topic(options.topic);
+  if (!info) return fail(io, info.error());
+  catch_interrupts();
+  Member member(io, **client, options);
+  if (auto joined = member.join(*info); !joined) return fail(io, joined.error());
+  if (auto done = member.run(); !done) return fail(io, done.error());
+  return 0;
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,293 @@
+#include "client/connection/client.h"
+
+#include "client/connection/client_config.h"
+#include "client/connection/raw_call.h"
+#include "client/connection/reach.h"
+#include "env/network.h"
+#include "kafka/messages/describe_cluster.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <future>
+#include <mutex>
+#include <sstream>
+#include <thread>
+
+namespace kontiki::client {
+namespace {
+
+constexpr std::size_t kClientErrorTextBytes = 512;
+constexpr std::chrono::milliseconds kRetryPause{100};
+constexpr std::chrono::milliseconds kReachAttempts[] = {std::chrono::milliseconds(1000), kReachTimeout / 2,
+                                                        std::chrono::milliseconds(1500)};
+constexpr std::chrono::seconds kEndTimeout{3};
+constexpr std::size_t kAnswerBytesMax = 256u << 20;  // more than the largest message and what comes with it
+constexpr std::string_view kUsualBrokers = "localhost:9092";
+
+using SteadyClock = std::chrono::steady_clock;
+
+TopicInfo read_topic(const rd_kafka_metadata_topic_t& from) {
+  TopicInfo topic{from.topic, {}};
+  for (int i = 0; i < from.partition_cnt; ++i) {
+    const rd_kafka_metadata_partition_t& p = from.partitions[i];
+    topic.partitions.push_back(
+        {p.id, p.leader, {p.replicas, p.replicas + p.replica_cnt}, {p.isrs, p.isrs + p.isr_cnt}});
+  }
+  std::sort(topic.partitions.begin(), topic.partitions.end(),
+            [](const PartitionInfo& a, const PartitionInfo& b) { return a.id < b.id; });
+  return topic;
+}
+
+std::vector<BrokerInfo> read_brokers(const rd_kafka_metadata_t& from) {
+  std::vector<BrokerInfo> brokers;
+  for (int i = 0; i < from.broker_cnt; ++i) {
+    const env::Address address{from.brokers[i].host, static_cast<std::uint16_t>(from.brokers[i].port)};
+    brokers.push_back({from.brokers[i].id, address.text()});
+  }
+  std::sort(brokers.begin(), brokers.end(),
+            [](const BrokerInfo& a, const BrokerInfo& b) { return a.id < b.id; });
+  return brokers;
+}
+
+Failure unknown_topic(const std::string& name) {
+  return {ExitCode::kNotFound,
+          fmt::format("topic '{0}' does not exist; see `kontiki topic list`, or create it with "
+                      "`kontiki topic create {0}`",
+                      name)};
+}
+
+// Brokers that are cut off from the majority answer nothing of what librdkafka asks; this they do answer.
+// Empty if it is not that.
+std::string why_nothing_is_known(const std::string& brokers) {
+  std::istringstream addresses(brokers);
+  for (std::string text; std::getline(addresses, text, ',');) {
+    const auto address = env::parse_address(text);
+    if (!address) continue;
+    kafka::DescribeClusterRequest request;
+    request.include_fenced_brokers = true;
+    const auto answer = raw_call(*address, request, 2);
+    if (!answer) continue;
+    std::vector<std::int32_t> missing;
+    for (const auto& broker : answer->brokers)
+      if (broker.is_fenced) missing.push_back(broker.broker_id);
+    if (missing.empty() || 2 * missing.size() < answer->brokers.size()) continue;
+    return fmt::format(
+        "{} answers, but does not reach broker{} {}, and without a majority nobody knows who leads", text,
+        missing.size() == 1 ? "" : "s", fmt::join(missing, ", "));
+  }
+  return {};
+}
+
+}  // namespace
+
+constexpr std::string_view kWrongProtocol = "security.protocol";
+constexpr std::string_view kWrongLogin = "authentication error";
+
+// The latest error line of librdkafka's own threads: why a broker cannot be reached stands only there.
+struct Client::Log {
+  std::mutex mutex;
+  std::string last_error;
+
+  std::string latest() {
+    const std::lock_guard lock(mutex);
+    return last_error;
+  }
+  static void write(const rd_kafka_t* handle, int level, const char*, const char* text) {
+    constexpr int kError = 3;  // syslog's
+    auto* log = static_cast<Log*>(rd_kafka_opaque(handle));
+    std::string_view line(text);
+    // That a broker may want TLS or a login is told as news only.
+    if (log == nullptr || (level > kError && !line.contains(kWrongProtocol))) return;
+    // "[thrd:...]: name#consumer-1: host:port/bootstrap: Connect to ... failed: Connection refused (after
+    // ...)"
+    if (const auto at = line.find("/bootstrap: "); at != line.npos) line.remove_prefix(at + 12);
+    if (const auto at = line.find("]: "); at != line.npos) line.remove_prefix(at + 3);
+    if (const auto at = line.find(" (after "); at != line.npos) line = line.substr(0, at);
+    // That all brokers are down follows from the lines before, which say why.
+    if (line.find("brokers are down") != line.npos) return;
+    const std::lock_guard lock(log->mutex);
+    log->last_error = line;
+  }
+};
+
+Client::Client(std::string brokers, std::unique_ptr<Log> log)
+    : brokers_(std::move(brokers)), log_(std::move(log)) {}
+
+// librdkafka does not end where a topic was deleted that it has read. Then its threads stay until the process ends.
+Client::~Client() {
+  if (!handle_) return;
+  std::promise<void> ended;
+  std::future<void> end = ended.get_future();
+  std::thread ending(
+      [handle = std::move(handle_), log = std::move(log_), ended = std::move(ended)]() mutable {
+        handle.reset();
+        ended.set_value();
+      });
+  if (end.wait_for(kEndTimeout) == std::future_status::ready)
+    ending.join();
+  else
+    ending.detach();
+}
+
+Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std::string& named,
+                                                 const Settings& settings, DeliveryCallback delivered) {
+  std::string brokers = named.empty() ? client_config().brokers : named;
+  if (brokers.empty()) brokers = kUsualBrokers;
+  std::unique_ptr<Client> client(new Client(brokers, std::make_unique<Log>()));
+  char error[kClientErrorTextBytes];
+  Conf conf(rd_kafka_conf_new());
+  Settings all{{"client.id", "kontiki"},
+               {"reconnect.backoff.max.ms", "1000"},
+               {"receive.message.max.bytes", std::to_string(kAnswerBytesMax)}};
+  // Else a fast reader waits up to a second each time that it has emptied the queue.
+  if (type == RD_KAFKA_CONSUMER) all.emplace_back("queued.min.messages", "1000000");
+  all.insert(all.end(), client_config().settings.begin(), client_config().settings.end());
+  all.insert(all.end(), settings.begin(), settings.end());
+  for (const auto& [key, value] : all) {
+    if (rd_kafka_conf_set(conf.get(), key.c_str(), value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK) {
+      return unexpected(Failure{ExitCode::kUsage, error});
+    }
+  }
+  rd_kafka_conf_set_opaque(conf.get(), client->log_.get());
+  rd_kafka_conf_set_log_cb(conf.get(), &Log::write);
+  if (delivered != nullptr) rd_kafka_conf_set_dr_msg_cb(conf.get(), delivered);
+  client->handle_.reset(rd_kafka_new(type, conf.get(), error, sizeof error));
+  if (!client->handle_) return unexpected(Failure{ExitCode::kUsage, error});
+  static_cast<void>(conf.release());  // taken over by rd_kafka_new
+  if (rd_kafka_brokers_add(client->handle(), brokers.c_str()) == 0) {
+    return unexpected(
+        Failure{ExitCode::kUsage, fmt::format("--brokers must be HOST:PORT,..., not '{}'", brokers)});
+  }
+  if (auto reached = client->reach(); !reached) return unexpected(reached.error());
+  return client;
+}
+
+Outcome<void> Client::reach() {
+  const rd_kafka_metadata_t* found = nullptr;
+  auto error = RD_KAFKA_RESP_ERR__TRANSPORT;
+  for (const std::chrono::milliseconds patience : kReachAttempts) {
+    error = rd_kafka_metadata(handle(), 0, nullptr, &found, static_cast<int>(patience.count()));
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      known_ = read_brokers(*MetadataHandle(found));
+      return {};
+    }
+    if (error == RD_KAFKA_RESP_ERR__TRANSPORT && nobody_listens(brokers_)) break;
+  }
+  return unexpected(failure(error, "reach the cluster"));
+}
+
+Outcome<MetadataHandle> Client::metadata(bool all, rd_kafka_topic_t* only, std::string_view what) {
+  const rd_kafka_metadata_t* found = nullptr;
+  // librdkafka asks one broker, at random; a second question may reach one that does not hang.
+  constexpr int kAttemptMs = static_cast<int>(kReachTimeout.count()) / 2;
+  auto error = rd_kafka_metadata(handle(), all ? 1 : 0, only, &found, kAttemptMs);
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    error = rd_kafka_metadata(handle(), all ? 1 : 0, only, &found, kAttemptMs);
+  }
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return unexpected(failure(error, what));
+  known_ = read_brokers(*found);
+  return MetadataHandle(found);
+}
+
+Outcome<std::vector<BrokerInfo>> Client::brokers() {
+  const auto found = metadata(false, nullptr, "list the brokers");
+  if (!found) return unexpected(found.error());
+  return read_brokers(**found);
+}
+
+Outcome<ClusterInfo> Client::cluster() {
+  auto found = metadata(true, nullptr, "list the topics");
+  if (!found) return unexpected(found.error());
+  ClusterInfo info;
+  char* id = rd_kafka_clusterid(handle(), static_cast<int>(kReachTimeout.count()));
+  if (id != nullptr) {
+    info.cluster_id = id;
+    rd_kafka_mem_free(handle(), id);
+  }
+  info.controller = rd_kafka_controllerid(handle(), static_cast<int>(kReachTimeout.count()));
+  info.brokers = read_brokers(**found);
+  for (int i = 0; i < (*found)->topic_cnt; ++i) {
+    const auto& topic = (*found)->topics[i];
+    if (topic.err != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) info.topics.push_back(read_topic(topic));
+  }
+  std::sort(info.topics.begin(), info.topics.end(),
+            [](const TopicInfo& a, const TopicInfo& b) { return a.name < b.name; });
+  return info;
+}
+
+Outcome<TopicInfo> Client::topic(const std::string& name) {
+  const TopicHandle topic(rd_kafka_topic_new(handle(), name.c_str(), nullptr));
+  if (!topic) return unexpected(failure(rd_kafka_last_error(), fmt::format("use topic '{}'", name)));
+  const auto deadline = SteadyClock::now() + kReachTimeout;
+  // A topic that the question has just created is unknown, or without leaders, for a moment.
+  const bool creates = rd_kafka_type(handle()) == RD_KAFKA_PRODUCER;
+  while (true) {
+    auto found = metadata(false, topic.get(), fmt::format("look up topic '{}'", name));
+    if (!found) return unexpected(found.error());
+    if ((*found)->topic_cnt != 1) return unexpected(unknown_topic(name));
+    const rd_kafka_metadata_topic_t& answer = (*found)->topics[0];
+    if (answer.err == RD_KAFKA_RESP_ERR_NO_ERROR && answer.partition_cnt > 0) return read_topic(answer);
+    const bool is_unknown = answer.err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+    const bool may_change = answer.err == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE || (is_unknown && creates);
+    if (!may_change || SteadyClock::now() >= deadline) {
+      if (is_unknown) return unexpected(unknown_topic(name));
+      return unexpected(failure(answer.err, fmt::format("use topic '{}'", name)));
+    }
+    std::this_thread::sleep_for(kRetryPause);
+  }
+}
+
+Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what) const {
+  const ExitCode code = exit_code_of(error);
+  if (code != ExitCode::kUnreachable) return {code, fmt::format("cannot {}: {}", what, describe(error))};
+  if (const std::string why = why_nothing_is_known(brokers_); !why.empty())
+    return {code, fmt::format("cannot {}: {}", what, why)};
+  const std::string last_error = log_->latest();
+  const std::string cause = last_error.empty() ? describe(error) : last_error;
+  if (cause.contains(kWrongLogin))
+    return {ExitCode::kRefused, fmt::format("cannot {}: {} (see --client-config)", what, cause)};
+  if (cause.contains(kWrongProtocol))
+    return {code,
+            fmt::format("cannot {}: {} ends the connection at once; does it want TLS or a login? then name "
+                        "a file with the settings for it with --client-config FILE",
+                        what, brokers_)};
+  if (const std::string closed = out_of_reach(); !closed.empty())
+    return {code, fmt::format("cannot {}: {}", what, closed)};
+  return {code,
+          fmt::format("cannot {}: no answer from {} ({}); is a broker running there? name the brokers with "
+                      "--brokers HOST:PORT,...",
+                      what, brokers_, cause)};
+}
+
+std::string Client::out_of_reach() const {
+  return client::out_of_reach(known_);
+}
+
+ExitCode exit_code_of(rd_kafka_resp_err_t error) {
+  switch (error) {
+    case RD_KAFKA_RESP_ERR__TRANSPORT:
+    case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
+    case RD_KAFKA_RESP_ERR__TIMED_OUT:
+    case RD_KAFKA_RESP_ERR__RESOLVE:
+    case RD_KAFKA_RESP_ERR__WAIT_COORD:
+      return ExitCode::kUnreachable;
+    case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
+    case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
+    case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
+      return ExitCode::kNotFound;
+    default:
+      return ExitCode::kRefused;
+  }
+}
+
+std::string describe(rd_kafka_resp_err_t error) {
+  std::string_view text = rd_kafka_err2str(error);
+  for (const std::string_view prefix : {"Local: ", "Broker: "}) {
+    if (text.starts_with(prefix)) text.remove_prefix(prefix.size());
+  }
+  return fmt::format("{} ({})", text, rd_kafka_err2name(error));
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,118 @@
+#include "client/connection/client_config.h"
+
+#include "cli/text_file.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <sstream>
+#include <string_view>
+
+namespace kontiki::client {
+namespace {
+
+ClientConfig& global() {
+  static ClientConfig config;
+  return config;
+}
+
+std::string_view trimmed(std::string_view text) {
+  constexpr std::string_view kBlank = " \t";
+  const std::size_t begin = text.find_first_not_of(kBlank);
+  if (begin == text.npos) return {};
+  return text.substr(begin, text.find_last_not_of(kBlank) - begin + 1);
+}
+
+std::string lower(std::string text) {
+  std::transform(text.begin(), text.end(), text.begin(),
+                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return text;
+}
+
+using Set = Result<void, std::string>;
+
+Set set_protocol(ClientConfig& config, const std::string& value) {
+  const std::string protocol = lower(value);
+  config.is_encrypted = protocol == "ssl" || protocol == "sasl_ssl";
+  config.logs_in = protocol == "sasl_plaintext" || protocol == "sasl_ssl";
+  if (config.is_encrypted || config.logs_in || protocol == "plaintext") return {};
+  return unexpected<std::string>("must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
+}
+
+Set set_mechanism(ClientConfig& config, const std::string& value) {
+  const auto mechanism = sasl::find_mechanism(value);
+  if (!mechanism) return unexpected<std::string>("must be SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN");
+  config.mechanism = *mechanism;
+  return {};
+}
+
+bool is_false(const std::string& value) {
+  const std::string word = lower(value);
+  return word == "false" || word == "f" || word == "0";
+}
+
+// For these there are others that say the same with files, which our own connections can use.
+constexpr std::string_view kUnused[] = {"ssl.ca.pem", "ssl.certificate.pem", "ssl.key.pem",
+                                        "ssl.engine.location", "ssl.keystore.location"};
+
+constexpr std::string_view kBrokers[] = {"bootstrap.servers", "metadata.broker.list"};
+
+// Those that our own connections need, too. What librdkafka gets stays in `value`.
+Set apply(ClientConfig& config, const std::string& key, std::string& value) {
+  if (key.starts_with("ssl.") && key.ends_with(".location")) {
+    auto path = cli::path_of(value);
+    if (!path) return unexpected(path.error());
+    value = std::move(*path);
+  }
+  if (std::ranges::find(kBrokers, key) != std::end(kBrokers)) config.brokers = value;
+  if (std::ranges::find(kUnused, key) != std::end(kUnused))
+    return unexpected<std::string>(
+        "is not supported here; name PEM files with ssl.ca.location, ssl.certificate.location and "
+        "ssl.key.location");
+  if (key == "security.protocol") return set_protocol(config, value);
+  if (key == "sasl.mechanism" || key == "sasl.mechanisms") return set_mechanism(config, value);
+  if (key == "sasl.username") config.user = value;
+  if (key == "sasl.password") config.password = value;
+  if (key == "ssl.ca.location" && value != "probe") config.authorities = value;
+  if (key == "ssl.certificate.location") config.certificate = value;
+  if (key == "ssl.key.location") config.key = value;
+  if (key == "ssl.key.password") config.key_password = value;
+  if (key == "enable.ssl.certificate.verification") config.checks_certificate = !is_false(value);
+  if (key == "ssl.endpoint.identification.algorithm") config.checks_host = lower(value) != "none";
+  return {};
+}
+
+}  // namespace
+
+Result<ClientConfig, std::string> read_client_config(const std::string& path) {
+  const auto file = cli::read_text(path, "the settings of the client");
+  if (!file) return unexpected(fmt::format("{}: {}", path, file.error()));
+  std::istringstream lines(*file);
+  ClientConfig config;
+  std::string line;
+  for (int number = 1; std::getline(lines, line); ++number) {
+    const std::string_view text = trimmed(line);
+    if (text.empty() || text.starts_with('#')) continue;
+    const std::size_t equals = text.find('=');
+    if (equals == 0 || equals == text.npos)
+      return unexpected(
+          fmt::format("{}:{}: must be KEY=VALUE, such as security.protocol=SASL_SSL", path, number));
+    const std::string key(trimmed(text.substr(0, equals)));
+    std::string value(trimmed(text.substr(equals + 1)));
+    if (const auto set = apply(config, key, value); !set)
+      return unexpected(fmt::format("{}:{}: {} {}", path, number, key, set.error()));
+    if (std::ranges::find(kBrokers, key) == std::end(kBrokers))
+      config.settings.emplace_back(key, std::move(value));
+  }
+  return config;
+}
+
+const ClientConfig& client_config() {
+  return global();
+}
+void set_client_config(ClientConfig config) {
+  global() = std::move(config);
+}
+
+}  // namespace kontiki::client

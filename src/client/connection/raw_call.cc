@@ -1,0 +1,56 @@
+#include "client/connection/raw_call.h"
+
+#include "client/connection/client_config.h"
+#include "client/connection/raw_socket.h"
+#include "kafka/frame.h"
+#include "kafka/messages/sasl_authenticate.h"
+#include "kafka/messages/sasl_handshake.h"
+#include "sasl/login.h"
+
+namespace kontiki::client {
+namespace {
+
+std::optional<Slice> round_trip(RawSocket& socket, const std::vector<Slice>& request) {
+  for (const Slice& piece : request) {
+    if (!socket.send(piece.bytes())) return std::nullopt;
+  }
+  const auto size_field = socket.receive(kafka::kFrameSizeBytes);
+  if (!size_field) return std::nullopt;
+  const auto size = kafka::frame_size(size_field->bytes());
+  return size ? socket.receive(*size) : std::nullopt;
+}
+
+template <class Request>
+std::optional<typename kafka::MessageOf<Request>::Response> call(RawSocket& socket, const Request& request) {
+  constexpr std::int16_t kVersion = 1;
+  const auto frame = round_trip(socket, encode_raw(request, kVersion));
+  return frame ? decode_raw<Request>(*frame, kVersion) : std::nullopt;
+}
+
+bool log_in(RawSocket& socket, const ClientConfig& config) {
+  const auto chosen =
+      call(socket, kafka::SaslHandshakeRequest{std::string(sasl::to_string(config.mechanism))});
+  if (!chosen || chosen->error_code != kafka::ErrorCode::kNone) return false;
+  sasl::LoginClient client(config.mechanism, config.user, config.password);
+  std::optional<std::string> message = client.first();
+  while (message) {
+    const auto answer = call(socket, kafka::SaslAuthenticateRequest{Slice::copy_of(*message)});
+    if (!answer || answer->error_code != kafka::ErrorCode::kNone) return false;
+    auto next = client.next(answer->auth_bytes.text());
+    if (!next) return false;
+    message = std::move(*next);
+  }
+  return true;
+}
+
+}  // namespace
+
+std::optional<Slice> raw_exchange(const env::Address& broker, const std::vector<Slice>& request,
+                                  int seconds) {
+  const ClientConfig& config = client_config();
+  RawSocket socket(broker, seconds, config);
+  if (config.logs_in && !log_in(socket, config)) return std::nullopt;
+  return round_trip(socket, request);
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,37 @@
+// MessageWriter: writes consumed messages to standard output as the user wants them. Owned by one command.
+#pragma once
+
+#include "client/connection/rdkafka.h"
+#include "client/records/record_format.h"
+#include "client/terminal/shared.h"
+
+#include <cstdint>
+#include <string>
+
+namespace kontiki::client {
+
+class MessageWriter {
+ public:
+  // `format` has been checked.
+  MessageWriter(Io& io, std::string topic, std::string format, bool json)
+      : io_(io), topic_(std::move(topic)), format_(std::move(format)), json_(json) {}
+
+  Outcome<void> write(const rd_kafka_message_t& message);
+  // What was written is seen from here on.
+  Outcome<void> flush();
+  // Forgets what is not seen yet: nobody waits for whoever reads it any more.
+  void drop();
+  std::uint64_t messages() const { return messages_; }
+  bool is_flushed() const { return !written_any_; }
+
+ private:
+  Io& io_;
+  const std::string topic_;
+  const std::string format_;
+  const bool json_;
+  std::uint64_t messages_ = 0;
+  bool written_any_ = false;  // since the last flush
+  std::string line_;
+};
+
+}  // namespace kontiki::client

@@ -1,0 +1,189 @@
+#include "client/requests/acl_rules.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <arpa/inet.h>
+#include <array>
+#include <optional>
+
+namespace kontiki::client {
+namespace {
+
+using metadata::AclOperation;
+using metadata::AclResource;
+
+template <class Enum>
+struct Named {
+  std::string_view name;
+  Enum value;
+};
+constexpr std::array kOperations{
+    Named{"all", AclOperation::kAll},
+    Named{"read", AclOperation::kRead},
+    Named{"write", AclOperation::kWrite},
+    Named{"create", AclOperation::kCreate},
+    Named{"delete", AclOperation::kDelete},
+    Named{"alter", AclOperation::kAlter},
+    Named{"describe", AclOperation::kDescribe},
+    Named{"cluster-action", AclOperation::kClusterAction},
+    Named{"describe-configs", AclOperation::kDescribeConfigs},
+    Named{"alter-configs", AclOperation::kAlterConfigs},
+    Named{"idempotent-write", AclOperation::kIdempotentWrite},
+};
+constexpr std::array kResources{
+    Named{"topic", AclResource::kTopic},
+    Named{"group", AclResource::kGroup},
+    Named{"cluster", AclResource::kCluster},
+    Named{"transactional-id", AclResource::kTransactionalId},
+};
+
+template <class Names>
+std::string name_of(const Names& names, std::int8_t number) {
+  for (const auto& one : names)
+    if (static_cast<std::int8_t>(one.value) == number) return std::string(one.name);
+  return std::to_string(number);
+}
+
+struct Resource {
+  std::int8_t type = 0;
+  std::string name;
+  std::int8_t pattern = kAclLiteral;
+};
+
+// "orders-*" means all that begin so, "*" all.
+std::vector<Resource> resources_of(const AclOptions& options) {
+  std::vector<Resource> all;
+  const auto add = [&](AclResource type, const std::vector<std::string>& names) {
+    for (const std::string& name : names) {
+      const bool is_prefix = name.size() > 1 && name.ends_with('*');
+      all.push_back({static_cast<std::int8_t>(type), is_prefix ? name.substr(0, name.size() - 1) : name,
+                     is_prefix ? kAclPrefixed : kAclLiteral});
+    }
+  };
+  add(AclResource::kTopic, options.topics);
+  add(AclResource::kGroup, options.groups);
+  add(AclResource::kTransactionalId, options.transactional_ids);
+  if (options.cluster) add(AclResource::kCluster, {std::string(metadata::kClusterName)});
+  return all;
+}
+
+AclOperation operation_of(const std::string& name) {
+  return std::ranges::find(kOperations, name, [](const auto& one) { return one.name; })->value;
+}
+
+// What brokers ask for. A rule about anything else has no effect.
+bool applies(AclOperation operation, AclResource resource) {
+  using enum AclOperation;
+  const auto is_one_of = [&](std::initializer_list<AclOperation> all) {
+    return std::ranges::count(all, operation) > 0;
+  };
+  switch (resource) {
+    case AclResource::kTopic:
+      return !is_one_of({kClusterAction, kIdempotentWrite});
+    case AclResource::kGroup:
+      return is_one_of({kAll, kRead, kDescribe, kDelete});
+    case AclResource::kCluster:
+      return !is_one_of({kRead, kWrite, kDelete});
+    case AclResource::kTransactionalId:
+      return is_one_of({kAll, kWrite, kDescribe});
+  }
+  return false;
+}
+
+// Rules are compared with the address that a client comes from: as the brokers spell it.
+Outcome<std::string> host_of(const std::string& text) {
+  if (text == metadata::kAnyName) return text;
+  for (const int family : {AF_INET, AF_INET6}) {
+    std::array<unsigned char, sizeof(in6_addr)> address{};
+    std::array<char, INET6_ADDRSTRLEN> plain{};
+    if (::inet_pton(family, text.c_str(), address.data()) == 1)
+      return ::inet_ntop(family, address.data(), plain.data(), plain.size());
+  }
+  return unexpected(
+      Failure{ExitCode::kUsage, fmt::format("--host must be one IP address, not '{}': brokers compare it "
+                                            "with where a client comes from",
+                                            text)});
+}
+
+bool can_be_a_topic(std::string_view name) {
+  return std::ranges::all_of(name, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
+           c == '_' || c == '-';
+  });
+}
+
+Outcome<void> check(const AclOptions& options, const std::vector<Resource>& resources) {
+  const auto wrong = [](std::string message) {
+    return unexpected(Failure{ExitCode::kUsage, std::move(message)});
+  };
+  if (resources.empty()) return wrong("say to what: --topic, --group, --transactional-id or --cluster");
+  bool has_effect = false;
+  for (const Resource& resource : resources) {
+    const auto type = static_cast<AclResource>(resource.type);
+    if (type == AclResource::kTopic && resource.name != metadata::kAnyName && !can_be_a_topic(resource.name))
+      return wrong(
+          fmt::format("no topic can have the name '{}'; a * stands for any end of a name, and only there",
+                      resource.name));
+    for (const std::string& name : options.operations) has_effect |= applies(operation_of(name), type);
+  }
+  if (has_effect) return {};
+  return wrong(fmt::format("brokers never ask whether a user may {} a {}, so the rule would have no effect",
+                           fmt::join(options.operations, " or "), acl_resource_name(resources.front().type)));
+}
+
+}  // namespace
+
+std::string acl_operation_name(std::int8_t number) {
+  return name_of(kOperations, number);
+}
+
+std::string acl_resource_name(std::int8_t number) {
+  return name_of(kResources, number);
+}
+
+std::vector<std::string> acl_operation_names() {
+  std::vector<std::string> names;
+  for (const auto& [name, value] : kOperations) names.emplace_back(name);
+  return names;
+}
+
+Outcome<std::vector<kafka::CreateAclsRequest::Creation>> acl_rules(const AclOptions& options,
+                                                                   std::int8_t permission) {
+  const auto resources = resources_of(options);
+  if (const auto checked = check(options, resources); !checked) return unexpected(checked.error());
+  const auto host = host_of(options.host);
+  if (!host) return unexpected(host.error());
+  std::vector<kafka::CreateAclsRequest::Creation> rules;
+  for (const Resource& resource : resources)
+    for (const std::string& name : options.operations)
+      rules.push_back({resource.type, resource.name, resource.pattern, "User:" + options.user, *host,
+                       static_cast<std::int8_t>(operation_of(name)), permission});
+  return rules;
+}
+
+std::vector<kafka::DeleteAclsRequest::Filter> acl_filters(const AclOptions& options) {
+  auto resources = resources_of(options);
+  if (resources.empty()) resources.push_back({kAclAny, "", kAclAny});
+  std::vector<std::int8_t> operations;
+  for (const std::string& name : options.operations)
+    operations.push_back(static_cast<std::int8_t>(operation_of(name)));
+  if (operations.empty()) operations.push_back(kAclAny);
+  std::vector<kafka::DeleteAclsRequest::Filter> filters;
+  // The second is what "User:bob" was taken for before it meant bob.
+  for (const char* kind : {"User:", "User:User:"})
+    for (const Resource& resource : resources)
+      for (const std::int8_t operation : operations)
+        filters.push_back(
+            {.resource_type_filter = resource.type,
+             .resource_name_filter = resource.type == kAclAny ? std::nullopt : std::optional(resource.name),
+             .pattern_type_filter = resource.pattern,
+             .principal_filter = kind + options.user,
+             .host_filter = std::nullopt,
+             .operation = operation,
+             .permission_type = kAclAny});
+  return filters;
+}
+
+}  // namespace kontiki::client

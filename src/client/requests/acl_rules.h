@@ -1,0 +1,42 @@
+// The rules of `kontiki acl` in the words of its command line, and as the protocol has them. Pure.
+#pragma once
+
+#include "client/terminal/shared.h"
+#include "kafka/messages/create_acls.h"
+#include "kafka/messages/delete_acls.h"
+#include "metadata/acls.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::client {
+
+inline constexpr std::int8_t kAclAny = 1, kAclLiteral = 3, kAclPrefixed = 4, kAclDeny = 2,
+                             kAclAllow = 3;  // the protocol's
+
+struct AclOptions {
+  std::string brokers;
+  bool json = false;
+  std::string user;
+  std::vector<std::string> operations;
+  std::vector<std::string> topics, groups, transactional_ids;
+  bool cluster = false;
+  std::string host = std::string(metadata::kAnyName);
+};
+
+// "read", "topic"; the number where it has no name.
+std::string acl_operation_name(std::int8_t number);
+std::string acl_resource_name(std::int8_t number);
+std::vector<std::string> acl_operation_names();
+
+// The rules that allow or deny what the options say. kUsage if there is none, or one that could never have an effect: people
+// take for locked what a rule like that leaves open.
+Outcome<std::vector<kafka::CreateAclsRequest::Creation>> acl_rules(const AclOptions& options,
+                                                                   std::int8_t permission);
+
+// All rules of the user that are about one of the resources and operations, where some are named.
+std::vector<kafka::DeleteAclsRequest::Filter> acl_filters(const AclOptions& options);
+
+}  // namespace kontiki::client

@@ -1,0 +1,31 @@
+#include "client/terminal/table.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kontiki::client {
+
+void Table::print(std::FILE* out, const std::string& indent) const {
+  std::vector<std::size_t> widths;
+  for (const auto& row : rows_) {
+    widths.resize(std::max(widths.size(), row.size()), 0);
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  for (const auto& row : rows_) {
+    std::string line = indent;
+    for (std::size_t i = 0; i < row.size(); ++i) line += fmt::format("{:<{}}  ", row[i], widths[i]);
+    line.erase(line.find_last_not_of(' ') + 1);
+    fmt::print(out, "{}\n", line);
+  }
+}
+
+std::string join(const std::vector<int>& numbers) {
+  return numbers.empty() ? "none" : fmt::format("{}", fmt::join(numbers, ","));
+}
+
+std::string count_of(std::size_t n, const std::string& noun) {
+  return fmt::format("{} {}{}", n, noun, n == 1 ? "" : "s");
+}
+
+}  // namespace kontiki::client
