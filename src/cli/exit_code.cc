@@ -27,11 +27,14 @@ constexpr std::array kClientRows{
     Row{number(ExitCode::kOk), "done"},
     Row{number(ExitCode::kUsage), "bad flag or value"},
     Row{number(ExitCode::kUnreachable), "no broker answered in time"},
-    Row{number(ExitCode::kNotFound), "no such topic, partition or file"},
+    Row{number(ExitCode::kNotFound), "no such topic, partition, group or file"},
     Row{number(ExitCode::kRefused), "the cluster answered with an error"},
     Row{number(ExitCode::kNotDelivered), "some messages were not acknowledged"},
     Row{number(ExitCode::kInputOutput), "a local file or pipe failed"},
-    Row{number(ExitCode::kDamaged), "a file of the log is damaged"},
+    Row{number(ExitCode::kDegraded),
+        "a broker is down or a replica is behind (cluster health, cluster drain)"},
+    Row{number(ExitCode::kUnavailable), "a partition or the metadata has no leader (cluster health)"},
+    Row{number(ExitCode::kDamaged), "a file of the log or of a backup is damaged"},
 };
 
 constexpr std::array kServerRows{
