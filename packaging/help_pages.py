@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 
 COLUMN = 30  # where the explanations of a table begin
 ENTRY = re.compile(r"  \S")
+RELATIONS = re.compile(r" (?:Excludes|Needs):.*")
+NAMED = re.compile(r"(TOPIC|GROUP|PROFILE)\b")  # `kontiki topic list --names` and its like list these values
 OPTION = re.compile(r"--[\w.-]+")
 
 
@@ -65,6 +67,8 @@ def read(kontiki: str, words: list[str]) -> Command:
             command.usage = line.removeprefix("Usage: ")
         elif re.fullmatch(r"[A-Z][\w ]*:", line):
             table = command.tables.setdefault(line[:-1], [])
+        elif ENTRY.match(line) and table is command.tables.get("Examples"):
+            table.append((line.strip(), ""))
         elif ENTRY.match(line):
             table.append(entry(line, following))
         elif line and not command.usage:
@@ -97,6 +101,8 @@ def man(top: Command, version: str) -> str:
         for title, rows in command.tables.items():
             if title == "Exit codes":
                 codes.setdefault(tuple(rows), []).append(command.name)
+            elif title == "Examples":
+                lines += [".PP", "Examples:", ".RS", ".nf", *(roff(example) for example, _ in rows), ".fi", ".RE"]
             elif title != "Subcommands":
                 lines += man_table([row for row in rows if not row[0].startswith("-h,")])
     lines.append(".SH EXIT STATUS")
@@ -108,41 +114,95 @@ def man(top: Command, version: str) -> str:
 def words_after(command: Command) -> list[str]:
     """What may follow: commands and long options."""
     return [one.words[-1] for one in command.commands] + [
-        option for term, _ in command.tables["Options"] for option in OPTION.findall(term.split(" Excludes:")[0])]
+        option for term, _ in command.tables["Options"] for option in OPTION.findall(RELATIONS.sub("", term))]
 
 
 def switches(top: Command) -> set[str]:
     """Options that take no value."""
-    terms = [term.split(" Excludes:")[0] for command in top.all() for term, _ in command.tables["Options"]]
+    terms = [RELATIONS.sub("", term) for command in top.all() for term, _ in command.tables["Options"]]
     return {option for term in terms if " " not in term for option in re.sub(r"{.*?}", "", term).split(",")}
 
 
-def completion(top: Command, shell: str) -> str:
+def named_values(command: Command) -> list[tuple[str, str]]:
+    """The places that take a name, each with the command that lists the names. "+" stands for an argument."""
+    terms = [("+", term) for term, _ in command.tables.get("Positionals", [])]
+    for term, _ in command.tables["Options"]:
+        flags, _, value = term.partition(" ")
+        terms += [(flag, value) for flag in flags.split(",")]
+    return [(f"{command.name} {place}", kind[1].lower()) for place, value in terms if (kind := NAMED.match(value))]
+
+
+@dataclass
+class Shell:
+    """The pieces in which the completions for bash and zsh differ."""
+
+    words: str
+    current: str
+    first: int
+    row: str
+    offer_words: str
+    offer_name: str  # other clients choose the names of groups, so the shell must never expand one
+    offer_files: str
+    end: str
+
+
+SHELLS = {
+    "bash": Shell("COMP_WORDS", "COMP_CWORD", 1, '["{}"]="{}"',
+                  'mapfile -t COMPREPLY < <(compgen -W "${after[$at]}" -- "$typed")',
+                  'printf -v word %q "$word"; [[ $word != "$typed"* ]] || COMPREPLY+=("$word")',
+                  "COMPREPLY=()", "complete -o default -F _kontiki kontiki"),
+    "zsh": Shell("words", "CURRENT", 2, '"{}" "{}"', "compadd -- ${=after[$at]} || _files", 'compadd -- "$word"',
+                 "_files", '_kontiki "$@"'),
+}
+
+
+def completion(top: Command, name: str) -> str:
     """The same walk in both shells: to the command that the line names, then what may follow it."""
-    words, current, first, row, offer, files, end = {
-        "bash": ("COMP_WORDS", "COMP_CWORD", 1, '["{}"]="{}"',
-                 'mapfile -t COMPREPLY < <(compgen -W "${after[$at]}" -- "${COMP_WORDS[COMP_CWORD]}")',
-                 "COMPREPLY=()", "complete -o default -F _kontiki kontiki"),
-        "zsh": ("words", "CURRENT", 2, '"{}" "{}"', "compadd -- ${=after[$at]} || _files", "_files", '_kontiki "$@"'),
-    }[shell]
-    rows = "\n".join(" " * 8 + row.format(one.name, " ".join(words_after(one))) for one in top.all())
+    shell = SHELLS[name]
+    words, current = shell.words, shell.current
+    rows = "\n".join(" " * 8 + shell.row.format(one.name, " ".join(words_after(one))) for one in top.all())
+    named = "\n".join(" " * 8 + shell.row.format(*place) for one in top.all() for place in named_values(one))
     return f"""#compdef kontiki
-# Completion for {shell}, made from the help of the commands.
+# Completion for {name}, made from the help of the commands.
 _kontiki() {{
     local -A after=(
 {rows}
     )
-    local at=kontiki switches=" {' '.join(sorted(switches(top)))} " previous="${{{words}[{current} - 1]}}" i
-    for ((i = {first}; i < {current}; i++)); do
-        [[ -z "${{after[$at ${{{words}[i]}}]:-}}" ]] || at="$at ${{{words}[i]}}"
+    local -A named=(
+{named}
+    )
+    local at=kontiki switches=" {' '.join(sorted(switches(top)))} " previous="${{{words}[{current} - 1]}}"
+    local typed="${{{words}[{current}]}}" place=+ kind word value i j
+    local -a cluster=()
+    for ((i = {shell.first}; i < {current}; i++)); do
+        word="${{{words}[i]}}"
+        [[ -z "${{after[$at $word]:-}}" ]] || at="$at $word"
+        case $word in
+            --brokers=* | --client-config=* | --profile=*) cluster+=("$word") ;;
+            -b | --brokers | -F | --client-config | --profile)
+                # Bash splits words at "=" and ":".
+                value=
+                for ((j = i + 1; j < {current}; j++)); do
+                    [[ -z $value || $value == *[:=] || ${{{words}[j]}} == :* ]] || break
+                    value="$value${{{words}[j]}}"
+                done
+                cluster+=("$word" "${{value#=}}") ;;
+        esac
     done
-    if [[ $previous == -* && $switches != *" $previous "* ]]; then
-        {files}
+    [[ $previous != -* || $previous == *=* || $switches == *" $previous "* ]] || place=$previous
+    kind="${{named[$at $place]:-}}"
+    if [[ -n $kind && $typed != -* && $typed != : && $previous != : ]]; then
+        [[ $kind != profile ]] || cluster=()
+        while IFS= read -r word; do
+            {shell.offer_name}
+        done < <(timeout 3 "${{{words}[{shell.first - 1}]}}" "$kind" list --names "${{cluster[@]}}" 2>/dev/null)
+    elif [[ $place != + ]]; then
+        {shell.offer_files}
     else
-        {offer}
+        {shell.offer_words}
     fi
 }}
-{end}
+{shell.end}
 """
 
 

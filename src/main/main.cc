@@ -1,7 +1,10 @@
 // The `kontiki` binary: parses the command line and runs the one command that it names.
+#include "cli/suggestion.h"
 #include "cli/version.h"
 #include "client/commands/client_commands.h"
+#include "client/records/batch_reader.h"
 #include "main/commit.h"
+#include "server/codecs.h"
 #include "server/server_commands.h"
 
 #include <CLI/CLI.hpp>
@@ -53,13 +56,28 @@ int run_client(const Command& command) {
 // What is wrong with the words after `command`, with those that it knows.
 std::string explain(const CLI::App& command, const std::string& name, const CLI::ParseError& error) {
   const std::vector<std::string> words = command.remaining();
-  if (dynamic_cast<const CLI::RequiredError*>(&error) == nullptr ||
-      command.get_require_subcommand_min() == 0 || !command.get_subcommands().empty())
-    return error.what();
-  std::vector<std::string> known;
-  for (const CLI::App* one : command.get_subcommands(nullptr)) known.push_back(one->get_name());
-  if (words.empty()) return fmt::format("say what to do: `{}` knows {}", name, fmt::join(known, ", "));
-  return fmt::format("`{}` does not know '{}', but {}", name, words.front(), fmt::join(known, ", "));
+  const bool lacks_something = dynamic_cast<const CLI::RequiredError*>(&error) != nullptr;
+  if (!lacks_something && dynamic_cast<const CLI::ExtrasError*>(&error) == nullptr) return error.what();
+  std::vector<std::string> commands, flags;
+  const auto add_flags = [&](const CLI::App& from) {
+    for (const CLI::Option* option : from.get_options())
+      for (const std::string& flag : option->get_lnames()) flags.push_back("--" + flag);
+  };
+  add_flags(command);
+  for (const CLI::App* one : command.get_subcommands(nullptr)) {
+    if (one->get_name().empty())
+      add_flags(*one);  // a group of options
+    else
+      commands.push_back(one->get_name());
+  }
+  if (!words.empty() && words.front().starts_with('-')) {
+    const std::string flag = words.front().substr(0, words.front().find('='));
+    return fmt::format("`{}` has no option {}{}", name, flag, cli::did_you_mean(flag, flags));
+  }
+  if (commands.empty() || (words.empty() && !lacks_something)) return error.what();
+  if (words.empty()) return fmt::format("`{}` needs a command: {}", name, fmt::join(commands, ", "));
+  return fmt::format("`{}` has no command '{}'{}; it has {}", name, words.front(),
+                     cli::did_you_mean(words.front(), commands), fmt::join(commands, ", "));
 }
 
 std::string version() {
@@ -86,15 +104,10 @@ int main(int argc, char** argv) {
   app.set_version_flag("--version", "kontiki " + version());
   Command selected;
   server::add_server_command(app, selected);
-  client::add_topic_commands(app, selected);
-  client::add_produce_command(app, selected);
-  client::add_consume_command(app, selected);
-  client::add_group_commands(app, selected);
-  client::add_user_commands(app, selected);
-  client::add_acl_commands(app, selected);
-  client::add_cluster_command(app, selected);
+  client::add_client_commands({app, selected});
+  client::set_decompress(&server::decompress);
   server::add_log_commands(app, selected);
-  client::add_version_command(app, selected, version());
+  client::add_version_command({app, selected}, version());
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {

@@ -139,7 +139,7 @@ class Groups(ProcessTest):
                 (("reset-offsets", "g", "--topic", "nosuch", "--to-latest"), NOT_FOUND, "does not exist"),
                 (("reset-offsets", "g", "--topic", "orders:9", "--to-latest"), NOT_FOUND, "no partition 9"),
                 (("reset-offsets", "g", "--topic", "orders", "--shift-by", "1"), USAGE, "nothing to shift"),
-                (("reset-offsets", "g", "--topic", "orders", "--to-time", "noon"), USAGE, "--to-time must be like"),
+                (("reset-offsets", "g", "--topic", "orders", "--to-time", "noon"), USAGE, "--to-time must be a time such as"),
                 (("reset-offsets", "g", "--topic", "orders"), USAGE, ""),
                 (("reset-offsets", "g", "--topic", "orders", "--to-latest", "--to-earliest"), USAGE, "")):
             with self.subTest(words):
@@ -148,7 +148,7 @@ class Groups(ProcessTest):
                 self.assertIn(sentence, error)
 
         code, _, error = self.try_kontiki("consume", "orders", "--group", "", "-b", self.at)
-        self.assertEqual((code, "--group needs a name" in error), (USAGE, True), error)
+        self.assertEqual((code, "--group must not be empty" in error), (USAGE, True), error)
 
     def test_a_group_is_deleted(self):
         self.read("readers", "-e")

@@ -87,7 +87,7 @@ class SecurityTest(ProcessTest):
         self.assertEqual(len(self.kontiki("acl", "list", "-b", everywhere).splitlines()), 5)
 
         self.log_in_as("alice", "wonderland")
-        self.assertEqual(self.kontiki("topic", "list", "-b", everywhere).split()[-3:], ["orders", "3", "3"])
+        self.assertEqual(self.kontiki("topic", "list", "-b", everywhere).splitlines()[-1].split()[:3], ["orders", "3", "3"])
         self.kcat(brokers[0], "-P", "-t", "orders", "-X", "enable.idempotence=true", stdin=b"mine\n")
         self.assertEqual(self.kcat(brokers[1], "-C", "-t", "orders", "-o", "beginning", "-e"), b"mine\n")
         read = ("consume", "orders", "--count", "1", "-b", everywhere, "--group")

@@ -1,4 +1,4 @@
-// The commands that talk to a cluster, and the options that they share. One thread.
+// Declarations of the commands that talk to a cluster. Each function adds subcommands to its argument. One thread.
 #pragma once
 
 #include "client/terminal/shared.h"
@@ -7,20 +7,27 @@
 
 namespace kontiki::client {
 
-// Each adds its subcommands to `app`; parsing one of them sets `selected`.
-void add_topic_commands(CLI::App& app, Command& selected);
-void add_produce_command(CLI::App& app, Command& selected);
-void add_consume_command(CLI::App& app, Command& selected);
-void add_group_commands(CLI::App& app, Command& selected);
-void add_user_commands(CLI::App& app, Command& selected);
-void add_acl_commands(CLI::App& app, Command& selected);
-void add_cluster_command(CLI::App& app, Command& selected);
-void add_version_command(CLI::App& app, Command& selected, std::string version);
+void add_client_commands(Syntax kontiki);
+void add_version_command(Syntax kontiki, std::string version);
 
-// --brokers and --client-config, the same for every command.
-void add_brokers_option(CLI::App& app, std::string& brokers);
-
-// The name of a user, required. "User:bob", as Kafka's tools say it, is bob.
-void add_user_argument(CLI::App& app, std::string& user, const std::string& help);
+// The parts of add_client_commands().
+void add_topic_commands(Syntax kontiki);
+void add_topic_settings_command(Syntax topic);
+void add_trim_command(Syntax topic);
+void add_produce_command(Syntax kontiki);
+void add_consume_command(Syntax kontiki);
+void add_group_commands(Syntax kontiki);
+void add_lag_command(Syntax group);
+void add_group_alter_command(Syntax group);
+void add_dlq_commands(Syntax kontiki);
+void add_transaction_commands(Syntax kontiki);
+void add_user_commands(Syntax kontiki);
+void add_acl_commands(Syntax kontiki);
+void add_cluster_command(Syntax kontiki);
+void add_health_commands(Syntax cluster);
+void add_backup_command(Syntax kontiki);
+void add_restore_command(Syntax kontiki);
+void add_profile_commands(Syntax kontiki);
+void add_bench_command(Syntax kontiki);
 
 }  // namespace kontiki::client

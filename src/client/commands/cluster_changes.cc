@@ -1,30 +1,29 @@
 #include "client/commands/cluster_changes.h"
 
 #include "base/limits.h"
-#include "cli/whole_number.h"
-#include "client/commands/client_commands.h"
+#include "client/commands/common_flags.h"
 #include "client/commands/reassignments.h"
 #include "client/connection/ask.h"
+#include "client/connection/client.h"
+#include "client/connection/routes.h"
+#include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "kafka/messages/alter_partition_reassignments.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/unregister_broker.h"
 #include "metadata/spread.h"
 
-#include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
-#include <memory>
 #include <set>
+#include <string>
+#include <vector>
 
 namespace kontiki::client {
 namespace {
-
-namespace json = boost::json;
 
 constexpr int kClusterChangeSeconds = 35;        // longer than a broker tries to get a majority to agree
 constexpr std::size_t kPartitionsAtOnce = 1000;  // in one request
@@ -32,7 +31,6 @@ constexpr std::size_t kPartitionsAtOnce = 1000;  // in one request
 // ---- spread ---------------------------------------------------------------------------------------------
 
 struct SpreadOptions {
-  std::string brokers;
   bool json = false;
   std::vector<std::int32_t> without;
   std::size_t replicas = 0;  // that each partition should have, at least
@@ -97,7 +95,7 @@ Outcome<std::vector<Move>> plan(const kafka::MetadataResponse& cluster,
     if (!known.contains(node))
       return unexpected(
           Failure{ExitCode::kRefused,
-                  fmt::format("broker {} is down: start it, or say --without {} to replace what it has",
+                  fmt::format("broker {} is down: start it, or add --without {} to replace its replicas",
                               node.value, node.value)});
   for (const std::int32_t id : without)
     if (!used.contains(NodeId(id)) &&
@@ -105,9 +103,9 @@ Outcome<std::vector<Move>> plan(const kafka::MetadataResponse& cluster,
       return unexpected(Failure{ExitCode::kNotFound,
                                 fmt::format("broker {} has no replicas, and none with this id answers", id)});
   if (replicas_min > nodes.size())
-    return unexpected(
-        Failure{ExitCode::kRefused, fmt::format("{} replicas need as many brokers that run, and there are {}",
-                                                replicas_min, nodes.size())});
+    return unexpected(Failure{ExitCode::kRefused,
+                              fmt::format("{} replicas need as many running brokers, and the cluster has {}",
+                                          replicas_min, nodes.size())});
   auto after = metadata::spread(nodes, replicas);
   if (!after)
     return unexpected(Failure{ExitCode::kRefused,
@@ -144,15 +142,16 @@ Outcome<void> carry_out(Client& client, std::span<const Move> moves) {
     }
     const auto answer = ask(client, request, 0, kClusterChangeSeconds);
     if (!answer)
-      return unexpected(unanswered(client, "no broker answered; `kontiki cluster` shows what was taken"));
+      return unexpected(
+          unanswered(client, "no broker answered; `kontiki cluster` shows which moves have started"));
     for (const auto& topic : answer->responses)
       for (const auto& partition : topic.partitions)
         if (partition.error_code != kafka::ErrorCode::kNone)
           return unexpected(Failure{
               ExitCode::kRefused,
-              fmt::format("partition {} of topic {} cannot move: {} ({}); say it again for what is left",
+              fmt::format("partition {} of topic {} cannot move: {} ({}); run the command again for the rest",
                           partition.partition_index, topic.name,
-                          partition.error_message.value_or("the cluster does not say why"),
+                          partition.error_message.value_or("the cluster gives no reason"),
                           kafka::to_string(partition.error_code))});
   }
   return {};
@@ -168,7 +167,7 @@ void print_moves(Io& io, const SpreadOptions& options, const std::vector<Move>& 
                      {"before", json::array(before.begin(), before.end())},
                      {"after", json::array(after.begin(), after.end())}});
     }
-    fmt::print(io.out, "{}\n", json::serialize(json::value(std::move(all))));
+    print_json(io.out, json::value(std::move(all)));
     return;
   }
   if (moves.empty()) {
@@ -183,20 +182,20 @@ void print_moves(Io& io, const SpreadOptions& options, const std::vector<Move>& 
     table.print(io.out);
     fmt::print(io.out, "would move {}\n", count_of(replicas_moved(moves), "replica"));
   } else {
-    fmt::print(io.out, "{} on the way, and {} changed; `kontiki cluster` shows them until they are there\n",
+    fmt::print(io.out, "{} on the way, and {} changed; `kontiki cluster` shows the progress\n",
                count_of(replicas_moved(moves), "replica"), count_of(moves.size(), "partition"));
   }
 }
 
 int run_spread(Io& io, const SpreadOptions& options) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
+  auto client = Client::connect(RD_KAFKA_CONSUMER, "");
   if (!client) return fail(io, client.error());
   kafka::MetadataRequest all;
   all.topics.reset();
   const auto cluster = ask(**client, all, 12, kClusterChangeSeconds);
   const auto under_way = list_reassignments(**client);
   if (!cluster || !under_way)
-    return fail(io, unanswered(**client, "no broker says which partitions there are"));
+    return fail(io, unanswered(**client, "cannot list the partitions: no broker answered"));
   const auto moves = plan(*cluster, *under_way, options.without, options.replicas);
   if (!moves) return fail(io, moves.error());
   if (!options.dry_run)
@@ -208,60 +207,45 @@ int run_spread(Io& io, const SpreadOptions& options) {
 // ---- remove ---------------------------------------------------------------------------------------------
 
 struct RemoveOptions {
-  std::string brokers;
   std::int32_t id = 0;
 };
 
 int run_remove(Io& io, const RemoveOptions& options) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
+  auto client = Client::connect(RD_KAFKA_CONSUMER, "");
   if (!client) return fail(io, client.error());
+  if (const auto confirmed = confirm(io, fmt::format("remove broker {}", options.id)); !confirmed)
+    return fail(io, confirmed.error());
   const auto answer = ask(**client, kafka::UnregisterBrokerRequest{options.id}, 0, kClusterChangeSeconds);
   if (!answer)
-    return fail(io, unanswered(**client, "no broker answered; say it again to see whether it was done"));
+    return fail(
+        io, unanswered(**client,
+                       "no broker answered; run the command again to see whether the broker was removed"));
   if (answer->error_code != kafka::ErrorCode::kNone)
-    return fail(io, {answer->error_code == kafka::ErrorCode::kBrokerIdNotRegistered ? ExitCode::kNotFound
-                                                                                    : ExitCode::kRefused,
-                     fmt::format("cannot remove broker {}: {} ({})", options.id,
-                                 answer->error_message.value_or("the cluster does not say why"),
-                                 kafka::to_string(answer->error_code))});
-  fmt::print(io.out, "broker {} is none of the cluster any more\n", options.id);
+    return fail(
+        io, refused(fmt::format("remove broker {}", options.id), answer->error_code, answer->error_message));
+  fmt::print(io.out, "broker {} was removed from the cluster\n", options.id);
   return 0;
 }
 
 }  // namespace
 
-void add_cluster_changes(CLI::App& cluster, Command& selected) {
-  CLI::App* spreading = cluster.add_subcommand(
-      "spread",
-      "Spread what there is evenly over all brokers, while it is used: after one has come, or before one "
-      "goes");
-  auto spread_options = std::make_shared<SpreadOptions>();
-  cli::whole_number(
-      spreading->add_option("--without", spread_options->without,
-                            "brokers that shall have nothing: they are to go, or are gone for good"),
-      0)
-      ->delimiter(',')
-      ->type_name("ID,ID,...");
-  cli::whole_number(spreading->add_option("--replicas", spread_options->replicas,
-                                          "give partitions that have fewer replicas so many"),
-                    1, limits::kReplicasMax);
-  spreading->add_flag("--dry-run", spread_options->dry_run, "only say what would move");
-  add_brokers_option(*spreading, spread_options->brokers);
-  add_json_option(*spreading, spread_options->json);
-  spreading->footer(client_exit_codes_help());
-  spreading->callback([spread_options, &selected] {
-    selected = [spread_options](Io& io) { return run_spread(io, *spread_options); };
-  });
+void add_cluster_changes(Syntax cluster) {
+  const Syntax spread =
+      cluster.command("spread", "Spread the replicas evenly, after adding a broker or before removing one",
+                      "kontiki cluster spread --dry-run\nkontiki cluster spread --without 4");
+  auto& spreading = runs_on_cluster(spread, run_spread);
+  spread.ids("--without ID,...", spreading.without, "move all replicas off these brokers").comma_separated();
+  spread.number("--replicas N", spreading.replicas, 1, limits::kReplicasMax,
+                "give every partition at least this many replicas");
+  spread.boolean("--dry-run", spreading.dry_run, "show the moves and change nothing");
+  spread.json(spreading.json);
 
-  CLI::App* removing = cluster.add_subcommand(
-      "remove", "Forget a broker that is gone for good and has no replicas any more; none of the seeds");
-  auto remove_options = std::make_shared<RemoveOptions>();
-  cli::whole_number(removing->add_option("ID", remove_options->id, "its --node-id"), 0)->required();
-  add_brokers_option(*removing, remove_options->brokers);
-  removing->footer(client_exit_codes_help());
-  removing->callback([remove_options, &selected] {
-    selected = [remove_options](Io& io) { return run_remove(io, *remove_options); };
-  });
+  const Syntax remove = cluster.command(
+      "remove", "Remove a stopped broker that has no replicas and is not a seed", "kontiki cluster remove 4");
+  remove
+      .number("ID", runs_on_cluster(remove, run_remove).id, 0, Syntax::kIntMax, "the --node-id of the broker")
+      .required();
+  add_yes_flag(remove);
 }
 
 }  // namespace kontiki::client

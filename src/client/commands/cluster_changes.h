@@ -5,6 +5,6 @@
 
 namespace kontiki::client {
 
-void add_cluster_changes(CLI::App& cluster, Command& selected);
+void add_cluster_changes(Syntax cluster);
 
 }  // namespace kontiki::client

@@ -3,21 +3,18 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/cluster_changes.h"
 #include "client/commands/reassignments.h"
+#include "client/terminal/json.h"
 #include "client/terminal/table.h"
 
-#include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
-#include <memory>
+#include <optional>
 
 namespace kontiki::client {
 namespace {
-
-namespace json = boost::json;
 
 constexpr std::size_t kLinesMax = 50;  // of the list of partitions for people; JSON has them all
 
@@ -157,7 +154,7 @@ int run_cluster(Io& io, const std::string& brokers, bool as_json) {
   const ClusterSummary summary = summarize(*cluster);
   const auto moves = list_reassignments(**client);
   if (as_json) {
-    fmt::print(io.out, "{}\n", json::serialize(to_json(*cluster, summary, moves)));
+    print_json(io.out, to_json(*cluster, summary, moves));
   } else {
     print_text(io, *cluster, summary);
     print_moves(io, *cluster, moves);
@@ -165,21 +162,13 @@ int run_cluster(Io& io, const std::string& brokers, bool as_json) {
   return 0;
 }
 
-void add_cluster_command(CLI::App& app, Command& selected) {
-  struct Flags {
-    std::string brokers;
-    bool json = false;
-  };
-  CLI::App* cluster = app.add_subcommand("cluster", "Brokers, leaders, and replicas that are behind");
-  auto flags = std::make_shared<Flags>();
-  add_brokers_option(*cluster, flags->brokers);
-  add_json_option(*cluster, flags->json);
-  cluster->footer(client_exit_codes_help());
-  add_cluster_changes(*cluster, selected);
-  cluster->callback([flags, cluster, &selected] {
-    if (!cluster->get_subcommands().empty()) return;  // that one was meant
-    selected = [flags](Io& io) { return run_cluster(io, flags->brokers, flags->json); };
-  });
+void add_cluster_command(Syntax kontiki) {
+  const Syntax cluster = kontiki.command("cluster", "Show, check and change the brokers of a cluster",
+                                         "kontiki cluster\nkontiki cluster health");
+  cluster.json(runs_on_cluster<bool>(
+      cluster, [](Io& io, const bool& as_json) { return run_cluster(io, "", as_json); }));
+  add_health_commands(cluster);
+  add_cluster_changes(cluster);
 }
 
 }  // namespace kontiki::client

@@ -1,23 +1,24 @@
 #include "client/commands/consume_command.h"
 
-#include "cli/whole_number.h"
 #include "client/commands/client_commands.h"
+#include "client/commands/common_flags.h"
 #include "client/commands/consume_group.h"
+#include "client/commands/consume_share.h"
 #include "client/connection/client.h"
+#include "client/connection/rdkafka.h"
 #include "client/connection/silence.h"
 #include "client/records/ends.h"
 #include "client/records/message_writer.h"
+#include "client/records/range_reader.h"
 #include "client/records/record_format.h"
 #include "client/requests/offsets.h"
 #include "client/terminal/progress.h"
+#include "client/terminal/times.h"
 
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <charconv>
-#include <limits>
-#include <memory>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -25,29 +26,6 @@ namespace kontiki::client {
 namespace {
 
 constexpr int kConsumePollMs = 100;
-constexpr std::int64_t kOldestSeconds = 100'000'000;  // of times that may be meant: 1973
-
-const Client::Settings kSettings{{"enable.partition.eof", "true"},
-                                 {"auto.offset.reset", "error"},
-                                 {"fetch.wait.max.ms", "100"},
-                                 {"fetch.error.backoff.ms", "50"},
-                                 {"topic.metadata.refresh.fast.interval.ms", "50"}};
-
-Outcome<std::vector<std::int32_t>> choose_partitions(const TopicInfo& topic, const ConsumeOptions& options) {
-  std::vector<std::int32_t> chosen = options.partitions;
-  if (chosen.empty()) {
-    for (const PartitionInfo& partition : topic.partitions) chosen.push_back(partition.id);
-  }
-  std::sort(chosen.begin(), chosen.end());
-  chosen.erase(std::unique(chosen.begin(), chosen.end()), chosen.end());
-  if (chosen.back() >= static_cast<std::int32_t>(topic.partitions.size())) {
-    return unexpected(
-        Failure{ExitCode::kNotFound,
-                fmt::format("topic '{}' has no partition {}; it has {}, from 0 to {}", topic.name,
-                            chosen.back(), topic.partitions.size(), topic.partitions.size() - 1)});
-  }
-  return chosen;
-}
 
 Outcome<std::vector<std::int64_t>> start_offsets(Client& client, const ConsumeOptions& options,
                                                  const std::vector<std::int32_t>& partitions) {
@@ -84,7 +62,7 @@ class Reading {
         options_(options),
         topic_(rd_kafka_topic_new(client.handle(), options.topic.c_str(), nullptr)),
         queue_(rd_kafka_queue_new(client.handle())),
-        writer_(io, options.topic, options.format, options.json) {}
+        writer_(io, options.format, options.json) {}
   ~Reading() {
     for (const std::int32_t partition : started_) rd_kafka_consume_stop(topic_.get(), partition);
   }
@@ -99,7 +77,7 @@ class Reading {
       }
       started_.insert(partitions[i]);
     }
-    if (options_.exit_at_end) ends_.emplace(client_, options_.topic, partitions);
+    if (options_.exit_at_end) stop_at_ends();
     return {};
   }
 
@@ -108,6 +86,7 @@ class Reading {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
     while (!interrupted() && !is_complete()) {
+      if (!ends_ && options_.until_ms && wall_clock_ms() >= *options_.until_ms) stop_at_ends();
       const Message message(rd_kafka_consume_queue(queue_.get(), writer_.is_flushed() ? kConsumePollMs : 0));
       rd_kafka_poll(client_.handle(), 0);
       if (!message) {
@@ -119,7 +98,9 @@ class Reading {
         silence.ended();
       if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
         if (ends_) ends_->read(message->partition, message->offset);
-        if (auto written = writer_.write(*message); !written) return unless_interrupted(written);
+        const RecordView record = view_of(*message);
+        if (!is_in_time(record)) continue;
+        if (auto written = writer_.write(record); !written) return unless_interrupted(written);
         progress.show(writer_.messages());
       } else if (auto noted = note(*message); !noted) {
         return noted;
@@ -129,6 +110,19 @@ class Reading {
   }
 
  private:
+  void stop_at_ends() {
+    ends_.emplace(client_, options_.topic, std::vector(started_.begin(), started_.end()));
+    for (const auto& [partition, offset] : idle_at_) ends_->read(partition, offset - 1);
+  }
+
+  // Producers set the timestamps, so they need not rise. With --until every message is checked against both bounds.
+  bool is_in_time(const RecordView& record) const {
+    if (!options_.until_ms) return true;
+    const bool is_early =
+        options_.from.kind == StartAt::Kind::kTimestamp && record.timestamp_ms < options_.from.value;
+    return !is_early && record.timestamp_ms < *options_.until_ms;
+  }
+
   // A signal also ends a write that waits for whoever reads the messages.
   Outcome<void> unless_interrupted(Outcome<void> written) {
     if (written || !interrupted()) return written;
@@ -145,6 +139,7 @@ class Reading {
   Outcome<void> note(const rd_kafka_message_t& event) {
     switch (event.err) {
       case RD_KAFKA_RESP_ERR__PARTITION_EOF:
+        idle_at_[event.partition] = event.offset;
         if (ends_) ends_->reached(event.partition);
         return {};
       case RD_KAFKA_RESP_ERR__TRANSPORT:
@@ -178,7 +173,8 @@ class Reading {
   TopicHandle topic_;
   Queue queue_;
   std::set<std::int32_t> started_;
-  std::optional<Ends> ends_;  // if it is to stop there
+  std::map<std::int32_t, std::int64_t> idle_at_;  // the latest end that each partition has reached
+  std::optional<Ends> ends_;                      // if it is to stop there
   MessageWriter writer_;
 };
 
@@ -188,36 +184,34 @@ Outcome<StartAt> parse_start(std::string_view text) {
   using Kind = StartAt::Kind;
   if (text == "beginning") return StartAt{Kind::kBeginning, 0};
   if (text == "end") return StartAt{Kind::kEnd, 0};
-  StartAt start{Kind::kOffset, 0};
-  std::string_view digits = text;
-  if (text.starts_with('-')) start.kind = Kind::kTail;
-  if (text.starts_with('@')) start.kind = Kind::kTimestamp;
-  if (start.kind != Kind::kOffset) digits.remove_prefix(1);
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), start.value);
-  const bool is_number = error == std::errc{} && end == digits.data() + digits.size() && start.value >= 0;
-  if (!is_number || (start.kind == Kind::kTail && (start.value == 0 || start.value > 1'000'000'000))) {
-    return unexpected(
-        Failure{ExitCode::kUsage, fmt::format("--from must be beginning, end, an offset, -N for the last "
-                                              "N messages or @MS for a time, not '{}'",
-                                              text)});
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error == std::errc{} && end == text.data() + text.size()) {
+    if (!text.starts_with('-')) return StartAt{Kind::kOffset, number};
+    if (number < 0 && number >= -1'000'000'000) return StartAt{Kind::kTail, -number};
   }
-  // `date +%s` gives seconds, and everything is newer than that many milliseconds.
-  if (start.kind == Kind::kTimestamp && start.value > kOldestSeconds && start.value < kOldestSeconds * 100)
-    return unexpected(
-        Failure{ExitCode::kUsage, fmt::format("--from {} is a time in 1970, as it counts milliseconds; "
-                                              "if these are seconds, write {}000",
-                                              text, text)});
-  return start;
+  const auto ms = parse_time(text);
+  if (ms) return StartAt{Kind::kTimestamp, *ms};
+  if (text.starts_with('@')) return unexpected(ms.error());
+  return failed(
+      ExitCode::kUsage,
+      fmt::format(
+          "must be beginning, end, an offset, -N for the last N messages, or a time such as {}, not '{}'",
+          kTimeForms, text));
 }
 
 int run_consume(Io& io, const ConsumeOptions& options) {
   if (auto checked = check_format(options.format); !checked) return fail(io, checked.error());
   if (!options.group.empty()) return run_consume_in_group(io, options);
-  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers, kSettings);
+  if (!options.share_group.empty()) return exit_with(io, consume_shared(io, options));
+  if (options.until_ms && options.from.kind == StartAt::Kind::kTimestamp &&
+      *options.until_ms <= options.from.value)
+    return fail(io, {ExitCode::kUsage, "--until must be later than --from"});
+  auto client = connect_reader(options.brokers);
   if (!client) return fail(io, client.error());
   const auto info = (*client)->topic(options.topic);
   if (!info) return fail(io, info.error());
-  const auto partitions = choose_partitions(*info, options);
+  const auto partitions = choose_partitions(*info, options.partitions);
   if (!partitions) return fail(io, partitions.error());
   const auto offsets = start_offsets(**client, options, *partitions);
   if (!offsets) return fail(io, offsets.error());
@@ -228,48 +222,48 @@ int run_consume(Io& io, const ConsumeOptions& options) {
   return 0;
 }
 
-void add_consume_command(CLI::App& app, Command& selected) {
-  struct Flags {
-    ConsumeOptions options;
-    std::string from = "beginning";
+void add_consume_command(Syntax kontiki) {
+  const Syntax command =
+      kontiki.command("consume", "Write the messages of a topic, alone or as a member of a group",
+                      "kontiki consume orders --from -1h --until now\n"
+                      "kontiki consume orders --group billing\n"
+                      "kontiki consume jobs --share workers --exec ./work.sh");
+  auto& options = runs_on_cluster(command, run_consume);
+  command.text("TOPIC", options.topic, "topic to read").required();
+  const auto partition =
+      command.ids("-p,--partition N", options.partitions, "partition; may be repeated (default: all)");
+  const auto take_start = [&options](const std::string& text) -> Syntax::Taken {
+    const auto start = parse_start(text);
+    if (!start) return unexpected(start.error().message);
+    options.from = *start;
+    options.is_from_given = true;
+    return {};
   };
-  CLI::App* consume =
-      app.add_subcommand("consume", "Write the messages of a topic, alone or as a member of a group");
-  auto flags = std::make_shared<Flags>();
-  ConsumeOptions& options = flags->options;
-  consume->add_option("TOPIC", options.topic, "topic to read")->required();
-  cli::whole_number(
-      consume->add_option("-p,--partition", options.partitions, "partition; may be repeated (default: all)"),
-      0)
-      ->allow_extra_args(false);
-  consume
-      ->add_option(
-          "-o,--from", flags->from,
-          "beginning, end, an offset, -N for the last N messages of each partition, or @MS for the first "
-          "message of that time in ms (default beginning)")
-      ->type_name("WHERE");
-  CLI::Option* group = consume->add_option(
-      "-g,--group", options.group,
-      "read as a member of this consumer group, from where it has got to, and commit; --from "
-      "beginning or end is for partitions that it has committed nothing of");
-  cli::whole_number(consume->add_option("-n,--count", options.count, "stop after so many messages"), 1,
-                    std::numeric_limits<std::int64_t>::max());
-  consume->add_flag("-e,--exit-at-end", options.exit_at_end,
-                    "stop when all partitions are read to where they ended at the start");
-  consume->add_option("-f,--format", options.format, std::string(kFormatHelp));
-  add_brokers_option(*consume, options.brokers);
-  add_json_option(*consume, options.json);
-  consume->footer(client_exit_codes_help());
-  consume->callback([flags, group, &selected] {
-    selected = [flags, group](Io& io) {
-      if (group->count() > 0 && flags->options.group.empty())
-        return fail(io, {ExitCode::kUsage, "--group needs a name"});
-      const auto from = parse_start(flags->from);
-      if (!from) return fail(io, from.error());
-      flags->options.from = *from;
-      return run_consume(io, flags->options);
-    };
-  });
+  command.on_value(
+      "-o,--from WHERE", take_start,
+      "beginning (default), end, an offset, -N for the last N messages of each partition, or a time");
+  const auto until =
+      command.on_value("--until TIME", take_time(options.until_ms),
+                       fmt::format("write the messages before this time, then stop: {}", kTimeForms));
+  const auto group =
+      command
+          .name(
+              "-g,--group GROUP", options.group,
+              "join this consumer group and commit; --from applies to partitions without a committed offset")
+          .excludes(until);
+  const auto share = command.name("--share GROUP", options.share_group,
+                                  "join this share group: each message goes to one of its workers");
+  share.excludes(group).excludes(until).excludes(partition);
+  command
+      .name(
+          "--exec COMMAND", options.exec,
+          "run this shell command with each message as its input; exit code 0 accepts, 65 rejects, others release")
+      .needs(share);
+  command.number("-n,--count N", options.count, 1, Syntax::kLongMax, "stop after this many messages");
+  command.boolean("-e,--exit-at-end", options.exit_at_end,
+                  "stop after the messages that exist when the command starts");
+  command.text("-f,--format FORMAT", options.format, kFormatHelp);
+  command.json(options.json);
 }
 
 }  // namespace kontiki::client

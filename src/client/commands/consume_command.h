@@ -4,6 +4,7 @@
 #include "client/terminal/shared.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,7 +18,8 @@ struct StartAt {
   std::int64_t value = 0;  // the offset, the number of last messages, or ms since the epoch
   friend bool operator==(const StartAt&, const StartAt&) = default;
 };
-// "beginning", "end", an offset, "-N" for the last N messages, "@MS" for a time.
+// "beginning", "end", an offset, "-N" for the last N messages, or a time as parse_time() takes it.
+// The message of a failure is the end of a sentence that begins with the flag.
 Outcome<StartAt> parse_start(std::string_view text);
 
 struct ConsumeOptions {
@@ -25,8 +27,12 @@ struct ConsumeOptions {
   std::string topic;
   std::vector<std::int32_t> partitions;  // empty: all
   StartAt from;
-  std::string group;        // empty: none
-  std::uint64_t count = 0;  // stop after so many; 0: no such end
+  bool is_from_given = false;
+  std::optional<std::int64_t> until_ms;  // only older messages
+  std::string share_group;               // empty: none
+  std::string exec;                      // a shell command for each message of the share group
+  std::string group;                     // empty: none
+  std::uint64_t count = 0;               // stop after so many; 0: no such end
   bool exit_at_end = false;
   std::string format = "%s\\n";
   bool json = false;

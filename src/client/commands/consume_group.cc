@@ -1,15 +1,19 @@
 #include "client/commands/consume_group.h"
 
 #include "client/connection/client.h"
+#include "client/connection/rdkafka.h"
 #include "client/connection/silence.h"
 #include "client/records/ends.h"
 #include "client/records/message_writer.h"
+#include "client/records/range_reader.h"
 #include "client/terminal/progress.h"
+#include "client/terminal/table.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -38,10 +42,7 @@ Client::Settings settings_of(const ConsumeOptions& options) {
 class Member {
  public:
   Member(Io& io, Client& client, const ConsumeOptions& options)
-      : io_(io),
-        client_(client),
-        options_(options),
-        writer_(io, options.topic, options.format, options.json) {
+      : io_(io), client_(client), options_(options), writer_(io, options.format, options.json) {
     rd_kafka_poll_set_consumer(client.handle());
   }
   ~Member() { rd_kafka_consumer_close(client_.handle()); }  // leaves the group
@@ -119,7 +120,7 @@ class Member {
   Outcome<void> write(const rd_kafka_message_t& message) {
     if (ends_) ends_->read(message.partition, message.offset);
     next_[message.partition] = message.offset + 1;
-    return writer_.write(message);
+    return writer_.write(view_of(message));
   }
 
   // What has gone out counts as read.
@@ -141,7 +142,8 @@ class Member {
     const bool is_deleted = error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;  // then nothing is read again
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR__NO_OFFSET || is_deleted) return {};
     return unexpected(client_.failure(
-        error, fmt::format("commit what was read for group '{}', so it will be read again", options_.group)));
+        error,
+        fmt::format("commit the offsets of group '{}', so the messages will be read again", options_.group)));
   }
 
   // An event that is not a message. Trouble with brokers passes: librdkafka goes on trying.
@@ -186,12 +188,12 @@ class Member {
 int run_consume_in_group(Io& io, const ConsumeOptions& options) {
   using Kind = StartAt::Kind;
   if (!options.partitions.empty())
-    return fail(io,
-                {ExitCode::kUsage, "--partition and --group exclude each other: a group shares them out"});
+    return fail(io, {ExitCode::kUsage,
+                     "--partition and --group exclude each other: the group assigns the partitions"});
   if (options.from.kind != Kind::kBeginning && options.from.kind != Kind::kEnd)
     return fail(io, {ExitCode::kUsage,
-                     "with --group, --from must be beginning or end; `kontiki group reset-offsets` sets "
-                     "where a group goes on"});
+                     "with --group, --from must be beginning or end; use `kontiki group reset-offsets` "
+                     "for other positions"});
   auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers, settings_of(options));
   if (!client) return fail(io, client.error());
   const auto info = (*client)->topic(options.topic);

@@ -20,9 +20,11 @@ struct ProduceOptions {
   std::vector<std::pair<std::string, std::string>> headers;  // of every message
   std::string compression = "none";
   std::string acks = "all";
-  bool idempotent = true;
+  std::optional<bool> idempotent;  // default: with acks=all
+  std::string input;               // "lines" or "json"; empty: lines, unless `json` recognises records
+  bool repartitions = false;
   std::int32_t timeout_ms = 30'000;  // for each message, retries included
-  std::optional<std::string> file;   // none: standard input
+  std::string file;                  // empty: standard input
   bool json = false;
 };
 

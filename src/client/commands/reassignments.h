@@ -28,10 +28,11 @@ struct ReassignOptions {
   std::string topic;
   std::int32_t partition = 0;
   std::vector<std::int32_t> replicas;  // empty: what is under way is withdrawn
+  bool cancels = false;
 };
 int run_topic_reassign(Io& io, const ReassignOptions& options);
 
 // For `kontiki topic`.
-void add_reassign_command(CLI::App& topic, Command& selected);
+void add_reassign_command(Syntax topic);
 
 }  // namespace kontiki::client

@@ -9,10 +9,6 @@
 #include <string_view>
 #include <vector>
 
-namespace CLI {
-class App;
-}
-
 namespace kontiki::client {
 
 // Partitions of a topic.
@@ -23,10 +19,6 @@ struct TopicPartitions {
 };
 // "orders", "orders:0,3".
 Outcome<TopicPartitions> parse_topic_partitions(std::string_view text);
-
-// Milliseconds since the epoch of "2026-11-22", "2026-11-22T18:30:00", with a fraction of a second, and with
-// "Z" or "+02:00"; without either it is UTC.
-Outcome<std::int64_t> parse_time(std::string_view text);
 
 struct ResetTo {
   enum class Kind : std::uint8_t { kEarliest, kLatest, kOffset, kTime, kShift };
@@ -54,6 +46,6 @@ struct ResetOptions {
 int run_reset_offsets(Io& io, const ResetOptions& options);
 
 // For `kontiki group`.
-void add_reset_offsets_command(CLI::App& group, Command& selected);
+void add_reset_offsets_command(Syntax group);
 
 }  // namespace kontiki::client

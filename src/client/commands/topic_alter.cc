@@ -1,58 +1,30 @@
 #include "client/commands/topic_alter.h"
 
-#include "cli/whole_number.h"
-#include "client/commands/client_commands.h"
-#include "client/commands/topic_command.h"
+#include "client/commands/common_flags.h"
 #include "client/connection/ask.h"
+#include "client/connection/client.h"
+#include "client/connection/routes.h"
+#include "client/requests/settings.h"
+#include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "kafka/messages/create_partitions.h"
-#include "kafka/messages/incremental_alter_configs.h"
 
-#include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <fmt/format.h>
 
-#include <memory>
 #include <set>
 
 namespace kontiki::client {
 namespace {
 
-namespace json = boost::json;
-
-constexpr std::int16_t kConfigsVersion = 1;
 constexpr std::int16_t kPartitionsVersion = 3;
 constexpr int kTopicChangeSeconds = 15;  // a majority of the metadata's brokers has to agree
-constexpr std::int8_t kTopicResource = 2;
-constexpr std::int8_t kSet = 0;
-constexpr std::int8_t kDelete = 1;
-
-Outcome<void> outcome_of(const AlterOptions& options, kafka::ErrorCode error,
-                         const std::optional<std::string>& message) {
-  if (error == kafka::ErrorCode::kNone) return {};
-  const bool unknown = error == kafka::ErrorCode::kUnknownTopicOrPartition;
-  return unexpected(
-      Failure{unknown ? ExitCode::kNotFound : ExitCode::kRefused,
-              fmt::format("cannot alter topic {}: {} ({})", options.topic,
-                          message.value_or("the cluster does not say why"), kafka::to_string(error))});
-}
-
-unexpected<Failure> change_unanswered(const Client& client) {
-  return unexpected(unanswered(
-      client, "no broker answered to the change; ask `kontiki topic describe` whether it was made"));
-}
 
 Outcome<void> alter_configs(Client& client, const AlterOptions& options) {
-  kafka::IncrementalAlterConfigsRequest request;
-  auto& topic = request.resources.emplace_back();
-  topic.resource_type = kTopicResource;
-  topic.resource_name = options.topic;
-  for (const auto& [name, value] : options.set) topic.configs.push_back({name, kSet, value});
-  for (const std::string& name : options.unset) topic.configs.push_back({name, kDelete, std::nullopt});
-  const auto answer = ask(client, request, kConfigsVersion, kTopicChangeSeconds);
-  if (!answer || answer->responses.empty()) return change_unanswered(client);
-  return outcome_of(options, answer->responses.front().error_code, answer->responses.front().error_message);
+  SettingChanges changes(options.set.begin(), options.set.end());
+  for (const std::string& name : options.unset) changes[name] = std::nullopt;
+  const auto changed = change_settings(client, SettingsOf::kTopic, options.topic, changes);
+  if (!changed) return unexpected(with_setting_hint(changed.error(), options.set));
+  return {};
 }
 
 Outcome<void> add_partitions(Client& client, const AlterOptions& options, bool validate_only) {
@@ -61,8 +33,13 @@ Outcome<void> add_partitions(Client& client, const AlterOptions& options, bool v
   request.timeout_ms = (kTopicChangeSeconds - 5) * 1000;
   request.validate_only = validate_only;
   const auto answer = ask(client, request, kPartitionsVersion, kTopicChangeSeconds);
-  if (!answer || answer->results.empty()) return change_unanswered(client);
-  return outcome_of(options, answer->results.front().error_code, answer->results.front().error_message);
+  if (!answer || answer->results.empty())
+    return unexpected(unanswered(
+        client, "no broker answered; `kontiki topic describe` shows whether the partitions were added"));
+  const auto& result = answer->results.front();
+  if (result.error_code == kafka::ErrorCode::kNone) return {};
+  return unexpected(
+      refused(fmt::format("alter topic '{}'", options.topic), result.error_code, result.error_message));
 }
 
 // Partitions that will be refused are noticed before the settings are changed: all or nothing, as far as it
@@ -85,7 +62,7 @@ void print(Io& io, const AlterOptions& options) {
         {"set", std::move(set)},
         {"unset", json::array(options.unset.begin(), options.unset.end())},
         {"partitions", options.partitions ? json::value(*options.partitions) : json::value(nullptr)}};
-    fmt::print(io.out, "{}\n", json::serialize(told));
+    print_json(io.out, told);
     return;
   }
   fmt::print(io.out, "altered topic {}\n", options.topic);
@@ -105,8 +82,8 @@ Outcome<void> check(const AlterOptions& options) {
     if (twice(name))
       return unexpected(Failure{ExitCode::kUsage, fmt::format("{} is given more than once", name)});
   if (seen.empty() && !options.partitions)
-    return unexpected(
-        Failure{ExitCode::kUsage, "say what to change: --set NAME=VALUE, --unset NAME or --partitions N"});
+    return unexpected(Failure{ExitCode::kUsage,
+                              "nothing to change; give --set NAME=VALUE, --unset NAME or --partitions N"});
   return {};
 }
 
@@ -116,44 +93,26 @@ int run_topic_alter(Io& io, const AlterOptions& options) {
   if (auto checked = check(options); !checked) return fail(io, checked.error());
   auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
   if (!client) return fail(io, client.error());
+  // A shorter retention deletes messages.
+  if (const auto confirmed = confirm(io, "alter topic " + options.topic); !confirmed)
+    return fail(io, confirmed.error());
   if (auto altered = alter(**client, options); !altered) return fail(io, altered.error());
   print(io, options);
   return 0;
 }
 
-void add_alter_command(CLI::App& topic, Command& selected) {
-  struct Flags {
-    AlterOptions options;
-    std::vector<std::string> set;
-    std::int32_t partitions = 0;
-  };
-  CLI::App* app = topic.add_subcommand("alter", "Change settings of a topic, or add partitions to it");
-  auto flags = std::make_shared<Flags>();
-  app->add_option("NAME", flags->options.topic, "name of the topic")->required();
-  app->add_option("-s,--set", flags->set, "setting, such as retention.ms=3600000; may be repeated")
-      ->type_name("NAME=VALUE")
-      ->allow_extra_args(false);
-  app->add_option("-u,--unset", flags->options.unset, "setting to put back to its default; may be repeated")
-      ->type_name("NAME")
-      ->allow_extra_args(false);
-  auto* partitions =
-      cli::whole_number(app->add_option("-p,--partitions", flags->partitions,
-                                        "number of partitions in all; there can only be more than now"),
-                        1);
-  add_brokers_option(*app, flags->options.brokers);
-  add_json_option(*app, flags->options.json);
-  app->footer(client_exit_codes_help());
-  app->callback([flags, partitions, &selected] {
-    if (partitions->count() > 0) flags->options.partitions = flags->partitions;
-    selected = [flags](Io& io) {
-      for (const std::string& text : flags->set) {
-        auto pair = parse_pair(text, "--set");
-        if (!pair) return fail(io, pair.error());
-        flags->options.set.push_back(std::move(*pair));
-      }
-      return run_topic_alter(io, flags->options);
-    };
-  });
+void add_alter_command(Syntax topic) {
+  const Syntax command = topic.command(
+      "alter", "Change settings of a topic, or add partitions to it",
+      "kontiki topic alter orders --set retention.ms=30d\nkontiki topic alter orders --partitions 12");
+  auto& options = runs_on_cluster(command, run_topic_alter);
+  command.text("TOPIC", options.topic, "name of the topic").required();
+  add_set_flag(command, options.set);
+  command.texts("-u,--unset NAME", options.unset, "reset this setting to its default; may be repeated");
+  command.number("-p,--partitions N", options.partitions, 1, Syntax::kIntMax,
+                 "new number of partitions; it can only grow");
+  add_yes_flag(command);
+  command.json(options.json);
 }
 
 }  // namespace kontiki::client

@@ -22,6 +22,6 @@ struct AlterOptions {
 int run_topic_alter(Io& io, const AlterOptions& options);
 
 // For `kontiki topic`.
-void add_alter_command(CLI::App& topic, Command& selected);
+void add_alter_command(Syntax topic);
 
 }  // namespace kontiki::client

@@ -1,27 +1,31 @@
 #include "client/commands/topic_command.h"
 
-#include "cli/whole_number.h"
+#include "cli/units.h"
 #include "client/commands/client_commands.h"
+#include "client/commands/common_flags.h"
 #include "client/commands/reassignments.h"
 #include "client/commands/topic_alter.h"
+#include "client/connection/ask.h"
+#include "client/connection/client.h"
+#include "client/connection/routes.h"
 #include "client/requests/offsets.h"
+#include "client/requests/settings.h"
 #include "client/requests/topic_ids.h"
+#include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "env/network.h"
 
-#include <CLI/CLI.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <memory>
+#include <chrono>
+#include <cstdint>
+#include <optional>
 #include <thread>
 
 namespace kontiki::client {
 namespace {
-
-namespace json = boost::json;
 
 struct DescribedTopic {
   TopicInfo info;
@@ -65,16 +69,12 @@ void print_text(Io& io, const DescribedTopic& topic) {
   }
   table.print(io.out, "  ");
   if (!topic.configs) {
-    fmt::print(io.out, "  settings: not told by the cluster\n");
+    fmt::print(io.out, "  settings: not available\n");
   } else if (topic.configs->empty()) {
     fmt::print(io.out, "  settings: all as by default\n");
   } else {
     for (const ConfigEntry& entry : *topic.configs) fmt::print(io.out, "  {}={}\n", entry.name, entry.value);
   }
-}
-
-json::value offset_json(std::int64_t offset) {
-  return offset < 0 ? json::value(nullptr) : json::value(offset);
 }
 
 json::value to_json(const DescribedTopic& topic) {
@@ -85,8 +85,8 @@ json::value to_json(const DescribedTopic& topic) {
                           {"leader", p.leader},
                           {"replicas", json::array(p.replicas.begin(), p.replicas.end())},
                           {"in_step", json::array(p.in_sync.begin(), p.in_sync.end())},
-                          {"earliest", offset_json(topic.earliest[i])},
-                          {"latest", offset_json(topic.latest[i])}});
+                          {"earliest", number_json(topic.earliest[i])},
+                          {"latest", number_json(topic.latest[i])}});
   }
   json::value configs(nullptr);
   if (topic.configs) {
@@ -102,7 +102,6 @@ json::value to_json(const DescribedTopic& topic) {
 
 // From the first broker that answers.
 std::vector<std::optional<Uuid>> topic_ids(Client& client, const std::vector<std::string>& names) {
-  constexpr std::size_t kBrokersAsked = 3;
   std::vector<std::optional<Uuid>> ids(names.size());
   const auto brokers = client.brokers();
   if (!brokers) return ids;
@@ -111,11 +110,6 @@ std::vector<std::optional<Uuid>> topic_ids(Client& client, const std::vector<std
       ids = query_topic_ids(*address, names);
   }
   return ids;
-}
-
-// Consumers' handles ask for topics without creating them. The latest offset is that of the log, whatever transaction is open.
-Outcome<std::unique_ptr<Client>> connect(const TopicOptions& options) {
-  return Client::connect(RD_KAFKA_CONSUMER, options.brokers, {{"isolation.level", "read_uncommitted"}});
 }
 
 // Until every partition of a new topic has a leader, or the time to wait for that is over.
@@ -133,56 +127,50 @@ Outcome<TopicInfo> wait_for_leaders(Client& client, const std::string& name) {
   }
 }
 
+void print_retention(Io& io, Client& client, const std::string& topic) {
+  Routes routes(client, io.err);
+  auto settings = read_settings(routes, SettingsOf::kTopic, topic);
+  // The broker that answers may not know the new topic yet.
+  for (int tries = 20; tries > 0 && !settings && settings.error().code == ExitCode::kNotFound; --tries) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    settings = read_settings(routes, SettingsOf::kTopic, topic);
+  }
+  if (!settings)
+    return fmt::print(io.err, "kontiki: its retention is not known: {}\n", settings.error().message);
+  constexpr std::int64_t kDayMs = 86'400'000;
+  const std::int64_t ms = cli::parse_duration_ms((*settings)["retention.ms"].value).value_or(-1);
+  if (ms < 0 || !(*settings)["cleanup.policy"].value.contains("delete")) return;
+  fmt::print(
+      io.out, "messages are deleted after {}; to keep them: kontiki topic alter {} --set retention.ms=-1\n",
+      ms % kDayMs == 0 ? count_of(static_cast<std::size_t>(ms / kDayMs), "day") : cli::duration_text(ms),
+      topic);
+}
+
 }  // namespace
 
-int run_topic_create(Io& io, const TopicOptions& options, const TopicToCreate& topic) {
-  auto client = connect(options);
+int run_topic_create(Io& io, const TopicOptions& options) {
+  const TopicToCreate& topic = options.created;
+  auto client = connect_inspector(options.brokers);
   if (!client) return fail(io, client.error());
-  if (auto created = create_topic(**client, topic); !created) return fail(io, created.error());
+  if (auto created = create_topic(**client, topic); !created)
+    return fail(io, with_setting_hint(created.error(), topic.configs));
   const auto info = wait_for_leaders(**client, topic.name);
   if (!info) return fail(io, info.error());
   if (options.json) {
     const json::value answer{{"topic", topic.name},
                              {"partitions", info->partitions.size()},
                              {"replication_factor", info->replication_factor()}};
-    fmt::print(io.out, "{}\n", json::serialize(answer));
+    print_json(io.out, answer);
   } else {
     fmt::print(io.out, "created topic {} with {}, replication factor {}\n", topic.name,
                count_of(info->partitions.size(), "partition"), info->replication_factor());
+    print_retention(io, **client, topic.name);
   }
-  return 0;
-}
-
-int run_topic_list(Io& io, const TopicOptions& options) {
-  auto client = connect(options);
-  if (!client) return fail(io, client.error());
-  const auto cluster = (*client)->cluster();
-  if (!cluster) return fail(io, cluster.error());
-  if (options.json) {
-    json::array topics;
-    for (const TopicInfo& topic : cluster->topics) {
-      topics.push_back({{"topic", topic.name},
-                        {"partitions", topic.partitions.size()},
-                        {"replication_factor", topic.replication_factor()}});
-    }
-    fmt::print(io.out, "{}\n", json::serialize(topics));
-    return 0;
-  }
-  if (cluster->topics.empty()) {
-    fmt::print(io.out, "no topics\n");
-    return 0;
-  }
-  Table table({"topic", "partitions", "replication factor"});
-  for (const TopicInfo& topic : cluster->topics) {
-    table.add(
-        {topic.name, std::to_string(topic.partitions.size()), std::to_string(topic.replication_factor())});
-  }
-  table.print(io.out);
   return 0;
 }
 
 int run_topic_describe(Io& io, const TopicOptions& options) {
-  auto client = connect(options);
+  auto client = connect_inspector(options.brokers);
   if (!client) return fail(io, client.error());
   const auto configs = describe_configs(**client, options.names);
   const auto ids = topic_ids(**client, options.names);
@@ -199,13 +187,16 @@ int run_topic_describe(Io& io, const TopicOptions& options) {
       print_text(io, described);
     }
   }
-  if (options.json) fmt::print(io.out, "{}\n", json::serialize(all));
+  if (options.json) print_json(io.out, all);
   return 0;
 }
 
 int run_topic_delete(Io& io, const TopicOptions& options) {
-  auto client = connect(options);
+  auto client = connect_inspector(options.brokers);
   if (!client) return fail(io, client.error());
+  if (const auto confirmed = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
+      !confirmed)
+    return fail(io, confirmed.error());
   const auto outcomes = delete_topics(**client, options.names);
   int code = 0;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
@@ -218,76 +209,44 @@ int run_topic_delete(Io& io, const TopicOptions& options) {
   return code;
 }
 
-Outcome<std::pair<std::string, std::string>> parse_pair(const std::string& text, std::string_view flag) {
-  const std::size_t at = text.find('=');
-  if (at == std::string::npos || at == 0) {
-    return unexpected(Failure{ExitCode::kUsage, fmt::format("{} must be NAME=VALUE, not '{}'", flag, text)});
-  }
-  return std::pair(text.substr(0, at), text.substr(at + 1));
-}
+void add_topic_commands(Syntax kontiki) {
+  const Syntax topic = kontiki.family("topic", "Create, list, describe, alter, trim, move and delete topics");
+  const Syntax create = topic.command(
+      "create", "Create a topic; by default its messages are deleted after seven days",
+      "kontiki topic create orders -p 6\nkontiki topic create logs --set retention.ms=30d --set retention.bytes=10GiB");
+  auto& creating = runs_on_cluster(create, run_topic_create);
+  create.text("NAME", creating.created.name, "name of the topic").required();
+  create.number("-p,--partitions N", creating.created.partitions, 1, Syntax::kIntMax,
+                "number of partitions (default: the brokers' default)");
+  create.number("-r,--replication-factor N", creating.created.replication_factor, 1, Syntax::kIntMax,
+                "replicas of each partition (default: the brokers' default)");
+  add_set_flag(create, creating.created.configs);
+  create.json(creating.json);
 
-namespace {
+  const Syntax list = topic.command("list", "List all topics with their sizes",
+                                    "kontiki topic list\nkontiki topic list --json --sizes");
+  auto& listing = runs_on_cluster(list, run_topic_list);
+  list.json(listing.json);
+  list.boolean("--sizes", listing.with_sizes, "add messages and bytes to the JSON");
+  list.boolean("--names", listing.names_only, "write only the names");
 
-void add_create(CLI::App& topic, Command& selected) {
-  struct Flags {
-    TopicOptions common;
-    TopicToCreate topic;
-    std::vector<std::string> configs;
-  };
-  CLI::App* app = topic.add_subcommand("create", "Create a topic and wait until it can be used");
-  auto flags = std::make_shared<Flags>();
-  app->add_option("NAME", flags->topic.name, "name of the topic")->required();
-  cli::whole_number(app->add_option("-p,--partitions", flags->topic.partitions,
-                                    "number of partitions (default: the brokers' default)"),
-                    1);
-  cli::whole_number(app->add_option("-r,--replication-factor", flags->topic.replication_factor,
-                                    "replicas of each partition (default: the brokers' default)"),
-                    1);
-  app->add_option("-c,--config", flags->configs, "setting, such as retention.ms=3600000; may be repeated")
-      ->type_name("NAME=VALUE")
-      ->allow_extra_args(false);
-  add_brokers_option(*app, flags->common.brokers);
-  add_json_option(*app, flags->common.json);
-  app->footer(client_exit_codes_help());
-  app->callback([flags, &selected] {
-    selected = [flags](Io& io) {
-      for (const std::string& text : flags->configs) {
-        auto pair = parse_pair(text, "--config");
-        if (!pair) return fail(io, pair.error());
-        flags->topic.configs.push_back(std::move(*pair));
-      }
-      return run_topic_create(io, flags->common, flags->topic);
-    };
-  });
-}
+  const Syntax show = topic.command("describe", "Show leaders, replicas, offsets and settings of topics",
+                                    "kontiki topic describe orders");
+  auto& showing = runs_on_cluster(show, run_topic_describe);
+  show.texts("TOPIC", showing.names, "names of topics").greedy().required();
+  show.json(showing.json);
 
-using TopicRun = int (*)(Io&, const TopicOptions&);
+  const Syntax remove =
+      topic.command("delete", "Delete topics and all their messages", "kontiki topic delete orders");
+  remove.texts("TOPIC", runs_on_cluster(remove, run_topic_delete).names, "names of topics")
+      .greedy()
+      .required();
+  add_yes_flag(remove);
 
-void add_simple(CLI::App& topic, Command& selected, const std::string& name, const std::string& help,
-                bool takes_names, bool has_json, TopicRun run) {
-  CLI::App* app = topic.add_subcommand(name, help);
-  auto options = std::make_shared<TopicOptions>();
-  if (takes_names) app->add_option("NAME", options->names, "names of topics")->required();
-  add_brokers_option(*app, options->brokers);
-  if (has_json) add_json_option(*app, options->json);
-  app->footer(client_exit_codes_help());
-  app->callback(
-      [options, run, &selected] { selected = [options, run](Io& io) { return run(io, *options); }; });
-}
-
-}  // namespace
-
-void add_topic_commands(CLI::App& app, Command& selected) {
-  CLI::App* topic = app.add_subcommand("topic", "Create, list, describe, alter, move and delete topics");
-  topic->require_subcommand(1);
-  add_create(*topic, selected);
-  add_simple(*topic, selected, "list", "List all topics", false, true, run_topic_list);
-  add_simple(*topic, selected, "describe", "Leaders, replicas, offsets and settings of topics", true, true,
-             run_topic_describe);
-  add_simple(*topic, selected, "delete", "Delete topics and all their messages", true, false,
-             run_topic_delete);
-  add_alter_command(*topic, selected);
-  add_reassign_command(*topic, selected);
+  add_alter_command(topic);
+  add_topic_settings_command(topic);
+  add_trim_command(topic);
+  add_reassign_command(topic);
 }
 
 }  // namespace kontiki::client

@@ -13,14 +13,14 @@ struct TopicOptions {
   std::string brokers;
   bool json = false;
   std::vector<std::string> names;
+  bool names_only = false;
+  bool with_sizes = false;  // in JSON
+  TopicToCreate created = {};
 };
 
-int run_topic_create(Io& io, const TopicOptions& options, const TopicToCreate& topic);
+int run_topic_create(Io& io, const TopicOptions& options);
 int run_topic_list(Io& io, const TopicOptions& options);
 int run_topic_describe(Io& io, const TopicOptions& options);
 int run_topic_delete(Io& io, const TopicOptions& options);
-
-// "name=value"; kUsage if there is no '='.
-Outcome<std::pair<std::string, std::string>> parse_pair(const std::string& text, std::string_view flag);
 
 }  // namespace kontiki::client

@@ -1,6 +1,5 @@
 #include "client/commands/client_commands.h"
 
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <librdkafka/rdkafka.h>
 
@@ -9,14 +8,12 @@
 
 namespace kontiki::client {
 
-void add_version_command(CLI::App& app, Command& selected, std::string text) {
-  CLI::App* version = app.add_subcommand("version", "Say which version this is");
-  version->callback([&selected, text = std::move(text)] {
-    selected = [text](Io& io) {
-      fmt::print(io.out, "kontiki {} (client: librdkafka {})\n", text, rd_kafka_version_str());
-      return 0;
-    };
-  });
+void add_version_command(Syntax kontiki, std::string version) {
+  kontiki.command("version", "Show the version", "kontiki version")
+      .runs([version = std::move(version)](Io& io) {
+        fmt::print(io.out, "kontiki {} (client: librdkafka {})\n", version, rd_kafka_version_str());
+        return 0;
+      });
 }
 
 }  // namespace kontiki::client

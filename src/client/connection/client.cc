@@ -1,8 +1,10 @@
 #include "client/connection/client.h"
 
+#include "cli/suggestion.h"
 #include "client/connection/client_config.h"
 #include "client/connection/raw_call.h"
 #include "client/connection/reach.h"
+#include "client/terminal/times.h"
 #include "env/network.h"
 #include "kafka/messages/describe_cluster.h"
 
@@ -23,10 +25,7 @@ constexpr std::chrono::milliseconds kRetryPause{100};
 constexpr std::chrono::milliseconds kReachAttempts[] = {std::chrono::milliseconds(1000), kReachTimeout / 2,
                                                         std::chrono::milliseconds(1500)};
 constexpr std::chrono::seconds kEndTimeout{3};
-constexpr std::size_t kAnswerBytesMax = 256u << 20;  // more than the largest message and what comes with it
 constexpr std::string_view kUsualBrokers = "localhost:9092";
-
-using SteadyClock = std::chrono::steady_clock;
 
 TopicInfo read_topic(const rd_kafka_metadata_topic_t& from) {
   TopicInfo topic{from.topic, {}};
@@ -51,13 +50,6 @@ std::vector<BrokerInfo> read_brokers(const rd_kafka_metadata_t& from) {
   return brokers;
 }
 
-Failure unknown_topic(const std::string& name) {
-  return {ExitCode::kNotFound,
-          fmt::format("topic '{0}' does not exist; see `kontiki topic list`, or create it with "
-                      "`kontiki topic create {0}`",
-                      name)};
-}
-
 // Brokers that are cut off from the majority answer nothing of what librdkafka asks; this they do answer.
 // Empty if it is not that.
 std::string why_nothing_is_known(const std::string& brokers) {
@@ -74,8 +66,8 @@ std::string why_nothing_is_known(const std::string& brokers) {
       if (broker.is_fenced) missing.push_back(broker.broker_id);
     if (missing.empty() || 2 * missing.size() < answer->brokers.size()) continue;
     return fmt::format(
-        "{} answers, but does not reach broker{} {}, and without a majority nobody knows who leads", text,
-        missing.size() == 1 ? "" : "s", fmt::join(missing, ", "));
+        "{} answers, but does not reach broker{} {}, and the cluster cannot elect leaders without a majority",
+        text, missing.size() == 1 ? "" : "s", fmt::join(missing, ", "));
   }
   return {};
 }
@@ -217,6 +209,16 @@ Outcome<ClusterInfo> Client::cluster() {
   return info;
 }
 
+Failure Client::unknown_topic(const std::string& name) {
+  std::vector<std::string> names;
+  if (const auto all = metadata(true, nullptr, "list the topics"))
+    for (int i = 0; i < (*all)->topic_cnt; ++i) names.emplace_back((*all)->topics[i].topic);
+  return {ExitCode::kNotFound,
+          fmt::format("topic '{0}' does not exist{1}; see `kontiki topic list`, or create it with "
+                      "`kontiki topic create {0}`",
+                      name, cli::did_you_mean(name, names))};
+}
+
 Outcome<TopicInfo> Client::topic(const std::string& name) {
   const TopicHandle topic(rd_kafka_topic_new(handle(), name.c_str(), nullptr));
   if (!topic) return unexpected(failure(rd_kafka_last_error(), fmt::format("use topic '{}'", name)));
@@ -249,16 +251,14 @@ Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what) const 
   if (cause.contains(kWrongLogin))
     return {ExitCode::kRefused, fmt::format("cannot {}: {} (see --client-config)", what, cause)};
   if (cause.contains(kWrongProtocol))
-    return {code,
-            fmt::format("cannot {}: {} ends the connection at once; does it want TLS or a login? then name "
-                        "a file with the settings for it with --client-config FILE",
-                        what, brokers_)};
+    return {code, fmt::format("cannot {}: {} closes the connection at once; if it requires TLS or a login, "
+                              "give those settings with --client-config FILE",
+                              what, brokers_)};
   if (const std::string closed = out_of_reach(); !closed.empty())
     return {code, fmt::format("cannot {}: {}", what, closed)};
-  return {code,
-          fmt::format("cannot {}: no answer from {} ({}); is a broker running there? name the brokers with "
-                      "--brokers HOST:PORT,...",
-                      what, brokers_, cause)};
+  return {code, fmt::format("cannot {}: no answer from {} ({}); check that a broker runs there, or give "
+                            "--brokers HOST:PORT,...",
+                            what, brokers_, cause)};
 }
 
 std::string Client::out_of_reach() const {
@@ -288,6 +288,18 @@ std::string describe(rd_kafka_resp_err_t error) {
     if (text.starts_with(prefix)) text.remove_prefix(prefix.size());
   }
   return fmt::format("{} ({})", text, rd_kafka_err2name(error));
+}
+
+Outcome<std::vector<std::int32_t>> choose_partitions(const TopicInfo& topic,
+                                                     std::vector<std::int32_t> wanted) {
+  if (wanted.empty())
+    for (const PartitionInfo& partition : topic.partitions) wanted.push_back(partition.id);
+  std::sort(wanted.begin(), wanted.end());
+  wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
+  if (wanted.empty() || wanted.back() < std::ssize(topic.partitions)) return wanted;
+  return failed(ExitCode::kNotFound,
+                fmt::format("topic '{}' has no partition {}; it has {}, from 0 to {}", topic.name,
+                            wanted.back(), topic.partitions.size(), topic.partitions.size() - 1));
 }
 
 }  // namespace kontiki::client

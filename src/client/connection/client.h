@@ -32,6 +32,10 @@ struct TopicInfo {
   }
 };
 
+// Returns `wanted` sorted and without repeats, or all partitions if it is empty. kNotFound if the topic lacks one.
+Outcome<std::vector<std::int32_t>> choose_partitions(const TopicInfo& topic,
+                                                     std::vector<std::int32_t> wanted);
+
 struct BrokerInfo {
   std::int32_t id = 0;
   std::string address;
@@ -62,6 +66,8 @@ class Client {
 
   // The brokers, by id.
   Outcome<std::vector<BrokerInfo>> brokers();
+  // The brokers of the latest answer; sends no request.
+  const std::vector<BrokerInfo>& known_brokers() const { return known_; }
   // Brokers and all topics.
   Outcome<ClusterInfo> cluster();
   // One topic; kNotFound if it does not exist. A producer's question creates the topic if the cluster does
@@ -77,6 +83,7 @@ class Client {
   struct Log;
   Client(std::string brokers, std::unique_ptr<Log> log);
   Outcome<void> reach();
+  Failure unknown_topic(const std::string& name);
   Outcome<MetadataHandle> metadata(bool all, rd_kafka_topic_t* only, std::string_view what);
 
   std::string brokers_;

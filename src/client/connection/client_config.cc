@@ -37,12 +37,14 @@ Set set_protocol(ClientConfig& config, const std::string& value) {
   config.is_encrypted = protocol == "ssl" || protocol == "sasl_ssl";
   config.logs_in = protocol == "sasl_plaintext" || protocol == "sasl_ssl";
   if (config.is_encrypted || config.logs_in || protocol == "plaintext") return {};
-  return unexpected<std::string>("must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
+  return unexpected(fmt::format("must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, not '{}'", value));
 }
 
-Set set_mechanism(ClientConfig& config, const std::string& value) {
+Set set_mechanism(ClientConfig& config, std::string& value) {
+  for (char& c : value) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   const auto mechanism = sasl::find_mechanism(value);
-  if (!mechanism) return unexpected<std::string>("must be SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN");
+  if (!mechanism)
+    return unexpected(fmt::format("must be SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN, not '{}'", value));
   config.mechanism = *mechanism;
   return {};
 }

@@ -16,6 +16,7 @@ struct ClientConfig {
   std::vector<std::pair<std::string, std::string>> settings;  // as they stand in the file, but for:
   std::string
       brokers;  // bootstrap.servers; --brokers wins over it, so that a command changes the cluster that it names
+  std::string profile;  // its name, if the file is a profile
 
   // The same for our own connections (raw_call.h).
   bool is_encrypted = false;

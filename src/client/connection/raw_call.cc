@@ -7,6 +7,8 @@
 #include "kafka/messages/sasl_handshake.h"
 #include "sasl/login.h"
 
+#include <string>
+
 namespace kontiki::client {
 namespace {
 
@@ -16,7 +18,7 @@ std::optional<Slice> round_trip(RawSocket& socket, const std::vector<Slice>& req
   }
   const auto size_field = socket.receive(kafka::kFrameSizeBytes);
   if (!size_field) return std::nullopt;
-  const auto size = kafka::frame_size(size_field->bytes());
+  const auto size = kafka::frame_size(size_field->bytes(), kAnswerBytesMax);
   return size ? socket.receive(*size) : std::nullopt;
 }
 
@@ -45,12 +47,14 @@ bool log_in(RawSocket& socket, const ClientConfig& config) {
 
 }  // namespace
 
-std::optional<Slice> raw_exchange(const env::Address& broker, const std::vector<Slice>& request,
-                                  int seconds) {
+std::optional<Slice> RawConnection::exchange(const std::vector<Slice>& request) {
   const ClientConfig& config = client_config();
-  RawSocket socket(broker, seconds, config);
-  if (config.logs_in && !log_in(socket, config)) return std::nullopt;
-  return round_trip(socket, request);
+  const bool is_new = !socket_;
+  if (is_new) socket_.emplace(broker_, seconds_, config);
+  const bool may_ask = !is_new || !config.logs_in || log_in(*socket_, config);
+  auto frame = may_ask ? round_trip(*socket_, request) : std::nullopt;
+  if (!frame) socket_.reset();
+  return frame;
 }
 
 }  // namespace kontiki::client

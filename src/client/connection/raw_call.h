@@ -1,9 +1,9 @@
-// raw_call: one request of the Kafka protocol to one broker and its answer, where librdkafka lacks a call.
-// Blocking, on the command's thread; a connection of its own each time, with TLS and a login if the
-// ClientConfig says so.
+// Requests of our own codec, for the calls that librdkafka lacks. They block the command's thread, and use TLS and a login
+// if the ClientConfig says so.
 #pragma once
 
 #include "base/slice.h"
+#include "client/connection/raw_socket.h"
 #include "env/network.h"
 #include "kafka/codec.h"
 
@@ -14,10 +14,7 @@
 namespace kontiki::client {
 
 inline constexpr std::int32_t kRawCorrelationId = 1;
-
-// The frame that comes back, without its size; none if the broker cannot be reached or does not answer within
-// `seconds`.
-std::optional<Slice> raw_exchange(const env::Address& broker, const std::vector<Slice>& request, int seconds);
+inline constexpr std::size_t kAnswerBytesMax = 256u << 20;  // more than the largest message with its framing
 
 template <class Request>
 std::vector<Slice> encode_raw(const Request& request, std::int16_t version) {
@@ -36,12 +33,31 @@ std::optional<typename kafka::MessageOf<Request>::Response> decode_raw(const Sli
   return std::move(*response);
 }
 
+// A connection to one broker. It connects at the first call, and again after a failure.
+class RawConnection {
+ public:
+  RawConnection(env::Address broker, int seconds) : broker_(std::move(broker)), seconds_(seconds) {}
+
+  // None if the broker cannot be reached or does not answer within `seconds`.
+  template <class Request>
+  std::optional<typename kafka::MessageOf<Request>::Response> call(const Request& request,
+                                                                   std::int16_t version) {
+    const auto frame = exchange(encode_raw(request, version));
+    return frame ? decode_raw<Request>(*frame, version) : std::nullopt;
+  }
+
+ private:
+  std::optional<Slice> exchange(const std::vector<Slice>& request);
+
+  env::Address broker_;
+  int seconds_;
+  std::optional<RawSocket> socket_;
+};
+
+// One request on a connection of its own.
 template <class Request>
-std::optional<typename kafka::MessageOf<Request>::Response> raw_call(const env::Address& broker,
-                                                                     const Request& request,
-                                                                     std::int16_t version, int seconds = 2) {
-  const auto frame = raw_exchange(broker, encode_raw(request, version), seconds);
-  return frame ? decode_raw<Request>(*frame, version) : std::nullopt;
+auto raw_call(const env::Address& broker, const Request& request, std::int16_t version, int seconds = 2) {
+  return RawConnection(broker, seconds).call(request, version);
 }
 
 }  // namespace kontiki::client

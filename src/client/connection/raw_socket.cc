@@ -3,6 +3,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <cerrno>
 #include <netdb.h>
 #include <string>
 #include <sys/socket.h>
@@ -92,9 +93,12 @@ std::optional<Slice> RawSocket::receive(std::size_t size) {
   for (std::size_t got = 0; got < size;) {
     std::size_t more = 0;
     if (ssl_ != nullptr) {
-      if (SSL_read_ex(ssl_.get(), buffer.data() + got, size - got, &more) != 1) return std::nullopt;
+      errno = 0;
+      if (SSL_read_ex(ssl_.get(), buffer.data() + got, size - got, &more) != 1 && errno != EINTR)
+        return std::nullopt;
     } else {
       const ssize_t n = ::recv(fd_, buffer.data() + got, size - got, 0);
+      if (n < 0 && errno == EINTR) continue;  // after Ctrl-C a command still needs the answer
       if (n <= 0) return std::nullopt;
       more = static_cast<std::size_t>(n);
     }

@@ -80,8 +80,8 @@ std::string out_of_reach(const std::vector<BrokerInfo>& brokers) {
   }
   if (closed.empty()) return closed;
   return fmt::format(
-      "this machine cannot connect to {}; that is the address that the cluster gives to clients: does "
-      "the broker run, and is its --advertised right?",
+      "this machine cannot connect to {}; the cluster gives this address to clients, so check that "
+      "the broker runs and that its --advertised is right",
       closed);
 }
 

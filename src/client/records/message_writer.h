@@ -1,22 +1,23 @@
 // MessageWriter: writes consumed messages to standard output as the user wants them. Owned by one command.
 #pragma once
 
-#include "client/connection/rdkafka.h"
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace kontiki::client {
 
 class MessageWriter {
  public:
   // `format` has been checked.
-  MessageWriter(Io& io, std::string topic, std::string format, bool json)
-      : io_(io), topic_(std::move(topic)), format_(std::move(format)), json_(json) {}
+  MessageWriter(Io& io, std::string format, bool json) : io_(io), format_(std::move(format)), json_(json) {}
 
-  Outcome<void> write(const rd_kafka_message_t& message);
+  // The text that write() would write; valid until the next call.
+  std::string_view formatted(const RecordView& record);
+  Outcome<void> write(const RecordView& record);
   // What was written is seen from here on.
   Outcome<void> flush();
   // Forgets what is not seen yet: nobody waits for whoever reads it any more.
@@ -26,7 +27,6 @@ class MessageWriter {
 
  private:
   Io& io_;
-  const std::string topic_;
   const std::string format_;
   const bool json_;
   std::uint64_t messages_ = 0;

@@ -1,9 +1,9 @@
 #include "client/records/record_format.h"
 
 #include "base/utf8.h"
+#include "client/terminal/json.h"
 
 #include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -124,7 +124,7 @@ Outcome<void> check_format(std::string_view format) {
     if (format[i] != '%') continue;
     ++i;
     if (i < format.size() && kLetters.find(format[i]) != std::string_view::npos) continue;
-    return unexpected(Failure{ExitCode::kUsage, fmt::format("--format: '%{}' means nothing; {}",
+    return unexpected(Failure{ExitCode::kUsage, fmt::format("--format: '%{}' is unknown; use {}",
                                                             format.substr(i, 1), kFormatHelp)});
   }
   return {};

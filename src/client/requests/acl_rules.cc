@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 #include <array>
 #include <optional>
+#include <string_view>
 
 namespace kontiki::client {
 namespace {
@@ -83,7 +84,7 @@ bool applies(AclOperation operation, AclResource resource) {
     case AclResource::kTopic:
       return !is_one_of({kClusterAction, kIdempotentWrite});
     case AclResource::kGroup:
-      return is_one_of({kAll, kRead, kDescribe, kDelete});
+      return is_one_of({kAll, kRead, kDescribe, kDelete, kDescribeConfigs, kAlterConfigs});
     case AclResource::kCluster:
       return !is_one_of({kRead, kWrite, kDelete});
     case AclResource::kTransactionalId:
@@ -103,7 +104,7 @@ Outcome<std::string> host_of(const std::string& text) {
   }
   return unexpected(
       Failure{ExitCode::kUsage, fmt::format("--host must be one IP address, not '{}': brokers compare it "
-                                            "with where a client comes from",
+                                            "with the client's address",
                                             text)});
 }
 
@@ -118,18 +119,18 @@ Outcome<void> check(const AclOptions& options, const std::vector<Resource>& reso
   const auto wrong = [](std::string message) {
     return unexpected(Failure{ExitCode::kUsage, std::move(message)});
   };
-  if (resources.empty()) return wrong("say to what: --topic, --group, --transactional-id or --cluster");
+  if (resources.empty())
+    return wrong("the rule needs a resource: --topic, --group, --transactional-id or --cluster");
   bool has_effect = false;
   for (const Resource& resource : resources) {
     const auto type = static_cast<AclResource>(resource.type);
     if (type == AclResource::kTopic && resource.name != metadata::kAnyName && !can_be_a_topic(resource.name))
-      return wrong(
-          fmt::format("no topic can have the name '{}'; a * stands for any end of a name, and only there",
-                      resource.name));
+      return wrong(fmt::format("no topic can have the name '{}'; a * is allowed only at the end of a name",
+                               resource.name));
     for (const std::string& name : options.operations) has_effect |= applies(operation_of(name), type);
   }
   if (has_effect) return {};
-  return wrong(fmt::format("brokers never ask whether a user may {} a {}, so the rule would have no effect",
+  return wrong(fmt::format("brokers never check whether a user may {} a {}, so the rule would have no effect",
                            fmt::join(options.operations, " or "), acl_resource_name(resources.front().type)));
 }
 

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace kontiki::client {
@@ -17,7 +16,6 @@ inline constexpr std::int8_t kAclAny = 1, kAclLiteral = 3, kAclPrefixed = 4, kAc
                              kAclAllow = 3;  // the protocol's
 
 struct AclOptions {
-  std::string brokers;
   bool json = false;
   std::string user;
   std::vector<std::string> operations;

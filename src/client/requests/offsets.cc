@@ -1,27 +1,21 @@
 #include "client/requests/offsets.h"
 
-#include "client/connection/ask.h"
+#include "client/connection/rdkafka.h"
 #include "kafka/messages/list_offsets.h"
-#include "kafka/messages/metadata.h"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
-#include <chrono>
 #include <map>
+#include <optional>
 #include <string_view>
-#include <unordered_map>
 
 namespace kontiki::client {
 namespace {
 
-constexpr std::int64_t kLatest = -1;  // as the protocol has it
-constexpr std::int64_t kEarliest = -2;
-constexpr int kPollMs = 100;
 constexpr std::size_t kPartitionsMany = 1000;
 
-// What is there at a time, or at kLatest or kEarliest.
+// What is there at a time, or at kLatestTime or kEarliestTime.
 struct FoundOffset {
   std::int64_t offset = -1;
   rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION;
@@ -36,45 +30,21 @@ bool reads_uncommitted(Client& client) {
 }
 
 // The same in our own words, a request to each leader: librdkafka's time grows with the square of the partitions.
-std::vector<FoundOffset> ask_leaders(Client& client, const std::string& topic,
-                                     const std::vector<std::int32_t>& partitions, std::int64_t timestamp_ms) {
-  constexpr std::int16_t kMetadata = 12, kListOffsets = 4;
-  constexpr int kSeconds = 5;
-  std::vector<FoundOffset> found(partitions.size());
-  kafka::MetadataRequest about;
-  about.allow_auto_topic_creation = false;
-  about.topics->push_back({Uuid{}, topic});
-  const auto cluster = ask(client, about, kMetadata, kSeconds);
-  if (!cluster || cluster->topics.empty()) return found;
-  std::unordered_map<std::int32_t, std::int32_t> leaders;
-  for (const auto& one : cluster->topics.front().partitions) leaders[one.partition_index] = one.leader_id;
-  std::unordered_map<std::int32_t, std::size_t> places;
-  std::map<std::int32_t, kafka::ListOffsetsRequest> requests;  // by leader
-  for (std::size_t i = 0; i < partitions.size(); ++i) {
-    places[partitions[i]] = i;
-    const auto leader = leaders.find(partitions[i]);
-    if (leader == leaders.end() || leader->second < 0) continue;
-    kafka::ListOffsetsRequest& request = requests[leader->second];
-    if (request.topics.empty()) {
-      request.topics.push_back({topic, {}});
-      request.isolation_level = reads_uncommitted(client) ? 0 : 1;
-    }
-    request.topics.front().partitions.push_back({partitions[i], -1, timestamp_ms});
-  }
-  for (const auto& broker : cluster->brokers) {
-    const auto request = requests.find(broker.node_id);
-    if (request == requests.end()) continue;
-    const env::Address address{broker.host, static_cast<std::uint16_t>(broker.port)};
-    const auto answer = raw_call(address, request->second, kListOffsets, kSeconds);
-    if (!answer || answer->topics.empty()) continue;
-    for (const auto& one : answer->topics.front().partitions)
-      if (const auto place = places.find(one.partition_index); place != places.end())
-        found[place->second] = {one.offset, static_cast<rd_kafka_resp_err_t>(one.error_code)};
+Outcome<std::vector<FoundOffset>> ask_leaders(Client& client, const std::string& topic,
+                                              const std::vector<std::int32_t>& partitions,
+                                              std::int64_t timestamp_ms) {
+  Routes routes(client);
+  if (const auto loaded = routes.load(topic); !loaded) return unexpected(loaded.error());
+  auto listed = list_offsets(routes, all_partitions(*routes.topic(topic)), timestamp_ms);
+  std::vector<FoundOffset> found;
+  for (const std::int32_t partition : partitions) {
+    const ListedOffset one = listed[{topic, partition}];
+    found.push_back({one.offset, static_cast<rd_kafka_resp_err_t>(one.error)});
   }
   return found;
 }
 
-Outcome<std::vector<FoundOffset>> list_offsets(Client& client, const std::string& topic,
+Outcome<std::vector<FoundOffset>> find_offsets(Client& client, const std::string& topic,
                                                const std::vector<std::int32_t>& partitions,
                                                std::int64_t timestamp_ms) {
   if (partitions.empty()) return std::vector<FoundOffset>{};
@@ -97,7 +67,7 @@ std::vector<std::int64_t> query_offsets(Client& client, const std::string& topic
                                         const std::vector<std::int32_t>& partitions, OffsetKind kind) {
   std::vector<std::int64_t> offsets(partitions.size(), -1);
   const auto found =
-      list_offsets(client, topic, partitions, kind == OffsetKind::kLatest ? kLatest : kEarliest);
+      find_offsets(client, topic, partitions, kind == OffsetKind::kLatest ? kLatestTime : kEarliestTime);
   for (std::size_t i = 0; found && i < offsets.size(); ++i)
     if ((*found)[i].error == RD_KAFKA_RESP_ERR_NO_ERROR) offsets[i] = (*found)[i].offset;
   return offsets;
@@ -106,7 +76,7 @@ std::vector<std::int64_t> query_offsets(Client& client, const std::string& topic
 Outcome<std::vector<std::int64_t>> query_offsets_at(Client& client, const std::string& topic,
                                                     const std::vector<std::int32_t>& partitions,
                                                     std::int64_t timestamp_ms) {
-  const auto found = list_offsets(client, topic, partitions, timestamp_ms);
+  const auto found = find_offsets(client, topic, partitions, timestamp_ms);
   if (!found) return unexpected(found.error());
   std::vector<std::int64_t> offsets;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
@@ -119,80 +89,54 @@ Outcome<std::vector<std::int64_t>> query_offsets_at(Client& client, const std::s
   return offsets;
 }
 
-// ---- the last messages ----------------------------------------------------------------------------------
-
-namespace {
-
-using Clock = std::chrono::steady_clock;
-
-// Reads offsets [begin, end) of one partition.
-struct Stretch {
-  std::int32_t partition = 0;
-  std::int64_t begin = 0;
-  std::int64_t end = 0;
-  std::vector<std::int64_t> messages;  // the offsets that have one
-};
-
-// Reads all of them at once. False: some broker does not answer.
-bool read_offsets(Client& client, const std::string& topic_name, std::vector<Stretch>& stretches) {
-  const TopicHandle topic(rd_kafka_topic_new(client.handle(), topic_name.c_str(), nullptr));
-  const Queue queue(rd_kafka_queue_new(client.handle()));
-  std::map<std::int32_t, Stretch*> open;
-  for (Stretch& stretch : stretches)
-    if (stretch.begin < stretch.end &&
-        rd_kafka_consume_start_queue(topic.get(), stretch.partition, stretch.begin, queue.get()) == 0)
-      open[stretch.partition] = &stretch;
-  const auto deadline = Clock::now() + kReachTimeout;
-  while (!open.empty() && Clock::now() < deadline) {
-    const Message message(rd_kafka_consume_queue(queue.get(), kPollMs));
-    if (!message) continue;
-    const auto stretch = open.find(message->partition);
-    if (stretch == open.end()) continue;
-    const bool is_message = message->err == RD_KAFKA_RESP_ERR_NO_ERROR;
-    if (is_message && message->offset < stretch->second->end)
-      stretch->second->messages.push_back(message->offset);
-    const bool is_read = is_message ? message->offset + 1 >= stretch->second->end
-                                    : message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF;
-    if (!is_read) continue;
-    rd_kafka_consume_stop(topic.get(), message->partition);
-    open.erase(stretch);
+std::map<TopicPartition, ListedOffset> list_offsets(Routes& routes,
+                                                    const std::set<TopicPartition>& partitions,
+                                                    std::int64_t timestamp_ms) {
+  std::map<TopicPartition, ListedOffset> listed;
+  std::map<const BrokerInfo*, kafka::ListOffsetsRequest> requests;
+  for (const TopicPartition& one : partitions) {
+    listed[one] = {};
+    const BrokerInfo* leader = routes.leader(one);
+    if (leader == nullptr) continue;
+    auto& topics = requests[leader].topics;
+    if (topics.empty() || topics.back().name != one.topic) topics.push_back({one.topic, {}});
+    topics.back().partitions.push_back({one.partition, -1, timestamp_ms});
   }
-  for (const auto& [partition, stretch] : open) rd_kafka_consume_stop(topic.get(), partition);
-  return open.empty();
+  for (auto& [leader, request] : requests) {
+    request.isolation_level = reads_uncommitted(routes.client()) ? 0 : 1;
+    const auto answer = routes.to(*leader).call(request, 3);
+    if (!answer) continue;
+    for (const auto& topic : answer->topics)
+      for (const auto& one : topic.partitions)
+        listed[{topic.name, one.partition_index}] = {
+            one.error_code == kafka::ErrorCode::kNone ? one.offset : -1, one.error_code};
+  }
+  return listed;
 }
 
-}  // namespace
+Outcome<OffsetRanges> log_ranges(Routes& routes, const std::string& topic,
+                                 const std::vector<std::int32_t>& partitions) {
+  if (const auto loaded = routes.load(topic); !loaded) return unexpected(loaded.error());
+  const auto chosen = choose_partitions(*routes.topic(topic), partitions);
+  if (!chosen) return unexpected(chosen.error());
+  std::set<TopicPartition> wanted;
+  for (const std::int32_t partition : *chosen) wanted.insert({topic, partition});
+  OffsetRanges ranges;
+  const auto done = routes.insist(fmt::format("look up the offsets of topic '{}'", topic), [&]() -> Answered {
+    for (const std::int64_t which : {kEarliestTime, kLatestTime})
+      for (const auto& [one, listed] : list_offsets(routes, wanted, which)) {
+        if (listed.error != kafka::ErrorCode::kNone)
+          return routes.load(topic) ? Answered(listed.error) : std::nullopt;
+        (which == kLatestTime ? ranges[one.partition].end : ranges[one.partition].begin) = listed.offset;
+      }
+    return kafka::ErrorCode::kNone;
+  });
+  if (!done) return unexpected(done.error());
+  return ranges;
+}
 
-std::vector<std::int64_t> offsets_of_last(Client& client, const std::string& topic,
-                                          const std::vector<std::int32_t>& partitions, std::int64_t count) {
-  const auto earliest = query_offsets(client, topic, partitions, OffsetKind::kEarliest);
-  const auto latest = query_offsets(client, topic, partitions, OffsetKind::kLatest);
-  std::vector<std::int64_t> starts;
-  std::map<std::int32_t, std::size_t> places;
-  std::vector<Stretch> open;
-  for (std::size_t i = 0; i < partitions.size(); ++i) {
-    const bool is_known = earliest[i] >= 0 && latest[i] >= 0;
-    // RD_KAFKA_OFFSET_TAIL would begin before the log where it has fewer.
-    starts.push_back(is_known ? std::max(earliest[i], latest[i] - count) : RD_KAFKA_OFFSET_TAIL(count));
-    places[partitions[i]] = i;
-    if (is_known && count <= kMessagesSought) open.push_back({partitions[i], starts[i], latest[i], {}});
-  }
-  std::vector<std::int64_t> missing(partitions.size(), count);
-  while (!open.empty() && read_offsets(client, topic, open)) {
-    std::vector<Stretch> before;
-    for (const Stretch& stretch : open) {
-      const std::size_t i = places[stretch.partition];
-      const auto found = static_cast<std::int64_t>(stretch.messages.size());
-      starts[i] = found >= missing[i] ? stretch.messages[static_cast<std::size_t>(found - missing[i])]
-                                      : stretch.begin;
-      missing[i] -= found;
-      if (missing[i] <= 0 || stretch.begin <= earliest[i]) continue;
-      const std::int64_t length = 2 * std::max(count, stretch.end - stretch.begin);
-      before.push_back({stretch.partition, std::max(earliest[i], stretch.begin - length), stretch.begin, {}});
-    }
-    open = std::move(before);
-  }
-  return starts;
+Outcome<std::unique_ptr<Client>> connect_inspector(const std::string& brokers) {
+  return Client::connect(RD_KAFKA_CONSUMER, brokers, {{"isolation.level", "read_uncommitted"}});
 }
 
 }  // namespace kontiki::client

@@ -2,8 +2,13 @@
 #pragma once
 
 #include "client/connection/client.h"
+#include "client/connection/routes.h"
+#include "client/terminal/shared.h"
 
 #include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,10 +24,29 @@ Outcome<std::vector<std::int64_t>> query_offsets_at(Client& client, const std::s
                                                     const std::vector<std::int32_t>& partitions,
                                                     std::int64_t timestamp_ms);
 
-// From where on each partition has `count` messages, or as many as it has. Offsets do not tell: transactions and
-// compaction leave gaps, so the messages are looked at. Above kMessagesSought it goes by the offsets.
-inline constexpr std::int64_t kMessagesSought = 10'000;
-std::vector<std::int64_t> offsets_of_last(Client& client, const std::string& topic,
-                                          const std::vector<std::int32_t>& partitions, std::int64_t count);
+inline constexpr std::int64_t kLatestTime = -1;  // special timestamps of ListOffsets
+inline constexpr std::int64_t kEarliestTime = -2;
+
+struct ListedOffset {
+  std::int64_t offset = -1;
+  kafka::ErrorCode error = kafka::ErrorCode::kLeaderNotAvailable;
+};
+// Sends one request to each leader that `routes` has loaded. The result has an entry for every partition.
+std::map<TopicPartition, ListedOffset> list_offsets(Routes& routes,
+                                                    const std::set<TopicPartition>& partitions,
+                                                    std::int64_t timestamp_ms);
+
+struct OffsetRange {
+  std::int64_t begin = 0;
+  std::int64_t end = 0;  // after the last offset
+};
+using OffsetRanges = std::map<std::int32_t, OffsetRange>;  // by partition
+
+// The offsets that each of `partitions` (empty: all) has now. It loads the topic into `routes` and waits for elections.
+Outcome<OffsetRanges> log_ranges(Routes& routes, const std::string& topic,
+                                 const std::vector<std::int32_t>& partitions = {});
+
+// Connects a client for which a log ends at its high watermark, even if a transaction is open. It creates no topics.
+Outcome<std::unique_ptr<Client>> connect_inspector(const std::string& brokers);
 
 }  // namespace kontiki::client

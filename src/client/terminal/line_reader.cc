@@ -16,6 +16,7 @@ std::optional<std::string_view> LineReader::next() {
     const std::size_t end = buffer_.find('\n', searched_);
     if (end != std::string::npos) {
       if (!is_begun_) skip_mark();
+      if (error_) return std::nullopt;
       std::string_view line(buffer_.data() + begin_, end - begin_);
       begin_ = searched_ = end + 1;
       if (bytes_ == Bytes::kText && line.ends_with('\r')) line.remove_suffix(1);
@@ -35,6 +36,9 @@ void LineReader::skip_mark() {
   is_begun_ = true;
   const std::string_view start = std::string_view(buffer_).substr(begin_);
   if (bytes_ == Bytes::kText && start.starts_with("\xef\xbb\xbf")) begin_ += 3;
+  const bool has_utf16_mark = start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff");
+  if (bytes_ == Bytes::kText && has_utf16_mark && start.contains('\0'))
+    error_ = "the input is UTF-16; convert it with `iconv -f UTF-16 -t UTF-8`";
 }
 
 bool LineReader::fill() {
@@ -43,8 +47,8 @@ bool LineReader::fill() {
   buffer_.erase(0, begin_);
   searched_ -= begin_;
   begin_ = 0;
-  if (buffer_.size() > kLineBytesMax) {
-    error_ = fmt::format("a line is longer than {} MiB, which no broker takes", kLineBytesMax >> 20);
+  if (buffer_.size() > line_bytes_max_) {
+    error_ = fmt::format("a line is longer than {} MiB, which no broker takes", line_bytes_max_ >> 20);
     at_end_ = true;
     return false;
   }

@@ -2,7 +2,7 @@
 // buffer, not the descriptor. When interrupted() says so it ends with the whole lines that it has.
 //
 // A line is its text, whatever the system on which it was saved: without the carriage return of Windows before the '\n', and
-// without the byte-order mark before the first. LineReader::Bytes::kAll keeps them.
+// without the byte-order mark before the first. LineReader::Bytes::kAll keeps them. UTF-16 text is an error.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,8 @@ class LineReader {
 
   enum class Bytes : std::uint8_t { kText, kAll };
 
-  explicit LineReader(int fd, Bytes bytes = Bytes::kText) : fd_(fd), bytes_(bytes) {}
+  explicit LineReader(int fd, Bytes bytes = Bytes::kText, std::size_t line_bytes_max = kLineBytesMax)
+      : fd_(fd), bytes_(bytes), line_bytes_max_(line_bytes_max) {}
   // The next line without its '\n', valid until the next call; none at the end, or after an error. The last
   // line needs no '\n'.
   std::optional<std::string_view> next();
@@ -33,6 +34,7 @@ class LineReader {
 
   int fd_;
   Bytes bytes_;
+  std::size_t line_bytes_max_;
   bool is_begun_ = false;
   std::string buffer_;
   std::size_t begin_ = 0;     // of what has not been handed out

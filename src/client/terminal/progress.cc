@@ -1,13 +1,13 @@
 #include "client/terminal/progress.h"
 
+#include "client/terminal/times.h"
+
 #include <fmt/format.h>
 
 #include <unistd.h>
 
 namespace kontiki::client {
 namespace {
-
-using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kInterval{1};
 

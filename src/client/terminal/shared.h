@@ -3,12 +3,14 @@
 
 #include "cli/command.h"
 #include "cli/exit_code.h"
+#include "cli/syntax.h"
+
+#include <string>
+#include <utility>
 
 namespace kontiki::client {
 
-using cli::add_json_option;
 using cli::catch_interrupts;
-using cli::client_exit_codes_help;
 using cli::Command;
 using cli::ExitCode;
 using cli::fail;
@@ -16,5 +18,10 @@ using cli::Failure;
 using cli::interrupted;
 using cli::Io;
 using cli::Outcome;
+using cli::Syntax;
+
+inline unexpected<Failure> failed(ExitCode code, std::string message) {
+  return unexpected(Failure{code, std::move(message)});
+}
 
 }  // namespace kontiki::client

@@ -1,10 +1,18 @@
 #include "client/terminal/table.h"
 
+#include "cli/colour.h"
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 namespace kontiki::client {
+
+void Table::add(std::vector<std::string> cells) {
+  for (std::string& cell : cells) cell = printable(std::move(cell));
+  rows_.push_back(std::move(cells));
+}
 
 void Table::print(std::FILE* out, const std::string& indent) const {
   std::vector<std::size_t> widths;
@@ -16,7 +24,7 @@ void Table::print(std::FILE* out, const std::string& indent) const {
     std::string line = indent;
     for (std::size_t i = 0; i < row.size(); ++i) line += fmt::format("{:<{}}  ", row[i], widths[i]);
     line.erase(line.find_last_not_of(' ') + 1);
-    fmt::print(out, "{}\n", line);
+    fmt::print(out, "{}\n", &row == &rows_.front() ? cli::coloured(out, cli::Colour::kBold, line) : line);
   }
 }
 
@@ -26,6 +34,20 @@ std::string join(const std::vector<int>& numbers) {
 
 std::string count_of(std::size_t n, const std::string& noun) {
   return fmt::format("{} {}{}", n, noun, n == 1 ? "" : "s");
+}
+
+std::string number_text(std::int64_t number) {
+  return number < 0 ? "-" : std::to_string(number);
+}
+
+std::string printable(std::string text) {
+  for (char& c : text)
+    if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = '?';
+  return text;
+}
+
+std::string or_dash(const std::string& text) {
+  return text.empty() ? "-" : text;
 }
 
 }  // namespace kontiki::client

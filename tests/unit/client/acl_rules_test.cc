@@ -38,7 +38,7 @@ TEST(AclRules, AreMadeForEachOperationAndResource) {
 
 TEST(AclRules, WithoutEffectAreRefused) {
   AclOptions options = bob({"read"});
-  EXPECT_THAT(error_of(options), HasSubstr("say to what"));
+  EXPECT_THAT(error_of(options), HasSubstr("needs a resource"));
   options.topics = {"*-orders"};
   EXPECT_THAT(error_of(options), HasSubstr("no topic can have the name '*-orders'"));
   options.topics = {"orders"};

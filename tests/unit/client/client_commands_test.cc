@@ -192,7 +192,9 @@ TEST_F(Commands, ListNamesEveryTopic) {
   CapturedIo captured;
   ASSERT_EQ(run_topic_list(captured.io, {cluster_.brokers(), false, {}}), 0);
   EXPECT_EQ(captured.out(),
-            "topic  partitions  replication factor\na      1           3\nb      2           3\n");
+            "topic  partitions  replication factor  messages  size\n"
+            "a      1           3                   0         -\n"
+            "b      2           3                   0         -\n");
 }
 
 TEST_F(Commands, AnUnknownTopicIsToldWithWhatToDo) {

@@ -1,7 +1,7 @@
 // Which cluster a command reaches, and what its file of settings says.
 #include "client/connection/client_config.h"
 
-#include "client/commands/client_commands.h"
+#include "client/commands/common_flags.h"
 #include "client/commands/topic_command.h"
 #include "unit/client/mock_cluster.h"
 
@@ -62,8 +62,8 @@ TEST_F(ClientFile, BrokersOfTheCommandWinOverThoseOfTheFile) {
 
 TEST(BrokersOption, ThatIsEmptyIsNotTakenForAnotherCluster) {
   CLI::App app;
-  std::string brokers;
-  add_brokers_option(app, brokers);
+  Command selected;
+  runs_with_cluster_flags({app, selected}, [](Io&) { return 0; });
   const char* words[] = {"kontiki", "--brokers", ""};
   EXPECT_THROW(app.parse(3, words), CLI::ParseError);
 }

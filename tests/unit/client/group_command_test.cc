@@ -3,6 +3,7 @@
 
 #include "client/commands/consume_group.h"
 #include "client/commands/reset_offsets.h"
+#include "client/terminal/times.h"
 #include "unit/client/mock_cluster.h"
 
 #include <gmock/gmock.h>
@@ -25,6 +26,14 @@ TEST(ParseTime, TakesWhatIsoHasForAMoment) {
   EXPECT_EQ(parse_time("1970-01-01T02:00:00+02:00"), 0);
   EXPECT_EQ(parse_time("1970-01-01T00:00:00-0130"), 5'400'000);
   EXPECT_EQ(parse_time("2024-02-29T12:00:00Z"), 1'709'208'000'000);
+}
+
+TEST(ParseTime, CountsBackFromNowButNotBeyondTheEpoch) {
+  EXPECT_EQ(parse_time("now", 9'000'000), 9'000'000);
+  EXPECT_EQ(parse_time("-1h30m", 9'000'000), 3'600'000);
+  EXPECT_EQ(parse_time("-1d", 9'000'000), 0);
+  EXPECT_EQ(parse_time("1969-12-31T23:59:59.999Z"), 0) << "-1 would mean the end of the log";
+  EXPECT_FALSE(parse_time("-5"));
 }
 
 TEST(ParseTime, RefusesTheRestWithAnExample) {

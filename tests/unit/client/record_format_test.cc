@@ -31,7 +31,7 @@ TEST(RecordFormat, AnUnknownLetterIsRefused) {
   EXPECT_TRUE(check_format("%s\\n").has_value());
   EXPECT_FALSE(check_format("%").has_value());
   ASSERT_FALSE(check_format("%s %z").has_value());
-  EXPECT_THAT(check_format("%z").error().message, ::testing::HasSubstr("'%z' means nothing"));
+  EXPECT_THAT(check_format("%z").error().message, ::testing::HasSubstr("'%z' is unknown"));
 }
 
 TEST(RecordFormat, JsonLine) {

@@ -1,0 +1,209 @@
+// `kontiki bench`: measures a running cluster with one client and a temporary topic.
+#include "base/prng.h"
+#include "cli/units.h"
+#include "client/commands/client_commands.h"
+#include "client/commands/common_flags.h"
+#include "client/connection/routes.h"
+#include "client/records/range_reader.h"
+#include "client/records/record_format.h"
+#include "client/records/sender.h"
+#include "client/requests/admin.h"
+#include "client/requests/offsets.h"
+#include "client/requests/settings.h"
+#include "client/terminal/json.h"
+#include "client/terminal/table.h"
+#include "client/terminal/times.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+namespace kontiki::client {
+namespace {
+
+struct BenchOptions {
+  TopicToCreate topic{
+      "", 6, -1, {{"retention.ms", "3600000"}}};  // frees the disk even if the command is killed
+  std::int64_t message_bytes = 1024;
+  std::int64_t bytes_max = 1 << 30;
+  std::int64_t duration_ms = 5000;
+  bool json = false;
+};
+
+struct Throughput {
+  std::int64_t messages = 0;
+  double seconds = 0;
+};
+
+double seconds_since(SteadyClock::time_point start) {
+  return std::chrono::duration<double>(SteadyClock::now() - start).count();
+}
+
+class Bench {
+ public:
+  Bench(Io& io, Routes& routes, const BenchOptions& options, std::string topic)
+      : io_(io),
+        routes_(routes),
+        options_(options),
+        topic_(std::move(topic)),
+        value_(static_cast<std::size_t>(options.message_bytes), '\0') {
+    Prng prng(1);
+    for (char& byte : value_) byte = static_cast<char>(prng.next());
+  }
+
+  Outcome<void> run() {
+    if (auto known = await_setting(routes_, SettingsOf::kTopic, topic_, "retention.ms",
+                                   options_.topic.configs.front().second);
+        !known)
+      return known;
+    // Latency comes first, while the disks have no backlog.
+    for (const auto phase : {&Bench::measure_latency, &Bench::measure_producing, &Bench::measure_consuming}) {
+      if (auto measured = (this->*phase)(); !measured) return measured;
+      if (interrupted()) return failed(ExitCode::kNotDelivered, "the measurement was interrupted");
+    }
+    print_figures();
+    return {};
+  }
+
+ private:
+  void send(Sender& sender, std::int32_t partition) {
+    sender.send({topic_, partition, 0, -1, std::nullopt, value_, {}});
+    sent_bytes_ += options_.message_bytes;
+  }
+
+  bool goes_on(SteadyClock::time_point start, std::int64_t bytes_max) const {
+    return !interrupted() && sent_bytes_ < bytes_max &&
+           SteadyClock::now() - start < std::chrono::milliseconds(options_.duration_ms);
+  }
+
+  // Sends a message to each partition, so that connecting is not measured.
+  Outcome<std::unique_ptr<Sender>> warm_sender(const char* linger_ms) {
+    auto sender = Sender::connect("",
+                                  {{"linger.ms", linger_ms},
+                                   {"compression.type", "none"},
+                                   {"socket.nagle.disable", "true"},
+                                   {"queue.buffering.max.kbytes", "32768"}},
+                                  io_.err);
+    if (!sender) return sender;
+    if (const auto known = (*sender)->client().topic(topic_); !known) return unexpected(known.error());
+    for (std::int32_t partition = 0; partition < options_.topic.partitions; ++partition)
+      send(**sender, partition);
+    if (const auto flushed = (*sender)->flush(); !flushed) return unexpected(flushed.error());
+    return sender;
+  }
+
+  Outcome<void> measure_latency() {
+    constexpr std::size_t kSamplesMax = 1'000'000;
+    const auto sender = warm_sender("0");
+    if (!sender) return unexpected(sender.error());
+    const auto start = SteadyClock::now();
+    do {
+      const auto sent_at = SteadyClock::now();
+      send(**sender, 0);
+      if (auto flushed = (*sender)->flush(); !flushed) return flushed;
+      latencies_ms_.push_back(seconds_since(sent_at) * 1000);
+    } while (latencies_ms_.size() < kSamplesMax && goes_on(start, options_.bytes_max / 4));
+    std::sort(latencies_ms_.begin(), latencies_ms_.end());
+    return {};
+  }
+
+  Outcome<void> measure_producing() {
+    const auto sender = warm_sender("5");
+    if (!sender) return unexpected(sender.error());
+    const auto start = SteadyClock::now();
+    do {
+      send(**sender, static_cast<std::int32_t>(produced_.messages++ % options_.topic.partitions));
+    } while ((*sender)->failures() == 0 && goes_on(start, options_.bytes_max));
+    auto flushed = (*sender)->flush();
+    produced_.seconds = seconds_since(start);
+    return flushed;
+  }
+
+  Outcome<void> measure_consuming() {
+    const auto ranges = log_ranges(routes_, topic_);
+    if (!ranges) return unexpected(ranges.error());
+    const auto start = SteadyClock::now();
+    auto read = read_ranges(routes_.client(), topic_, *ranges, [&](const RecordView&) {
+      ++consumed_.messages;
+      return !interrupted();
+    });
+    consumed_.seconds = seconds_since(start);
+    return read;
+  }
+
+  void print_figures() const {
+    const std::size_t replicas = routes_.topic(topic_)->replication_factor();
+    json::object all{{"message_bytes", options_.message_bytes},
+                     {"partitions", options_.topic.partitions},
+                     {"replication_factor", replicas}};
+    std::string text = fmt::format(
+        "messages of {}, {}, replication factor {}, acks=all\n", cli::size_text(options_.message_bytes),
+        count_of(static_cast<std::size_t>(options_.topic.partitions), "partition"), replicas);
+    for (const auto& [name, phase] : {std::pair("produce", produced_), std::pair("consume", consumed_)}) {
+      const double rate = static_cast<double>(phase.messages) / phase.seconds;
+      all[name] = {{"messages", phase.messages}, {"seconds", phase.seconds}, {"messages_per_second", rate}};
+      text += fmt::format("{}: {:.0f} messages/s, {:.1f} MB/s ({} messages in {:.1f} s)\n", name, rate,
+                          rate * static_cast<double>(options_.message_bytes) / 1e6, phase.messages,
+                          phase.seconds);
+    }
+    const double median = latencies_ms_[latencies_ms_.size() / 2],
+                 p99 = latencies_ms_[latencies_ms_.size() * 99 / 100];
+    all["latency"] = {{"messages", latencies_ms_.size()}, {"p50_ms", median}, {"p99_ms", p99}};
+    if (options_.json) return print_json(io_.out, all);
+    fmt::print(io_.out, "{}latency: {:.2f} ms median, {:.2f} ms p99 ({} messages, one at a time)\n", text,
+               median, p99, latencies_ms_.size());
+  }
+
+  Io& io_;
+  Routes& routes_;
+  const BenchOptions& options_;
+  const std::string topic_;
+  std::string value_;
+  std::int64_t sent_bytes_ = 0;
+  std::vector<double> latencies_ms_;
+  Throughput produced_;
+  Throughput consumed_;
+};
+
+Outcome<void> run_bench(Io& io, Routes& routes, const BenchOptions& options) {
+  if (options.message_bytes > 1'000'000) return failed(ExitCode::kUsage, "--size must be at most 1MB");
+  if (auto confirmed = confirm(io, "put the cluster under full load"); !confirmed) return confirmed;
+  TopicToCreate topic = options.topic;
+  topic.name = fmt::format("kontiki-bench-{:08x}", std::random_device()());
+  catch_interrupts();
+  if (auto created = create_topic(routes.client(), topic); !created) return created;
+  auto measured = Bench(io, routes, options, topic.name).run();
+  const auto deleted = delete_topics(routes.client(), {topic.name}).front();
+  if (deleted) return measured;
+  exit_with(io, measured);
+  return failed(deleted.error().code,
+                fmt::format("{}; run `kontiki topic delete {}`", deleted.error().message, topic.name));
+}
+
+}  // namespace
+
+void add_bench_command(Syntax kontiki) {
+  const Syntax command =
+      kontiki.command("bench", "Measure throughput and latency of a cluster with a temporary topic",
+                      "kontiki bench\nkontiki bench --size 100 --duration 30s --max-bytes 10GiB");
+  auto& options = runs_connected(command, run_bench, connect_reader);
+  command.size("--size BYTES", options.message_bytes, "size of a message (default 1KiB)");
+  command.duration("--duration DURATION", options.duration_ms,
+                   "length of each of the two phases that write (default 5s)");
+  command.size("--max-bytes BYTES", options.bytes_max, "stop writing after this much (default 1GiB)");
+  command.number("-p,--partitions N", options.topic.partitions, 1, 1000,
+                 "partitions of the topic (default 6)");
+  command.number("-r,--replication-factor N", options.topic.replication_factor, 1, Syntax::kIntMax,
+                 "replicas of each partition (default: the brokers' default)");
+  add_yes_flag(command);
+  command.json(options.json);
+}
+
+}  // namespace kontiki::client

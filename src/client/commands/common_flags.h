@@ -1,0 +1,62 @@
+// The flags that several commands share, and the steps before a command runs. One thread.
+#pragma once
+
+#include "client/connection/client.h"
+#include "client/connection/routes.h"
+#include "client/requests/offsets.h"
+#include "client/terminal/shared.h"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::client {
+
+// Adds --brokers, --client-config and --profile. They become the ClientConfig before `run` is called.
+void runs_with_cluster_flags(Syntax command, Command run);
+
+// The same for a command with options, which the caller binds to flags. They live as long as the command line.
+template <class Options>
+Options& runs_on_cluster(Syntax command, int (*run)(Io&, const Options&)) {
+  const auto options = std::make_shared<Options>();
+  runs_with_cluster_flags(command, [options, run](Io& io) { return run(io, *options); });
+  return *options;
+}
+
+// Prints a failure. Returns the exit code.
+int exit_with(Io& io, const Outcome<void>& outcome);
+
+using Connect = Outcome<std::unique_ptr<Client>> (*)(const std::string& brokers);
+int run_connected(Io& io, Connect connect, const std::function<Outcome<void>(Routes&)>& run);
+
+// Like runs_on_cluster(), and it connects first.
+template <class Options>
+Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Routes&, const Options&),
+                        Connect connect = connect_inspector) {
+  const auto options = std::make_shared<Options>();
+  runs_with_cluster_flags(command, [options, run, connect](Io& io) {
+    return run_connected(io, connect, [&](Routes& routes) { return run(io, routes, *options); });
+  });
+  return *options;
+}
+
+// If a profile chose the cluster, this names the profile and its brokers on standard error. On a terminal it also asks,
+// unless the flag of add_yes_flag() was given. `action`: "delete topic orders".
+Outcome<void> confirm(Io& io, const std::string& action);
+void add_yes_flag(Syntax command);
+
+// The name of a user, required. "User:bob", as Kafka's tools write it, is bob.
+void add_user_argument(Syntax command, std::string& user, std::string_view help);
+std::string without_user_prefix(const std::string& name);
+
+using NamedValues = std::vector<std::pair<std::string, std::string>>;
+// Appends each NAME=VALUE of a flag.
+Syntax::Take take_pair(NamedValues& into);
+// --set NAME=VALUE for settings, with units. --config is the same.
+void add_set_flag(Syntax command, NamedValues& into);
+// Adds a suggestion if the failure names one of `settings` and that looks mistyped.
+Failure with_setting_hint(Failure failure, const NamedValues& settings);
+
+}  // namespace kontiki::client

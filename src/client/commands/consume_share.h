@@ -1,0 +1,12 @@
+// `kontiki consume --share`: a worker of a share group. It writes each message, or runs a command for it.
+#pragma once
+
+#include "client/commands/consume_command.h"
+#include "client/terminal/shared.h"
+
+namespace kontiki::client {
+
+// `options.format` has been checked, and there is a share group.
+Outcome<void> consume_shared(Io& io, const ConsumeOptions& options);
+
+}  // namespace kontiki::client

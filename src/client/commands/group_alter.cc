@@ -1,0 +1,52 @@
+// `kontiki group alter`: changes the settings of a share group, which need not exist yet.
+#include "client/commands/client_commands.h"
+#include "client/commands/common_flags.h"
+#include "client/connection/routes.h"
+#include "client/requests/settings.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::client {
+namespace {
+
+struct GroupAlterOptions {
+  std::string group;
+  NamedValues set;
+  std::vector<std::string> unset;
+};
+
+Outcome<void> alter_group(Io& io, Routes& routes, const GroupAlterOptions& options) {
+  SettingChanges changes(options.set.begin(), options.set.end());
+  for (const std::string& name : options.unset) changes[name] = std::nullopt;
+  if (changes.empty())
+    return failed(ExitCode::kUsage, "nothing to change; give --set NAME=VALUE or --unset NAME");
+  if (changes.size() != options.set.size() + options.unset.size())
+    return failed(ExitCode::kUsage, "a setting is given more than once");
+  // By Kafka's default a dead letter only points to its record, which retention may delete.
+  if (const auto topic = changes.find("errors.deadletterqueue.topic.name");
+      topic != changes.end() && topic->second)
+    changes.try_emplace("errors.deadletterqueue.copy.record.enable", "true");
+  if (auto changed = change_settings(routes.client(), SettingsOf::kGroup, options.group, changes); !changed)
+    return changed;
+  fmt::print(io.out, "altered group {}\n", options.group);
+  for (const auto& [name, value] : changes)
+    fmt::print(io.out, "  {}{}\n", name, value ? "=" + *value : " has its default again");
+  return {};
+}
+
+}  // namespace
+
+void add_group_alter_command(Syntax group) {
+  const Syntax command = group.command("alter", "Change settings of a share group",
+                                       "kontiki group alter workers --set share.record.lock.duration.ms=2m");
+  auto& options = runs_connected(command, alter_group);
+  command.name("GROUP", options.group, "name of the group").required();
+  add_set_flag(command, options.set);
+  command.texts("-u,--unset NAME", options.unset, "reset this setting to its default; may be repeated");
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,67 @@
+// `kontiki topic settings`: every setting that a topic can have, with its value and effect.
+#include "cli/colour.h"
+#include "client/commands/client_commands.h"
+#include "client/commands/common_flags.h"
+#include "client/connection/routes.h"
+#include "client/requests/offsets.h"
+#include "client/requests/settings.h"
+#include "client/terminal/json.h"
+#include "client/terminal/table.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+#include <string>
+
+namespace kontiki::client {
+namespace {
+
+struct SettingsOptions {
+  std::string topic;  // empty: the defaults of this version
+  bool json = false;
+};
+
+void print_settings(Io& io, const SettingsOptions& options, const SettingsByName& settings) {
+  json::array all;
+  for (const auto& [name, setting] : settings) {
+    all.push_back({{"name", name},
+                   {"value", setting.value},
+                   {"is_default", !setting.is_own},
+                   {"documentation", setting.documentation}});
+    if (options.json) continue;
+    const std::string units = with_units(name, setting.value);
+    fmt::print(io.out, "{}={}{}{}\n    {}\n", cli::coloured(io.out, cli::Colour::kBold, name),
+               printable(setting.value), units.empty() ? "" : " (" + units + ")",
+               setting.is_own ? "  [set on this topic]" : "", setting.documentation);
+  }
+  if (options.json) print_json(io.out, all);
+}
+
+int run_topic_settings(Io& io, const SettingsOptions& options) {
+  if (!options.topic.empty())
+    return run_connected(io, connect_inspector, [&](Routes& routes) -> Outcome<void> {
+      if (auto exists = routes.load(options.topic); !exists) return exists;
+      const auto settings = read_settings(routes, SettingsOf::kTopic, options.topic);
+      if (!settings) return unexpected(settings.error());
+      print_settings(io, options, *settings);
+      return {};
+    });
+  SettingsByName defaults;
+  for (const metadata::TopicConfig& config : metadata::topic_configs())
+    defaults[std::string(config.name)] = {std::string(config.default_value), false,
+                                          std::string(config.documentation)};
+  print_settings(io, options, defaults);
+  return 0;
+}
+
+}  // namespace
+
+void add_topic_settings_command(Syntax topic) {
+  const Syntax command = topic.command("settings", "List every topic setting with its value and effect",
+                                       "kontiki topic settings\nkontiki topic settings orders");
+  auto& options = runs_on_cluster(command, run_topic_settings);
+  command.name("TOPIC", options.topic, "show the values of this topic (default: the built-in defaults)");
+  command.json(options.json);
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,176 @@
+#include "client/records/backup_folder.h"
+
+#include "base/crc32c.h"
+#include "cli/text_file.h"
+#include "client/records/json_record.h"
+#include "client/terminal/files.h"
+#include "client/terminal/json.h"
+#include "client/terminal/line_reader.h"
+#include "metadata/names.h"
+
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
+
+namespace kontiki::client {
+namespace {
+
+constexpr std::int64_t kBackupVersion = 1;
+constexpr const char* kManifestFile = "/cluster.json";
+
+json::object settings_json(const SettingValues& settings) {
+  json::object all;
+  for (const auto& [name, value] : settings) all[name] = value;
+  return all;
+}
+
+std::int32_t count_field(const JsonFields& fields, std::string_view name, std::int32_t low) {
+  return static_cast<std::int32_t>(fields.number(name, low, Syntax::kIntMax));
+}
+
+SavedTopic saved_topic(const JsonFields& fields) {
+  // The name becomes part of a path.
+  if (!metadata::is_valid_topic_name(fields.text("topic"))) fields.reject("topic", "a valid topic name");
+  return {std::string(fields.text("topic")),
+          count_field(fields, "partitions", 1),
+          count_field(fields, "replication_factor", 1),
+          fields.texts("settings"),
+          fields.texts("inherited"),
+          {fields.number("records", 0, Syntax::kLongMax),
+           static_cast<std::uint32_t>(fields.number("crc32c", 0, 0xffffffff))}};
+}
+
+SavedGroup saved_group(const JsonFields& fields, std::string& error) {
+  SavedGroup group{
+      std::string(fields.text("group")), fields.text("type") == kShareType, fields.texts("settings"), {}};
+  for (const json::value& one : fields.array("offsets")) {
+    const JsonFields offset(one, error);
+    group.offsets.push_back({std::string(offset.text("topic")), count_field(offset, "partition", 0),
+                             offset.number("offset", 0, Syntax::kLongMax),
+                             std::string(offset.text("metadata"))});
+  }
+  return group;
+}
+
+AccessRule saved_rule(const JsonFields& fields) {
+  const auto code = [&](std::string_view name) {
+    return static_cast<std::int8_t>(fields.number(name, 0, 127));
+  };
+  return {code("resource_type"),
+          std::string(fields.text("name")),
+          code("pattern_type"),
+          std::string(fields.text("principal")),
+          std::string(fields.text("host")),
+          code("operation"),
+          code("permission")};
+}
+
+}  // namespace
+
+void RecordTally::add(std::string_view line) {
+  ++count;
+  crc = crc32c(as_bytes(line), crc);
+}
+
+std::size_t Manifest::messages() const {
+  std::size_t sum = 0;
+  for (const SavedTopic& topic : topics) sum += static_cast<std::size_t>(topic.records.count);
+  return sum;
+}
+
+Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest) {
+  json::array topics, groups, rules, users;
+  for (const SavedTopic& topic : manifest.topics)
+    topics.push_back({{"topic", topic.name},
+                      {"partitions", topic.partitions},
+                      {"replication_factor", topic.replication_factor},
+                      {"settings", settings_json(topic.settings)},
+                      {"inherited", settings_json(topic.inherited)},
+                      {"records", topic.records.count},
+                      {"crc32c", topic.records.crc}});
+  for (const SavedGroup& group : manifest.groups) {
+    json::array offsets;
+    for (const GroupOffset& one : group.offsets)
+      offsets.push_back({{"topic", one.topic},
+                         {"partition", one.partition},
+                         {"offset", one.offset},
+                         {"metadata", one.metadata}});
+    groups.push_back({{"group", group.name},
+                      {"type", group.is_share ? kShareType : "consumer"},
+                      {"settings", settings_json(group.settings)},
+                      {"offsets", offsets}});
+  }
+  for (const AccessRule& rule : manifest.rules)
+    rules.push_back({{"resource_type", rule.resource_type},
+                     {"name", rule.resource_name},
+                     {"pattern_type", rule.resource_pattern_type},
+                     {"principal", rule.principal},
+                     {"host", rule.host},
+                     {"operation", rule.operation},
+                     {"permission", rule.permission_type}});
+  for (const std::string& user : manifest.users) users.push_back(settings_json({{"user", user}}));
+  const json::value all{{"version", kBackupVersion},
+                        {"topics", topics},
+                        {"groups", groups},
+                        {"rules", rules},
+                        {"users", users}};
+  return write_file(folder + kManifestFile, json::serialize(all) + "\n");
+}
+
+Outcome<Manifest> read_manifest(const std::string& folder) {
+  const std::string path = folder + kManifestFile;
+  const auto text = cli::read_text(path, "the manifest of a backup");
+  if (!text)
+    return failed(ExitCode::kNotFound,
+                  fmt::format("{} is not a finished backup: {}: {}", folder, path, text.error()));
+  const auto parsed = parse_json(*text);
+  if (!parsed) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, parsed.error()));
+  std::string error;
+  const JsonFields fields(*parsed, error);
+  if (fields.number("version", 1, Syntax::kIntMax) > kBackupVersion)
+    return failed(ExitCode::kUsage,
+                  fmt::format("a newer version of Kontiki wrote {}; restore it with that version", path));
+  Manifest manifest;
+  for (const json::value& one : fields.array("topics")) manifest.topics.push_back(saved_topic({one, error}));
+  for (const json::value& one : fields.array("groups"))
+    manifest.groups.push_back(saved_group({one, error}, error));
+  for (const json::value& one : fields.array("rules")) manifest.rules.push_back(saved_rule({one, error}));
+  for (const json::value& one : fields.array("users"))
+    manifest.users.emplace_back(JsonFields(one, error).text("user"));
+  if (!error.empty()) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, error));
+  return manifest;
+}
+
+std::string records_path(const std::string& folder, const std::string& topic) {
+  return fmt::format("{}/records/{}.jsonl", folder, topic);
+}
+
+Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
+                                 const RecordVisitor& visit) {
+  if (topic.records.count == 0) return {};
+  const std::string path = records_path(folder, topic.name);
+  const auto file = open_input(path);
+  if (!file) return unexpected(file.error());
+  LineReader lines(fileno(file->get()), LineReader::Bytes::kText, kJsonLineBytesMax);
+  JsonRecord parser;
+  RecordTally tally;
+  while (const auto line = lines.next()) {
+    tally.add(*line);
+    auto record = parser.parse(*line);
+    if (record && (record->partition < 0 || record->partition >= topic.partitions))
+      record = unexpected("the topic has no such partition");
+    if (!record)
+      return failed(ExitCode::kDamaged,
+                    fmt::format("line {} of {} is damaged: {}", tally.count, path, record.error()));
+    record->topic = topic.name;
+    const auto goes_on = visit(*record);
+    if (!goes_on) return unexpected(goes_on.error());
+    if (!*goes_on) return {};
+  }
+  if (lines.error()) return failed(ExitCode::kInputOutput, fmt::format("{}: {}", path, *lines.error()));
+  if (tally == topic.records) return {};
+  return failed(ExitCode::kDamaged,
+                fmt::format("{} is damaged: its checksum is wrong ({} records, {} were saved)", path,
+                            tally.count, topic.records.count));
+}
+
+}  // namespace kontiki::client

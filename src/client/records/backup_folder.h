@@ -1,0 +1,60 @@
+// The folder that `kontiki backup` writes and `kontiki restore` reads (docs/format/backup.md).
+#pragma once
+
+#include "client/records/range_reader.h"
+#include "client/requests/access.h"
+#include "client/requests/group_admin.h"
+#include "client/requests/settings.h"
+#include "client/terminal/shared.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::client {
+
+// Describes the lines of a file of records, so that a restore notices damage.
+struct RecordTally {
+  std::int64_t count = 0;
+  std::uint32_t crc = 0;
+
+  void add(std::string_view line);  // without its line end
+  friend bool operator==(const RecordTally&, const RecordTally&) = default;
+};
+
+struct SavedTopic {
+  std::string name;
+  std::int32_t partitions = 0;
+  std::int32_t replication_factor = 0;
+  SettingValues settings;
+  SettingValues inherited;  // defaults of the old cluster that decide which records are kept
+  RecordTally records;
+};
+
+struct SavedGroup {
+  std::string name;
+  bool is_share = false;
+  SettingValues settings;
+  std::vector<GroupOffset> offsets;
+};
+
+struct Manifest {
+  std::vector<SavedTopic> topics;
+  std::vector<SavedGroup> groups;
+  std::vector<AccessRule> rules;
+  std::vector<std::string> users;
+
+  std::size_t messages() const;
+};
+
+// The manifest is written last. A folder without one is an unfinished backup.
+Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest);
+Outcome<Manifest> read_manifest(const std::string& folder);
+
+std::string records_path(const std::string& folder, const std::string& topic);
+// Visits the saved records of a topic. kDamaged if they are not what the manifest describes.
+Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
+                                 const RecordVisitor& visit);
+
+}  // namespace kontiki::client

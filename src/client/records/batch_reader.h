@@ -1,0 +1,36 @@
+// Reads record batches that come from our own Fetch and ShareFetch requests, without librdkafka.
+#pragma once
+
+#include "client/connection/routes.h"
+#include "client/records/record_format.h"
+#include "client/requests/offsets.h"
+#include "client/terminal/shared.h"
+#include "model/record_batch.h"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+namespace kontiki::client {
+
+// The compression codecs belong to the broker, which this module does not link. main() passes them in.
+using Decompress = std::optional<Slice> (*)(Codec codec, Bytes bytes, std::size_t bytes_max);
+void set_decompress(Decompress decompress);
+
+// Records, and the memory that they point into.
+struct FetchedRecords {
+  std::vector<RecordView> records;
+  std::vector<Slice> memory;
+  std::int64_t next_offset = -1;  // after the last batch that was read
+};
+
+// Returns the records whose offsets are `wanted`, up to `count_max`. Control records are left out.
+// The records point to `from.topic`.
+Outcome<FetchedRecords> read_batches(const TopicPartition& from, const Slice& batches, std::size_t count_max,
+                                     const std::function<bool(std::int64_t)>& wanted);
+
+// Fetches the first record in `range`, committed or not. The result has no record if the range has none.
+Outcome<FetchedRecords> fetch_first(Routes& routes, const TopicPartition& from, OffsetRange range);
+
+}  // namespace kontiki::client

@@ -1,0 +1,86 @@
+#include "client/records/dead_letter.h"
+
+#include "base/utf8.h"
+#include "metadata/names.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace kontiki::client {
+namespace {
+
+struct DeadLetterStyle {
+  std::string_view origin_prefix;  // before "topic", "partition" and "offset"
+  std::string_view reason;
+  std::string_view exception;  // used if there is no reason
+  bool is_binary;              // numbers are big-endian integers, not text
+};
+
+constexpr std::string_view kShareLetterPrefix = "__dlq.errors.";
+constexpr DeadLetterStyle kDeadLetterStyles[] = {
+    {kShareLetterPrefix, "__dlq.errors.message", "__dlq.errors.message", false},
+    {"__connect.errors.", "__connect.errors.exception.message", "__connect.errors.exception.class.name",
+     false},
+    {"kafka_dlt-original-", "kafka_dlt-exception-message", "kafka_dlt-exception-fqcn", true},
+    {"kafka_original-", "kafka_exception-message", "kafka_exception-fqcn", true},
+};
+constexpr std::size_t kReasonBytesMax = 200;
+
+std::string_view header_value(const RecordView& record, std::string_view name, bool takes_first = false) {
+  std::string_view found;
+  for (const auto& [one, value] : record.headers)
+    if (one == name && (found.empty() || !takes_first)) found = value.value_or("");
+  return found;
+}
+
+std::int64_t header_number(std::string_view bytes, bool is_binary) {
+  std::int64_t number = 0;
+  if (is_binary) {
+    for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
+    return bytes.size() == 4 || bytes.size() == 8 ? number : -1;
+  }
+  const auto [end, error] = std::from_chars(bytes.data(), bytes.data() + bytes.size(), number);
+  return error == std::errc{} && end == bytes.data() + bytes.size() ? number : -1;
+}
+
+std::string short_reason(std::string_view text) {
+  std::size_t size = std::min({text.size(), text.find_first_of("\r\n"), kReasonBytesMax});
+  while (size > 0 && size < text.size() && (text[size] & 0xc0) == 0x80) --size;  // keeps UTF-8 whole
+  return is_utf8(text.substr(0, size)) ? std::string(text.substr(0, size)) : "(not text)";
+}
+
+}  // namespace
+
+DeadLetter read_dead_letter(const RecordView& record) {
+  DeadLetter letter;
+  for (const DeadLetterStyle& style : kDeadLetterStyles) {
+    // Spring appends its headers at each retry topic, so the first ones name the origin.
+    const auto origin = [&](const char* field) {
+      return header_value(record, std::string(style.origin_prefix) + field, style.is_binary);
+    };
+    if (!metadata::is_valid_topic_name(origin("topic"))) continue;
+    const std::int64_t partition = header_number(origin("partition"), style.is_binary);
+    letter.origin = {std::string(origin("topic")), partition >= 0 && partition <= Syntax::kIntMax
+                                                       ? static_cast<std::int32_t>(partition)
+                                                       : -1};
+    letter.offset =
+        std::clamp<std::int64_t>(header_number(origin("offset"), style.is_binary), -1, Syntax::kLongMax - 1);
+    const std::string_view reason = header_value(record, style.reason);
+    letter.reason = short_reason(reason.empty() ? header_value(record, style.exception) : reason);
+    letter.is_pointer = style.origin_prefix == kShareLetterPrefix && !record.key && !record.value &&
+                        std::ranges::all_of(record.headers, [](const auto& header) {
+                          return is_dead_letter_header(header.first);
+                        });
+    break;
+  }
+  return letter;
+}
+
+bool is_dead_letter_header(std::string_view name) {
+  return name.starts_with("kafka_dlt-") || name.starts_with("kafka_exception-") ||
+         std::ranges::any_of(kDeadLetterStyles, [&](const DeadLetterStyle& style) {
+           return name.starts_with(style.origin_prefix);
+         });
+}
+
+}  // namespace kontiki::client

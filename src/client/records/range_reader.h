@@ -1,0 +1,37 @@
+// Reads fixed ranges of offsets through librdkafka. It blocks the command's thread.
+#pragma once
+
+#include "client/connection/client.h"
+#include "client/records/record_format.h"
+#include "client/requests/offsets.h"
+#include "client/terminal/shared.h"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace kontiki::client {
+
+// Connects a consumer that reads by partition and offset, as read_ranges() needs it.
+Outcome<std::unique_ptr<Client>> connect_reader(const std::string& brokers);
+
+// The view is valid as long as the message.
+RecordView view_of(const rd_kafka_message_t& message);
+
+// Returns whether the reading goes on.
+using RecordVisitor = std::function<Outcome<bool>(const RecordView&)>;
+// Visits the committed records of the ranges, each partition in order. Records that retention deletes meanwhile are skipped.
+// Fails if no broker sends anything for 30 s.
+Outcome<void> read_ranges(Client& client, const std::string& topic, const OffsetRanges& ranges,
+                          const RecordVisitor& visit);
+
+// The offset in each partition from which it has `count` messages, or all that it has. Transactions and compaction leave
+// gaps, so the messages are read and counted. Above kMessagesSought the offsets are counted instead.
+inline constexpr std::int64_t kMessagesSought = 10'000;
+Outcome<std::vector<std::int64_t>> offsets_of_last(Client& client, const std::string& topic,
+                                                   const std::vector<std::int32_t>& partitions,
+                                                   std::int64_t count);
+
+}  // namespace kontiki::client

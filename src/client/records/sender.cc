@@ -1,0 +1,127 @@
+#include "client/records/sender.h"
+
+#include "client/connection/rdkafka.h"
+#include "client/connection/silence.h"
+#include "client/terminal/line_reader.h"
+#include "client/terminal/table.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+namespace kontiki::client {
+namespace {
+
+constexpr int kSenderPollMs = 100;
+
+// librdkafka takes a null pointer for a null value, so an empty value needs another one. It copies the bytes.
+void* pointer_of(const std::optional<std::string_view>& bytes) {
+  return bytes ? const_cast<char*>(bytes->empty() ? "" : bytes->data()) : nullptr;
+}
+
+Headers headers_of(const RecordView& record) {
+  if (record.headers.empty()) return nullptr;
+  Headers headers(rd_kafka_headers_new(record.headers.size()));
+  for (const auto& [name, value] : record.headers)
+    rd_kafka_header_add(headers.get(), name.data(), std::ssize(name), pointer_of(value),
+                        std::ssize(value.value_or("")));
+  return headers;
+}
+
+}  // namespace
+
+Outcome<std::unique_ptr<Sender>> Sender::connect(const std::string& brokers, const Client::Settings& settings,
+                                                 std::FILE* err) {
+  Client::Settings all{
+      {"enable.idempotence", "true"},
+      {"acks", "all"},
+      {"message.timeout.ms", "30000"},
+      {"message.max.bytes", std::to_string(LineReader::kLineBytesMax)},  // the broker decides
+      {"topic.metadata.refresh.fast.interval.ms", "50"},
+      {"retry.backoff.ms", "50"},
+      {"linger.ms", "5"}};
+  all.insert(all.end(), settings.begin(), settings.end());
+  auto client = Client::connect(RD_KAFKA_PRODUCER, brokers, all, &on_report);
+  if (!client) return unexpected(client.error());
+  std::unique_ptr<Sender> sender(new Sender(err));
+  sender->client_ = std::move(*client);
+  return sender;
+}
+
+// Runs inside rd_kafka_poll and rd_kafka_flush.
+void Sender::on_report(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
+  Sender& sender = *static_cast<Sender*>(message->_private);
+  if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    ++sender.delivered_;
+    return;
+  }
+  ++sender.failures_[message->err];
+  sender.failed_topic_ = rd_kafka_topic_name(message->rkt);
+}
+
+void Sender::send(const RecordView& record) {
+  topic_ = record.topic;
+  Headers headers = headers_of(record);
+  const auto enqueue = [&] {
+    return rd_kafka_producev(client_->handle(), RD_KAFKA_V_TOPIC(topic_.c_str()),
+                             RD_KAFKA_V_PARTITION(record.partition), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
+                             RD_KAFKA_V_OPAQUE(this),
+                             RD_KAFKA_V_TIMESTAMP(std::max<std::int64_t>(0, record.timestamp_ms)),
+                             RD_KAFKA_V_KEY(pointer_of(record.key), record.key.value_or("").size()),
+                             RD_KAFKA_V_VALUE(pointer_of(record.value), record.value.value_or("").size()),
+                             RD_KAFKA_V_HEADERS(headers.get()), RD_KAFKA_V_END);
+  };
+  auto error = enqueue();
+  for (; error == RD_KAFKA_RESP_ERR__QUEUE_FULL; error = enqueue())
+    rd_kafka_poll(client_->handle(), kSenderPollMs);
+  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    static_cast<void>(headers.release());  // the message owns them now
+  } else {
+    ++failures_[error];
+    failed_topic_ = topic_;
+  }
+  rd_kafka_poll(client_->handle(), 0);
+  if (!progress_) progress_.emplace(err_, "produced");
+  progress_->show(delivered_);
+}
+
+Outcome<void> Sender::flush() {
+  Silence silence(*client_, err_);
+  while (rd_kafka_outq_len(client_->handle()) > 0) {
+    rd_kafka_flush(client_->handle(), kSenderPollMs);
+    if (delivered_ == 0) silence.lasts();
+    if (progress_) progress_->show(delivered_);
+  }
+  progress_.reset();
+  if (failures_.empty()) return {};
+  return unexpected(not_delivered());
+}
+
+bool Sender::is_broken() const {
+  return rd_kafka_fatal_error(client_->handle(), nullptr, 0) != RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
+std::uint64_t Sender::failures() const {
+  std::uint64_t sum = 0;
+  for (const auto& [error, count] : failures_) sum += count;
+  return sum;
+}
+
+Failure Sender::not_delivered() const {
+  std::string reasons;
+  std::string closed;
+  for (const auto& [error, count] : failures_) {
+    reasons +=
+        fmt::format("{}{} for {}", reasons.empty() ? "" : "; ", describe(error), count_of(count, "message"));
+    if (error == RD_KAFKA_RESP_ERR_INVALID_RECORD)
+      reasons += " (if the topic is compacted, every message needs a key: see --key-delimiter)";
+    if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) closed = client_->out_of_reach();
+  }
+  if (!closed.empty()) reasons += "; " + closed;
+  return {ExitCode::kNotDelivered,
+          fmt::format("{} of {} were not acknowledged by topic '{}': {}", failures(),
+                      count_of(failures() + delivered_, "message"), failed_topic_, reasons)};
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,48 @@
+// Sender: a producer that counts which messages were acknowledged. Owned by one command, whose thread it blocks.
+#pragma once
+
+#include "client/connection/client.h"
+#include "client/records/record_format.h"
+#include "client/terminal/progress.h"
+#include "client/terminal/shared.h"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace kontiki::client {
+
+class Sender {
+ public:
+  // Idempotent, with acks=all and a timeout of 30 s, unless `settings` say otherwise. `err` shows the progress.
+  static Outcome<std::unique_ptr<Sender>> connect(const std::string& brokers,
+                                                  const Client::Settings& settings, std::FILE* err);
+
+  Client& client() { return *client_; }
+  // Copies the record into the queue, and waits while that is full. Partition -1 chooses by key; timestamp -1 is now.
+  void send(const RecordView& record);
+  // Waits for the answers to all records. kNotDelivered if any record so far has failed.
+  Outcome<void> flush();
+
+  bool is_broken() const;  // no later record can succeed
+  std::uint64_t delivered() const { return delivered_; }
+  std::uint64_t failures() const;
+  const std::map<rd_kafka_resp_err_t, std::uint64_t>& failures_by_error() const { return failures_; }
+
+ private:
+  explicit Sender(std::FILE* err) : err_(err) {}
+  static void on_report(rd_kafka_t*, const rd_kafka_message_t* message, void*);
+  Failure not_delivered() const;
+
+  std::FILE* err_;
+  std::optional<Progress> progress_;
+  std::uint64_t delivered_ = 0;
+  std::map<rd_kafka_resp_err_t, std::uint64_t> failures_;
+  std::string failed_topic_;  // of the latest failure
+  std::string topic_;         // of the latest record
+  std::unique_ptr<Client> client_;
+};
+
+}  // namespace kontiki::client

@@ -1,0 +1,161 @@
+#include "client/requests/health.h"
+
+#include "client/connection/ask.h"
+#include "client/connection/raw_call.h"
+#include "kafka/messages/describe_cluster.h"
+#include "kafka/messages/describe_quorum.h"
+#include "kafka/messages/list_partition_reassignments.h"
+#include "kafka/messages/metadata.h"
+#include "metadata/names.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <string_view>
+
+namespace kontiki::client {
+namespace {
+
+using kafka::ErrorCode;
+
+bool lists(const std::vector<std::int32_t>& ids, std::int32_t id) {
+  return std::ranges::count(ids, id) > 0;
+}
+
+// A leader notices a follower that is behind before the other brokers learn of it. False: the broker does not answer.
+bool add_view_of(RawConnection& broker, ClusterInfo& cluster) {
+  const auto view = broker.call(kafka::MetadataRequest{std::nullopt}, 7);
+  if (!view) return false;
+  for (const auto& seen : view->topics) {
+    const auto topic = std::ranges::lower_bound(cluster.topics, seen.name.value_or(""), {}, &TopicInfo::name);
+    if (topic == cluster.topics.end() || topic->name != seen.name) continue;
+    for (const auto& partition : seen.partitions)
+      if (const auto number = static_cast<std::size_t>(partition.partition_index);
+          number < topic->partitions.size())
+        std::erase_if(topic->partitions[number].in_sync,
+                      [&](std::int32_t id) { return !lists(partition.isr_nodes, id); });
+  }
+  return true;
+}
+
+Outcome<void> add_quorum(RawConnection& broker, Survey& survey) {
+  const std::string what = "read the state of the metadata";
+  const auto answer =
+      broker.call(kafka::DescribeQuorumRequest{{{std::string(metadata::kMetadataTopic), {{0}}}}}, 0);
+  if (!answer) return failed(ExitCode::kUnreachable, fmt::format("cannot {}: no broker answered", what));
+  if (answer->error_code != ErrorCode::kNone) return unexpected(refused(what, answer->error_code));
+  for (const auto& topic : answer->topics)
+    for (const auto& log : topic.partitions) {
+      if (log.error_code != ErrorCode::kNone) continue;  // it has no leader
+      survey.metadata.leader = log.leader_id;
+      for (const auto& voter : log.current_voters) {
+        survey.metadata.replicas.push_back(voter.replica_id);
+        if (voter.log_end_offset >= log.high_watermark) survey.metadata.in_sync.push_back(voter.replica_id);
+      }
+    }
+  return {};
+}
+
+std::size_t running_in_sync(const Survey& survey, const PartitionInfo& partition, std::int32_t without = -1) {
+  return std::ranges::count_if(partition.in_sync,
+                               [&](std::int32_t id) { return id != without && !survey.down.contains(id); });
+}
+
+// Counts the partitions that have one problem, and names the first few.
+struct Affected {
+  std::size_t count = 0;
+  std::vector<std::string> names;
+
+  void add(const std::string& topic, const PartitionInfo& partition) {
+    constexpr std::size_t kNamedMax = 3;
+    if (++count <= kNamedMax)
+      names.push_back(topic.empty() ? "the metadata" : fmt::format("{} [{}]", topic, partition.id));
+  }
+  void report(Finding& finding, ExitCode code, std::string_view problem) const {
+    if (count == 0) return;
+    finding.code = code;
+    finding.problems.push_back(
+        fmt::format("{}: {}{}", problem, fmt::join(names, ", "),
+                    count > names.size() ? fmt::format(" and {} more", count - names.size()) : ""));
+  }
+};
+
+// The metadata comes first, without the name of a topic.
+void for_each_log(const Survey& survey,
+                  const std::function<void(const std::string&, const PartitionInfo&)>& visit) {
+  visit("", survey.metadata);
+  for (const TopicInfo& topic : survey.cluster.topics)
+    for (const PartitionInfo& partition : topic.partitions) visit(topic.name, partition);
+}
+
+}  // namespace
+
+Outcome<Survey> survey_cluster(Routes& routes) {
+  if (const auto loaded = routes.load(); !loaded) return unexpected(loaded.error());
+  Survey survey{routes.cluster(), {}, {0, -1, {}, {}}, {}};
+  for_each_log(survey, [&](const std::string&, const PartitionInfo& partition) {
+    survey.down.insert(partition.replicas.begin(), partition.replicas.end());
+  });
+  RawConnection* running = nullptr;
+  for (const BrokerInfo& broker : routes.cluster().brokers) {
+    survey.down.insert(broker.id);
+    if (!add_view_of(routes.to(broker), survey.cluster)) continue;
+    survey.down.erase(broker.id);
+    running = &routes.to(broker);
+  }
+  if (running == nullptr) return unexpected(unanswered(routes.client(), "no broker answered"));
+  if (const auto added = add_quorum(*running, survey); !added) return unexpected(added.error());
+  const auto moves = running->call(kafka::ListPartitionReassignmentsRequest{}, 0);
+  if (!moves) return failed(ExitCode::kUnreachable, "cannot list the reassignments: no broker answered");
+  for (const auto& topic : moves->topics)
+    for (const auto& partition : topic.partitions)
+      survey.moving.insert({topic.name, partition.partition_index});
+  // Only this request shows a stopped broker that has no replicas. Kafka 3 does not answer it.
+  if (const auto registered = running->call(kafka::DescribeClusterRequest{.include_fenced_brokers = true}, 2))
+    for (const auto& broker : registered->brokers)
+      if (broker.is_fenced) survey.down.insert(broker.broker_id);
+  return survey;
+}
+
+Finding judge_health(const Survey& survey) {
+  Finding finding{survey.down.empty() ? ExitCode::kOk : ExitCode::kDegraded, {}};
+  for (const std::int32_t id : survey.down) finding.problems.push_back(fmt::format("broker {} is down", id));
+  Affected behind, leaderless;
+  for_each_log(survey, [&](const std::string& topic, const PartitionInfo& partition) {
+    if (partition.leader < 0 || survey.down.contains(partition.leader))
+      leaderless.add(topic, partition);
+    else if (running_in_sync(survey, partition) < partition.replicas.size())
+      behind.add(topic, partition);
+  });
+  behind.report(finding, ExitCode::kDegraded, "a replica is behind");
+  leaderless.report(finding, ExitCode::kUnavailable, "no leader");
+  return finding;
+}
+
+Finding judge_drain(const Survey& survey, std::int32_t broker) {
+  if (!survey.down.contains(broker) &&
+      std::ranges::count(survey.cluster.brokers, broker, &BrokerInfo::id) == 0)
+    return {ExitCode::kNotFound, {"the cluster has no such broker; see `kontiki cluster`"}};
+  Affected needed, moving, too_few;
+  for_each_log(survey, [&](const std::string& topic, const PartitionInfo& partition) {
+    // The voters of the metadata are unknown while it has no leader.
+    if (partition.replicas.empty()) return needed.add(topic, partition);
+    if (!lists(partition.replicas, broker)) return;
+    if (survey.moving.contains({topic, partition.id})) return moving.add(topic, partition);
+    if (partition.replicas.size() < 3) return too_few.add(topic, partition);
+    if (partition.leader < 0 || 2 * running_in_sync(survey, partition, broker) <= partition.replicas.size())
+      needed.add(topic, partition);
+  });
+  Finding finding;
+  for (const std::int32_t id : survey.down)
+    if (needed.count > 0 && id != broker) finding.problems.push_back(fmt::format("broker {} is down", id));
+  needed.report(finding, ExitCode::kDegraded, "no majority is in step without it");
+  moving.report(finding, ExitCode::kDegraded, "a reassignment is running");
+  too_few.report(finding, ExitCode::kRefused, "fewer than three replicas");
+  return finding;
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,33 @@
+// The health of a cluster, and whether it can do without a broker. Only survey_cluster() sends requests.
+#pragma once
+
+#include "client/connection/client.h"
+#include "client/connection/routes.h"
+#include "client/terminal/shared.h"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace kontiki::client {
+
+struct Survey {
+  ClusterInfo cluster;  // a replica is in sync only if every running broker says so
+  std::set<std::int32_t> down;
+  PartitionInfo metadata;  // the voters of the metadata as replicas
+  std::set<TopicPartition> moving;
+};
+Outcome<Survey> survey_cluster(Routes& routes);
+
+struct Finding {
+  ExitCode code = ExitCode::kOk;
+  std::vector<std::string> problems;
+};
+// kOk, kDegraded or kUnavailable.
+Finding judge_health(const Survey& survey);
+// kOk if the metadata and every partition of `broker` keep an in-sync majority without it. kDegraded if waiting may help,
+// kRefused if there are too few replicas, kNotFound for an unknown broker.
+Finding judge_drain(const Survey& survey, std::int32_t broker);
+
+}  // namespace kontiki::client

@@ -1,0 +1,26 @@
+// Points in time as people write them on the command line. All results are milliseconds since the epoch.
+#pragma once
+
+#include "client/terminal/shared.h"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace kontiki::client {
+
+using SteadyClock = std::chrono::steady_clock;
+
+std::int64_t wall_clock_ms();
+
+inline constexpr std::string_view kTimeForms = "now, -1h, 2026-11-22, 2026-11-22T18:30:00Z or @MILLISECONDS";
+
+// Reads one of kTimeForms. A date may have a fraction of a second and a zone such as "+02:00"; the default zone is UTC.
+// The message of a failure is the end of a sentence that begins with the flag.
+Outcome<std::int64_t> parse_time(std::string_view text, std::int64_t now_ms = wall_clock_ms());
+
+// Stores the value of a flag that is a time.
+Syntax::Take take_time(std::optional<std::int64_t>& into);
+
+}  // namespace kontiki::client
