@@ -157,7 +157,7 @@ class Package(ProcessTest):
         self.kontiki("topic", "delete", "single", "-b", brokers[0].kafka)
         brokers[2].kill()
         self.wait_for_brokers(brokers[:2], 2)
-        self.assertIn("another broker is down", self.inside(*look))
+        self.assertIn("broker 7 is down", self.inside(*look))
         brokers[1].kill()
         brokers[0].kill()
         self.assertIn("still runs the old version", self.inside(*look))
