@@ -1,5 +1,5 @@
 # The settings of this machine's broker. `kontiki server --help` explains them all.
-# After a change: systemctl restart kontiki
+# After a change: systemctl reload kontiki. The log names the settings that need a restart instead.
 
 data: /var/lib/kontiki
 
@@ -9,6 +9,7 @@ data: /var/lib/kontiki
 #kafka: node1:9092
 #peer: node1:9093
 #http: 0.0.0.0:9094
+#rack: zone-a
 #seeds: [node1:9093, node2:9093, node3:9093]
 
 # One more broker for a cluster that is there already: instead of the seeds.
@@ -18,6 +19,8 @@ data: /var/lib/kontiki
 #default-partitions: 1
 #default-replication-factor: 3
 #auto-create-topics: true
+# Older messages are deleted, read or not. -1 keeps them.
+#default-retention: 7d
 
 # Clients connect with TLS only, and have to log in. The users' file has a line NAME:PASSWORD for each.
 #tls-certificate: /etc/kontiki/node.pem

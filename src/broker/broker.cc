@@ -219,6 +219,11 @@ void Broker::set_users(const GivenUsers& users) {
     shards_[0]->to_shard(i, [users](ShardBroker& at) { at.set_given_users(users); });
 }
 
+void Broker::set_live_settings(const BrokerOptions& options) {
+  for (std::size_t i = 0; i < shards_.size(); ++i)
+    shards_[0]->to_shard(i, [options](ShardBroker& at) { at.set_process_options(options); });
+}
+
 void Broker::collect(std::move_only_function<void(Metrics)> done) {
   struct Sum {
     Metrics metrics;

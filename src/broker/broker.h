@@ -57,6 +57,8 @@ class Broker final : public ClusterNode {
   void collect(std::move_only_function<void(Metrics)> done) override;
   // On shard 0: those of BrokerOptions::users, anew. Who has logged in stays.
   void set_users(const GivenUsers& users);
+  // On shard 0: takes the live settings of these options (shard/live_settings.h).
+  void set_live_settings(const BrokerOptions& options);
 
   env::Address kafka_address() const override;
   std::optional<env::Address> external_address() const;  // likewise

@@ -1,5 +1,6 @@
 #include "broker/replica_work.h"
 
+#include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
 #include "metadata/topic_configs.h"
 
@@ -58,7 +59,7 @@ bool ReplicaWork::remove_some(std::vector<LogId>& log_ids) {
 bool ReplicaWork::start_some(Job& job) {
   const metadata::Topic* topic = shard_.cluster().topic(job.topic);
   if (topic == nullptr) return true;  // deleted since
-  const auto settings = metadata::topic_settings(topic->configs);
+  const auto settings = topic_settings(topic->configs, shard_.options());
   const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
   const std::int64_t until_us = shard_.clock().monotonic_us() + kElectingUs;
   for (; left_ > 0 && job.next < partitions; ++job.next) {

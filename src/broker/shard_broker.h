@@ -19,10 +19,6 @@
 #include <unordered_set>
 #include <vector>
 
-namespace kontiki::metadata {
-struct TopicSettings;
-}
-
 namespace kontiki::broker {
 
 class ShardBroker final : public ClientShard {
@@ -32,6 +28,8 @@ class ShardBroker final : public ClientShard {
 
   void begin();  // upkeep; on the shard
   Metrics collect();
+  // Takes the live settings of a configuration that was read again.
+  void set_process_options(const BrokerOptions& options);
   // Closes every connection and stops the groups of the shard.
   void stop();
   void leadership_changed(const multiraft::Leadership& leadership);
@@ -46,6 +44,7 @@ class ShardBroker final : public ClientShard {
   friend class ReplicaWork;
   void follow_later();
   void follow();
+  void follow_settings();
   // The replica of a partition, if there should be one here and is none. kNew: its group elects its first
   // leader.
   enum class Started : std::uint8_t { kNothing, kKnown, kNew };
@@ -64,6 +63,7 @@ class ShardBroker final : public ClientShard {
                    const metadata::TopicSettings& settings);
   void topic_deleted(const metadata::Topic& topic);
 
+  BrokerOptions process_options_ = options_;  // without the settings that the cluster stores
   bool caught_up_ = false;
   std::vector<metadata::Change> changes_;  // not followed yet; a task that follows them is posted
   bool restored_ = false;                  // likewise: everything has to be compared
@@ -75,7 +75,6 @@ class ShardBroker final : public ClientShard {
   CatchUp catch_up_{*this};
   Reassigner reassigner_{*this};
   PreferredLeaders preferred_leaders_{*this};
-  bool stopped_ = false;
 };
 
 }  // namespace kontiki::broker

@@ -11,6 +11,7 @@
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/transaction_host.h"
+#include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
 #include "metadata/names.h"
 #include "metadata/topic_configs.h"
@@ -102,17 +103,21 @@ void ShardBroker::follow() {
     } else if (const auto* configured = std::get_if<metadata::ConfigChanged>(&change)) {
       const metadata::Topic* topic = cluster_.topic(configured->id);
       if (topic != nullptr) configure(*topic);
+    } else if (std::holds_alternative<metadata::BrokerConfigChanged>(change)) {
+      follow_settings();
     }
   }
 }
 
 void ShardBroker::configure(const metadata::Topic& topic) {
-  const auto settings = metadata::topic_settings(topic.configs);
+  const auto settings = topic_settings(topic.configs, options_);
   for (const auto& partition : topic.partitions)
     if (ReplicaHost* host = replica(partition.log_id)) host->set_settings(settings);
 }
 
 void ShardBroker::reconcile() {
+  follow_settings();
+  std::erase_if(topic_metrics_, [&](const auto& one) { return cluster_.topic(one.first) == nullptr; });
   for (const auto& [name, topic] : cluster_.topics()) {
     configure(topic);
     replica_work_.start(topic.id);
@@ -149,7 +154,7 @@ void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
   if (topic == nullptr) return;  // deleted since
   const metadata::PartitionInfo& info = topic->partitions[static_cast<std::size_t>(change.partition)];
   if (is_replica(info)) {
-    ensure_partition(*topic, change.partition, metadata::topic_settings(topic->configs));
+    ensure_partition(*topic, change.partition, topic_settings(topic->configs, options_));
     return;
   }
   if (shard_of(info.log_id) != number_) return;
@@ -201,7 +206,7 @@ void ShardBroker::ensure_later(LogId log_id, std::int64_t delay_us) {
   deadlines_.after(delay_us, [this, log_id] {
     retries_.erase(log_id);
     if (const auto ref = cluster_.partition(log_id))
-      ensure_partition(*ref->topic, ref->partition, metadata::topic_settings(ref->topic->configs));
+      ensure_partition(*ref->topic, ref->partition, topic_settings(ref->topic->configs, options_));
   });
 }
 
@@ -223,6 +228,7 @@ ShardBroker::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::in
 }
 
 void ShardBroker::topic_deleted(const metadata::Topic& topic) {
+  topic_metrics_.erase(topic.id);
   std::vector<LogId> log_ids;
   for (const auto& partition : topic.partitions) log_ids.push_back(partition.log_id);
   replica_work_.remove(std::move(log_ids));

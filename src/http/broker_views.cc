@@ -1,6 +1,7 @@
 // The operator's pages of a real broker.
 #include "broker/broker.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/usage_report.h"
 #include "http/pages.h"
 
 #include <fmt/format.h>
@@ -50,7 +51,13 @@ Views views_of(broker::Broker& broker) {
   Views views;
   views.readiness = [&broker] { return readiness_of(broker); };
   views.collect = [&broker](std::move_only_function<void(broker::Metrics)> done) {
-    broker.collect(std::move(done));
+    broker.collect([&broker, done = std::move(done)](broker::Metrics metrics) mutable {
+      broker::report_usage(broker.shard(0), [metrics = std::move(metrics),
+                                             done = std::move(done)](broker::Usage usage) mutable {
+        metrics.usage = std::move(usage);
+        done(std::move(metrics));
+      });
+    });
   };
   return views;
 }

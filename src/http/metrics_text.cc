@@ -1,6 +1,7 @@
 #include "http/metrics_text.h"
 
 #include "base/histogram.h"
+#include "base/printable.h"
 #include "broker/shard/metric_names.h"
 
 #include <prometheus/metric_family.h>
@@ -59,6 +60,12 @@ class Page {
     metric.histogram = histogram(value);
     family(name, help, MetricType::Histogram).metric.push_back(std::move(metric));
   }
+  // Adds a series to the counter or gauge that family() began last.
+  void series(std::vector<ClientMetric::Label> labels, double value) {
+    ClientMetric& metric = families_.back().metric.emplace_back();
+    metric.label = std::move(labels);
+    metric.counter.value = metric.gauge.value = value;
+  }
   MetricFamily& family(const char* name, const char* help, MetricType type) {
     MetricFamily added;
     added.name = name;
@@ -72,11 +79,66 @@ class Page {
   std::vector<MetricFamily> families_;
 };
 
+// Under the names that Prometheus's own client libraries use.
+void show_process(Page& page, const ProcessFacts& process) {
+  page.counter("process_cpu_seconds_total", "CPU time that the process has used.", process.cpu_seconds);
+  page.gauge("process_resident_memory_bytes", "Memory of the process that is in RAM.",
+             process.resident_bytes);
+  page.gauge("process_virtual_memory_bytes", "Address space of the process.", process.virtual_bytes);
+  page.gauge("process_open_fds", "Open file descriptors.", process.open_files);
+  page.gauge("process_max_fds", "The limit on open file descriptors.", process.open_files_max);
+  page.gauge("process_start_time_seconds", "Unix time at which the process started.",
+             seconds(process.started_ms * 1000));
+}
+
+void show_topics(Page& page, const broker::Usage& usage) {
+  using broker::TopicMetrics;
+  const auto show = [&](const char* name, const char* help, MetricType type,
+                        std::uint64_t TopicMetrics::* field) {
+    if (!usage.topics.empty()) page.family(name, help, type);
+    for (const auto& [topic, counted] : usage.topics)
+      page.series({{"topic", topic}}, static_cast<double>(counted.*field));
+  };
+  show("kontiki_topic_produced_messages_total", "Messages that this broker has acknowledged.",
+       MetricType::Counter, &TopicMetrics::produced_messages);
+  show("kontiki_topic_produced_bytes_total", "Bytes of the batches that this broker has acknowledged.",
+       MetricType::Counter, &TopicMetrics::produced_bytes);
+  show("kontiki_topic_refused_messages_total", "Messages that this broker has refused.", MetricType::Counter,
+       &TopicMetrics::refused_messages);
+  show("kontiki_topic_fetched_bytes_total", "Bytes of the batches that this broker has sent to consumers.",
+       MetricType::Counter, &TopicMetrics::fetched_bytes);
+  show("kontiki_topic_size_bytes", "Bytes of the batches in this broker's replicas.", MetricType::Gauge,
+       &TopicMetrics::size_bytes);
+}
+
+void show_consumers(Page& page, const broker::Usage& usage) {
+  const auto show = [&](const char* name, const char* help, std::int64_t broker::GroupLag::* field,
+                        double per_unit) {
+    if (!usage.lags.empty()) page.family(name, help, MetricType::Gauge);
+    // Prometheus drops the whole page if one label is not UTF-8.
+    for (const broker::GroupLag& lag : usage.lags)
+      if (lag.*field >= 0)
+        page.series({{"group", printable(lag.group)}, {"topic", lag.topic}},
+                    static_cast<double>(lag.*field) / per_unit);
+  };
+  show("kontiki_consumer_lag_messages",
+       "Messages after the committed offsets of a group that this broker coordinates.",
+       &broker::GroupLag::messages, 1);
+  show("kontiki_consumer_lag_seconds", "Age of the oldest message that the group has to read next.",
+       &broker::GroupLag::age_ms, 1000);
+  page.gauge("kontiki_consumer_lag_unknown_partitions",
+             "Committed offsets whose lag could not be found in time.", usage.unknown_lags);
+  page.gauge("kontiki_oldest_open_transaction_seconds",
+             "Age of the oldest open transaction that this broker coordinates, or 0.",
+             seconds(usage.oldest_transaction_ms * 1000));
+}
+
 void show_vitals(Page& page, const Vitals& vitals) {
   page.gauge("kontiki_ready", "1 if this broker can serve clients, else 0; /ready says what is missing.",
              vitals.ready ? 1.0 : 0.0);
   page.gauge("kontiki_uptime_seconds", "Time since this broker started.", seconds(vitals.uptime_us));
   if (!vitals.process) return;
+  show_process(page, *vitals.process);
   page.gauge("kontiki_process_resident_memory_bytes", "Memory of the process that is in RAM.",
              vitals.process->resident_bytes);
   page.gauge("kontiki_process_open_fds", "File descriptors of the process, sockets included.",
@@ -230,6 +292,8 @@ std::string metrics_text(const broker::Metrics& metrics, const Vitals& vitals) {
   show_requests(page, metrics);
   show_traffic(page, metrics);
   show_storage(page, metrics);
+  show_topics(page, metrics.usage);
+  show_consumers(page, metrics.usage);
   return page.text();
 }
 

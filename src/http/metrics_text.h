@@ -22,6 +22,9 @@ struct ProcessFacts {
   std::uint64_t disk_free_bytes = 0;
   std::optional<std::int64_t> certificate_days = {};  // until the first of ours expires; none: there are none
   std::string version;
+  std::uint64_t virtual_bytes = 0;
+  std::uint64_t open_files_max = 0;
+  std::int64_t started_ms = 0;  // by the wall clock
 };
 
 struct Vitals {

@@ -107,6 +107,7 @@ int main(int argc, char** argv) {
   client::add_client_commands({app, selected});
   client::set_decompress(&server::decompress);
   server::add_log_commands(app, selected);
+  server::add_metrics_commands(app, selected);
   client::add_version_command({app, selected}, version());
   try {
     app.parse(argc, argv);

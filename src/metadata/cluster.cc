@@ -128,6 +128,12 @@ const Configs& Cluster::configs_of_group(std::string_view group) const {
   return it == group_configs_.end() ? kNone : it->second;
 }
 
+const Configs& Cluster::configs_of_broker(NodeId node) const {
+  static const Configs kNone;
+  const auto it = broker_configs_.find(node);
+  return it == broker_configs_.end() ? kNone : it->second;
+}
+
 std::optional<Outcome> Cluster::outcome(const Uuid& token) const {
   const auto it = outcomes_.find(token);
   return it == outcomes_.end() ? std::nullopt : std::optional(it->second);
@@ -237,6 +243,7 @@ Error Cluster::check_command(const RemoveNode& command) const {
 
 void Cluster::execute(const RemoveNode& command, ApplyResult& result) {
   nodes_.erase(command.node);
+  broker_configs_.erase(command.node);
   result.changes.push_back(NodeChanged{command.node});
 }
 
@@ -310,6 +317,22 @@ void Cluster::execute(const SetGroupConfigs& command, ApplyResult&) {
     group_configs_.erase(command.group);
   else
     group_configs_[command.group] = std::move(configs);
+}
+
+Error Cluster::check_command(const SetBrokerConfigs& command) const {
+  if (level_ < kLevelOfBrokerConfigs) return Error::kInvalidRequest;
+  if (command.node != kAllBrokers && !nodes_.contains(command.node)) return Error::kUnknownNode;
+  return are_within_limits(changed(configs_of_broker(command.node), command)) ? Error::kNone
+                                                                              : Error::kInvalidConfig;
+}
+
+void Cluster::execute(const SetBrokerConfigs& command, ApplyResult& result) {
+  Configs configs = changed(configs_of_broker(command.node), command);
+  if (configs.empty())
+    broker_configs_.erase(command.node);
+  else
+    broker_configs_[command.node] = std::move(configs);
+  result.changes.emplace_back(BrokerConfigChanged{});
 }
 
 // ---- topics ---------------------------------------------------------------------------------------------

@@ -58,8 +58,11 @@ struct ReplicasChanged {  // of one partition, or their reassignment
   std::int32_t partition = 0;
   friend bool operator==(const ReplicasChanged&, const ReplicasChanged&) = default;
 };
+struct BrokerConfigChanged {
+  friend bool operator==(const BrokerConfigChanged&, const BrokerConfigChanged&) = default;
+};
 using Change = std::variant<ClusterIdChanged, NodeChanged, TopicCreated, TopicDeleted, PartitionsAdded,
-                            ConfigChanged, ReplicasChanged>;
+                            ConfigChanged, ReplicasChanged, BrokerConfigChanged>;
 
 // The answer to a command; remembered for its token.
 struct Outcome {
@@ -113,6 +116,7 @@ class Cluster {
   // Settings of share groups, by group; without those that have none of their own.
   const std::map<std::string, Configs, std::less<>>& group_configs() const { return group_configs_; }
   const Configs& configs_of_group(std::string_view group) const;
+  const Configs& configs_of_broker(NodeId node) const;            // or of kAllBrokers
   std::size_t partition_count() const { return places_.size(); }  // of all topics
   LogId next_log_id() const { return next_log_id_; }
   ProducerId next_producer_id() const { return next_producer_id_; }
@@ -148,6 +152,7 @@ class Cluster {
   Error check_command(const ChangeAcls& command) const;
   Error check_command(const RaiseLevel& command) const;
   Error check_command(const SetGroupConfigs& command) const;
+  Error check_command(const SetBrokerConfigs& command) const;
   Error check_replicas(const std::vector<Replicas>& partitions, std::size_t replication_factor) const;
 
   // Carry out a command that check_command() has passed.
@@ -165,6 +170,7 @@ class Cluster {
   void execute(const ChangeAcls& command, ApplyResult& result);
   void execute(const RaiseLevel& command, ApplyResult& result);
   void execute(const SetGroupConfigs& command, ApplyResult& result);
+  void execute(const SetBrokerConfigs& command, ApplyResult& result);
 
   const PartitionInfo* partition(const TopicId& id, std::int32_t partition) const;
   PartitionInfo& partition_for_change(const TopicId& id, std::int32_t partition);
@@ -182,6 +188,7 @@ class Cluster {
   bool read_users_and_endpoints(ByteReader& in);
   bool read_rules(ByteReader& in);
   bool read_level_and_group_configs(ByteReader& in);
+  bool read_broker_configs(ByteReader& in);
 
   Index applied_;
   Uuid cluster_id_;
@@ -196,6 +203,8 @@ class Cluster {
   std::uint32_t level_ = 0;
   // Invariant: none is without any; bounded by kGroupsWithConfigsMax.
   std::map<std::string, Configs, std::less<>> group_configs_;
+  // Invariant: none is empty; each is of kAllBrokers or of a registered broker.
+  std::map<NodeId, Configs> broker_configs_;
 
   // Derived from the above.
   std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_

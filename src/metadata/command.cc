@@ -27,6 +27,7 @@ enum class Kind : std::uint8_t {
   kChangeAcls = 14,
   kRaiseLevel = 15,
   kSetGroupConfigs = 16,
+  kSetBrokerConfigs = 17,
 };
 
 Kind kind_of(const SetClusterId&) {
@@ -69,6 +70,9 @@ Kind kind_of(const ChangeAcls&) {
 
 Kind kind_of(const RaiseLevel&) {
   return Kind::kRaiseLevel;
+}
+Kind kind_of(const SetBrokerConfigs&) {
+  return Kind::kSetBrokerConfigs;
 }
 Kind kind_of(const SetGroupConfigs&) {
   return Kind::kSetGroupConfigs;
@@ -128,6 +132,11 @@ void write(ByteWriter& out, const SetGroupConfigs& command) {
   write_configs(out, command.set);
   write_texts(out, command.remove);
 }
+void write(ByteWriter& out, const SetBrokerConfigs& command) {
+  out.fixed(command.node.value);
+  write_configs(out, command.set);
+  write_texts(out, command.remove);
+}
 void write(ByteWriter& out, const AllocateProducerIds& command) {
   out.fixed(command.node.value);
   out.fixed(command.count);
@@ -184,6 +193,14 @@ SetTopicConfigs read_set_topic_configs(ByteReader& in) {
 SetGroupConfigs read_set_group_configs(ByteReader& in) {
   SetGroupConfigs command;
   command.group = in.text();
+  command.set = read_configs(in);
+  command.remove = read_texts(in);
+  return command;
+}
+
+SetBrokerConfigs read_set_broker_configs(ByteReader& in) {
+  SetBrokerConfigs command;
+  command.node = NodeId(in.fixed<std::int32_t>());
   command.set = read_configs(in);
   command.remove = read_texts(in);
   return command;
@@ -261,6 +278,8 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
     }
     case Kind::kSetGroupConfigs:
       return read_set_group_configs(in);
+    case Kind::kSetBrokerConfigs:
+      return read_set_broker_configs(in);
   }
   return std::nullopt;
 }

@@ -121,9 +121,20 @@ struct SetGroupConfigs {
   friend bool operator==(const SetGroupConfigs&, const SetGroupConfigs&) = default;
 };
 
-using CommandBody = std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions,
-                                 SetTopicConfigs, AllocateProducerIds, ReassignPartition, FinishReassignment,
-                                 SetUserCredentials, RemoveNode, ChangeAcls, RaiseLevel, SetGroupConfigs>;
+inline constexpr NodeId kAllBrokers = kNoNode;
+
+// Settings of one registered broker, or the defaults of all brokers.
+struct SetBrokerConfigs {
+  NodeId node = kAllBrokers;
+  Configs set;                      // checked by the proposer
+  std::vector<std::string> remove;  // applied after `set`
+  friend bool operator==(const SetBrokerConfigs&, const SetBrokerConfigs&) = default;
+};
+
+using CommandBody =
+    std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions, SetTopicConfigs,
+                 AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, RemoveNode,
+                 ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

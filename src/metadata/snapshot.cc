@@ -18,7 +18,8 @@ constexpr std::uint16_t kVersionMin = 2;
 constexpr std::uint16_t kVersionOfUsers = 3;  // and of external endpoints
 constexpr std::uint16_t kVersionOfAcls = 4;
 constexpr std::uint16_t kVersionOfLevels = 5;  // and of the settings of share groups
-constexpr std::uint16_t kVersionMax = kVersionOfLevels;
+constexpr std::uint16_t kVersionOfBrokerConfigs = 6;
+constexpr std::uint16_t kVersionMax = kVersionOfBrokerConfigs;
 
 void write_partition(ByteWriter& out, const PartitionInfo& partition) {
   write_replicas(out, partition.replicas);
@@ -108,6 +109,7 @@ Outcome read_outcome(ByteReader& in) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (!broker_configs_.empty()) return kVersionOfBrokerConfigs;
   if (level_ > 0) return kVersionOfLevels;
   if (acls_.size() > 0) return kVersionOfAcls;
   const bool has_external =
@@ -153,6 +155,12 @@ void Cluster::write_state(ByteWriter& out) const {
     out.text(group);
     write_configs(out, configs);
   }
+  if (needed_version() < kVersionOfBrokerConfigs) return;
+  out.fixed(static_cast<std::uint32_t>(broker_configs_.size()));
+  for (const auto& [node, configs] : broker_configs_) {
+    out.fixed(node.value);
+    write_configs(out, configs);
+  }
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -174,7 +182,8 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
   return read_nodes(in) && read_topics(in) && read_tokens(in) &&
          (version < kVersionOfUsers || read_users_and_endpoints(in)) &&
          (version < kVersionOfAcls || read_rules(in)) &&
-         (version < kVersionOfLevels || read_level_and_group_configs(in)) && in.at_end() &&
+         (version < kVersionOfLevels || read_level_and_group_configs(in)) &&
+         (version < kVersionOfBrokerConfigs || read_broker_configs(in)) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }
 
@@ -242,6 +251,17 @@ bool Cluster::read_level_and_group_configs(ByteReader& in) {
     if (configs.empty() || !group_configs_.emplace(std::move(group), std::move(configs)).second) return false;
   }
   return in.ok() && level_ > 0;
+}
+
+bool Cluster::read_broker_configs(ByteReader& in) {
+  const std::size_t brokers = in.count(4 + 4);
+  for (std::size_t i = 0; i < brokers && in.ok(); ++i) {
+    const NodeId node(in.fixed<std::int32_t>());
+    Configs configs = read_configs(in);
+    if (node != kAllBrokers && !nodes_.contains(node)) return false;
+    if (configs.empty() || !broker_configs_.emplace(node, std::move(configs)).second) return false;
+  }
+  return in.ok() && brokers > 0;
 }
 
 }  // namespace kontiki::metadata

@@ -18,7 +18,8 @@ constexpr std::int64_t kLongMax = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kSegmentBytesMin = 1 << 20;
 constexpr std::int64_t kIntMax = std::numeric_limits<std::int32_t>::max();
 constexpr std::string_view kAsProduced = "No effect: records are stored as the producer compressed them.";
-constexpr std::string_view kNotThrottled = "replication is not throttled";
+constexpr std::string_view kAllThrottled =
+    "No effect: a broker's throttled rate applies to all replicas that it fills.";
 constexpr std::string_view kNotTiered = "all records are kept on the brokers themselves";
 
 std::vector<TopicConfig> settings() {
@@ -166,6 +167,14 @@ std::vector<TopicConfig> settings_without_effect() {
        .documentation = "No effect: every record is on the disk of a majority before it is acknowledged.",
        .min = 0,
        .max = kLongMax},
+      {.name = "follower.replication.throttled.replicas",
+       .type = ConfigType::kList,
+       .default_value = "",
+       .documentation = kAllThrottled},
+      {.name = "leader.replication.throttled.replicas",
+       .type = ConfigType::kList,
+       .default_value = "",
+       .documentation = kAllThrottled},
       {.name = "index.interval.bytes",
        .type = ConfigType::kInt,
        .default_value = "4096",
@@ -210,18 +219,6 @@ std::vector<TopicConfig> settings_without_effect() {
 // What Kafka can do and these brokers do not need to: taken as long as it is off, as tools copy that, too.
 std::vector<TopicConfig> settings_of_missing_features() {
   return {
-      {.name = "follower.replication.throttled.replicas",
-       .type = ConfigType::kList,
-       .default_value = "",
-       .documentation = "No effect.",
-       .allowed = {""},
-       .why = kNotThrottled},
-      {.name = "leader.replication.throttled.replicas",
-       .type = ConfigType::kList,
-       .default_value = "",
-       .documentation = "No effect.",
-       .allowed = {""},
-       .why = kNotThrottled},
       {.name = "local.retention.bytes",
        .type = ConfigType::kLong,
        .default_value = "-2",
@@ -314,10 +311,8 @@ std::optional<std::string> check_choice(const TopicConfig& config, std::string_v
   if (config.allowed.empty() ||
       std::find(config.allowed.begin(), config.allowed.end(), value) != config.allowed.end())
     return std::nullopt;
-  const bool is_empty = config.allowed.front().empty();
   std::string message =
-      fmt::format("{} must be {}, not \"{}\"", config.name,
-                  is_empty ? "empty" : fmt::format("{}", fmt::join(config.allowed, " or ")), value);
+      fmt::format("{} must be {}, not \"{}\"", config.name, fmt::join(config.allowed, " or "), value);
   if (!config.why.empty()) message += fmt::format(": {}", config.why);
   return message;
 }

@@ -84,6 +84,7 @@ struct PartitionInfo {
 // What all registered brokers know of what the metadata, the partitions' logs and the brokers' calls may hold. A
 // command raises it once they have all said so, and then it stays. 0: what was there before there were levels.
 inline constexpr std::uint32_t kLevelOfShareGroups = 1;
+inline constexpr std::uint32_t kLevelOfBrokerConfigs = 1;
 inline constexpr std::uint32_t kLevelMax = kLevelOfShareGroups;  // known to this program
 
 using Configs = std::map<std::string, std::string>;  // only what differs from the defaults

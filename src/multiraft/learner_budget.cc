@@ -34,8 +34,7 @@ bool LearnerBudget::is_being_filled(const Replica& replica, NodeId peer) {
 bool LearnerBudget::may_fill(const Replica& replica, NodeId peer) {
   if (!is_being_filled(replica, peer)) return true;
   const std::int64_t now = shard_.clock.monotonic_us();
-  const auto rate =
-      static_cast<std::int64_t>(shard_.options.learner_bytes_per_second / shard_.node.shard_count());
+  const auto rate = static_cast<std::int64_t>(rate_ / shard_.node.shard_count());
   const std::int64_t passed = std::min(now - learner_at_us_, kBurstUs);
   const std::int64_t burst = std::max<std::int64_t>(1, rate * kBurstUs / kSecondUs);
   // Whole microseconds of the rate; the rest stays for the next call.

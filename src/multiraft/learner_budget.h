@@ -11,8 +11,9 @@ namespace kontiki::multiraft {
 
 class LearnerBudget {
  public:
-  explicit LearnerBudget(ShardParts& shard) : shard_(shard) {}
+  LearnerBudget(ShardParts& shard, std::size_t rate) : shard_(shard), rate_(rate) {}
 
+  void set_rate(std::size_t rate) { rate_ = rate; }
   void add_proposed(const Replica& replica, std::span<const Entry> entries);
   // Both do nothing for a voter.
   bool may_fill(const Replica& replica, NodeId peer);
@@ -22,6 +23,7 @@ class LearnerBudget {
   static bool is_being_filled(const Replica& replica, NodeId peer);
 
   ShardParts& shard_;
+  std::size_t rate_;                // bytes a second, of all shards together
   std::int64_t learner_bytes_ = 0;  // may be sent now; below 0: were sent in advance
   std::int64_t learner_at_us_ = 0;  // when the bucket was last filled
 };

@@ -199,7 +199,8 @@ void Liveness::lost(NodeId slot) {
 void Liveness::set_alive(Peer& peer, bool alive) {
   if (peer.alive == alive) return;
   peer.alive = alive;
-  log(LogLevel::kInfo, "node {} is {}", peer.broker.value, alive ? "up" : "down");
+  log(alive ? LogLevel::kInfo : LogLevel::kWarning, "node {} is {}", peer.broker.value,
+      alive ? "up" : "down");
   for (std::size_t i = 0; i < node_.shards_.size(); ++i) {
     Shard* shard = node_.shards_[i].get();
     node_.executors_[i]->post(

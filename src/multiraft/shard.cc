@@ -221,6 +221,10 @@ std::size_t Shard::replicas_in_doubt() const {
   return parts_->repairs.replicas_in_doubt();
 }
 
+void Shard::set_learner_bytes_per_second(std::size_t rate) {
+  parts_->learners.set_rate(rate);
+}
+
 WallAhead Shard::wall_ahead() {
   return parts_->upkeep.wall_ahead();
 }

@@ -60,6 +60,8 @@ class Shard {
   std::vector<LogId> orphans() const;
   bool is_orphan(LogId id) const;
 
+  // Replaces NodeOptions::learner_bytes_per_second, the rate of all shards together.
+  void set_learner_bytes_per_second(std::size_t rate);
   storage::Stats storage_stats() const;
   std::size_t replica_count() const;
   std::size_t replicas_in_doubt() const;

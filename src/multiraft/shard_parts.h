@@ -56,7 +56,7 @@ struct ShardParts {
   PeerLinks links{*this};
   Leaders leaders{*this};
   EarlyMessages early{};
-  LearnerBudget learners{*this};
+  LearnerBudget learners{*this, options.learner_bytes_per_second};
   DiskRooms rooms{*this};
   SnapshotTransfers transfers{*this};
   LogUpkeep upkeep{*this};

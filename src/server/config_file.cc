@@ -1,6 +1,6 @@
 // The configuration file: YAML, with the flags' names as its keys. Errors name the file and the line.
 #include "cli/text_file.h"
-#include "server/server_config.h"
+#include "server/key_names.h"
 
 #include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
@@ -11,16 +11,10 @@
 namespace kontiki::server {
 namespace {
 
-std::string all_key_names() {
-  std::string names;
-  for (const ServerKey& key : server_keys()) names += (names.empty() ? "" : ", ") + std::string(key.name);
-  return names;
-}
-
 // The text of a scalar, or of a list joined by commas where the key takes a list.
 Result<std::string, std::string> text_of(const YAML::Node& value, const ServerKey& key) {
   if (value.IsScalar()) return value.Scalar();
-  if (!key.is_list) return unexpected<std::string>("must be one value, not a list or a map");
+  if (!key.is_list()) return unexpected<std::string>("must be one value, not a list or a map");
   if (!value.IsSequence() || value.size() == 0)
     return unexpected<std::string>("must be a value or a list of values");
   std::string joined;
@@ -34,19 +28,19 @@ Result<std::string, std::string> text_of(const YAML::Node& value, const ServerKe
 ConfigResult apply_pair(const YAML::Node& name, const YAML::Node& value, std::set<std::string>& seen,
                         ServerConfig& config) {
   if (!name.IsScalar()) return unexpected<std::string>("a key must be a plain word");
-  const ServerKey* key = find_server_key(name.Scalar());
-  if (key == nullptr) {
-    return unexpected(fmt::format("unknown key '{}'; the keys are {}", name.Scalar(), all_key_names()));
-  }
+  const auto named = find_key(name.Scalar(), Source::kFile);
+  if (!named)
+    return unexpected(fmt::format("unknown key '{}'{}; `kontiki server --help` lists the keys.",
+                                  name.Scalar(), key_suggestion(name.Scalar(), Source::kFile)));
   if (!seen.insert(name.Scalar()).second) {
-    return unexpected(fmt::format("'{}' stands in the file twice; keep one of them", key->name));
+    return unexpected(fmt::format("'{}' is in the file twice; keep one of them", name.Scalar()));
   }
   if (value.IsNull())
-    return unexpected(fmt::format("'{}' has no value; give one or remove the line", key->name));
-  const auto text = text_of(value, *key);
-  if (!text) return unexpected(fmt::format("'{}' {}", key->name, text.error()));
-  if (auto set = key->set(config, *text); !set)
-    return unexpected(fmt::format("'{}' {}", key->name, set.error()));
+    return unexpected(fmt::format("'{}' has no value; give one or remove the line", name.Scalar()));
+  const auto text = text_of(value, named->key);
+  if (!text) return unexpected(fmt::format("'{}' {}", name.Scalar(), text.error()));
+  if (auto set = apply_value(*named, *text, Source::kFile, config); !set)
+    return unexpected(fmt::format("'{}' {}", name.Scalar(), set.error()));
   return {};
 }
 

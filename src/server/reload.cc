@@ -1,6 +1,7 @@
 #include "server/reload.h"
 
 #include "base/log.h"
+#include "server/server_keys.h"
 
 #include <thread>
 #include <utility>
@@ -8,9 +9,10 @@
 namespace kontiki::server {
 
 void Reload::begin() {
-  log(LogLevel::kInfo, "SIGHUP: certificates and users are read anew; other settings need a restart");
+  log(LogLevel::kInfo, "SIGHUP: reading settings, certificates and users again");
+  read_settings();
   networks_.look_after_certificates(broker_.clock().monotonic_us());
-  if (users_.empty()) return;
+  if (config_.users_file.empty()) return;
   if (is_reading_) {
     is_due_again_ = true;
   } else {
@@ -18,11 +20,32 @@ void Reload::begin() {
   }
 }
 
+void Reload::read_settings() {
+  if (!config_.file) return;
+  const auto fresh = make_server_config(config_.file, config_.flags, config_.environment);
+  if (!fresh) return log(LogLevel::kWarning, "The settings stay as they are: {}", fresh.error());
+  broker_.set_live_settings(*fresh);
+  const auto text_in = [](const ServerConfig& config, const ServerKey& key) {
+    const auto given = config.given.find(key.name());
+    return given == config.given.end() ? key.default_text : given->second.text;
+  };
+  for (const KeySection& section : key_sections())
+    for (const ServerKey& key : section.keys) {
+      if (text_in(*fresh, key) == text_in(config_, key)) continue;
+      if (key.live_name.empty())
+        log(LogLevel::kWarning, "The new value of {} needs a restart. Until then it stays {}.", key.name(),
+            text_in(config_, key));
+      else if (broker_.shard(0).options().stored_for.contains(key.live_name))
+        log(LogLevel::kWarning, "The file's value of {} has no effect while the cluster stores {}.",
+            key.name(), key.live_name);
+    }
+}
+
 // A password takes milliseconds, and clients wait for the shard.
 void Reload::read_users_aside() {
   is_reading_ = true;
   std::thread([this] {
-    broker_.shard(0).executor().post([this, users = read_users(users_)] { users_read(users); });
+    broker_.shard(0).executor().post([this, users = read_users(config_.users_file)] { users_read(users); });
   }).detach();
 }
 
@@ -31,7 +54,7 @@ void Reload::users_read(const Result<broker::GivenUsers, std::string>& users) {
   if (std::exchange(is_due_again_, false)) return read_users_aside();
   if (!users) return log(LogLevel::kWarning, "the users stay as they are: {}", users.error());
   broker_.set_users(*users);
-  log(LogLevel::kInfo, "users that {} names: {}", users_, users->size());
+  log(LogLevel::kInfo, "users that {} names: {}", config_.users_file, users->size());
 }
 
 }  // namespace kontiki::server

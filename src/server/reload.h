@@ -1,5 +1,5 @@
-// Reload: what a broker reads anew when it is told to (SIGHUP): certificates, and the users of --users. Owned by the
-// Server, used on shard 0.
+// Reload: at SIGHUP, reads the certificates, the users and the configuration file again. Owned by the Server, used on
+// shard 0.
 #pragma once
 
 #include "broker/broker.h"
@@ -15,14 +15,15 @@ class Reload {
  public:
   // All of these outlive it, and it outlives the process's last thread.
   Reload(const ServerConfig& config, ServerNetworks& networks, broker::Broker& broker)
-      : users_(config.users), networks_(networks), broker_(broker) {}
+      : config_(config), networks_(networks), broker_(broker) {}
   void begin();
 
  private:
+  void read_settings();
   void read_users_aside();
   void users_read(const Result<broker::GivenUsers, std::string>& users);
 
-  const std::string users_;  // the file; empty: nobody logs in
+  const ServerConfig& config_;  // of the start
   ServerNetworks& networks_;
   broker::Broker& broker_;
   bool is_reading_ = false;

@@ -21,8 +21,6 @@
 #include "server/service_watch.h"
 
 #include <fmt/format.h>
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <csignal>
@@ -56,43 +54,6 @@ constexpr std::size_t kWalBytesMinPerShard = 64u << 20;
 constexpr std::size_t kWalFiles = 4;
 constexpr std::size_t kOwnFiles = 512;          // logs, other brokers, the operator's pages
 constexpr std::size_t kOwnFilesPerShard = 512;  // segments that are kept open, and other brokers
-
-void write_log_line(LogLevel level, std::string_view line) {
-  constexpr spdlog::level::level_enum kLevels[] = {spdlog::level::debug, spdlog::level::info,
-                                                   spdlog::level::warn, spdlog::level::err};
-  spdlog::default_logger_raw()->log(kLevels[static_cast<int>(level)],
-                                    spdlog::string_view_t(line.data(), line.size()));
-}
-
-void set_up_log(LogLevel level) {
-  spdlog::set_default_logger(spdlog::stderr_logger_mt("kontiki"));
-  spdlog::set_pattern("%Y-%m-%dT%H:%M:%S.%e%z %L %v");
-  spdlog::flush_on(spdlog::level::warn);
-  spdlog::set_level(spdlog::level::trace);
-  set_log_sink(write_log_line, level);
-}
-
-// What is locked on one side only.
-void warn_of_open_ports(const ServerConfig& config) {
-  const bool is_encrypted = !config.client_tls.certificate.empty();
-  if (!config.users.empty() && !is_encrypted)
-    log(LogLevel::kWarning,
-        "clients log in without TLS: who listens to the network reads messages, and passwords of the "
-        "mechanism "
-        "PLAIN; give --tls-certificate and --tls-key");
-  const bool asks_clients = !config.users.empty() || !config.client_tls.authorities.empty();
-  if (config.peer_tls_optional)
-    log(LogLevel::kWarning,
-        "who reaches {} passes for a broker: when all of them have TLS, start them without "
-        "--peer-tls-optional",
-        config.peer.text());
-  if (asks_clients && !config.is_alone && config.peer_tls.certificate.empty())
-    log(LogLevel::kWarning,
-        "clients have to show who they are, but who reaches {} passes for a broker and may do everything; "
-        "give "
-        "--peer-tls-certificate, --peer-tls-key and --peer-tls-ca",
-        config.peer.text());
-}
 
 // Every connection and open segment takes a descriptor; the soft limit is often 1024 for no reason of ours.
 void raise_descriptor_limit() {
@@ -142,40 +103,22 @@ std::size_t shard_count(env::Disk& disk, const ServerConfig& config) {
 
 broker::BrokerOptions broker_options(const ServerConfig& config, std::size_t shards) {
   const Descriptors files = descriptors(shards);
-  broker::BrokerOptions options;
-  options.node_id = config.node_id;
-  options.data_dir = config.data_dir;
-  options.kafka = config.kafka;
-  options.advertised = config.advertised;
-  options.external = config.external;
-  options.external_advertised = config.external_advertised;
-  options.only_external_log_in = config.open_inside;
-  options.peer = config.peer;
-  options.seeds = config.seeds;
-  options.is_alone = config.is_alone;
+  broker::BrokerOptions options = static_cast<const broker::BrokerOptions&>(config);
+  options.set_log_level = set_log_level;
   options.node.may_found = !config.joins;
-  if (!config.users.empty()) {
-    auto users = read_users(config.users);
+  if (!config.users_file.empty()) {
+    auto users = read_users(config.users_file);
     if (!users) fatal(Reason::kUsage, users.error());
     options.users = std::move(*users);
   }
-  options.acls = config.acls;
   options.known_level = config.share_groups ? metadata::kLevelMax : 0;
-  options.accept_old_copy = config.accept_old_copy;
-  options.auto_create_topics = config.auto_create_topics;
-  options.node.learner_bytes_per_second = config.move_bytes_per_second;
   options.node.storage.wal_bytes_max =
       std::max(at_most_an_eighth_of_memory(kWalBytes) / shards, kWalBytesMinPerShard);
   options.node.storage.wal_file_bytes = options.node.storage.wal_bytes_max / kWalFiles;
   options.node.storage.open_files_max =
       std::min(options.node.storage.open_files_max, files.own / (2 * shards));
-  options.default_partitions = config.default_partitions;
-  options.default_replication_factor = config.default_replication_factor;
-  options.groups = config.groups;
-  options.coordinators = config.coordinators;
-  options.coordinator_replication = config.coordinator_replication;
-  options.limits = config.limits;
   options.limits.connections_max = connections_max(config.limits.connections_max, files);
+  options.connections_possible = files.all - files.own;
   std::random_device random;
   options.seed = (static_cast<std::uint64_t>(random()) << 32) | random();
   return options;
@@ -188,6 +131,8 @@ http::ProcessFacts process_facts() {
   std::ifstream statm("/proc/self/statm");
   statm >> pages >> resident_pages;
   facts.resident_bytes = resident_pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  facts.virtual_bytes = pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  facts.open_files_max = static_cast<std::uint64_t>(sysconf(_SC_OPEN_MAX));
   std::error_code ignored;  // no /proc: the number stays 0
   for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
     static_cast<void>(entry);
@@ -255,7 +200,6 @@ class Server {
     http_.reset();
     broker_.reset();
     log(LogLevel::kInfo, "stopped");
-    spdlog::default_logger()->flush();
     // Destructors would wait for a name service that may be silent, and removals of large files.
     std::_Exit(0);
   }
@@ -263,6 +207,8 @@ class Server {
  private:
   static posix::DataFolder open_folder(const ServerConfig& config) {
     auto folder = posix::DataFolder::open(config.data_dir);
+    if (!folder && folder.error().reason == Reason::kDataNotWritable)
+      folder.error().message += fmt::format(" The broker runs as user {}.", ::geteuid());
     if (!folder) fatal(folder.error().reason, folder.error().message);
     return std::move(*folder);
   }
@@ -295,6 +241,7 @@ class Server {
         facts.disk_total_bytes = space->total_bytes;
         facts.disk_free_bytes = space->usable_bytes;
       }
+      facts.started_ms = started_wall_ms_;
       facts.certificate_days = networks_.certificate_days();
       return facts;
     };
@@ -329,6 +276,7 @@ class Server {
         "node {} serves Kafka clients on {}{} after {} ms; health and metrics on http://{}; version {}",
         config_.node_id.value, address, external ? " and " + external->text() : "",
         (clock_.monotonic_us() - started_us_) / 1000, http_->address().text(), cli::kVersion);
+    if (config_.log_format == LogFormat::kJson) return;  // containers merge the two streams
     fmt::print(
         "produce: echo hello | kontiki produce my-topic --brokers {0}{1}\n"
         "consume: kontiki consume my-topic --from beginning --brokers {0}{1}\n",
@@ -339,7 +287,8 @@ class Server {
   void stop() {
     if (std::exchange(stopping_, true)) std::_Exit(0);  // both came before this ran
     service_->stop();
-    log(LogLevel::kInfo, "stopping; a second signal ends the broker at once, and costs nothing acknowledged");
+    log(LogLevel::kInfo,
+        "stopping; a second signal ends the broker at once, and loses no acknowledged message");
     end_at_signals();
     broker_->stop([this] {
       for (auto& executor : executors_) executor->stop();
@@ -361,6 +310,7 @@ class Server {
   http::LatePages pages_{http_executor_, clock_};
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<posix::SignalWait> signals_;
+  const std::int64_t started_wall_ms_ = clock_.wall_ms();
   std::int64_t started_us_ = 0;
   bool stopping_ = false;
 };
@@ -368,9 +318,9 @@ class Server {
 }  // namespace
 
 void run_server(const ServerConfig& config) {
-  set_up_log(config.log_level);
+  set_up_log(config.log_format, config.log_level);
   raise_descriptor_limit();
-  warn_of_open_ports(config);
+  for (const std::string& warning : warnings_of(config)) log_line(LogLevel::kWarning, warning);
   ignore_signals();
   ::umask(S_IRWXG | S_IRWXO);  // messages, and what users log in with, are nobody else's on this machine
   end_at_signals();

@@ -8,5 +8,6 @@ namespace kontiki::server {
 // Each adds its subcommands to `app`; parsing one of them sets `selected`.
 void add_server_command(CLI::App& app, cli::Command& selected);
 void add_log_commands(CLI::App& app, cli::Command& selected);
+void add_metrics_commands(CLI::App& app, cli::Command& selected);
 
 }  // namespace kontiki::server

@@ -19,7 +19,7 @@ constexpr std::int64_t kDaysToRenew = 14;
 
 }  // namespace
 
-ServerNetworks::ServerNetworks(const ServerConfig& config) : is_open_inside_(config.open_inside) {
+ServerNetworks::ServerNetworks(const ServerConfig& config) : is_open_inside_(config.only_external_log_in) {
   encrypt(clients_, config.client_tls);
   encrypt(peers_, config.peer_tls);
   if (config.peer_tls_optional) optional_peers_.emplace(plain_, *peers_.context);
@@ -74,7 +74,7 @@ Result<broker::GivenUsers, std::string> read_users(const std::string& path) {
     if (colon == 0 || colon == line.npos || colon + 1 == line.size())
       return wrong(fmt::format(":{}: must be NAME:PASSWORD", number));
     const auto [user, is_new] = users.try_emplace(line.substr(0, colon));
-    if (!is_new) return wrong(fmt::format(":{}: the user {} stands there twice", number, user->first));
+    if (!is_new) return wrong(fmt::format(":{}: the user {} is listed twice", number, user->first));
     if (line.ends_with(' ') || line.ends_with('\t'))
       log(LogLevel::kWarning, "{}:{}: the password of {} ends with a space, which belongs to it", path,
           number, user->first);

@@ -114,8 +114,6 @@ DIFFERENT = (
     ("acknowledged records are never given up",
      "IncrementalAlterConfigs", 1, change(("unclean.leader.election.enable", SET, "true")), [0], [40]),
     ("no request is larger", "IncrementalAlterConfigs", 1, change(("max.message.bytes", SET, "2147483647")), [0], [40]),
-    ("there is no replication throttle",
-     "IncrementalAlterConfigs", 1, change(("leader.replication.throttled.replicas", SET, "*")), [0], [40]),
     ("a typing error is said", "IncrementalAlterConfigs", 1, change(("no.such", DELETE, None)), [0], [40]),
     ("Kafka has no name for it", "IncrementalAlterConfigs", 1, change(("retention.ms", 4, "1")), [-1], [42]),
     ("what is refused is refused once",

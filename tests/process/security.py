@@ -215,7 +215,7 @@ class SecurityTest(ProcessTest):
             (["--users", "/nowhere"], "/nowhere: cannot read the users"),
         ]
         for text, told in (("", "names no user"), ("alice\n", ":1: must be NAME:PASSWORD"),
-                           ("a:x\n\na:y\n", ":3: the user a stands there twice")):
+                           ("a:x\n\na:y\n", ":3: the user a is listed twice")):
             cases.append((text, told))
         for given, told in cases:
             if isinstance(given, str):

@@ -13,7 +13,7 @@ class Service(ProcessTest):
         for number in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2):
             broker.process.send_signal(number)
         wait_until("it says what it has read", lambda:
-                   "SIGHUP: certificates and users are read anew" in broker.log_text())
+                   "SIGHUP: reading settings, certificates and users again" in broker.log_text())
         self.kontiki("produce", "t", "-b", broker.kafka, stdin="still there\n")
         self.assertEqual(broker.stop(signal.SIGTERM), 0)
 

@@ -1,9 +1,11 @@
 #include "broker/admin/config_change.h"
 
+#include "broker/shard/live_settings.h"
 #include "metadata/group_configs.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -40,6 +42,11 @@ std::string edited(std::string_view list, std::string_view change, bool add) {
   return text;
 }
 
+auto no_list(const ConfigChange& change) {
+  return refused(ErrorCode::kInvalidConfig,
+                 fmt::format("{} is no list: it can be set and deleted only.", change.name));
+}
+
 // What does not depend on the topic.
 AdminResult<void> check_form(std::span<const ConfigChange> changes) {
   std::set<std::string_view> seen;
@@ -65,9 +72,7 @@ AdminResult<std::optional<std::string>> value_after(const metadata::Topic& topic
   if (change.is_deletion()) return std::nullopt;
   const std::string value = metadata::tidy_topic_config(change.name, *change.value);
   if (operation == ConfigOperation::kSet || config == nullptr) return value;
-  if (config->type != ConfigType::kList)
-    return refused(ErrorCode::kInvalidConfig,
-                   fmt::format("{} is no list: it can be set and deleted only.", change.name));
+  if (config->type != ConfigType::kList) return no_list(change);
   return edited(metadata::topic_config_value(topic.configs, change.name), value,
                 operation == ConfigOperation::kAppend);
 }
@@ -84,6 +89,25 @@ AdminResult<void> check_values(const metadata::Topic& topic, const metadata::Con
   return {};
 }
 
+AdminResult<std::string> broker_value(const ConfigChange& change) {
+  const LiveSetting* setting = find_live_setting(change.name);
+  if (setting == nullptr) {
+    std::vector<std::string_view> names;
+    for (const LiveSetting& one : live_settings()) names.push_back(one.config.name);
+    return refused(
+        ErrorCode::kInvalidRequest,
+        fmt::format(
+            "{} cannot be changed while a broker runs. If `kontiki server --help` lists it, put it into "
+            "the configuration file and restart the broker. These need no restart: {}.",
+            change.name, fmt::join(names, ", ")));
+  }
+  if (change.operation != static_cast<std::int8_t>(ConfigOperation::kSet)) return no_list(change);
+  std::string value = metadata::tidy_value(&setting->config, *change.value);
+  if (auto message = metadata::check_value(setting->config, value))
+    return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  return value;
+}
+
 }  // namespace
 
 AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
@@ -93,6 +117,8 @@ AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
   for (const ConfigChange& change : changes) {
     auto value = value_after(topic, change);
     if (!value) return unexpected(value.error());
+    // A list of several hundred replicas is longer than the metadata allows. All replicas are throttled anyway.
+    if (change.is_throttle() && *value && (*value)->size() > limits::kMetadataTextBytesMax) *value = "*";
     // Tools take away what was never set: the throttles of a reassignment that is over, or settings of another
     // kind of broker, from which they copy a topic. There is nothing to do then.
     if (*value)
@@ -133,9 +159,7 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
       command.remove.push_back(change.name);
       continue;
     }
-    if (change.operation != static_cast<std::int8_t>(ConfigOperation::kSet))
-      return refused(ErrorCode::kInvalidConfig,
-                     fmt::format("{} is no list: it can be set and deleted only.", change.name));
+    if (change.operation != static_cast<std::int8_t>(ConfigOperation::kSet)) return no_list(change);
     std::string value = metadata::tidy_value(config, *change.value);
     if (auto message = metadata::check_group_config(change.name, value))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
@@ -157,16 +181,43 @@ AdminResult<NodeId> broker_named(const metadata::Cluster& cluster, std::string_v
   return NodeId(id);
 }
 
-AdminResult<void> check_broker_change(std::string_view broker, std::span<const ConfigChange> changes) {
-  // Nothing was ever set while a broker runs, so it can be taken away, as tools do.
-  const auto set =
-      std::ranges::find_if(changes, [](const ConfigChange& change) { return !change.is_deletion(); });
-  if (set == changes.end()) return {};
-  return refused(
-      ErrorCode::kInvalidRequest,
-      fmt::format("{} cannot be changed while {} runs: settings of brokers are read at their start, from "
-                  "the command line or the configuration file.",
-                  set->name, broker.empty() ? "a broker" : fmt::format("broker {}", broker)));
+AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Cluster& cluster,
+                                                           const BrokerOptions& own, std::string_view broker,
+                                                           std::span<const ConfigChange> changes,
+                                                           bool replaces) {
+  metadata::SetBrokerConfigs command;
+  if (!broker.empty()) {
+    const auto node = broker_named(cluster, broker);
+    if (!node) return unexpected(node.error());
+    command.node = *node;
+  }
+  if (const auto form = check_form(changes); !form) return unexpected(form.error());
+  const metadata::Configs& stored = cluster.configs_of_broker(command.node);
+  for (const ConfigChange& change : changes) {
+    // Tools delete throttles that they never set.
+    if (change.is_deletion()) {
+      if (stored.contains(change.name)) command.remove.push_back(change.name);
+      continue;
+    }
+    auto value = broker_value(change);
+    if (!value) return unexpected(value.error());
+    if (command.node == own.node_id && own.pinned.contains(change.name))
+      return refused(
+          ErrorCode::kInvalidRequest,
+          fmt::format("A flag or an environment variable sets {} on broker {}, and wins over the cluster's "
+                      "value. Restart the broker without it first.",
+                      change.name, broker));
+    command.set[change.name] = std::move(*value);
+  }
+  if (!command.set.empty() && cluster.level() < metadata::kLevelOfBrokerConfigs)
+    return refused(
+        ErrorCode::kInvalidRequest,
+        "The cluster cannot store broker settings yet. Upgrade all brokers, and run none of them with "
+        "--share-groups false.");
+  if (replaces)
+    for (const auto& [name, value] : stored)
+      if (!command.set.contains(name)) command.remove.push_back(name);
+  return command;
 }
 
 }  // namespace kontiki::broker

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "broker/admin/admin_error.h"
+#include "broker/shard/options.h"
 #include "metadata/cluster.h"
 #include "metadata/command.h"
 
@@ -26,6 +27,7 @@ struct ConfigChange {
   std::int8_t operation = 0;         // a ConfigOperation, if the client knows what it does
 
   bool is_deletion() const { return operation == static_cast<std::int8_t>(ConfigOperation::kDelete); }
+  bool is_throttle() const { return name.ends_with(".replication.throttled.replicas"); }
 };
 
 // Changes what is named and leaves the rest. The topic's settings after it must be ones that may be set; what
@@ -40,8 +42,11 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
                                                          const std::string& group,
                                                          std::span<const ConfigChange> changes,
                                                          bool replaces);
-// The settings of a broker are set when it starts. Refused, unless nothing is to be set.
-AdminResult<void> check_broker_change(std::string_view broker, std::span<const ConfigChange> changes);
+// Likewise of the broker with this number, or of all brokers if `broker` is empty. `own`: this broker's options.
+AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Cluster& cluster,
+                                                           const BrokerOptions& own, std::string_view broker,
+                                                           std::span<const ConfigChange> changes,
+                                                           bool replaces);
 // The broker that a resource names by its number.
 AdminResult<NodeId> broker_named(const metadata::Cluster& cluster, std::string_view name);
 

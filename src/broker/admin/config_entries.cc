@@ -1,12 +1,12 @@
 #include "broker/admin/config_entries.h"
 
 #include "base/limits.h"
+#include "broker/shard/live_settings.h"
 #include "metadata/group_configs.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
 #include <array>
-#include <functional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -73,6 +73,24 @@ struct BrokerSetting {
   std::string_view documentation;
 };
 
+BrokerSetting shown_setting(const LiveSetting& setting, const BrokerOptions& options) {
+  static const BrokerOptions kBuiltIn;
+  const metadata::TopicConfig& config = setting.config;
+  auto source =
+      setting.get(options) == setting.get(kBuiltIn) ? ConfigSource::kDefault : ConfigSource::kStaticBroker;
+  if (const auto stored = options.stored_for.find(config.name); stored != options.stored_for.end())
+    source = stored->second == metadata::kAllBrokers ? ConfigSource::kStoredForAllBrokers
+                                                     : ConfigSource::kStoredForBroker;
+  return {config.name, config.type, setting.text(options), source, config.documentation};
+}
+
+// The broker's setting that is the default of a topic's or a group's.
+BrokerSetting default_of(const metadata::TopicConfig& config, const BrokerOptions& options) {
+  const std::string_view name = broker_name_of(config.name);
+  if (const LiveSetting* live = find_live_setting(name)) return shown_setting(*live, options);
+  return {name, config.type, std::string(config.default_value), ConfigSource::kDefault, config.documentation};
+}
+
 // Numbers that have a default, and whether it was left.
 std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::size_t brokers) {
   using enum ConfigType;
@@ -85,9 +103,6 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
   };
   using O = const BrokerOptions&;
   return {
-      row(
-          "connections.max.idle.ms", kLong, [](O o) { return o.limits.connection_idle_us / 1000; },
-          "Connections that are idle for longer are closed."),
       row(
           "fetch.max.bytes", kInt, [](O o) { return o.limits.fetch_response_bytes_max; },
           "The size of the largest answer to a fetch, whatever the client asks for."),
@@ -102,12 +117,6 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
       row(
           "group.min.session.timeout.ms", kInt, [](O o) { return o.groups.session_timeout_min_ms; },
           "The shortest session timeout that a member may ask for."),
-      row(
-          "max.connections", kInt, [](O o) { return o.limits.connections_max; },
-          "Client connections of this broker; further ones are closed at once."),
-      row(
-          "max.connections.per.ip", kInt, [](O o) { return o.limits.connections_per_host_max; },
-          "Client connections from one address; further ones are closed at once."),
       row(
           "offset.metadata.max.bytes", kInt, [](O o) { return o.groups.offset_metadata_bytes_max; },
           "The text that may stand beside a committed offset."),
@@ -135,9 +144,6 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
           "queued.max.response.bytes", kLong, [](O o) { return o.limits.answer_bytes_max; },
           "Memory for answers that clients have yet to take; above, fetches wait."),
       row(
-          "transaction.max.timeout.ms", kInt, [](O o) { return o.limits.transaction_timeout_ms_max; },
-          "The longest that a producer may leave a transaction open."),
-      row(
           "socket.request.max.bytes", kInt, [](O o) { return o.limits.request_size_max; },
           "The size of the largest request."),
   };
@@ -154,25 +160,15 @@ std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env:
   };
   const auto& external_advertised =
       options.external_advertised ? options.external_advertised : options.external;
-  const BrokerOptions built_in;
-  const auto chosen = [&](auto value) {
-    return std::invoke(value, options) == std::invoke(value, built_in) ? kBuiltIn : kSet;
-  };
   const std::string id = std::to_string(options.node_id.value);
   std::string seeds;
   for (const env::Address& seed : options.seeds) seeds += (seeds.empty() ? "" : ",") + seed.text();
   std::vector<BrokerSetting> settings = {
       {"advertised.listeners", kString, listeners(options.advertised.value_or(kafka), external_advertised),
        kSet, "The addresses that clients are told to connect to."},
-      {"auto.create.topics.enable", kBoolean, options.auto_create_topics ? "true" : "false",
-       chosen(&BrokerOptions::auto_create_topics), "Whether a topic is created when a client asks about it."},
       {"broker.id", kInt, id, kSet, "The id of this broker."},
       {"controller.quorum.bootstrap.servers", kList, seeds, kSet,
        "The peer addresses of the brokers that vote on the metadata."},
-      {"default.replication.factor", kInt,
-       std::to_string(options.replication_factor(options.default_replication_factor, brokers)),
-       chosen(&BrokerOptions::default_replication_factor),
-       "The replicas of a partition where the client does not say."},
       {"listeners", kList, listeners(kafka, options.external), kSet,
        "The addresses on which this broker serves clients."},
       {"log.dirs", kString, options.data_dir, kSet, "The folder of this broker's data."},
@@ -181,11 +177,14 @@ std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env:
       {"max.request.partition.size.limit", kInt, std::to_string(kDescribedPartitionsMax), kBuiltIn,
        "The partitions in one page of DescribeTopicPartitions."},
       {"node.id", kInt, id, kSet, "The id of this broker."},
-      {"num.partitions", kInt, std::to_string(options.default_partitions),
-       chosen(&BrokerOptions::default_partitions),
-       "The partitions of a topic where the client does not say."},
   };
   for (BrokerSetting& setting : number_settings(options, brokers)) settings.push_back(std::move(setting));
+  for (const LiveSetting& live : live_settings()) {
+    if (!live.topic_config.empty()) continue;
+    BrokerSetting& setting = settings.emplace_back(shown_setting(live, options));
+    if (setting.name == "default.replication.factor")
+      setting.value = std::to_string(options.replication_factor(options.default_replication_factor, brokers));
+  }
   if (!options.rack.empty())
     settings.push_back({"broker.rack", kString, options.rack, kSet, "The rack of this broker."});
   return settings;
@@ -193,45 +192,30 @@ std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env:
 
 // `own`: the source of what is set in `configs`.
 ConfigEntries entries_of(std::span<const metadata::TopicConfig> table, const metadata::Configs& configs,
-                         const ConfigQuery& query, ConfigSource own) {
+                         const ConfigQuery& query, ConfigSource own, const BrokerOptions& options) {
   ConfigEntries entries;
   for (const auto& config : table) {
     if (!is_asked(query, config.name)) continue;
     const auto set = configs.find(std::string(config.name));
-    const auto source = set == configs.end() ? ConfigSource::kDefault : own;
+    const BrokerSetting inherited = default_of(config, options);
+    const auto source = set == configs.end() ? inherited.source : own;
     kafka::DescribeConfigsResponse::Config entry;
     entry.name = config.name;
-    entry.value = set == configs.end() ? std::string(config.default_value) : set->second;
+    entry.value = set == configs.end() ? inherited.value : set->second;
     entry.config_source = static_cast<std::int8_t>(source);
     entry.is_default = source == ConfigSource::kDefault;
     entry.config_type = static_cast<std::int8_t>(config.type);
     if (query.documentation) entry.documentation = config.documentation;
     if (query.synonyms) {
       if (set != configs.end()) entry.synonyms.push_back(synonym(config.name, set->second, source));
-      entry.synonyms.push_back(
-          synonym(broker_name_of(config.name), config.default_value, ConfigSource::kDefault));
+      entry.synonyms.push_back(synonym(inherited.name, inherited.value, inherited.source));
     }
     entries.push_back(std::move(entry));
   }
   return entries;
 }
 
-}  // namespace
-
-ConfigEntries topic_config_entries(const metadata::Configs& configs, const ConfigQuery& query) {
-  return entries_of(metadata::topic_configs(), configs, query, ConfigSource::kTopic);
-}
-
-ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query) {
-  return entries_of(metadata::group_configs(), configs, query, ConfigSource::kGroup);
-}
-
-ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,
-                                    std::size_t brokers, const ConfigQuery& query) {
-  auto settings = own_settings(options, kafka, brokers);
-  for (const auto& config : metadata::topic_configs())
-    settings.push_back({broker_name_of(config.name), config.type, std::string(config.default_value),
-                        ConfigSource::kDefault, config.documentation});
+ConfigEntries entries_of(std::vector<BrokerSetting> settings, const ConfigQuery& query) {
   std::sort(settings.begin(), settings.end(),
             [](const BrokerSetting& a, const BrokerSetting& b) { return a.name < b.name; });
   ConfigEntries entries;
@@ -240,7 +224,7 @@ ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Add
     kafka::DescribeConfigsResponse::Config entry;
     entry.name = setting.name;
     entry.value = setting.value;
-    entry.read_only = true;
+    entry.read_only = find_live_setting(setting.name) == nullptr;
     entry.config_source = static_cast<std::int8_t>(setting.source);
     entry.is_default = setting.source == ConfigSource::kDefault;
     entry.config_type = static_cast<std::int8_t>(setting.type);
@@ -249,6 +233,35 @@ ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Add
     entries.push_back(std::move(entry));
   }
   return entries;
+}
+
+}  // namespace
+
+ConfigEntries topic_config_entries(const metadata::Configs& configs, const ConfigQuery& query,
+                                   const BrokerOptions& defaults) {
+  return entries_of(metadata::topic_configs(), configs, query, ConfigSource::kTopic, defaults);
+}
+
+ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query) {
+  return entries_of(metadata::group_configs(), configs, query, ConfigSource::kGroup, BrokerOptions());
+}
+
+ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,
+                                    std::size_t brokers, const ConfigQuery& query) {
+  auto settings = own_settings(options, kafka, brokers);
+  for (const auto& config : metadata::topic_configs()) settings.push_back(default_of(config, options));
+  return entries_of(std::move(settings), query);
+}
+
+ConfigEntries cluster_config_entries(const metadata::Configs& stored, const ConfigQuery& query) {
+  std::vector<BrokerSetting> settings;
+  for (const auto& [name, value] : stored) {
+    const LiveSetting* live = find_live_setting(name);
+    settings.push_back({name, live != nullptr ? live->config.type : ConfigType::kString, value,
+                        ConfigSource::kStoredForAllBrokers,
+                        live != nullptr ? live->config.documentation : ""});
+  }
+  return entries_of(std::move(settings), query);
 }
 
 }  // namespace kontiki::broker

@@ -17,7 +17,14 @@ namespace kontiki::broker {
 inline constexpr std::int32_t kDescribedPartitionsMax = 2000;
 
 // Where a value comes from, by the numbers of the protocol.
-enum class ConfigSource : std::int8_t { kTopic = 1, kStaticBroker = 4, kDefault = 5, kGroup = 8 };
+enum class ConfigSource : std::int8_t {
+  kTopic = 1,
+  kStoredForBroker = 2,
+  kStoredForAllBrokers = 3,
+  kStaticBroker = 4,
+  kDefault = 5,
+  kGroup = 8
+};
 
 struct ConfigQuery {
   std::optional<std::vector<std::string>> names = std::nullopt;  // none, or an empty list: all
@@ -28,11 +35,14 @@ struct ConfigQuery {
 using ConfigEntries = std::vector<kafka::DescribeConfigsResponse::Config>;
 
 // Names that do not exist are left out, as in Kafka.
-ConfigEntries topic_config_entries(const metadata::Configs& configs, const ConfigQuery& query);
+ConfigEntries topic_config_entries(const metadata::Configs& configs, const ConfigQuery& query,
+                                   const BrokerOptions& defaults = BrokerOptions());
 // Likewise of a share group.
 ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query);
-// `kafka`: the address as bound; `brokers`: so many the cluster has. Everything else is fixed at the start.
+// `kafka`: the address as bound; `brokers`: so many the cluster has.
 ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,
                                     std::size_t brokers, const ConfigQuery& query);
+// The settings that the cluster stores for all brokers.
+ConfigEntries cluster_config_entries(const metadata::Configs& stored, const ConfigQuery& query);
 
 }  // namespace kontiki::broker

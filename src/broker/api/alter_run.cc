@@ -8,10 +8,10 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Tools take away what they may never have set.
-bool changes_nothing(const metadata::Topic& topic, std::span<const ConfigChange> changes) {
+// An internal topic takes the throttles of a reassignment, and deletions of settings that it does not have.
+bool suits_internal_topic(const metadata::Topic& topic, std::span<const ConfigChange> changes) {
   return !changes.empty() && std::ranges::all_of(changes, [&](const ConfigChange& change) {
-    return change.is_deletion() && !topic.configs.contains(change.name);
+    return change.is_throttle() || (change.is_deletion() && !topic.configs.contains(change.name));
   });
 }
 
@@ -26,16 +26,16 @@ AdminResult<std::optional<metadata::CommandBody>> checked(const metadata::Cluste
 
 }  // namespace
 
-AdminResult<std::optional<metadata::CommandBody>> plan_resource(const metadata::Cluster& cluster,
-                                                                std::int8_t type, const std::string& name,
+AdminResult<std::optional<metadata::CommandBody>> plan_resource(const ShardContext& shard, std::int8_t type,
+                                                                const std::string& name,
                                                                 std::span<const ConfigChange> changes,
                                                                 PlanTopic plan) {
+  const metadata::Cluster& cluster = shard.cluster();
   if (type == kBrokerResource) {
-    // The empty name means all brokers.
-    if (const auto broker = broker_named(cluster, name); !broker && !name.empty())
-      return unexpected(broker.error());
-    if (const auto checked = check_broker_change(name, changes); !checked) return unexpected(checked.error());
-    return std::nullopt;
+    auto command = plan_broker_change(cluster, shard.options(), name, changes, plan == &plan_replacement);
+    if (!command) return unexpected(command.error());
+    if (command->set.empty() && command->remove.empty()) return std::nullopt;  // at every level
+    return checked(cluster, std::move(*command));
   }
   if (type == kGroupResource) {
     auto command = plan_group_change(cluster, name, changes, plan == &plan_replacement);
@@ -51,10 +51,8 @@ AdminResult<std::optional<metadata::CommandBody>> plan_resource(const metadata::
   if (!metadata::is_valid_topic_name(name)) return unexpected(explain(metadata::Error::kInvalidName));
   const metadata::Topic* topic = cluster.topic(name);
   if (topic == nullptr) return unexpected(explain(metadata::Error::kUnknownTopic));
-  if (metadata::is_internal_topic(name)) {
-    if (changes_nothing(*topic, changes)) return std::nullopt;
+  if (metadata::is_internal_topic(name) && !suits_internal_topic(*topic, changes))
     return unexpected(internal_topic(name));
-  }
   auto command = plan(*topic, changes);
   if (!command) return unexpected(command.error());
   return checked(cluster, std::move(*command));

@@ -31,12 +31,12 @@ void fail(Made& made, const AdminError& error) {
   made.error_message = error.message;
 }
 
-void succeed(Made& made, const metadata::CreateTopic& command) {
+void succeed(Made& made, const metadata::CreateTopic& command, const BrokerOptions& options) {
   made.error_code = ErrorCode::kNone;
   made.num_partitions = static_cast<std::int32_t>(command.partitions.size());
   made.replication_factor = static_cast<std::int16_t>(command.partitions.front().size());
   made.configs.emplace();
-  for (auto& entry : topic_config_entries(command.configs, {})) {
+  for (auto& entry : topic_config_entries(command.configs, {}, options)) {
     auto& config = made.configs->emplace_back();
     config.name = std::move(entry.name);
     config.value = std::move(entry.value);
@@ -60,7 +60,7 @@ void create(const PendingTopics& run, std::size_t place, metadata::CreateTopic c
             std::int64_t timeout_us) {
   run->add_part();
   // Said of the command as it was planned: nothing in it changes when it is carried out.
-  succeed(run->response.topics[place], command);
+  succeed(run->response.topics[place], command, run->shard.options());
   run->shard.submit(std::move(command), timeout_us, [run, place](SubmitResult result) {
     auto& made = run->response.topics[place];
     if (const auto error = explain(result); error.code != ErrorCode::kNone) {
@@ -111,7 +111,7 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
     if (!plan)
       fail(made, plan.error());
     else if (request.validate_only)
-      succeed(made, *plan);
+      succeed(made, *plan, shard.options());
     else
       commands.emplace(run->response.topics.size() - 1, std::move(*plan));
   }

@@ -20,22 +20,23 @@ namespace {
 
 using kafka::ErrorCode;
 
-AdminResult<ConfigEntries> describe_topic(const metadata::Cluster& cluster, const std::string& name,
+AdminResult<ConfigEntries> describe_topic(const RequestShard& shard, const std::string& name,
                                           const ConfigQuery& query) {
   if (!metadata::is_valid_topic_name(name)) return unexpected(explain(metadata::Error::kInvalidName));
-  const auto* topic = cluster.topic(name);
+  const auto* topic = shard.cluster().topic(name);
   if (topic == nullptr) return unexpected(explain(metadata::Error::kUnknownTopic));
   metadata::Configs configs = topic->configs;
   // Nothing in it expires by age or size, and that is how Kafka says so.
   if (metadata::is_internal_topic(name)) configs["cleanup.policy"] = "compact";
-  return topic_config_entries(configs, query);
+  return topic_config_entries(configs, query, shard.options());
 }
 
 // Only this broker's own: a client asks each broker for its settings. The empty name means the settings that
-// were changed for all brokers while they ran; there are none.
+// were changed for all brokers while they ran.
 AdminResult<ConfigEntries> describe_broker(RequestShard& shard, const std::string& name,
                                            const ConfigQuery& query) {
-  if (name.empty()) return ConfigEntries{};
+  if (name.empty())
+    return cluster_config_entries(shard.cluster().configs_of_broker(metadata::kAllBrokers), query);
   const auto id = broker_named(shard.cluster(), name);
   if (!id) return unexpected(id.error());
   if (*id != shard.self())
@@ -49,8 +50,7 @@ AdminResult<ConfigEntries> describe_broker(RequestShard& shard, const std::strin
 AdminResult<ConfigEntries> describe(RequestShard& shard,
                                     const kafka::DescribeConfigsRequest::Resource& resource,
                                     const ConfigQuery& query) {
-  if (resource.resource_type == kTopicResource)
-    return describe_topic(shard.cluster(), resource.resource_name, query);
+  if (resource.resource_type == kTopicResource) return describe_topic(shard, resource.resource_name, query);
   if (resource.resource_type == kBrokerResource) return describe_broker(shard, resource.resource_name, query);
   if (resource.resource_type == kGroupResource)
     return group_config_entries(shard.cluster().configs_of_group(resource.resource_name), query);

@@ -383,6 +383,10 @@ void FetchRun::finish() {
   response.session_id = session_id_;
   for (Place& place : places_) {
     kafka::FetchResponse::Partition& data = place.answer.data;
+    if (!place.answer.batches.empty())
+      shard_.count_fetched(place.key.topic.empty() ? shard_.cluster().topic(place.key.topic_id)
+                                                   : shard_.cluster().topic(place.key.topic),
+                           place.answer.bytes);
     data.records.emplace(std::move(place.answer.batches));
     shard_.count_error(data.error_code);
     const bool changes = session == nullptr || session->told(place.key, data);

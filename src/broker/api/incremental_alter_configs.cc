@@ -1,4 +1,4 @@
-// IncrementalAlterConfigs (API key 44): changes single settings of topics.
+// IncrementalAlterConfigs (API key 44): changes single settings of topics, groups and brokers.
 
 #include "kafka/messages/incremental_alter_configs.h"
 

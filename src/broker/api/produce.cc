@@ -89,7 +89,8 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
   for (auto& topic : request.topic_data) {
     bool new_topic = true;
     for (auto& partition : topic.partition_data) {
-      const std::size_t place = run.add(topic.name, std::exchange(new_topic, false), partition.index);
+      const std::size_t place =
+          run.add(topic.name, std::exchange(new_topic, false), partition.index, partition.records);
       ++places;
       const auto* info = shard.cluster().partition(topic.name, partition.index);
       kafka::ErrorCode error = check_batch(partition.records, context.version());

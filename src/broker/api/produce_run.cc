@@ -24,7 +24,8 @@ ProduceRun::ProduceRun(RequestShard& shard, std::int16_t acks, std::string remot
                        Respond<kafka::ProduceResponse> respond)
     : shard_(shard), acks_(acks), remote_(std::move(remote)), respond_(std::move(respond)) {}
 
-std::size_t ProduceRun::add(const std::string& topic, bool new_topic, std::int32_t partition) {
+std::size_t ProduceRun::add(const std::string& topic, bool new_topic, std::int32_t partition,
+                            const std::optional<Slice>& batch) {
   auto& topics = response_.responses;
   if (new_topic) topics.push_back({.name = topic, .partition_responses = {}});
   auto& partitions = topics.back().partition_responses;
@@ -32,7 +33,11 @@ std::size_t ProduceRun::add(const std::string& topic, bool new_topic, std::int32
   added.index = partition;
   added.error_code = kafka::ErrorCode::kRequestTimedOut;  // unless somebody answers
   added.base_offset = -1;
-  places_.push_back({topics.size() - 1, partitions.size() - 1});
+  const Bytes bytes = batch ? batch->bytes() : Bytes{};
+  const auto view = RecordBatchView::parse(bytes);
+  places_.push_back({topics.size() - 1, partitions.size() - 1,
+                     static_cast<std::uint32_t>(view ? std::max(view->record_count(), 1) : 1),
+                     static_cast<std::uint32_t>(bytes.size())});
   return places_.size() - 1;
 }
 
@@ -53,6 +58,7 @@ void ProduceRun::answer(std::size_t place, ProduceResult result) {
 
 void ProduceRun::finish() {
   shard_.deadlines().cancel(timer_);
+  count_by_topic();
   kafka::ErrorCode worst = kafka::ErrorCode::kNone;
   for (const auto& topic : response_.responses)
     for (const auto& partition : topic.partition_responses) {
@@ -66,6 +72,26 @@ void ProduceRun::finish() {
   }
   if (worst == kafka::ErrorCode::kNone) return respond_.none();
   respond_.close("a message produced with acks=0 was refused: " + kafka::to_string(worst));
+}
+
+// A redirection to the leader is no refusal, and a batch that timed out may still be written.
+void ProduceRun::count_by_topic() {
+  TopicMetrics* counted = nullptr;
+  for (const Place& place : places_) {
+    if (place.partition == 0) {
+      const metadata::Topic* topic = shard_.cluster().topic(response_.responses[place.topic].name);
+      counted = topic == nullptr ? nullptr : &shard_.topic_metrics()[topic->id];
+    }
+    if (counted == nullptr) continue;
+    const kafka::ErrorCode error = at(place).error_code;
+    if (error == kafka::ErrorCode::kNone) {
+      counted->produced_messages += place.messages;
+      counted->produced_bytes += place.bytes;
+    } else if (error != kafka::ErrorCode::kNotLeaderOrFollower &&
+               error != kafka::ErrorCode::kRequestTimedOut) {
+      counted->refused_messages += place.messages;
+    }
+  }
 }
 
 void ProduceRun::name_leaders() {

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,8 @@ class ProduceRun {
              Respond<kafka::ProduceResponse> respond);
 
   // The places of the answer, in the order of the request; the number is that of the place.
-  std::size_t add(const std::string& topic, bool new_topic, std::int32_t partition);
+  std::size_t add(const std::string& topic, bool new_topic, std::int32_t partition,
+                  const std::optional<Slice>& batch);
   // All places are added: from now on the last answer ends the run.
   void set_places(std::size_t open) { open_ = open; }
   void set_timer(Deadlines::Id timer) { timer_ = timer; }
@@ -43,12 +45,15 @@ class ProduceRun {
   struct Place {
     std::size_t topic;
     std::size_t partition;
+    std::uint32_t messages = 0;
+    std::uint32_t bytes = 0;
     bool answered = false;
   };
   kafka::ProduceResponse::Partition& at(const Place& place) {
     return response_.responses[place.topic].partition_responses[place.partition];
   }
   void name_leaders();
+  void count_by_topic();
 
   RequestShard& shard_;
   const std::int16_t acks_;

@@ -101,6 +101,19 @@ bool answer_tell_participants(ClusterNode& broker, ByteReader& in, multiraft::No
   return true;
 }
 
+bool answer_backlogs(ClusterNode& broker, ByteReader& in, multiraft::NodeEvents::Reply& reply) {
+  std::vector<Backlog> asked;
+  if (!read(in, asked) || !in.at_end()) return false;
+  find_backlogs_here(broker.shard(0), asked,
+                     [reply = std::move(reply)](const std::vector<Backlog>& found) mutable {
+                       ByteWriter out;
+                       begin(out, static_cast<std::uint8_t>(CallStatus::kTaken));
+                       write(out, found);
+                       reply(out.take());
+                     });
+  return true;
+}
+
 bool answer_share_offsets(ClusterNode& broker, ByteReader& in, multiraft::NodeEvents::Reply& reply) {
   ShareOffsetsCall call;
   if (!read(in, call) || !in.at_end()) return false;
@@ -209,6 +222,8 @@ bool answer_peer_call(ClusterNode& broker, const Slice& request, multiraft::Node
       });
       return true;
     }
+    case PeerCall::kBacklogs:
+      return answer_backlogs(broker, in, reply);
     case PeerCall::kLevel: {
       if (!in.at_end() || broker.options().known_level == 0) return false;
       ByteWriter out;
@@ -320,6 +335,19 @@ void tell_participants(ClusterNode& broker, NodeId leader, const TransactionEven
         if (taken && in.left() == count)
           for (std::size_t i = 0; i < count; ++i) told.push_back(in.fixed<std::uint8_t>() == 1);
         done(std::move(told));
+      });
+}
+
+void ask_backlogs(ClusterNode& broker, NodeId leader, std::vector<Backlog> backlogs, BacklogsDone done) {
+  ByteWriter out;
+  begin(out, static_cast<std::uint8_t>(PeerCall::kBacklogs));
+  write(out, backlogs);
+  broker.node().call(
+      leader, out.take(), kPeerCallTimeoutUs,
+      [asked = std::move(backlogs), done = std::move(done)](const std::optional<Slice>& answer) mutable {
+        std::vector<Backlog> found;
+        auto in = taken(answer);
+        done(std::move(in && read(*in, found) && in->at_end() ? found : asked));
       });
 }
 

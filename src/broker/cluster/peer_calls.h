@@ -9,6 +9,7 @@
 
 #include "base/slice.h"
 #include "base/uuid.h"
+#include "broker/cluster/backlog.h"
 #include "broker/cluster/late_acknowledgements.h"
 #include "broker/cluster/share_offsets.h"
 #include "env/executor.h"
@@ -32,12 +33,12 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kHandOver = 2,                      // u64 group, i32 node
   kQuorum = 3,
   kPresence = 4,
-  kAskAge = 5,   // i32 node, 16 name of its folder; the answer adds u64 age
-  kTellAge = 6,  // i32 node, 16 name of its folder, u64 age
-  kTellParticipants =
-      7,          // the event, list of u64 log id; the answer adds u8 for each: 1 if it is in that log
-  kTellRoom = 8,  // i32 node, u8 what its disk takes
-  kLevel = 9,     // the answer adds u32 level that is known there; not understood: 0
+  kAskAge = 5,            // i32 node, 16 name of its folder; the answer adds u64 age
+  kTellAge = 6,           // i32 node, 16 name of its folder, u64 age
+  kTellParticipants = 7,  // event, list of u64 log id; the answer adds u8 for each: 1 if logged
+  kTellRoom = 8,          // i32 node, u8 what its disk takes
+  kLevel = 9,             // the answer adds u32 level that is known there; not understood: 0
+  kBacklogs = 16,         // list of Backlog; the answer adds the same list, filled in
   // Since level 1.
   kShareOffsets = 10,         // ShareOffsetsCall; the answer adds the offsets
   kLateAcknowledgement = 11,  // LateAcknowledgement; the answer adds i16 error, text message
@@ -95,6 +96,9 @@ void tell_room(ClusterNode& broker, NodeId node, multiraft::DiskRoom room);
 void tell_participants(ClusterNode& broker, NodeId leader, const TransactionEvent& event,
                        const std::vector<LogId>& log_ids,
                        std::move_only_function<void(std::vector<bool>)> done);
+
+// `done` on shard 0: the backlogs as `leader` fills them in, or unchanged if it does not answer. On shard 0.
+void ask_backlogs(ClusterNode& broker, NodeId leader, std::vector<Backlog> backlogs, BacklogsDone done);
 
 // `done` on shard 0: the level that `node` knows; 0 if it does not answer. On shard 0.
 void ask_level(ClusterNode& broker, NodeId node, std::move_only_function<void(std::uint32_t)> done);

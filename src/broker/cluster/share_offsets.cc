@@ -3,9 +3,9 @@
 #include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/shard/gathered_list.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <memory>
 #include <utility>
@@ -16,17 +16,7 @@ namespace {
 using kafka::ErrorCode;
 using Kind = ShareOffsetsCall::Kind;
 
-// Gathers what several give. Read and written at home only; elsewhere it is just carried along.
-struct Gathered {
-  std::vector<ShareOffset> offsets;
-  std::size_t open = 0;
-  ShareOffsetsDone done;
-
-  void add(std::vector<ShareOffset> more) {
-    std::ranges::move(more, std::back_inserter(offsets));
-    if (--open == 0) done(std::move(offsets));
-  }
-};
+using Gathered = GatheredList<ShareOffset>;
 
 void describe(PartitionHost& host, const std::string& group, ShareOffset answer,
               std::move_only_function<void(ShareOffset)> done) {

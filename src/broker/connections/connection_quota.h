@@ -16,14 +16,19 @@ class ConnectionQuota {
   ConnectionQuota(std::size_t total_max, std::size_t per_host_max)
       : total_max_(total_max), per_host_max_(per_host_max) {}
 
+  // Clients that are connected stay, also above the new limits.
+  void set_limits(std::size_t total_max, std::size_t per_host_max) {
+    total_max_ = total_max;
+    per_host_max_ = per_host_max;
+  }
   // False if there are as many as there may be. Everybody who came in leaves once.
   bool enter(const std::string& host);
   void leave(const std::string& host);
   std::size_t size() const { return total_; }
 
  private:
-  const std::size_t total_max_;
-  const std::size_t per_host_max_;
+  std::size_t total_max_;
+  std::size_t per_host_max_;
   std::size_t total_ = 0;
   std::unordered_map<std::string, std::size_t> by_host_;  // of those inside
 };

@@ -1,5 +1,7 @@
 #include "broker/shard/metrics.h"
 
+#include <algorithm>
+
 namespace kontiki::broker {
 
 void ShareMetrics::add(const ShareMetrics& other) {
@@ -9,6 +11,19 @@ void ShareMetrics::add(const ShareMetrics& other) {
   delivered_again += other.delivered_again;
   locks_expired += other.locks_expired;
   without_room += other.without_room;
+}
+
+void TopicMetrics::add(const TopicMetrics& other) {
+  produced_messages += other.produced_messages;
+  produced_bytes += other.produced_bytes;
+  refused_messages += other.refused_messages;
+  fetched_bytes += other.fetched_bytes;
+  size_bytes += other.size_bytes;
+}
+
+void GroupLag::add(std::int64_t more_messages, std::int64_t other_age_ms) {
+  messages = std::max<std::int64_t>(messages, 0) + more_messages;
+  age_ms = std::max(age_ms, other_age_ms);
 }
 
 void Metrics::add(const Metrics& other) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace kontiki::broker {
 
@@ -25,6 +26,34 @@ struct ShareMetrics {
   std::uint64_t without_room = 0;  // requests that got less than there was: limits::kShareRangesMax
 
   void add(const ShareMetrics& other);
+};
+
+struct TopicMetrics {
+  std::uint64_t produced_messages = 0;  // acknowledged
+  std::uint64_t produced_bytes = 0;
+  std::uint64_t refused_messages = 0;
+  std::uint64_t fetched_bytes = 0;
+  std::uint64_t size_bytes = 0;  // of this broker's replicas; filled in by report_usage()
+
+  void add(const TopicMetrics& other);
+};
+
+// The lag of a consumer group in a topic. -1: no leader has answered.
+struct GroupLag {
+  std::string group;
+  std::string topic;
+  std::int64_t messages = -1;  // the sum over the partitions
+  std::int64_t age_ms = -1;    // the largest
+
+  void add(std::int64_t more_messages, std::int64_t other_age_ms);
+};
+
+// The result of report_usage().
+struct Usage {
+  std::map<std::string, TopicMetrics> topics;  // bounded by metrics.topics.max, and one for the rest
+  std::vector<GroupLag> lags;                  // bounded by metrics.groups.max, likewise
+  std::uint64_t unknown_lags = 0;              // committed offsets whose lag is missing from `lags`
+  std::int64_t oldest_transaction_ms = 0;
 };
 
 struct Metrics {
@@ -74,7 +103,9 @@ struct Metrics {
   bool is_disk_full = false;           // it takes no more messages
   std::uint64_t disk_floor_bytes = 0;  // with less that is free it does not
 
-  void add(const Metrics& other);  // all but the last two groups
+  Usage usage;
+
+  void add(const Metrics& other);  // all but the last three groups
 };
 
 }  // namespace kontiki::broker

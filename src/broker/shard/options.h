@@ -1,10 +1,12 @@
-// BrokerOptions: the settings of a broker, as checked values. Built once by the composition root; read-only
-// afterwards, from every shard.
+// BrokerOptions: the settings of a broker, as checked values. The composition root builds them. Each shard has a copy, in
+// which only the settings of live_settings.h change.
 #pragma once
 
 #include "base/limits.h"
+#include "base/log.h"
 #include "env/network.h"
 #include "group/coordinator.h"
+#include "metadata/topic_configs.h"
 #include "metadata/types.h"
 #include "model/ids.h"
 #include "model/scram_credential.h"
@@ -17,6 +19,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,6 +55,9 @@ struct BrokerLimits {
   std::int64_t folder_age_us = 60'000'000;  // after which the data folder is older: folder_age.h
 };
 
+inline constexpr std::int32_t kReplicationFactorMax = 100;
+inline constexpr std::int64_t kNoThrottle = std::numeric_limits<std::int64_t>::max();
+
 using GivenUsers = std::map<std::string, ScramCredentials, std::less<>>;
 
 struct BrokerOptions {
@@ -83,6 +89,23 @@ struct BrokerOptions {
   bool auto_create_topics = true;
   std::int32_t default_partitions = 1;
   std::int32_t default_replication_factor = 0;  // 0: see replication_factor()
+  metadata::TopicSettings topic_defaults;       // only the fields that live_settings.cc names are used
+
+  // Bytes per second; Kafka's tools set them for a reassignment.
+  std::int64_t leader_throttle = kNoThrottle;
+  std::int64_t follower_throttle = kNoThrottle;
+
+  std::size_t metrics_topics_max = 500;
+  std::size_t metrics_groups_max = 1000;
+  LogLevel log_level = LogLevel::kInfo;
+  void (*set_log_level)(LogLevel) = nullptr;  // called on shard 0
+
+  // Live settings that a flag or the environment sets. They win over the values that the cluster stores.
+  std::set<std::string, std::less<>> pinned;
+  // Live settings whose value comes from the cluster, stored for this broker or for metadata::kAllBrokers.
+  std::map<std::string, NodeId, std::less<>> stored_for;
+  // The process has file descriptors for so many connections.
+  std::size_t connections_possible = std::numeric_limits<std::size_t>::max();
 
   std::int32_t coordinators = 16;            // that consumer groups are spread over, once there is one
   std::int32_t coordinator_replication = 0;  // 0: see replication_factor()

@@ -22,6 +22,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,7 @@ class ShardContext {
   const BrokerOptions& options() const { return options_; }
   NodeId self() const { return options_.node_id; }
   std::size_t number() const { return number_; }
+  bool is_stopped() const { return stopped_; }  // then its logs may be closed
   env::Clock& clock() { return clock_; }
   WallAhead wall_ahead() { return raft_.wall_ahead(); }
   // The wall clock's time, for the dates of what is deleted by them later.
@@ -55,6 +57,11 @@ class ShardContext {
   Deadlines& deadlines() { return deadlines_; }
   Prng& prng() { return prng_; }
   Metrics& metrics() { return metrics_; }
+  // Invariant: only topics of cluster() are entered, and deleted ones are removed.
+  std::unordered_map<TopicId, TopicMetrics>& topic_metrics() { return topic_metrics_; }
+  void count_fetched(const metadata::Topic* topic, std::size_t bytes) {
+    if (topic != nullptr) topic_metrics_[topic->id].fetched_bytes += bytes;
+  }
   void count_error(kafka::ErrorCode error) {
     if (error != kafka::ErrorCode::kNone) ++metrics_.errors[static_cast<std::int16_t>(error)];
   }
@@ -111,7 +118,7 @@ class ShardContext {
                const std::vector<ShardContext*>& shards);
   ~ShardContext() = default;
 
-  const BrokerOptions& options_;
+  BrokerOptions options_;
   env::Clock& clock_;
   multiraft::Node& node_;
   const std::size_t number_;
@@ -121,8 +128,10 @@ class ShardContext {
   Prng prng_;
   Deadlines deadlines_;
   Metrics metrics_;
+  std::unordered_map<TopicId, TopicMetrics> topic_metrics_;
   metadata::Cluster cluster_;
   std::vector<NodeId> alive_;
+  bool stopped_ = false;
 
  private:
   GivenUsers given_users_;

@@ -106,8 +106,9 @@ TEST(AdminConfigEntries, ABrokerShowsHowItRuns) {
   EXPECT_EQ(value("unclean.leader.election.enable"), "false");
   EXPECT_TRUE(std::is_sorted(entries.begin(), entries.end(),
                              [](const auto& a, const auto& b) { return a.name < b.name; }));
+  EXPECT_TRUE(find(entries, "node.id")->read_only);
+  EXPECT_FALSE(find(entries, "num.partitions")->read_only);
   for (const auto& entry : entries) {
-    EXPECT_TRUE(entry.read_only) << entry.name;
     EXPECT_FALSE(entry.synonyms.empty()) << entry.name;
   }
 }

@@ -1,6 +1,7 @@
 // AlterConfigs, IncrementalAlterConfigs and what DescribeConfigs shows after them, as clients of unmodified
 // brokers in the simulator meet them.
 
+#include "broker/replicas/partition_host.h"
 #include "kafka/messages/alter_configs.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/describe_configs.h"
@@ -143,7 +144,6 @@ TEST_F(AdminConfigs, WhatCannotBeKeptIsRefusedWithASentence) {
   start(3);
   for (const auto& [name, value, why] : {std::tuple{"no.such.setting", "1", "no topic setting"},
                                          {"remote.storage.enable", "true", "on the brokers themselves"},
-                                         {"leader.replication.throttled.replicas", "*", "is not throttled"},
                                          {"max.compaction.lag.ms", "0", "from 1"},
                                          {"compression.type", "fast", "zstd"},
                                          {"unclean.leader.election.enable", "true", "lost"},
@@ -266,15 +266,41 @@ TEST_F(AdminConfigs, FaultyRequestsAreRefusedAsByKafka) {
   EXPECT_EQ(shown("retention.ms"), "604800000");
 }
 
-TEST_F(AdminConfigs, BrokersAreConfiguredAtTheirStart) {
+TEST_F(AdminConfigs, ABrokerSettingThatNeedsARestartSaysSo) {
   start(1);
   const std::string id = std::to_string(World::node_id(0).value);
   for (const std::string& name : {id, std::string()}) {
-    const Told told = change({{"num.partitions", kSet, "4"}}, false, kBroker, name);
+    const Told told = change({{"group.max.size", kSet, "4"}}, false, kBroker, name);
     EXPECT_EQ(told.error, ErrorCode::kInvalidRequest);
-    EXPECT_THAT(told.message, HasSubstr("at their start"));
+    EXPECT_THAT(told.message, HasSubstr("restart the broker"));
     EXPECT_EQ(change({}, false, kBroker, name).error, ErrorCode::kNone) << "nothing to do";
   }
+}
+
+TEST_F(AdminConfigs, TheStoredDefaultRetentionHoldsOverARestartAndUntilItIsDeleted) {
+  start(1);
+  ASSERT_TRUE(world_->wait([&] {
+    return change({{"log.retention.ms", kSet, "-1"}}, false, kBroker, "").error == ErrorCode::kNone;
+  }));
+  world_->create_topic("own", 1, 1, {{"retention.ms", "-1"}});
+  const std::int64_t month_ago_ms = world_->node(0).clock().wall_ms() - 30 * 86'400'000ll;
+  for (const char* topic : {"t", "own"})
+    ASSERT_EQ(only(client_->call(produce_of(topic, 0, batch_of({"v"}, {}, month_ago_ms)), 9)).error_code,
+              ErrorCode::kNone);
+  const auto log_start = [&](const char* topic) { return world_->host(0, topic, 0)->log_start(); };
+  world_->sim().run_for(400 * kSecond);
+  world_->crash(0);
+  world_->start(0);
+  ASSERT_TRUE(world_->wait_ready());
+  world_->sim().run_for(400 * kSecond);
+  EXPECT_EQ(log_start("t"), Offset(0));
+
+  client_ = std::make_unique<TestClient>(world_->sim(), World::name(0), 9092);
+  EXPECT_EQ(change({{"log.retention.ms", kDelete, std::nullopt}}, false, kBroker, "").error,
+            ErrorCode::kNone);
+  EXPECT_TRUE(world_->wait([&] { return log_start("t") == Offset(1); }, 400 * kSecond));
+  world_->sim().run_for(100 * kSecond);
+  EXPECT_EQ(log_start("own"), Offset(0));
 }
 
 // As kafka-reassign-partitions.sh does at the end of a reassignment, whether it had set a throttle or not.
@@ -295,7 +321,7 @@ TEST_F(AdminConfigs, ThrottlesThatWereNeverSetCanBeTakenAway) {
                false, kTopic, topic)
             .error,
         ErrorCode::kNone);
-    EXPECT_NE(change({{leader + "replicas", kSet, "*"}}, false, kTopic, topic).error, ErrorCode::kNone);
+    EXPECT_EQ(change({{leader + "replicas", kSet, "*"}}, false, kTopic, topic).error, ErrorCode::kNone);
   }
 }
 

@@ -125,7 +125,7 @@ TEST_F(HttpPages, EveryMetricHasHelpATypeAndOurName) {
       const bool is_counter = rest.ends_with(" counter");
       EXPECT_EQ(is_counter, typed.ends_with("_total")) << line;
     } else {
-      EXPECT_TRUE(line.starts_with("kontiki_")) << line;
+      EXPECT_TRUE(line.starts_with("kontiki_") || line.starts_with("process_")) << line;
       EXPECT_TRUE(line.starts_with(typed)) << line;
     }
   }

@@ -31,6 +31,7 @@ std::vector<Command> samples() {
       {uuid(1), ChangeAcls{{{.principal = "User:alice", .name = "t", .is_prefix = true}},
                            {{.principal = "User:*", .name = "u", .host = "::1", .allows = false}}}},
       {uuid(1), RaiseLevel{1}},
+      {uuid(1), SetBrokerConfigs{NodeId(7), {{"log.level", "error"}}, {"x"}}},
       {uuid(1), SetGroupConfigs{"workers", {{"share.delivery.count.limit", "9"}}, {"x"}}},
       {uuid(1),
        SetUserCredentials{"alice",

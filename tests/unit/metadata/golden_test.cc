@@ -122,6 +122,7 @@ class Script {
     return out;
   }
   static std::string described(const ClusterIdChanged&) { return "cluster id changed"; }
+  static std::string described(const BrokerConfigChanged&) { return "broker settings changed"; }
   static std::string described(const NodeChanged& c) { return fmt::format("node {} changed", c.node.value); }
   static std::string described(const TopicCreated& c) {
     return fmt::format("topic {} created", c.id.bytes[15]);

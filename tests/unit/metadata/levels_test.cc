@@ -35,6 +35,33 @@ TEST(LevelTest, BeforeItRisesEarlierReleasesReadTheSnapshot) {
   EXPECT_EQ(restored, built.cluster);
 }
 
+TEST(BrokerConfigsTest, NeedTheLevelSurviveASnapshotAndGoWithTheirBroker) {
+  Built built;
+  built.register_nodes({1});
+  const SetBrokerConfigs for_all{kAllBrokers, {{"a", "1"}}, {}};
+  EXPECT_EQ(built.error_of(for_all), Error::kInvalidRequest);
+  built.apply(RaiseLevel{kLevelOfBrokerConfigs});
+  EXPECT_EQ(built.error_of(for_all), Error::kNone);
+  const SetBrokerConfigs for_one{NodeId(9), {{"a", "2"}}, {}};
+  EXPECT_EQ(built.error_of(for_one), Error::kUnknownNode);
+  Node joined = *built.cluster.node(NodeId(1));
+  joined.id = NodeId(9);
+  joined.incarnation = uuid(99);
+  joined.peer_address = "joined:1";
+  joined.seed_slot = kNoSlot;
+  ASSERT_EQ(built.error_of(RegisterNode{joined}), Error::kNone);
+  EXPECT_EQ(built.error_of(for_one), Error::kNone);
+
+  Cluster restored;
+  ASSERT_TRUE(restored.restore(built.cluster.snapshot().bytes()));
+  EXPECT_EQ(restored.configs_of_broker(kAllBrokers), for_all.set);
+  EXPECT_EQ(restored.configs_of_broker(NodeId(9)), for_one.set);
+
+  ASSERT_EQ(built.error_of(RemoveNode{NodeId(9)}), Error::kNone);
+  built.apply(SetBrokerConfigs{kAllBrokers, {}, {"a"}});
+  EXPECT_EQ(built.cluster.snapshot().data()[kVersionAt], std::byte{5}) << "no settings are left";
+}
+
 TEST(GroupConfigsTest, AreKeptForANameAndForgottenWithTheLast) {
   Built built;
   built.apply(RaiseLevel{kLevelOfShareGroups});

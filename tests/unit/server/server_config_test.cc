@@ -73,6 +73,7 @@ TEST(ServerConfig, BadFlagsAreNamedWithWhatIsWanted) {
   EXPECT_THAT(error_of_flags({{"kafka", "localhost"}}), HasSubstr("--kafka must be HOST:PORT"));
   EXPECT_THAT(error_of_flags({{"auto-create-topics", "yes"}}), HasSubstr("true or false, not 'yes'"));
   EXPECT_THAT(error_of_flags({{"log-level", "loud"}}), HasSubstr("not 'loud'"));
+  EXPECT_THAT(error_of_flags({{"log.dirs", "/a,/b"}}), HasSubstr("one folder"));
   EXPECT_THAT(error_of_flags({{"data", ""}}), HasSubstr("--data must name a folder"));
   EXPECT_THAT(error_of_flags({{"default-partitions", "0"}}), HasSubstr("--default-partitions"));
   EXPECT_THAT(error_of_flags({{"move-bytes-per-second", "9"}}), HasSubstr("--move-bytes-per-second"));
@@ -181,7 +182,7 @@ TEST_F(ConfigFile, HasTheSameKeysAsTheFlags) {
   EXPECT_EQ(config->default_replication_factor, 2);
   EXPECT_EQ(config->groups.initial_rebalance_delay_ms, 0);
   EXPECT_EQ(config->limits.connections_per_host_max, 20u);
-  EXPECT_EQ(to_string(config->log_level), "debug");
+  EXPECT_EQ(config->log_level, LogLevel::kDebug);
 }
 
 TEST_F(ConfigFile, SeedsMayBeOneLine) {
@@ -197,6 +198,55 @@ TEST_F(ConfigFile, FlagsWinOverTheFile) {
   EXPECT_EQ(config->shards, 4u);
 }
 
+TEST_F(ConfigFile, TheEnvironmentWinsOverTheFileAndLosesToFlags) {
+  const auto config = make_server_config(
+      write("node-id: 7\nnum.partitions: 4\nrack: a\nmax.connections: 9\n"), {{"broker.id", "9"}},
+      {{"KONTIKI_NODE_ID", "8"}, {"KONTIKI_DEFAULT_PARTITIONS", "5"}, {"KONTIKI_RACK", ""}});
+  ASSERT_TRUE(config.has_value()) << config.error();
+  EXPECT_EQ(config->node_id, NodeId{9});
+  EXPECT_EQ(config->default_partitions, 5);
+  EXPECT_EQ(config->rack, "a") << "an empty variable is not set";
+  EXPECT_THAT(config->pinned, ::testing::ElementsAre("num.partitions"));
+}
+
+TEST(ServerConfig, AnUnknownVariableIsAWarningAndABadValueAnError) {
+  const auto config =
+      make_server_config(std::nullopt, {}, {{"KONTIKI_NODEID", "8"}, {"KONTIKI_CLIENT_CONFIG", "f"}});
+  ASSERT_TRUE(config.has_value());
+  EXPECT_THAT(warnings_of(*config),
+              ::testing::ElementsAre(HasSubstr("ignored (did you mean 'KONTIKI_NODE_ID'?)")));
+  EXPECT_THAT(make_server_config(std::nullopt, {}, {{"KONTIKI_SHARDS", "x"}}).error(),
+              HasSubstr("KONTIKI_SHARDS must be"));
+}
+
+TEST_F(ConfigFile, MillisecondsBeatMinutesAndMinutesBeatHours) {
+  const auto retention = [&](std::string_view text, const Flags& flags = {}) {
+    return make_server_config(write(text), flags)->topic_defaults.retention_ms;
+  };
+  EXPECT_EQ(retention("log.retention.hours: 2"), 7'200'000);
+  EXPECT_EQ(retention("log.retention.hours: -1"), -1);
+  EXPECT_EQ(retention("default-retention: -1"), -1);
+  EXPECT_EQ(retention("log.retention.hours: 2\nlog.retention.minutes: 3"), 180'000);
+  EXPECT_EQ(retention("log.retention.ms: 5\nlog.retention.minutes: 3\nlog.retention.hours: 2"), 5);
+  EXPECT_EQ(retention("log.retention.ms: 5", {{"log.retention.hours", "1"}}), 3'600'000)
+      << "a flag still wins";
+  EXPECT_THAT(error_of("log.retention.ms: 5\nlog.retention.hours: x"), HasSubstr("must be a duration"));
+  EXPECT_THAT(error_of("node.id: 5\nbroker.id: 6"), HasSubstr("another name for node.id"));
+}
+
+TEST(ServerConfig, DurationsAndSizesTakeUnits) {
+  const auto config = make_server_config(std::nullopt, {{"default-retention", "30d"},
+                                                        {"default-retention-bytes", "1GiB"},
+                                                        {"offsets.retention.minutes", "2"},
+                                                        {"connections.max.idle.ms", "1m"}});
+  ASSERT_TRUE(config.has_value()) << config.error();
+  EXPECT_EQ(config->topic_defaults.retention_ms, 2'592'000'000);
+  EXPECT_EQ(config->topic_defaults.retention_bytes, 1 << 30);
+  EXPECT_EQ(config->groups.offsets_retention_ms, 120'000);
+  EXPECT_EQ(config->limits.connection_idle_us, 60'000'000);
+  EXPECT_THAT(error_of_flags({{"default-retention", "7"}}), HasSubstr("needs a unit"));
+}
+
 TEST_F(ConfigFile, AnEmptyFileChangesNothing) {
   EXPECT_TRUE(make_server_config(write(""), {}).has_value());
   EXPECT_TRUE(make_server_config(write("# nothing\n"), {}).has_value());
@@ -204,9 +254,9 @@ TEST_F(ConfigFile, AnEmptyFileChangesNothing) {
 
 TEST_F(ConfigFile, MistakesAreToldWithTheirLine) {
   EXPECT_THAT(error_of("node-id: 1\nnode_id: 2\n"),
-              StartsWith("2: unknown key 'node_id'; the keys are node-id, "));
+              StartsWith("2: unknown key 'node_id' (did you mean 'node-id'?)"));
   EXPECT_THAT(error_of("node-id: 1\nshards: 2\nnode-id: 3\n"),
-              StartsWith("3: 'node-id' stands in the file twice"));
+              StartsWith("3: 'node-id' is in the file twice"));
   EXPECT_THAT(error_of("\n\nnode-id: seven\n"), StartsWith("3: 'node-id' must be a whole number"));
   EXPECT_THAT(error_of("node-id: [1, 2]\n"), StartsWith("1: 'node-id' must be one value"));
   EXPECT_THAT(error_of("data: {a: b}\n"), StartsWith("1: 'data' must be one value"));

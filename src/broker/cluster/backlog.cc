@@ -1,0 +1,164 @@
+#include "broker/cluster/backlog.h"
+
+#include "broker/cluster/cluster_shard.h"
+#include "broker/cluster/peer_calls.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/gather.h"
+#include "broker/shard/gathered_list.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kBacklogReadUs = 1'000'000;  // half of the time for which another broker waits
+constexpr std::size_t kBacklogReadBytes = 4096;
+constexpr std::size_t kBacklogsPerCall = 10'000;
+constexpr unsigned kBacklogLoadsMax =
+    4;  // index, place and payload are three; after that the shard waits for the disk
+
+// A compressed batch is not unpacked: its first record stands for the others.
+std::int64_t timestamp_at(const RecordBatchView& batch, std::int64_t offset_delta) {
+  if (batch.is_log_append_time()) return batch.max_timestamp();
+  std::int64_t timestamp = batch.base_timestamp();
+  if (batch.codec() == Codec::kNone)
+    batch.for_each([&](const RecordBatchView::Record& record) {
+      timestamp = record.timestamp;
+      return record.offset_delta < offset_delta;
+    });
+  return timestamp;
+}
+
+// Answers the questions for one shard, a few reads at a time.
+class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
+ public:
+  BacklogReader(ClusterShard& shard, std::vector<Backlog> backlogs, BacklogsDone done)
+      : shard_(shard),
+        deadline_us_(shard.clock().monotonic_us() + kBacklogReadUs),
+        backlogs_(std::move(backlogs)),
+        done_(std::move(done)) {}
+
+  void run() {
+    for (std::size_t reads = 0; next_ < backlogs_.size() && !shard_.is_stopped();) {
+      Backlog& backlog = backlogs_[next_];
+      PartitionHost* host = shard_.host(backlog.partition);
+      if (host == nullptr || !host->serves() || !needs_read(*host, backlog)) {
+        ++next_;
+        continue;
+      }
+      env::Task again = [self = shared_from_this()] { self->run(); };
+      if (++reads > kGatherAtOnce) return shard_.executor().post(std::move(again));
+      const auto wait = loads_++ < kBacklogLoadsMax ? storage::Wait::kNo : storage::Wait::kForDevice;
+      const auto entries = host->replica()->read_from_offset(backlog.offset, kBacklogReadBytes, wait);
+      if (!entries && entries.error().code == storage::ErrorCode::kNotCached)
+        return host->replica()->load(*entries.error().piece, std::move(again));
+      loads_ = 0;
+      // After a failed read the age stays unknown, and a metric counts that.
+      if (!entries || entries->empty() || find_age(*host, *entries, backlog)) ++next_;
+    }
+    done_(std::move(backlogs_));
+  }
+
+ private:
+  // Sets the part of the answer that takes no read.
+  bool needs_read(const PartitionHost& host, Backlog& backlog) {
+    backlog.offset = std::max(backlog.offset, host.log_start());
+    backlog.messages =
+        std::max<std::int64_t>(host.partition().high_watermark().value - backlog.offset.value, 0);
+    if (backlog.messages == 0) backlog.age_ms = 0;
+    return backlog.messages > 0 && shard_.clock().monotonic_us() < deadline_us_;
+  }
+
+  // Skips transaction markers, aborted batches and batches that compaction has emptied. Consumers need not commit past
+  // those, so they would look like a backlog that grows older for ever. False if the entries hold nothing else.
+  bool find_age(const PartitionHost& host, const std::vector<Entry>& entries, Backlog& backlog) {
+    for (const Entry& entry : entries) {
+      const Offset base = entry.header.base_offset;
+      const auto batch = RecordBatchView::parse(entry.payload.bytes());
+      if (!batch || batch->is_control() || batch->record_count() == 0 ||
+          (batch->is_transactional() &&
+           host.partition().transactions().is_aborted(batch->producer_id(), base))) {
+        backlog.offset = entry.header.next_offset();
+        continue;
+      }
+      const std::int64_t timestamp = timestamp_at(*batch, backlog.offset.value - base.value);
+      backlog.messages = host.partition().high_watermark().value - std::max(backlog.offset, base).value;
+      backlog.age_ms = timestamp < 0 ? 0 : std::max<std::int64_t>(shard_.clock().wall_ms() - timestamp, 0);
+      return true;
+    }
+    return false;
+  }
+
+  ClusterShard& shard_;
+  const std::int64_t deadline_us_;
+  std::vector<Backlog> backlogs_;
+  BacklogsDone done_;
+  std::size_t next_ = 0;
+  unsigned loads_ = 0;  // in a row, for one read
+};
+
+using GatheredBacklogs = GatheredList<Backlog>;
+
+}  // namespace
+
+void find_backlogs_here(ClusterShard& home, const std::vector<Backlog>& backlogs, BacklogsDone done) {
+  if (backlogs.empty()) return done({});
+  std::map<std::size_t, std::vector<Backlog>> by_shard;
+  for (const Backlog& one : backlogs) by_shard[home.shard_of(one.partition)].push_back(one);
+  const auto all = std::make_shared<GatheredBacklogs>(GatheredBacklogs{{}, by_shard.size(), std::move(done)});
+  for (auto& [number, part] : by_shard)
+    home.post_to_shard(number, [all, mine = std::move(part)](ClusterShard& at) mutable {
+      std::make_shared<BacklogReader>(at, std::move(mine), [&at, all](std::vector<Backlog> found) {
+        at.to_shard(0,
+                    [all, found = std::move(found)](ClusterShard&) mutable { all->add(std::move(found)); });
+      })->run();
+    });
+}
+
+void find_backlogs(ClusterShard& home, const std::vector<Backlog>& backlogs, BacklogsDone done) {
+  const auto all = std::make_shared<GatheredBacklogs>(GatheredBacklogs{{}, 1, std::move(done)});
+  const auto ask = [&](NodeId leader, std::vector<Backlog> part) {
+    ++all->open;
+    BacklogsDone add = [all](std::vector<Backlog> found) { all->add(std::move(found)); };
+    if (leader == kNoNode || home.is_stopped()) return add(std::move(part));
+    if (leader == home.self()) return find_backlogs_here(home, part, std::move(add));
+    ask_backlogs(home.broker(), leader, std::move(part), std::move(add));
+  };
+  std::map<NodeId, std::vector<Backlog>> by_leader;
+  for (const Backlog& one : backlogs) {
+    const NodeId leader = home.leader_of(one.partition).node;
+    std::vector<Backlog>& part = by_leader[leader];
+    if (part.size() == kBacklogsPerCall) ask(leader, std::exchange(part, {}));
+    part.push_back(one);
+  }
+  for (auto& [leader, part] : by_leader) ask(leader, std::move(part));
+  all->add({});
+}
+
+void write(ByteWriter& out, const std::vector<Backlog>& backlogs) {
+  out.fixed(static_cast<std::uint32_t>(backlogs.size()));
+  for (const Backlog& one : backlogs) {
+    out.fixed(one.tag);
+    out.fixed(one.partition.value);
+    out.fixed(one.offset.value);
+    out.fixed(one.messages);
+    out.fixed(one.age_ms);
+  }
+}
+
+bool read(ByteReader& in, std::vector<Backlog>& backlogs) {
+  backlogs.resize(in.count(4 + 8 + 8 + 8 + 8));
+  for (Backlog& one : backlogs) {
+    one.tag = in.fixed<std::uint32_t>();
+    one.partition = LogId(in.fixed<std::uint64_t>());
+    one.offset = Offset(in.fixed<std::int64_t>());
+    one.messages = in.fixed<std::int64_t>();
+    one.age_ms = in.fixed<std::int64_t>();
+  }
+  return in.ok();
+}
+
+}  // namespace kontiki::broker

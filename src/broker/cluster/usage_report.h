@@ -1,0 +1,16 @@
+// report_usage: the metrics by topic and by consumer group. They cost reads and calls to other brokers, so only a request
+// for /metrics collects them. Used on shard 0.
+#pragma once
+
+#include "broker/shard/metrics.h"
+
+#include <functional>
+
+namespace kontiki::broker {
+
+class ClusterShard;
+
+// `done` runs on shard 0, after two seconds at most.
+void report_usage(ClusterShard& home, std::move_only_function<void(Usage)> done);
+
+}  // namespace kontiki::broker

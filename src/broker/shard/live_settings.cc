@@ -1,0 +1,166 @@
+#include "broker/shard/live_settings.h"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <vector>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kSettingIntMax = std::numeric_limits<std::int32_t>::max();
+constexpr std::int64_t kSettingLongMax = std::numeric_limits<std::int64_t>::max();
+constexpr std::int64_t kLearnerRateMin = 4096;  // leaves each of 256 shards a rate above 0
+constexpr std::int64_t kLearnerRateMax = 1ll << 40;
+constexpr std::string_view kMoveRate = "move.bytes.per.second";
+
+// LiveSetting::get and LiveSetting::set of a field.
+#define KONTIKI_FIELD(field)                                                 \
+  [](const BrokerOptions& o) { return static_cast<std::int64_t>(o.field); }, \
+      [](BrokerOptions& o, std::int64_t value) { o.field = static_cast<decltype(o.field)>(value); }
+
+metadata::TopicConfig ranged(std::string_view name, std::int64_t min, std::int64_t max,
+                             std::string_view effect) {
+  return {name, max > kSettingIntMax ? metadata::ConfigType::kLong : metadata::ConfigType::kInt,
+          "",   effect,
+          min,  max};
+}
+
+LiveSetting topic_default(std::string_view name, std::string_view of_topic, std::string_view effect,
+                          decltype(LiveSetting::get) get, decltype(LiveSetting::set) set) {
+  const metadata::TopicConfig& config = *metadata::find_topic_config(of_topic);
+  return {ranged(name, config.min, config.max, effect), get, set, of_topic};
+}
+
+std::vector<LiveSetting> make_live_settings() {
+  using metadata::ConfigType;
+  return {
+      {{"auto.create.topics.enable",
+        ConfigType::kBoolean,
+        "",
+        "Creates a topic when a client first asks for it.",
+        0,
+        0,
+        {"false", "true"}},
+       KONTIKI_FIELD(auto_create_topics)},
+      {ranged("num.partitions", 1, limits::kPartitionsPerTopicMax,
+              "The default number of partitions of a new topic."),
+       KONTIKI_FIELD(default_partitions)},
+      {ranged("default.replication.factor", 1, kReplicationFactorMax,
+              "The default number of replicas of a new topic."),
+       KONTIKI_FIELD(default_replication_factor)},
+      topic_default("log.retention.ms", "retention.ms",
+                    "Deletes older messages from all topics that do not set retention.ms. -1 keeps them.",
+                    KONTIKI_FIELD(topic_defaults.retention_ms)),
+      topic_default("log.retention.bytes", "retention.bytes",
+                    "Limits each partition of all topics that do not set retention.bytes. -1 is no limit.",
+                    KONTIKI_FIELD(topic_defaults.retention_bytes)),
+      topic_default("log.segment.bytes", "segment.bytes",
+                    "The segment size of all topics that do not set segment.bytes.",
+                    KONTIKI_FIELD(topic_defaults.segment_bytes)),
+      topic_default("message.max.bytes", "max.message.bytes",
+                    "The largest batch in all topics that do not set max.message.bytes.",
+                    KONTIKI_FIELD(topic_defaults.max_message_bytes)),
+      {ranged(kMoveRate, 64 << 10, kLearnerRateMax,
+              "Bytes per second at which this broker fills new replicas, in addition to new messages."),
+       KONTIKI_FIELD(node.learner_bytes_per_second)},
+      {ranged("leader.replication.throttled.rate", 1, kSettingLongMax,
+              "Bytes per second at which this broker fills new replicas during a throttled reassignment."),
+       KONTIKI_FIELD(leader_throttle)},
+      {ranged("follower.replication.throttled.rate", 1, kSettingLongMax,
+              "The same as leader.replication.throttled.rate. The lower one counts."),
+       KONTIKI_FIELD(follower_throttle)},
+      {ranged("max.connections", 1, 1'000'000,
+              "The most client connections. Further ones are closed at once."),
+       KONTIKI_FIELD(limits.connections_max)},
+      {ranged("max.connections.per.ip", 1, kSettingIntMax, "The most client connections from one address."),
+       KONTIKI_FIELD(limits.connections_per_host_max)},
+      {ranged("connections.max.idle.ms", 1000, kSettingLongMax / 1000,
+              "Closes a connection that sends no request for this long."),
+       [](const BrokerOptions& o) { return o.limits.connection_idle_us / 1000; },
+       // Half of the range is left for adding the present time.
+       [](BrokerOptions& o, std::int64_t ms) {
+         o.limits.connection_idle_us = std::min(ms * 1000, kSettingLongMax / 2);
+       }},
+      {ranged("transaction.max.timeout.ms", 1, kSettingIntMax,
+              "The longest transaction timeout that a producer may ask for."),
+       KONTIKI_FIELD(limits.transaction_timeout_ms_max)},
+      {ranged("metrics.topics.max", 0, 100'000,
+              "The most topics with metrics of their own. The rest are summed."),
+       KONTIKI_FIELD(metrics_topics_max)},
+      {ranged(
+           "metrics.groups.max", 0, 100'000,
+           "The most pairs of consumer group and topic with lag metrics of their own. The rest are summed."),
+       KONTIKI_FIELD(metrics_groups_max)},
+      {{"log.level",
+        ConfigType::kString,
+        "",
+        "The lowest level that is logged: debug, info, warning or error.",
+        0,
+        0,
+        {"debug", "info", "warning", "error"}},
+       KONTIKI_FIELD(log_level)},
+  };
+}
+
+#undef KONTIKI_FIELD
+
+}  // namespace
+
+std::string LiveSetting::text(const BrokerOptions& options) const {
+  const std::int64_t value = get(options);
+  return config.allowed.empty() ? std::to_string(value)
+                                : std::string(config.allowed[static_cast<std::size_t>(value)]);
+}
+
+bool LiveSetting::set_text(BrokerOptions& options, std::string_view value) const {
+  if (metadata::check_value(config, value)) return false;
+  std::int64_t number = std::ranges::find(config.allowed, value) - config.allowed.begin();
+  if (config.allowed.empty()) std::from_chars(value.data(), value.data() + value.size(), number);
+  set(options, number);
+  return true;
+}
+
+std::span<const LiveSetting> live_settings() {
+  static const std::vector<LiveSetting> kTable = make_live_settings();
+  return kTable;
+}
+
+const LiveSetting* find_live_setting(std::string_view name) {
+  for (const LiveSetting& setting : live_settings())
+    if (setting.config.name == name) return &setting;
+  return nullptr;
+}
+
+void copy_live_settings(const BrokerOptions& from, BrokerOptions& to) {
+  for (const LiveSetting& setting : live_settings()) setting.set(to, setting.get(from));
+}
+
+void apply_stored_settings(const metadata::Cluster& cluster, BrokerOptions& options) {
+  options.stored_for.clear();
+  for (const NodeId scope : {metadata::kAllBrokers, options.node_id})
+    for (const auto& [name, value] : cluster.configs_of_broker(scope)) {
+      // A newer version may have stored a name or a value that this one does not know.
+      const LiveSetting* setting = find_live_setting(name);
+      if (setting != nullptr && !options.pinned.contains(name) && setting->set_text(options, value))
+        options.stored_for[name] = scope;
+    }
+  options.limits.connections_max = std::min(options.limits.connections_max, options.connections_possible);
+}
+
+std::size_t learner_rate(const BrokerOptions& options) {
+  const std::size_t usual = options.node.learner_bytes_per_second;
+  const std::int64_t throttle = std::min(options.leader_throttle, options.follower_throttle);
+  if (throttle == kNoThrottle) return usual;
+  const auto rate = static_cast<std::size_t>(std::clamp(throttle, kLearnerRateMin, kLearnerRateMax));
+  return options.pinned.contains(kMoveRate) ? std::min(rate, usual) : rate;
+}
+
+metadata::TopicSettings topic_settings(metadata::Configs configs, const BrokerOptions& options) {
+  for (const LiveSetting& setting : live_settings())
+    if (!setting.topic_config.empty())
+      configs.try_emplace(std::string(setting.topic_config), setting.text(options));
+  return metadata::topic_settings(configs);
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,63 @@
+// The alert rules. Each cluster is one job of Prometheus. tests/deploy/monitoring.py makes each rule fire.
+#include "server/monitoring.h"
+
+#include <yaml-cpp/yaml.h>
+
+namespace kontiki::server {
+namespace {
+
+struct AlertRule {
+  const char* name;
+  const char* severity;
+  const char* held_for;
+  const char* query;
+  const char* summary;
+};
+
+constexpr AlertRule kAlertRules[] = {
+    {"KontikiUnreachable", "critical", "2m",
+     "up == 0 and on (job, instance) last_over_time(kontiki_build_info[7d])",
+     "Prometheus cannot reach the broker {{ $labels.instance }}."},
+    {"KontikiBrokerDown", "warning", "5m", "max by (job) (kontiki_nodes - kontiki_nodes_alive) > 0",
+     "Brokers that do not answer another broker: {{ $value }}. `kontiki cluster` names them."},
+    {"KontikiNotReady", "warning", "10m", "kontiki_ready == 0",
+     "{{ $labels.instance }} is not ready. Its page /ready says why."},
+    {"KontikiPartitionsOffline", "critical", "1m", "max by (job) (kontiki_partitions_offline) > 0",
+     "Partitions have no leader. Start the brokers that are down."},
+    {"KontikiUnderReplicated", "warning", "10m", "sum by (job) (kontiki_partitions_under_replicated) > 0",
+     "{{ $value }} partitions have a replica that is down or behind. Do not stop another broker."},
+    {"KontikiDataNotRepaired", "warning", "30m", "kontiki_groups_in_doubt > 0",
+     "{{ $labels.instance }} has damaged or lost replicas. Their repair needs the other brokers."},
+    {"KontikiDiskLow", "warning", "5m",
+     "kontiki_disk_free_bytes - kontiki_disk_floor_bytes < 0.1 * kontiki_disk_total_bytes",
+     "{{ $labels.instance }} has less than 10% of its disk left for messages."},
+    {"KontikiDiskFull", "critical", "1m", "kontiki_disk_full == 1",
+     "{{ $labels.instance }} takes no messages. Delete topics, lower retention or enlarge the disk."},
+    {"KontikiCertificateExpires", "warning", "1h", "kontiki_certificate_days < 14",
+     "A certificate of {{ $labels.instance }} expires in {{ $value }} days. Replace its file."},
+    {"KontikiConsumerBehind", "warning", "10m",
+     "max by (job, group, topic) (kontiki_consumer_lag_seconds) > 900",
+     "The group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}."},
+    {"KontikiMessagesRefused", "warning", "1m",
+     "sum by (job, topic) (increase(kontiki_topic_refused_messages_total[5m])) > 0",
+     "Brokers refuse messages for {{ $labels.topic }}. kontiki_request_errors_total has the reasons."},
+    {"KontikiTransactionOpen", "warning", "1m", "kontiki_oldest_open_transaction_seconds > 120",
+     "A transaction has been open for {{ $value | humanizeDuration }}. It blocks read_committed consumers."},
+};
+
+}  // namespace
+
+std::string alert_rules() {
+  YAML::Emitter out;
+  out << YAML::BeginMap << "groups" << YAML::BeginSeq << YAML::BeginMap;
+  out << "name" << "kontiki" << "rules" << YAML::BeginSeq;
+  for (const AlertRule& rule : kAlertRules) {
+    out << YAML::BeginMap << "alert" << rule.name << "expr" << rule.query << "for" << rule.held_for;
+    out << "labels" << YAML::BeginMap << "severity" << rule.severity << YAML::EndMap;
+    out << "annotations" << YAML::BeginMap << "summary" << rule.summary << YAML::EndMap << YAML::EndMap;
+  }
+  out << YAML::EndSeq << YAML::EndMap << YAML::EndSeq << YAML::EndMap;
+  return out.c_str();
+}
+
+}  // namespace kontiki::server

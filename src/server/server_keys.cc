@@ -1,0 +1,202 @@
+#include "server/server_keys.h"
+
+#include "base/limits.h"
+#include "server/key_types.h"
+
+#include <limits>
+
+namespace kontiki::server {
+namespace {
+
+using enum Quantity;
+
+constexpr std::int64_t kIntMax = std::numeric_limits<std::int32_t>::max();  // of Kafka's settings
+constexpr std::int64_t kMinuteMs = 60'000;
+constexpr std::int64_t kHourMs = 60 * kMinuteMs;
+constexpr std::int64_t kDayMs = 24 * kHourMs;
+
+#define KONTIKI_FIELD(field)                                                                         \
+  NumberField {                                                                                      \
+    [](const ServerConfig& c) { return static_cast<std::int64_t>(c.field); },                        \
+        [](ServerConfig& c, std::int64_t value) { c.field = static_cast<decltype(c.field)>(value); } \
+  }
+#define KONTIKI_TEXT(read, field) [](ServerConfig& c, const std::string& text) { return read(c.field, text); }
+
+std::vector<ServerKey> cluster_keys() {
+  return {
+      number_key({{"node-id"}, {"node.id"}, {"broker.id"}}, {kCount, 0, kIntMax},
+                 KONTIKI_FIELD(node_id.value),
+                 "The number of this broker. It is unique in the cluster and never changes."),
+      {{{"data"}, {"log.dir"}, {"log.dirs"}},
+       "DIR",
+       "./kontiki-data",
+       "The folder for all data of this broker.",
+       set_data},
+      text_key(
+          {{"seeds"}}, "HOST:PORT,...", "this broker alone",
+          "The peer addresses of the brokers that found the cluster, including this one. Give each the same list. "
+          "The number of seeds never changes.",
+          [](ServerConfig& c, const std::string& text) { return set_seeds(c, text, false); }),
+      text_key(
+          {{"join"}}, "HOST:PORT,...", "none",
+          "The seeds of an existing cluster. Use it instead of --seeds for an added broker, or for a seed "
+          "that has lost its data folder.",
+          [](ServerConfig& c, const std::string& text) { return set_seeds(c, text, true); }),
+      text_key({{"rack"}, {"broker.rack"}}, "NAME", "none",
+               "The rack or zone of this broker. The replicas of a new partition go to different racks.",
+               set_rack),
+      number_key({{"shards"}}, {kCount, 1, 256}, KONTIKI_FIELD(shards),
+                 "The threads that serve partitions. A data folder keeps its number.",
+                 "one per processor and 512MiB of memory"),
+      live_key({{"move-bytes-per-second"}, {"move.bytes.per.second"}}, kSize),
+      bool_key(
+          {{"accept-old-copy"}}, KONTIKI_FIELD(accept_old_copy),
+          "Starts with an old copy of the data folder. Messages acknowledged since the copy may be lost."),
+  };
+}
+
+std::vector<ServerKey> address_keys() {
+  return {
+      text_key({{"kafka"}}, "HOST:PORT", "localhost:9092", "Listens here for Kafka clients.",
+               KONTIKI_TEXT(set_address, kafka)),
+      text_key({{"advertised"}}, "HOST:PORT", "that of --kafka", "Tells clients to use this address.",
+               KONTIKI_TEXT(set_advertised, advertised)),
+      text_key({{"external"}}, "HOST:PORT", "none", "Listens here for Kafka clients from a second network.",
+               KONTIKI_TEXT(set_address, external.emplace())),
+      text_key({{"external-advertised"}}, "HOST:PORT", "that of --external",
+               "Tells the clients of the second network to use this address.",
+               KONTIKI_TEXT(set_advertised, external_advertised)),
+      text_key({{"peer"}}, "HOST:PORT", "localhost:9093",
+               "Listens here for other brokers, if --seeds or --join is set.",
+               KONTIKI_TEXT(set_address, peer)),
+      text_key({{"http"}}, "HOST:PORT", "localhost:9094", "Serves /live, /ready and /metrics here.",
+               KONTIKI_TEXT(set_address, http)),
+  };
+}
+
+std::vector<ServerKey> topic_keys() {
+  return {
+      live_key({{"auto-create-topics"}, {"auto.create.topics.enable"}}),
+      live_key({{"default-partitions"}, {"num.partitions"}}),
+      live_key({{"default-replication-factor"}, {"default.replication.factor"}}, kCount,
+               "3, or fewer with fewer brokers"),
+      live_key({{"default-retention", Spelling::kNeedsUnit},
+                {"log.retention.ms"},
+                {"log.retention.minutes", kMinuteMs},
+                {"log.retention.hours", kHourMs}},
+               kDuration),
+      live_key({{"default-retention-bytes"}, {"log.retention.bytes"}}, kSize),
+      live_key({{"log.segment.bytes"}}, kSize),
+      live_key({{"message.max.bytes"}}, kSize),
+  };
+}
+
+std::vector<ServerKey> security_keys() {
+  return {
+      text_key({{"tls-certificate"}}, "FILE", "none",
+               "Requires TLS from clients. The file holds this broker's certificate chain (PEM).",
+               KONTIKI_TEXT(set_file, client_tls.certificate)),
+      text_key({{"tls-key"}}, "FILE", "none", "The private key of --tls-certificate (PEM, no pass phrase).",
+               KONTIKI_TEXT(set_file, client_tls.key)),
+      text_key({{"tls-client-ca"}}, "FILE", "none",
+               "Requires from each client a certificate signed by one of these authorities (PEM).",
+               KONTIKI_TEXT(set_file, client_tls.authorities)),
+      text_key({{"peer-tls-certificate"}}, "FILE", "none",
+               "Requires TLS between brokers. The file holds this broker's certificate chain (PEM).",
+               KONTIKI_TEXT(set_file, peer_tls.certificate)),
+      text_key({{"peer-tls-key"}}, "FILE", "none", "The private key of --peer-tls-certificate.",
+               KONTIKI_TEXT(set_file, peer_tls.key)),
+      text_key(
+          {{"peer-tls-ca"}}, "FILE", "none",
+          "Accepts as a broker every certificate signed by these authorities (PEM). They must sign nothing else.",
+          KONTIKI_TEXT(set_file, peer_tls.authorities)),
+      bool_key({{"peer-tls-optional"}}, KONTIKI_FIELD(peer_tls_optional),
+               "Also accepts brokers without TLS. Use it only while you turn TLS on."),
+      text_key(
+          {{"users"}}, "FILE", "none",
+          "Requires clients to log in (SASL). The file has one line NAME:PASSWORD for each administrator. "
+          "`kontiki user add` makes further users.",
+          KONTIKI_TEXT(set_file, users_file)),
+      bool_key({{"acls"}}, KONTIKI_FIELD(acls),
+               "Enforces the rules of `kontiki acl`. The users of --users may still do everything."),
+      bool_key({{"open-inside"}}, KONTIKI_FIELD(only_external_log_in),
+               "Requires TLS and logins on --external only, and not on --kafka."),
+  };
+}
+
+std::vector<ServerKey> limit_keys() {
+  constexpr NumberRange kBudget{kSize, kBudgetBytesMin, 1ll << 40};
+  constexpr std::string_view kBudgetDefault = "512MiB, at most an eighth of the memory";
+  return {
+      live_key({{"max.connections"}}),
+      live_key({{"max.connections.per.ip"}}, kCount, "no limit"),
+      live_key({{"connections.max.idle.ms"}}, kDuration),
+      number_key({{"socket.request.max.bytes"}}, {kSize, 64 << 10, 1 << 30},
+                 KONTIKI_FIELD(limits.request_size_max),
+                 "The largest request. A client that sends a larger one is disconnected."),
+      number_key({{"queued.max.request.bytes"}}, kBudget, KONTIKI_FIELD(limits.request_bytes_max),
+                 "Memory for requests in service. Above it, the broker stops reading requests.",
+                 kBudgetDefault),
+      number_key({{"queued.max.response.bytes"}}, kBudget, KONTIKI_FIELD(limits.answer_bytes_max),
+                 "Memory for large responses that clients have not read yet. Above it, fetches wait.",
+                 kBudgetDefault),
+      number_key({{"producer.id.expiration.ms"}}, {kDuration, kMinuteMs, kIntMax},
+                 KONTIKI_FIELD(limits.producer_id_expiration_ms),
+                 "Forgets an idempotent producer that sends nothing for this long."),
+      live_key({{"transaction.max.timeout.ms"}}, kDuration),
+  };
+}
+
+std::vector<ServerKey> group_keys() {
+  return {
+      number_key({{"group.initial.rebalance.delay.ms"}}, {kDuration, 0, kDayMs},
+                 KONTIKI_FIELD(groups.initial_rebalance_delay_ms),
+                 "A new consumer group waits this long for further members."),
+      number_key({{"group.min.session.timeout.ms"}}, {kDuration, 1, kDayMs},
+                 KONTIKI_FIELD(groups.session_timeout_min_ms),
+                 "The shortest session timeout that a member may ask for."),
+      number_key({{"group.max.session.timeout.ms"}}, {kDuration, 1, kDayMs},
+                 KONTIKI_FIELD(groups.session_timeout_max_ms),
+                 "The longest session timeout that a member may ask for."),
+      number_key({{"group.max.size"}}, {kCount, 1, limits::kGroupMembersMax},
+                 KONTIKI_FIELD(groups.group_size_max), "The most members of one consumer group."),
+      number_key({{"offsets.retention.minutes", kMinuteMs}}, {kDuration, kMinuteMs, 36'500 * kDayMs},
+                 KONTIKI_FIELD(groups.offsets_retention_ms),
+                 "Keeps the committed offsets of a group without members for this long."),
+      number_key({{"offsets.topic.num.partitions"}}, {kCount, 1, 1000}, KONTIKI_FIELD(coordinators),
+                 "The number of group coordinators. It is fixed when the first group is created."),
+      number_key({{"offsets.topic.replication.factor"}}, {kCount, 1, broker::kReplicationFactorMax},
+                 KONTIKI_FIELD(coordinator_replication),
+                 "The replicas of each group coordinator when the first group is created.",
+                 "3, or fewer with fewer brokers"),
+      bool_key({{"share-groups"}}, KONTIKI_FIELD(share_groups),
+               "Turns on share groups and stored broker settings once it is true on all brokers. "
+               "Older releases cannot run after that; false keeps the way back open."),
+  };
+}
+
+std::vector<ServerKey> monitoring_keys() {
+  return {
+      live_key({{"log-level"}, {"log.level"}}),
+      choice_key(
+          {{"log-format"}}, "WORD", {"auto", "text", "json", "journal"}, KONTIKI_FIELD(log_format),
+          "The format of the log: text, json or journal. auto is journal under systemd, and text elsewhere."),
+      live_key({{"metrics.topics.max"}}),
+      live_key({{"metrics.groups.max"}}),
+  };
+}
+
+#undef KONTIKI_FIELD
+#undef KONTIKI_TEXT
+
+}  // namespace
+
+std::span<const KeySection> key_sections() {
+  static const std::vector<KeySection> kSections = {
+      {"Cluster", cluster_keys()},           {"Addresses", address_keys()}, {"Topics", topic_keys()},
+      {"Security", security_keys()},         {"Limits", limit_keys()},      {"Groups", group_keys()},
+      {"Log and metrics", monitoring_keys()}};
+  return kSections;
+}
+
+}  // namespace kontiki::server
