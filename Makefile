@@ -16,6 +16,7 @@ EDITED_ALONE ?= ON
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
+.PHONY: image deploy-test settings-page
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
@@ -26,6 +27,9 @@ help:
 	@echo 'make run                 build and start a broker on localhost:9092, data in $(DATA) (ARGS=... adds options)'
 	@echo 'make install PREFIX=dir  build and install it (default /usr/local; docs/installing.md)'
 	@echo 'make package             build a Debian package;   make tar: an archive for any Linux; both into build/packages'
+	@echo 'make image               build a container image into build/packages, without a Docker daemon'
+	@echo 'make deploy-test         test image, chart, dashboard, alerts and docs/start with the real tools; needs root (ONLY=chart)'
+	@echo 'make settings-page       write the tables of docs/settings.md from the code'
 	@echo 'make test                build with and without sanitizers and run all tests'
 	@echo 'make sim SEED=n          run the simulator with one seed'
 	@echo 'make sim-soak MINUTES=m run fresh seeds on all cores for that long'
@@ -61,6 +65,22 @@ package: setup-build setup-package
 tar: setup-build setup-package
 	@$(call build,release,kontiki)
 	@packaging/tar.sh build/release/kontiki build/packages
+
+image: setup-build setup-package
+	@./setup.sh image
+	@$(call build,release,kontiki)
+	@packaging/image.sh build/release/kontiki build/packages
+
+deploy-test: setup-build setup-test setup-clients
+	@./setup.sh deploy
+	@$(call build,release,kontiki)
+	@for test in $(or $(ONLY),image chart monitoring kafka_tools first_steps debian13); do \
+	  KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/deploy/$$test.py || exit; done
+
+settings-page: setup-build
+	@$(call build,release,kontiki)
+	@sed -i '/^`make settings-page`/q' docs/settings.md
+	@build/release/kontiki server --list-settings >>docs/settings.md
 
 test: setup-build setup-test
 	@$(call build,release,)

@@ -3,6 +3,8 @@
 #
 #   ./setup.sh build   what compiling and running the broker needs
 #   ./setup.sh package what packing and installing it need on top of that
+#   ./setup.sh image   what `make image` needs on top of that
+#   ./setup.sh deploy  what `make deploy-test` needs on top of the sets test and clients
 #   ./setup.sh test    what the tests, sanitizers, fuzzers and linters need on top of that
 #   ./setup.sh bench   what `make bench` needs on top of that
 #   ./setup.sh clients what the clients of `make clients` need on top of that; npm's own are fetched by it
@@ -20,6 +22,13 @@ build_packages=(
 package_packages=(
     dpkg-dev python3 xz-utils
 )
+image_packages=(
+    buildah "busybox|busybox-static"
+)
+deploy_packages=(
+    "${image_packages[@]}" debootstrap prometheus procps python3-matplotlib
+    libestr0 libfastjson4 libivykis0 libjson-c5 libnet1 libwrap0 "libpcre3|libpcre2-8-0"  # of rsyslog and syslog-ng
+)
 test_packages=(
     libgtest-dev libgmock-dev libbenchmark-dev
     clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev
@@ -34,7 +43,7 @@ bench_packages=(
 )
 command -v java >/dev/null || bench_packages+=(default-jre-headless)  # of Kafka, which tools/kafka.py fetches
 # What some of them start by themselves; the benchmarks start their own.
-unwanted_services=(nats-server redis-server rabbitmq-server)
+unwanted_services=(prometheus nats-server redis-server rabbitmq-server)
 client_packages=(
     libcurl4-openssl-dev  # of the librdkafka that npm's clients bring
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev
@@ -51,10 +60,12 @@ fail() {
 case "${1:-}" in
     build) wanted=("${build_packages[@]}") ;;
     package) wanted=("${package_packages[@]}") ;;
+    image) wanted=("${image_packages[@]}") ;;
+    deploy) wanted=("${deploy_packages[@]}") ;;
     test) wanted=("${test_packages[@]}") ;;
     bench) wanted=("${bench_packages[@]}") ;;
     clients) wanted=("${client_packages[@]}") ;;
-    *) fail "say which set to install: './setup.sh build', or package, test, bench or clients" ;;
+    *) fail "say which set to install: './setup.sh build', or package, image, test, bench, clients or deploy" ;;
 esac
 
 command -v dpkg-query >/dev/null ||

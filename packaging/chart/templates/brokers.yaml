@@ -1,0 +1,84 @@
+{{- $name := include "kontiki.name" . }}
+{{- $domain := include "kontiki.domain" . }}
+{{- $count := int .Values.seeds }}
+{{- if lt $count 1 }}
+{{- fail "seeds must be a whole number, at least 1" }}
+{{- end }}
+{{- if lt (int .Values.replicas) $count }}
+{{- fail (printf "replicas=%v is below seeds=%d. A seed cannot leave the cluster." .Values.replicas $count) }}
+{{- end }}
+{{- $founded := dig "metadata" "annotations" "kontiki/seeds" $count (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- if ne (int $founded) $count }}
+{{- fail (printf "The cluster was founded with seeds=%v. That number cannot change." $founded) }}
+{{- end }}
+{{- $seeds := list }}
+{{- range until $count }}
+{{- $seeds = append $seeds (printf "%s-%d.%s:9093" $name . $domain) }}
+{{- end }}
+{{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "kontiki.labels" . | fromYaml)) }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "kontiki.labels" . | nindent 4 }}
+  annotations:
+    kontiki/seeds: {{ quote $count }}
+spec:
+  replicas: {{ int .Values.replicas }}
+  serviceName: {{ $name }}-brokers
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "kontiki.labels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "kontiki.labels" . | nindent 8 }}
+      annotations: {{ merge (dict "kontiki/settings" (toJson .Values.settings | sha256sum)) .Values.podAnnotations | toJson }}
+    spec:
+      {{- include "kontiki.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: 60
+      affinity:
+        podAntiAffinity:
+          {{- if .Values.requireSeparateNodes }}
+          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $apart }}]
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $apart }}}]
+          {{- end }}
+      containers:
+        - name: broker
+          {{- include "kontiki.container" . | nindent 10 }}
+            - {name: data, mountPath: /var/lib/kontiki}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: DOMAIN, value: {{ quote $domain }}}
+            - {name: SEEDS, value: {{ join "," $seeds | quote }}}
+          command:
+            - sh
+            - -c
+            - |
+              number=${POD##*-} role=join
+              [ "$number" -ge {{ $count }} ] || role=seeds
+              exec kontiki server --config /etc/kontiki/kontiki.yaml --node-id "$number" "--$role" "$SEEDS" \
+                --kafka 0.0.0.0:9092 --advertised "$POD.$DOMAIN:9092" --peer "$POD.$DOMAIN:9093" --http 0.0.0.0:9094
+          ports:
+            - {name: kafka, containerPort: 9092}
+            - {name: peer, containerPort: 9093}
+            - {name: http, containerPort: 9094}
+          livenessProbe:
+            httpGet: {path: /live, port: http}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: http}
+            timeoutSeconds: 5
+            periodSeconds: 5
+          resources: {{ toJson .Values.resources }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.storage.size }}}

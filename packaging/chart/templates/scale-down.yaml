@@ -1,0 +1,26 @@
+{{- /* An upgrade runs these jobs only if it lowers `replicas`. A rollback always runs them: Helm does not render it again. */}}
+{{- $name := include "kontiki.name" . }}
+{{- $wanted := int .Values.replicas }}
+{{- $before := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
+{{- range $step, $when := dict "empty" "pre" "remove" "post" }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-{{ $step }}
+  labels: {{- include "kontiki.labels" $ | nindent 4 }}
+  annotations:
+    helm.sh/hook: {{ $when }}-rollback{{ if gt $before $wanted }},{{ $when }}-upgrade{{ end }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  backoffLimit: 3
+  template:
+    spec:
+      {{- include "kontiki.pod" $ | nindent 6 }}
+      restartPolicy: Never
+      containers:
+        - name: {{ $step }}
+          {{- include "kontiki.container" $ | nindent 10 }}
+          command: [sh, -c, {{ $.Files.Get "scale-down.sh" | toJson }}, scale-down.sh]
+          args: [{{ $step }}, "{{ $name }}:9092", "{{ $wanted }}", "{{ $before }}"]
+{{- end }}

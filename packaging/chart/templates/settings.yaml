@@ -1,0 +1,7 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "kontiki.name" . }}
+  labels: {{- include "kontiki.labels" . | nindent 4 }}
+data:
+  kontiki.yaml: {{ toJson .Values.settings | quote }}

@@ -1,0 +1,53 @@
+# Three brokers on one machine: docker compose -f packaging/compose.yaml up --wait
+# Programs on the machine connect to localhost:9092, and other containers to kontiki-1:9092.
+name: kontiki
+
+x-broker: &broker
+  image: localhost/kontiki:0.1.0
+  pull_policy: never
+  restart: unless-stopped
+  stop_grace_period: 1m
+
+x-settings: &settings
+  KONTIKI_SEEDS: kontiki-1:9093,kontiki-2:9093,kontiki-3:9093
+  KONTIKI_EXTERNAL: 0.0.0.0:19092
+
+services:
+  kontiki-1:
+    <<: *broker
+    hostname: kontiki-1
+    environment:
+      <<: *settings
+      KONTIKI_NODE_ID: 1
+      KONTIKI_PEER: kontiki-1:9093
+      KONTIKI_ADVERTISED: kontiki-1:9092
+      KONTIKI_EXTERNAL_ADVERTISED: 127.0.0.1:9092
+    ports: ["127.0.0.1:9092:19092", "127.0.0.1:9094:9094"]
+    volumes: ["data-1:/var/lib/kontiki"]
+  kontiki-2:
+    <<: *broker
+    hostname: kontiki-2
+    environment:
+      <<: *settings
+      KONTIKI_NODE_ID: 2
+      KONTIKI_PEER: kontiki-2:9093
+      KONTIKI_ADVERTISED: kontiki-2:9092
+      KONTIKI_EXTERNAL_ADVERTISED: 127.0.0.1:9192
+    ports: ["127.0.0.1:9192:19092", "127.0.0.1:9194:9094"]
+    volumes: ["data-2:/var/lib/kontiki"]
+  kontiki-3:
+    <<: *broker
+    hostname: kontiki-3
+    environment:
+      <<: *settings
+      KONTIKI_NODE_ID: 3
+      KONTIKI_PEER: kontiki-3:9093
+      KONTIKI_ADVERTISED: kontiki-3:9092
+      KONTIKI_EXTERNAL_ADVERTISED: 127.0.0.1:9292
+    ports: ["127.0.0.1:9292:19092", "127.0.0.1:9294:9094"]
+    volumes: ["data-3:/var/lib/kontiki"]
+
+volumes:
+  data-1:
+  data-2:
+  data-3:
