@@ -26,12 +26,11 @@ struct Arguments {
   std::uint64_t count = 1;
   bool verbose = false;
   bool quiet = false;
-  bool shares = false;
   std::vector<std::pair<std::string, std::int64_t>> faults;  // that replace what the seed draws
 };
 
 Plan plan_of(std::uint64_t seed, const Arguments& arguments) {
-  Plan plan = draw_plan(seed, arguments.shares);
+  Plan plan = draw_plan(seed);
   for (const auto& [name, every_s] : arguments.faults) plan.set_fault(name, every_s);
   plan.settle();
   return plan;
@@ -109,11 +108,10 @@ int run_seed(std::uint64_t seed, const Arguments& arguments) {
 int usage() {
   std::fprintf(
       stderr,
-      "kontiki_sim [--seed N] [--count N] [--fault NAME=SECONDS]... [--shares] [--verbose] [--quiet]\n"
+      "kontiki_sim [--seed N] [--count N] [--fault NAME=SECONDS]... [--verbose] [--quiet]\n"
       "  --seed N     the (first) seed; the same seed gives the same run\n"
       "  --count N    that many seeds, one after the other; stops at the first that fails\n"
       "  --fault N=S  a fault of kind N every S seconds on average, 0: never; whatever the seed draws\n"
-      "  --shares     with members of share groups\n"
       "  --verbose    print every event of note as it happens\n"
       "  --quiet      no line before each seed\n"
       "exit codes: 0 ok, 2 usage, 10 not safe, 11 not live, 12 crash\n");
@@ -143,9 +141,6 @@ bool parse(int argc, char** argv, Arguments& out) {
     };
     if (flag == "--verbose") {
       out.verbose = true;
-    } else if (flag == "--shares") {
-      out.shares = true;
-      g_faults += g_faults.empty() ? "--shares" : " --shares";
     } else if (flag == "--quiet") {
       out.quiet = true;
     } else if (flag == "--seed") {

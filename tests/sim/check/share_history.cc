@@ -22,6 +22,7 @@ std::string check_part(const States& states, const share::Part& part, std::int64
   if (before.state == kFinished && part.state != kFinished) return "comes back though it was finished";
   if (part.state == kAcquired && before.state == kAcquired) return "is given to a second member";
   if (part.state == kAcquired && part.deliveries != before.deliveries + 1) return "is not counted rightly";
+  if (part.deliveries > kShareDeliveriesMax) return "is delivered too often";
   if (part.state == kAvailable && (before.state != kAcquired || part.deliveries != before.deliveries))
     return "is given back though nobody had it, or with another count";
   return {};
@@ -79,7 +80,7 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log) co
         if (const std::string what = check_part(states, part, at); !what.empty()) return complain(what);
         State& state = states[at];
         const bool ends = part.state == share::State::kFinished && state.state != share::State::kFinished;
-        const bool is_used_up = state.deliveries >= kShareDeliveriesMax;
+        const bool is_used_up = state.deliveries >= kShareDeliveriesMax || forgetting_.contains(key.topic);
         if (ends && !is_used_up && !no_records.contains(at) && !ending_.contains({change->group, key, at}))
           return complain("ends without a word of its member");
         state = {part.state, part.state == share::State::kFinished ? state.deliveries : part.deliveries};

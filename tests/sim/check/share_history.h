@@ -22,6 +22,8 @@ class ShareHistory {
   using Moment = std::uint64_t;  // rises with every event
   Moment now() const { return now_; }
 
+  // Retention and DeleteRecords finish records of this topic, too.
+  void forgets(const Uuid& topic) { forgetting_.insert(topic); }
   // A member sends a word that ends the record: accepted, rejected, or no record there.
   void ending(const std::string& group, const PartitionKey& key, std::int64_t offset);
   // The broker has taken it.
@@ -29,7 +31,7 @@ class ShareHistory {
   // A member got it, with this count, having asked at `asked`. Empty, or what is wrong.
   std::string delivered(const std::string& group, const PartitionKey& key, std::int64_t offset, int count,
                         Moment asked);
-  // The whole log of a partition that forgets nothing. Empty, or what is wrong.
+  // The whole log of a partition. Empty, or what is wrong.
   std::string judge(const PartitionKey& key, const FoundLog& log) const;
 
   std::uint64_t deliveries() const { return deliveries_; }
@@ -44,6 +46,7 @@ class ShareHistory {
 
   Moment now_ = 0;
   std::uint64_t deliveries_ = 0;
+  std::set<Uuid> forgetting_;
   std::set<Record> ending_;
   std::map<Record, Moment> ended_;
   std::map<Record, Delivery> newest_;

@@ -16,6 +16,7 @@ using kafka::ErrorCode;
 
 constexpr std::int16_t kShareFetchVersion = 2;
 constexpr std::int64_t kBeatUs = 1'000'000;
+constexpr std::int64_t kFinishingPauseUs = 10'000;
 constexpr std::int8_t kAccept = 1, kRelease = 2, kReject = 3;
 
 }  // namespace
@@ -44,8 +45,7 @@ void ShareMember::start_over() {
 }
 
 void ShareMember::next() {
-  if (is_done_) return;
-  const auto pause = static_cast<std::uint64_t>(options_.pause_us);
+  const auto pause = static_cast<std::uint64_t>(finishing_ ? kFinishingPauseUs : options_.pause_us);
   client_.executor().schedule(static_cast<std::int64_t>(pause / 2 + client_.prng().below(pause)),
                               [this] { act(); });
 }
@@ -55,7 +55,10 @@ void ShareMember::act() {
       options_.topics, [&](const std::string& name) { return client_.topic(name) != nullptr; });
   if (!knows_all) return client_.refreshing() ? next() : client_.refresh([this] { next(); });
   if (!finishing_ && client_.prng().chance(1, 200)) start_over();
-  if (client_.now_us() >= beat_us_) return beat();
+  if (client_.now_us() >= beat_us_) {
+    if (!client_.refreshing()) client_.refresh([] {});  // a partition may have had no leader
+    return beat();
+  }
   std::set<std::int32_t> leaders;
   for (const PartitionKey& key : assigned_)
     for (const std::string& name : options_.topics)
@@ -119,21 +122,25 @@ void ShareMember::fetch(std::int32_t broker) {
   request.group_id = options_.group;
   request.member_id = id_;
   request.share_session_epoch = session.epoch;
-  request.max_wait_ms = 200;
+  request.max_wait_ms = finishing_ ? 50 : 200;
   request.max_bytes = 1 << 20;
-  request.max_records = static_cast<std::int32_t>(1 + client_.prng().below(20));
+  request.max_records = finishing_ ? 500 : static_cast<std::int32_t>(1 + client_.prng().below(20));
+  std::set<PartitionKey> wanted;
   for (const std::string& name : options_.topics)
-    for (const PartitionKey& key : assigned_) {
-      if (client_.topic(name)->id != key.topic || client_.place(name, key.partition).leader != broker)
-        continue;
-      auto& partition =
-          request.topics.emplace_back(Request::Topic{key.topic, {{key.partition, {}}}}).partitions[0];
-      if (session.epoch == 0) continue;
-      for (const Word& word : session.words[key]) {
-        partition.acknowledgement_batches.push_back({word.offset, word.offset, {word.type}});
-        if (word.type != kRelease) watch_.shares.ending(options_.group, key, word.offset);
-      }
+    for (const PartitionKey& key : assigned_)
+      if (client_.topic(name)->id == key.topic && client_.place(name, key.partition).leader == broker)
+        wanted.insert(key);
+  // A partition that the member gives up gets its last acknowledgements in the request that forgets it.
+  session.partitions.insert(wanted.begin(), wanted.end());
+  for (const PartitionKey& key : std::exchange(session.partitions, wanted)) {
+    if (!wanted.contains(key)) request.forgotten_topics_data.push_back({key.topic, {key.partition}});
+    auto& partition =
+        request.topics.emplace_back(Request::Topic{key.topic, {{key.partition, {}}}}).partitions[0];
+    for (const Word& word : session.words[key]) {
+      partition.acknowledgement_batches.push_back({word.offset, word.offset, {word.type}});
+      if (word.type != kRelease) watch_.shares.ending(options_.group, key, word.offset);
     }
+  }
   const auto asked = watch_.shares.now();
   wire->call<Request>(request, kShareFetchVersion, kAnswerTimeoutUs,
                       [this, broker, request, asked](std::optional<Response> response) {
@@ -155,25 +162,25 @@ void ShareMember::answered(std::int32_t broker, const Request& request, ShareHis
   for (const auto& topic : response->responses)
     for (const auto& got : topic.partitions) {
       const PartitionKey key{topic.topic_id, got.partition_index};
-      if (request.share_session_epoch != 0 && got.acknowledge_error_code == ErrorCode::kNone &&
-          got.error_code == ErrorCode::kNone)
+      if (got.acknowledge_error_code == ErrorCode::kNone)
         for (const Word& word : said[key])
           if (word.type != kRelease) watch_.shares.ended(options_.group, key, word.offset);
+      said.erase(key);
       if (got.acknowledge_error_code == ErrorCode::kInvalidRequest)
         watch_.judge("share groups",
                      fmt::format("{}: told {}", state(), got.acknowledge_error_message.value_or("")));
       is_elsewhere |= got.error_code != ErrorCode::kNone;
       take(session, key, got, asked);
     }
-  const bool is_quiet = client_.now_us() - quiet_since_us_ > 3 * options_.lock_us;
-  if (finishing_ && is_quiet && quiet_since_us_ != 0) is_done_ = true;
+  for (const auto& [key, words] : said)
+    if (!words.empty())
+      watch_.judge("share groups", fmt::format("{}: acknowledgements got no answer", key.text()));
   if (is_elsewhere && !client_.refreshing()) return client_.refresh([this] { next(); });
   next();
 }
 
 void ShareMember::take(Session& session, const PartitionKey& key, const Response::Partition& got,
                        ShareHistory::Moment asked) {
-  if (quiet_since_us_ == 0 || !got.acquired_records.empty()) quiet_since_us_ = client_.now_us();
   const auto batches = all_facts_of(got.records.value_or(kafka::Pieces()).whole().bytes());
   if (!batches) return watch_.garbled(who(), "records that are not batches");
   std::set<std::int64_t> offsets;

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,17 +24,15 @@ class ShareMember {
     int number = 0;
     std::string group;
     std::vector<std::string> topics;
-    std::int64_t lock_us = 3'000'000;  // of the group's settings
-    std::int64_t pause_us = 100'000;   // between two requests, about
+    std::int64_t pause_us = 100'000;  // between two requests, about
   };
 
   ShareMember(SimNode& node, std::vector<env::Address> bootstrap, std::uint64_t seed, Watch& watch,
               Options options);
 
   void begin() { next(); }
-  // Goes on until there has been nothing more to get for longer than a lock lasts, and accepts all of it.
+  // From now on the member accepts every record, and hurries.
   void finish() { finishing_ = true; }
-  bool finished() const { return is_done_; }
   std::string state() const;
 
  private:
@@ -45,6 +44,7 @@ class ShareMember {
   };
   struct Session {  // with one broker
     std::int32_t epoch = 0;
+    std::set<PartitionKey> partitions;
     std::map<PartitionKey, std::vector<Word>> words;  // to be sent, rising
   };
 
@@ -69,9 +69,7 @@ class ShareMember {
   std::int64_t beat_us_ = 0;  // when the next heartbeat is due
   std::vector<PartitionKey> assigned_;
   std::map<std::int32_t, Session> sessions_;  // by broker
-  std::int64_t quiet_since_us_ = 0;           // nothing was got since
   bool finishing_ = false;
-  bool is_done_ = false;
 };
 
 }  // namespace kontiki::sim

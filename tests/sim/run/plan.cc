@@ -151,7 +151,7 @@ const char* name_of(FaultKind kind) {
   return kTable[static_cast<std::size_t>(kind)].name;
 }
 
-Plan draw_plan(std::uint64_t seed, bool with_shares) {
+Plan draw_plan(std::uint64_t seed) {
   Prng prng(seed ^ 0x706c616eull);
   Plan plan;
   plan.seed = seed;
@@ -176,7 +176,7 @@ Plan draw_plan(std::uint64_t seed, bool with_shares) {
   draw_names(plan);
   draw_starts(plan);
   draw_parts(plan);
-  if (with_shares) draw_shares(plan);
+  draw_shares(plan);
   plan.settle();
   return plan;
 }

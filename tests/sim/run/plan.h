@@ -88,7 +88,7 @@ struct Plan {
   std::size_t members = 0;                 // of each
   std::size_t deleters = 0;                // only with a topic that forgets
   std::size_t transactors = 0;
-  std::size_t share_groups = 0;    // that read the topics that keep everything
+  std::size_t share_groups = 0;    // that read the topics that are not compacted
   std::size_t share_members = 0;   // of each
   std::size_t old_brokers = 0;     // that begin as an older release, and get the new one before the faults
   std::int64_t pause_us = 50'000;  // of producers
@@ -112,7 +112,6 @@ struct Plan {
   std::size_t plain_topics() const { return topics.size() - (topics.back().compacted ? 1 : 0); }
 };
 
-// With share groups only if asked for: they are a preview.
-Plan draw_plan(std::uint64_t seed, bool with_shares = false);
+Plan draw_plan(std::uint64_t seed);
 
 }  // namespace kontiki::sim

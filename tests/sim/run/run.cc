@@ -174,6 +174,7 @@ bool Run::set_up_shares() {
   for (std::size_t i = 0; i < plan_.share_groups; ++i) {
     metadata::SetGroupConfigs configs{.group = fmt::format("s{}", i), .set = {}, .remove = {}};
     configs.set = {{"share.auto.offset.reset", "earliest"},
+                   {"share.session.timeout.ms", "6000"},
                    {"share.record.lock.duration.ms", std::to_string(kShareLockUs / 1000)},
                    {"share.delivery.count.limit", std::to_string(kShareDeliveriesMax)}};
     if (!submit(configs, "the settings of a share group")) return false;
@@ -199,6 +200,7 @@ bool Run::create_topic(const TopicPlan& topic) {
   create.configs["segment.bytes"] = std::to_string(topic.segment_bytes);
   create.configs["retention.bytes"] = std::to_string(topic.retention_bytes);
   create.configs["retention.ms"] = std::to_string(topic.retention_ms);
+  if (topic.forgets()) watch_.shares.forgets(create.id);
   if (topic.log_append_time) create.configs["message.timestamp.type"] = "LogAppendTime";
   if (topic.compacted) {
     create.configs["cleanup.policy"] = "compact";
@@ -312,10 +314,9 @@ void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) 
     ShareMember::Options options{.number = static_cast<int>(i),
                                  .group = fmt::format("s{}", i / plan_.share_members),
                                  .topics = {},
-                                 .lock_us = kShareLockUs,
                                  .pause_us = plan_.pause_us};
     for (const TopicPlan& topic : plan_.topics)
-      if (!topic.forgets() && !topic.compacted) options.topics.push_back(topic.name);
+      if (!topic.compacted) options.topics.push_back(topic.name);
     share_members_.push_back(
         std::make_unique<ShareMember>(**host++, bootstrap(), prng.next(), watch_, options));
     share_members_.back()->begin();
@@ -363,6 +364,8 @@ std::string Run::what_is_missing(const Observer::Partition& group) {
   if (topic_plan(group.key.topic) == nullptr) return {};
   const partition::Partition& partition = cluster_.host(*leader, group.id)->partition();
   const Offset end = partition.high_watermark();
+  if (!watch_.compacts(group.key.topic) && partition.share_groups().windows().size() != plan_.share_groups)
+    return fmt::format("{}: not every share group has begun", group.name);
   for (const auto& [name, window] : partition.share_groups().windows())
     if (window.start() < end)
       return fmt::format("{}: share group {} has finished what is below {} of {}", group.name, name,
@@ -403,8 +406,6 @@ std::string Run::what_is_missing() {
     if (!deleter->finished()) return "the deleter has not finished";
   for (const auto& transactor : transactors_)
     if (!transactor->finished()) return transactor->state() + " has not finished";
-  for (const auto& member : share_members_)
-    if (!member->finished()) return member->state() + " has not finished";
   return {};
 }
 
