@@ -70,6 +70,16 @@ bool is_sound(const ShareFetchRequest& request, const ShareCall& call) {
   return call.epoch != ShareSessions::kFirst || !call.acknowledges();
 }
 
+// Acknowledgements of a partition that the request forgets count, too. Such a request gets no records.
+bool takes_records(const ShareCall& call, const ShareFetchRequest& request) {
+  for (const auto& topic : request.forgotten_topics_data)
+    for (const std::int32_t partition : topic.partitions) {
+      const auto named = call.named.find({topic.topic_id, partition});
+      if (named != call.named.end() && !named->second.empty()) return false;
+    }
+  return request.max_records > 0 && !request.is_renew_ack && !call.is_final();
+}
+
 std::vector<SharePlace> places_of(ShareSession& session, ShareCall& call, const ShareFetchRequest& request) {
   std::set<SharePartition> added;
   for (const auto& [partition, acknowledgements] : call.named)
@@ -79,7 +89,7 @@ std::vector<SharePlace> places_of(ShareSession& session, ShareCall& call, const 
   for (const auto& topic : request.forgotten_topics_data)
     for (const std::int32_t partition : topic.partitions)
       session.partitions.erase({topic.topic_id, partition});
-  if (request.max_records <= 0 || request.is_renew_ack || call.is_final()) return named_places(call);
+  if (!takes_records(call, request)) return named_places(call);
   std::vector<SharePlace> places;
   for (const SharePartition& partition : session.in_turn()) {
     auto named = call.named.extract(partition);
@@ -120,8 +130,8 @@ void handle(const RequestContext& context, ShareFetchRequest request, Respond<Sh
 
   const metadata::GroupSettings settings =
       metadata::group_settings(shard.cluster().configs_of_group(call.group));
+  const bool wants_records = takes_records(call, request);
   auto places = places_of(*session, call, request);
-  const bool wants_records = request.max_records > 0 && !request.is_renew_ack && !call.is_final();
   ShareRun::Options options{
       .request = {.renews = request.is_renew_ack,
                   .records_max = wants_records ? request.max_records : 0,

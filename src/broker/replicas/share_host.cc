@@ -302,10 +302,10 @@ void ShareHost::expire() {
   arm(is_astray_ || is_due() ? now_ms() + kBusyRetryMs : 0);
 }
 
-void ShareHost::arm(std::int64_t earliest_ms) {
+void ShareHost::arm(std::int64_t retry_ms) {
   const auto* next = leader_.next_deadline();
-  if (next == nullptr && earliest_ms == 0) return;
-  const std::int64_t at_ms = next == nullptr ? earliest_ms : std::max(next->first, earliest_ms);
+  if (next == nullptr && retry_ms == 0) return;
+  const std::int64_t at_ms = retry_ms != 0 ? retry_ms : next->first;
   if (timer_ != Deadlines::Id::kNone && timer_ms_ <= at_ms) return;
   shard_.deadlines().cancel(timer_);
   timer_ms_ = at_ms;

@@ -213,6 +213,31 @@ TEST_F(ShareGroupsTest, LateWordsReachTheNextLeader) {
   EXPECT_EQ(a.acknowledge(1, 9, 9), ErrorCode::kInvalidRequest);
 }
 
+TEST_F(ShareGroupsTest, AHandOverThatFailsDoesNotStopTheGroup) {
+  set("share.record.lock.duration.ms", "600000");
+  produce(2);
+  Member a = member("a"), b = member("b");
+  EXPECT_EQ(a.get(a.fetch(1)), range(0, 0));
+  const std::size_t old = leader();
+  world.cut_off(other_than(old));
+  ASSERT_TRUE(world.host(old, "t", 0)->replica()->transfer_leader(World::node_id(other_than(old))));
+  EXPECT_EQ(b.client().call(b.fetch(), kVersion).responses.at(0).partitions.at(0).error_code,
+            ErrorCode::kNotLeaderOrFollower);
+  world.sim().run_for(10 * kSecond);
+  ASSERT_EQ(leader(), old);
+  EXPECT_EQ(b.get(b.fetch()), range(1, 1));
+}
+
+TEST_F(ShareGroupsTest, ARequestMayAcknowledgeAndForgetAPartition) {
+  produce(2);
+  Member a = member("a");
+  EXPECT_EQ(a.get(a.fetch(1)), range(0, 0));
+  auto request = a.fetch_and(1, 0, 0);
+  request.forgotten_topics_data.push_back({request.topics[0].topic_id, {0}});
+  EXPECT_THAT(a.get(request), IsEmpty());
+  EXPECT_EQ(world.host(leader(), "t", 0)->partition().share_groups().find("g")->start(), Offset(1));
+}
+
 TEST_F(ShareGroupsTest, SessionsAreCounted) {
   produce(1);
   Member a = member("a");
