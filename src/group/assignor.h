@@ -27,6 +27,8 @@ class TopicDirectory {
   virtual std::optional<Topic> find(std::string_view name) const = 0;
   // The names that match as a whole. None: this is not a regular expression.
   virtual std::optional<std::vector<std::string>> matching(const std::string& regex) const = 0;
+  // The share.session.timeout.ms of a group. None: that of consumers counts.
+  virtual std::optional<std::int64_t> share_session_ms(const std::string&) const { return std::nullopt; }
 };
 
 inline constexpr std::string_view kUniform =

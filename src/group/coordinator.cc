@@ -42,8 +42,9 @@ void Coordinator::start_serving(std::int64_t now_ms) {
       member.touch(now_ms);
       member.owes_sync = !is_assigned;
     }
+    const auto session_ms = live.is_share() ? topics_.share_session_ms(name) : std::nullopt;
     for (auto& [id, consumer] : live.consumers) {
-      consumer.expires_ms = now_ms + config_.consumer_session_timeout_ms;
+      consumer.expires_ms = now_ms + session_ms.value_or(config_.consumer_session_timeout_ms);
       if (!consumer.consumer.revoking.empty())
         consumer.revoke_by_ms = now_ms + consumer.consumer.rebalance_timeout_ms;
     }

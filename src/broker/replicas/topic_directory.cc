@@ -1,5 +1,6 @@
 #include "broker/replicas/topic_directory.h"
 
+#include "metadata/group_configs.h"
 #include "metadata/names.h"
 
 #include <re2/re2.h>
@@ -24,6 +25,10 @@ std::optional<std::vector<std::string>> ClusterTopics::matching(const std::strin
   const auto& found = matches_[regex] = look_for(regex);
   matched_names_ += found ? found->size() + 1 : 1;
   return found;
+}
+
+std::optional<std::int64_t> ClusterTopics::share_session_ms(const std::string& group) const {
+  return metadata::group_settings(cluster_.configs_of_group(group)).session_timeout_ms;
 }
 
 std::optional<std::vector<std::string>> ClusterTopics::look_for(const std::string& regex) const {

@@ -95,6 +95,15 @@ TEST_F(ShareMembersTest, AnotherCoordinatorKnowsTheGroupAndItsMembers) {
   EXPECT_EQ(restored, world.groups);
 }
 
+TEST_F(ShareMembersTest, AnotherCoordinatorGoesByTheSessionTimeoutOfTheGroup) {
+  join("a");
+  world.new_leader();
+  world.wait(5'000);
+  EXPECT_EQ(world.coordinator->describe("g").state, State::kStable);
+  world.wait(2'000);
+  EXPECT_EQ(world.coordinator->describe("g").state, State::kEmpty);
+}
+
 TEST_F(ShareMembersTest, AGroupIsOfOneKindUntilItIsDeleted) {
   join("a");
   EXPECT_EQ(join_as_consumer(), Error::kGroupIdNotFound);

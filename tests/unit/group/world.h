@@ -31,6 +31,7 @@ inline Slice subscription(const std::vector<std::string>& topics) {
 class FakeTopics final : public TopicDirectory {
  public:
   std::uint64_t version() const override { return version_; }
+  std::optional<std::int64_t> share_session_ms(const std::string&) const override { return 6'000; }
   std::optional<Topic> find(std::string_view name) const override {
     const auto it = topics.find(name);
     return it == topics.end() ? std::nullopt : std::optional(it->second);
