@@ -89,7 +89,7 @@ class ShareWorkers(ProcessTest):
         super().setUp()
         self.workers = []
         self.addCleanup(lambda: [worker.kill() for worker in self.workers])
-        self.cluster(1, 2, 3, options=("--share-groups", "true"))
+        self.cluster(1, 2, 3)
         self.create_topic(self.brokers, "jobs", partitions=PARTITIONS, replication_factor=3)
         self.wait_in_step(self.brokers, "jobs", 3)
 

@@ -134,6 +134,7 @@ void draw_starts(Plan& plan) {
 void draw_shares(Plan& plan) {
   Prng prng(plan.seed ^ 0x736861726573ull);
   if (!prng.chance(1, 2)) return;
+  plan.pause_us = std::max<std::int64_t>(plan.pause_us, 40'000);  // the checkers follow each record
   plan.share_groups = 1 + prng.below(2);
   plan.share_members = 1 + prng.below(4);
   if (prng.chance(1, 3)) plan.old_brokers = 1 + prng.below(plan.nodes);
