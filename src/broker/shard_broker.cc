@@ -29,6 +29,7 @@ void ShardBroker::set_alive(std::vector<NodeId> alive) {
 void ShardBroker::begin() {
   upkeep();
   preferred_leaders_.begin();
+  due_clock().begin();
 }
 
 void ShardBroker::upkeep() {
@@ -51,6 +52,7 @@ Metrics ShardBroker::collect() {
     if (const auto* coordinator = dynamic_cast<const CoordinatorHost*>(host.replica.get()))
       all.consumer_groups += coordinator->groups().all().size();
     ++all.partitions_led;
+    if (host.partition != nullptr) host.partition->count(all.share);
     const auto ref = cluster_.partition(id);
     if (ref && known != nullptr && known->in_sync.size() < ref->info().target().size())
       ++all.under_replicated;

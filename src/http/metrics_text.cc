@@ -205,6 +205,21 @@ void show_shares(Page& page, const broker::ShareMetrics& share) {
   page.counter("kontiki_share_without_room_total",
                "Requests of share groups that got less because their partition is in too many pieces.",
                share.without_room);
+  page.gauge("kontiki_share_locked_records", "Records that members of share groups hold.", share.locked);
+  page.gauge("kontiki_share_backing_off_records", "Records that wait for their next delivery.",
+             share.backing_off);
+  page.counter("kontiki_share_expired_records_total", "Records that a share group skipped for their ttl.",
+               share.expired);
+  page.counter("kontiki_dead_letters_total", "Dead letters that were written.", share.dead_letters);
+  page.gauge("kontiki_dead_letters_pending", "Dead letters that are not written yet.",
+             share.dead_letters_pending);
+  page.counter("kontiki_delayed_records_total", "Records copied to their delivery.topic.", share.delayed);
+  page.gauge("kontiki_delayed_records_waiting", "Records not yet copied to their delivery.topic.",
+             share.waiting);
+  page.times("kontiki_delayed_lateness_seconds", "Time from a record's due time to the commit of its copy.",
+             share.lateness);
+  page.counter("kontiki_move_failures_total",
+               "Failed attempts to write dead letters or due records; each is repeated.", share.moves_failed);
 }
 
 void show_requests(Page& page, const broker::Metrics& metrics) {

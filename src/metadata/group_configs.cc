@@ -15,6 +15,14 @@ constexpr std::int64_t kHalfADayMs = 43'200'000;
 
 const std::vector<TopicConfig>& group_table() {
   static const std::vector<TopicConfig> kTable = {
+      {.name = "errors.deadletterqueue.copy.record.enable",
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether a dead letter has the key, value and headers of its record."},
+      {.name = kDeadLetterTopic,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "The topic for records that are rejected, expired or delivered too often."},
       {.name = "share.assignment.interval.ms",
        .type = ConfigType::kInt,
        .default_value = "1000",
@@ -54,6 +62,23 @@ const std::vector<TopicConfig>& group_table() {
        .default_value = "30000",
        .documentation = "How long a member may work on a record before others get it.",
        .min = 1'000,
+       .max = kHalfADayMs},
+      {.name = "share.release.backoff.max.ms",
+       .type = ConfigType::kInt,
+       .default_value = "60000",
+       .documentation = "The longest wait between two deliveries of a record.",
+       .min = 0,
+       .max = kHalfADayMs},
+      {.name = "share.release.backoff.mode",
+       .type = ConfigType::kString,
+       .default_value = "off",
+       .documentation = "Whether a released record waits, and whether the wait doubles with each delivery.",
+       .allowed = {"exponential", "fixed", "off"}},
+      {.name = "share.release.backoff.ms",
+       .type = ConfigType::kInt,
+       .default_value = "2000",
+       .documentation = "The wait after the first failed delivery; it varies by up to 20 % either way.",
+       .min = 0,
        .max = kHalfADayMs},
       {.name = "share.renew.acknowledge.enable",
        .type = ConfigType::kBoolean,
@@ -129,6 +154,8 @@ std::optional<std::string> check_group_config(std::string_view name, std::string
     return fmt::format(
         "{} must be latest, earliest, or by_duration: and a duration such as PT1H or P7D, not \"{}\"", name,
         value);
+  if (name == kDeadLetterTopic && !value.empty() && !value.starts_with("dlq."))
+    return fmt::format("{} must begin with \"dlq.\", and \"{}\" does not", name, value);
   return check_value(*config, value);
 }
 
@@ -145,6 +172,7 @@ GroupSettings group_settings(const Configs& configs) {
     return read;
   };
   const auto [start, before_ms] = *start_of(value("share.auto.offset.reset"));
+  const std::string_view backoff = value("share.release.backoff.mode");
   return {.session_timeout_ms = number("share.session.timeout.ms"),
           .heartbeat_interval_ms = number("share.heartbeat.interval.ms"),
           .record_lock_duration_ms = number("share.record.lock.duration.ms"),
@@ -154,7 +182,12 @@ GroupSettings group_settings(const Configs& configs) {
           .renew_acknowledge_enable = value("share.renew.acknowledge.enable") == "true",
           .reads_committed = value("share.isolation.level") == "read_committed",
           .start = start,
-          .start_before_ms = before_ms};
+          .start_before_ms = before_ms,
+          .backoff_ms = backoff == "off" ? 0 : number("share.release.backoff.ms"),
+          .backoff_max_ms = number("share.release.backoff.max.ms"),
+          .backoff_doubles = backoff == "exponential",
+          .dead_letter_topic = std::string(value(kDeadLetterTopic)),
+          .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true"};
 }
 
 }  // namespace kontiki::metadata

@@ -13,6 +13,8 @@
 
 namespace kontiki::metadata {
 
+inline constexpr std::string_view kDeadLetterTopic = "errors.deadletterqueue.topic.name";
+
 std::span<const TopicConfig> group_configs();  // by name
 const TopicConfig* find_group_config(std::string_view name);
 // Nothing if the (tidy) value may be set; else a sentence for the user (Error::kInvalidConfig).
@@ -33,6 +35,11 @@ struct GroupSettings {
   bool reads_committed = false;
   GroupStart start = GroupStart::kLatest;
   std::int64_t start_before_ms = 0;  // kByDuration: so long before now
+  std::int32_t backoff_ms = 0;       // 0: off
+  std::int32_t backoff_max_ms = 60'000;
+  bool backoff_doubles = false;
+  std::string dead_letter_topic = {};  // empty: none
+  bool copies_dead_letters = false;
   friend bool operator==(const GroupSettings&, const GroupSettings&) = default;
 };
 // A value that this program cannot read (set by a newer one) counts as the default.

@@ -121,6 +121,35 @@ std::vector<TopicConfig> settings() {
   };
 }
 
+const std::vector<TopicConfig>& settings_of_queues() {
+  static const std::vector<TopicConfig> kSettings = {
+      {.name = kDeliveryTopic,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "The topic to which each record is copied when it is due, by its header "
+                        "x-opt-delivery-time or x-opt-delivery-delay."},
+      {.name = kTakesDeadLetters,
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether share groups may write their dead letters to this topic."},
+      {.name = "record.ttl.enable",
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether share groups skip a record that is older than its header ttl, in ms."},
+      {.name = "retention.finished.ms",
+       .type = ConfigType::kLong,
+       .default_value = "-1",
+       .documentation = "Like retention.ms, for records that all share groups have finished. -1: not sooner.",
+       .min = -1,
+       .max = kLongMax},
+      {.name = "retention.unfinished",
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether retention stops at the first record that a share group has not finished."},
+  };
+  return kSettings;
+}
+
 // They tune what works otherwise here. They are taken, kept and shown all the same: tools copy them from
 // topics of other clusters, and the topic does what it is for without them. What would be a broken promise is
 // refused.
@@ -257,6 +286,7 @@ std::vector<TopicConfig> settings_of_missing_features() {
 const std::vector<TopicConfig>& table() {
   static const std::vector<TopicConfig> kTable = [] {
     std::vector<TopicConfig> all = settings();
+    for (const TopicConfig& config : settings_of_queues()) all.push_back(config);
     for (TopicConfig& config : settings_without_effect()) all.push_back(std::move(config));
     for (TopicConfig& config : settings_of_missing_features()) all.push_back(std::move(config));
     std::ranges::sort(all, {}, &TopicConfig::name);
@@ -336,6 +366,10 @@ const TopicConfig* find_topic_config(std::string_view name) {
   const auto it =
       std::find_if(table().begin(), table().end(), [&](const TopicConfig& c) { return c.name == name; });
   return it == table().end() ? nullptr : &*it;
+}
+
+bool is_queue_config(std::string_view name) {
+  return std::ranges::find(settings_of_queues(), name, &TopicConfig::name) != settings_of_queues().end();
 }
 
 std::string tidy_topic_config(std::string_view name, std::string_view value) {
@@ -431,7 +465,11 @@ TopicSettings topic_settings(const Configs& configs) {
           .min_compaction_lag_ms = integer("min.compaction.lag.ms"),
           .max_compaction_lag_ms = integer("max.compaction.lag.ms"),
           .segment_ms = integer("segment.ms"),
-          .min_cleanable_dirty_ratio = share("min.cleanable.dirty.ratio")};
+          .min_cleanable_dirty_ratio = share("min.cleanable.dirty.ratio"),
+          .queue = {.delivery_topic = std::string(readable(kDeliveryTopic)),
+                    .has_ttl = readable("record.ttl.enable") == "true",
+                    .keeps_unfinished = readable("retention.unfinished") == "true",
+                    .retention_finished_ms = deletes ? integer("retention.finished.ms") : -1}};
 }
 
 }  // namespace kontiki::metadata

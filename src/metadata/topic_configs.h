@@ -55,6 +55,20 @@ std::optional<std::string> check_replica_configs(const Configs& configs, std::si
 // The value of a setting of a topic: its own, or the default. The setting must be in the table.
 std::string_view topic_config_value(const Configs& configs, std::string_view name);
 
+// Whether only brokers of kLevelOfShareGroups act on the setting.
+bool is_queue_config(std::string_view name);
+inline constexpr std::string_view kDeliveryTopic = "delivery.topic";
+inline constexpr std::string_view kTakesDeadLetters = "errors.deadletterqueue.group.enable";
+
+// The settings that make a topic a queue.
+struct QueueSettings {
+  std::string delivery_topic = {};  // empty: records stay here
+  bool has_ttl = false;
+  bool keeps_unfinished = false;
+  std::int64_t retention_finished_ms = -1;
+  friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
+};
+
 // The settings that the broker acts on, as numbers. -1 means unlimited where Kafka says so.
 struct TopicSettings {
   std::int64_t retention_ms = 604'800'000;
@@ -70,6 +84,7 @@ struct TopicSettings {
   std::int64_t max_compaction_lag_ms = std::numeric_limits<std::int64_t>::max();
   std::int64_t segment_ms = 604'800'000;
   double min_cleanable_dirty_ratio = 0.5;
+  QueueSettings queue = {};
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
 // A value that this program cannot read (set by a newer one) counts as the default.

@@ -1,6 +1,7 @@
 #include "model/record_batch.h"
 
 #include "base/crc32c.h"
+#include "model/record_headers.h"
 
 #include <bit>
 #include <cstring>
@@ -91,7 +92,8 @@ class RecordReader {
 };
 
 // Reads the fields of one record body, without its length.
-RecordBatchView::Record read_record(RecordReader& in, std::int64_t base_timestamp) {
+template <class VisitHeader>
+RecordBatchView::Record read_record(RecordReader& in, std::int64_t base_timestamp, const VisitHeader& visit) {
   RecordBatchView::Record record;
   in.take(1);  // attributes, always 0
   // Unsigned: hostile bytes may overflow.
@@ -103,8 +105,9 @@ RecordBatchView::Record read_record(RecordReader& in, std::int64_t base_timestam
   const std::int64_t headers = in.varint32();
   if (headers < 0) in.fail();
   for (std::int64_t i = 0; i < headers && in.ok(); ++i) {
-    if (!in.nullable()) in.fail();  // a header's key is never null
-    in.nullable();
+    const auto name = in.nullable();
+    if (!name) in.fail();  // a header's key is never null
+    visit(RecordHeader{as_text(name.value_or(Bytes())), in.nullable()});
   }
   return record;
 }
@@ -118,11 +121,10 @@ void put_varint(std::vector<std::byte>& out, std::int64_t v) {
   out.push_back(static_cast<std::byte>(n));
 }
 
-void put_nullable(std::vector<std::byte>& out, const std::optional<std::string>& text) {
-  if (!text) return put_varint(out, -1);
-  put_varint(out, static_cast<std::int64_t>(text->size()));
-  const Bytes bytes = as_bytes(*text);
-  out.insert(out.end(), bytes.begin(), bytes.end());
+void put_nullable(std::vector<std::byte>& out, std::optional<Bytes> bytes) {
+  if (!bytes) return put_varint(out, -1);
+  put_varint(out, static_cast<std::int64_t>(bytes->size()));
+  out.insert(out.end(), bytes->begin(), bytes->end());
 }
 
 }  // namespace
@@ -204,7 +206,7 @@ bool RecordBatchView::for_each(Bytes records, const std::function<bool(const Rec
     if (!in.ok() || length < 0) return false;
     RecordReader body(in.take(static_cast<std::size_t>(length)));
     if (!in.ok()) return false;
-    Record record = read_record(body, base);
+    Record record = read_record(body, base, [](const RecordHeader&) {});
     if (!body.at_end()) return false;
     record.whole = from.first(from.size() - in.rest().size());
     if (!visit(record)) return true;
@@ -240,20 +242,55 @@ void stamp_log_append_time(std::span<std::byte> batch, std::int64_t now_ms) {
   store(batch, kCrcAt, crc32c(batch.subspan(kAttributesAt)));
 }
 
+void for_each_header(const RecordBatchView::Record& record,
+                     const std::function<void(const RecordHeader&)>& visit) {
+  RecordReader in(record.whole);
+  in.varint32();  // its length
+  read_record(in, 0, visit);
+}
+
+NewRecord::NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value)
+    : timestamp_ms_(timestamp_ms) {
+  put_nullable(key_and_value_, key);
+  put_nullable(key_and_value_, value);
+}
+
+void NewRecord::add(const RecordHeader& header) {
+  put_nullable(headers_, as_bytes(header.name));
+  put_nullable(headers_, header.value);
+  ++header_count_;
+}
+
+void NewRecord::write(std::vector<std::byte>& out) const {
+  out.insert(out.end(), key_and_value_.begin(), key_and_value_.end());
+  put_varint(out, header_count_);
+  out.insert(out.end(), headers_.begin(), headers_.end());
+}
+
 Slice build_batch(std::span<const RecordToBuild> records, ProducerStamp producer, std::int16_t attributes) {
+  const auto bytes_of = [](const std::optional<std::string>& text) {
+    return text ? std::optional(as_bytes(*text)) : std::nullopt;
+  };
+  std::vector<NewRecord> made;
+  for (const RecordToBuild& record : records)
+    made.emplace_back(record.timestamp_ms, bytes_of(record.key), bytes_of(record.value));
+  return batch_from(made, producer, attributes);
+}
+
+Slice batch_from(std::span<const NewRecord> records, ProducerStamp producer, std::int16_t attributes) {
   CHECK(!records.empty());
-  const std::int64_t base_timestamp = records.front().timestamp_ms;
+  const std::int64_t base_timestamp = records.front().timestamp_ms();
   std::int64_t max_timestamp = base_timestamp;
   std::vector<std::byte> out(RecordBatchView::kHeaderBytes);
   std::vector<std::byte> body;
   for (std::size_t i = 0; i < records.size(); ++i) {
     body.assign(1, std::byte{0});
-    max_timestamp = std::max(max_timestamp, records[i].timestamp_ms);
-    put_varint(body, records[i].timestamp_ms - base_timestamp);
+    max_timestamp = std::max(max_timestamp, records[i].timestamp_ms());
+    // Unsigned: timestamps are the clients', and may overflow.
+    put_varint(body, static_cast<std::int64_t>(static_cast<std::uint64_t>(records[i].timestamp_ms()) -
+                                               static_cast<std::uint64_t>(base_timestamp)));
     put_varint(body, static_cast<std::int64_t>(i));
-    put_nullable(body, records[i].key);
-    put_nullable(body, records[i].value);
-    put_varint(body, 0);
+    records[i].write(body);
     put_varint(out, static_cast<std::int64_t>(body.size()));
     out.insert(out.end(), body.begin(), body.end());
   }

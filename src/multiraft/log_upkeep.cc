@@ -115,8 +115,9 @@ bool LogUpkeep::is_snapshot_due(const Replica& replica) const {
 // Lets old segments go as far as the newest snapshot covers them; makes a newer one when retention wants
 // more. True if that took the disk's time.
 bool LogUpkeep::retain(Replica& replica, bool may_save) {
-  storage::Retention retention = replica.state.retention;
+  storage::Retention retention = replica.retention();
   retention.below = replica.state.machine.deleted_below();
+  replica.state.machine.adjust(retention);
   if (!retention.wants_anything()) return false;
   const auto wants_more = [&](Index up_to) {
     return may_save && shard_.store->retention_due(replica.id(), retention, retention_now_ms_, up_to);

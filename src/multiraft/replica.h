@@ -105,8 +105,13 @@ class Replica {
   // Starts an election now instead of after a timeout; for the preferred leader of a new log.
   void campaign();
   void set_segment_bytes(std::size_t bytes);
-  void set_retention(const storage::Retention& retention) { state.retention = retention; }
-  const storage::Retention& retention() const { return state.retention; }
+  void set_retention(const storage::Retention& retention) {
+    state.retention_bytes = retention.bytes;
+    state.retention_ms = retention.time_ms;
+  }
+  storage::Retention retention() const {
+    return {.bytes = state.retention_bytes, .time_ms = state.retention_ms};
+  }
 
   // ---- for the parts of the shard
   // The log begins anew. The machine keeps the entries that it has applied.

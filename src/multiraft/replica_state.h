@@ -30,7 +30,8 @@ struct ReplicaState {
   std::size_t proposed_bytes = 0;
 
   // LogUpkeep and SnapshotTransfers
-  storage::Retention retention{};
+  std::int64_t retention_bytes = -1;
+  std::int64_t retention_ms = -1;
   std::size_t bytes_since_snapshot = 0;
   Index snapshot_applied{};     // a snapshot stands for the log up to here
   std::uint16_t state_mib = 0;  // size of the last snapshot since the start, rounded down

@@ -48,6 +48,8 @@ class StateMachine {
   // The state as of the last entry applied says that records below this offset are deleted: whole segments of
   // them may go.
   virtual Offset deleted_below() const { return Offset(0); }
+  // Sets which records that state still needs, and which it has finished.
+  virtual void adjust(storage::Retention& /*retention*/) const {}
   // None: never. Payloads may only change in what the state does not depend on.
   virtual std::optional<CompactionRule> compaction_rule() const { return std::nullopt; }
   // What the log is compacted by, once it is due.

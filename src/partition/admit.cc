@@ -195,6 +195,20 @@ Admission Partition::admit_end(std::int64_t now_ms) const {
   return admission;
 }
 
+Admission Partition::admit_moved(const RecordBatchView& batch, std::int64_t now_ms) const {
+  CHECK(can_produce(), "only a leader takes moved records");
+  Admission admission;
+  admission.verdict = Admission::Verdict::kAppend;
+  admission.base_offset = log_end_offset();
+  admission.last_offset = admission.base_offset + batch.last_offset_delta();
+  admission.offset_count = static_cast<std::uint32_t>(batch.record_count());
+  if (config_.timestamp_type == TimestampType::kLogAppendTime) admission.log_append_time_ms = now_ms;
+  // Retention counts from now, however long the records have waited.
+  admission.max_timestamp =
+      admission.log_append_time_ms >= 0 ? now_ms : std::max(now_ms, batch.max_timestamp());
+  return admission;
+}
+
 // A producer writes either in its transactions only, or never in one.
 std::optional<Admission> Partition::refused_by_transaction(const RecordBatchView& batch) const {
   const ProducerId id = batch.producer_id();

@@ -10,7 +10,10 @@ enum class Kind : std::uint8_t {  // never renumber
   kDeleteRecords = 1,
   kExpireProducers = 2,
   kBeginTransaction = 3,
-  kChangeShareGroup = 4
+  kChangeShareGroup = 4,
+  kScheduleRecords = 5,
+  kPlanMove = 6,
+  kEndMove = 7
 };
 
 void begin(ByteWriter& out, Kind kind) {
@@ -31,6 +34,15 @@ Slice encode(const Command& command) {
   } else if (const auto* change = std::get_if<share::Change>(&command)) {
     begin(out, Kind::kChangeShareGroup);
     share::write(out, *change);
+  } else if (const auto* schedule = std::get_if<ScheduleRecords>(&command)) {
+    begin(out, Kind::kScheduleRecords);
+    write(out, *schedule);
+  } else if (const auto* plan = std::get_if<MovePlan>(&command)) {
+    begin(out, Kind::kPlanMove);
+    write(out, *plan);
+  } else if (const auto* end = std::get_if<EndMove>(&command)) {
+    begin(out, Kind::kEndMove);
+    out.fixed(end->number);
   } else {
     begin(out, Kind::kExpireProducers);
   }
@@ -60,6 +72,15 @@ std::optional<Command> decode(Bytes bytes) {
       command = std::move(change);
       break;
     }
+    case Kind::kScheduleRecords:
+      if (ScheduleRecords schedule; read(in, schedule)) command = std::move(schedule);
+      break;
+    case Kind::kPlanMove:
+      if (MovePlan plan; read(in, plan)) command = std::move(plan);
+      break;
+    case Kind::kEndMove:
+      command = EndMove{in.fixed<std::uint64_t>()};
+      break;
   }
   return in.at_end() ? command : std::nullopt;
 }

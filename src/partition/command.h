@@ -10,6 +10,7 @@
 #include "base/slice.h"
 #include "model/ids.h"
 #include "model/transaction.h"
+#include "partition/move_commands.h"
 #include "share/change.h"
 
 #include <cstdint>
@@ -36,8 +37,9 @@ struct BeginTransaction {
   friend bool operator==(const BeginTransaction&, const BeginTransaction&) = default;
 };
 
-// share::Change: what a share group has done with records. Proposed only once all brokers know share groups.
-using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change>;
+// share::Change and the commands after it are proposed only once all brokers know share groups.
+using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords,
+                             MovePlan, EndMove>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

@@ -30,7 +30,7 @@ void Partition::appended(const RecordBatchView& batch, Offset base_offset, Term 
   CHECK(can_produce() && term == *leader_term_, "only the leader of the term appends");
   CHECK(base_offset == log_end_offset(), "batches are appended without gaps");
   const Offset next = base_offset + std::int64_t{batch.record_count()};
-  const bool has_producer = batch.producer_id() > kNoProducer;
+  const bool has_producer = batch.producer_id() > kNoProducer && !move_number(batch);
   pending_.push_back({has_producer ? batch.producer_id() : kNoProducer, base_offset, next});
   if (!has_producer) return;
   const auto [it, is_new] = ahead_.try_emplace(batch.producer_id());
@@ -71,18 +71,18 @@ bool Partition::is_past(ProducerId id, std::int16_t epoch, std::int32_t sequence
 
 std::optional<Slice> Partition::due_command(std::int64_t steady_ms) {
   if (producers_.size() == 0) {
-    expiry_due_ms_.reset();
+    expiry_due_ms_ = kNotDue;
     return std::nullopt;
   }
   const std::int64_t interval = config_.producer_id_expiration_ms;
   // Also when the interval has become shorter.
-  const bool start_anew =
-      !expiry_due_ms_ || expiry_round_ != producers_.round() || *expiry_due_ms_ - steady_ms > interval;
+  const bool start_anew = expiry_due_ms_ == kNotDue || expiry_round_ != producers_.round() ||
+                          expiry_due_ms_ - steady_ms > interval;
   if (start_anew) {
     expiry_due_ms_ = steady_ms + interval;
     expiry_round_ = producers_.round();
   }
-  if (!can_produce() || steady_ms < *expiry_due_ms_) return std::nullopt;
+  if (!can_produce() || steady_ms < expiry_due_ms_) return std::nullopt;
   expiry_due_ms_ = steady_ms + interval;
   expiry_round_ = producers_.round() + 1;  // it is on its way
   return encode(ExpireProducers{});
@@ -120,6 +120,8 @@ void Partition::apply_data(const Entry& entry) {
   const ProducerId producer = batch->producer_id();
   if (const auto end = read_end_marker(*batch))
     transactions_.edit().end(*end, entry.header.base_offset);
+  else if (const auto number = move_number(*batch))
+    moves_.edit().arrived(producer, *number);
   else if (producer > kNoProducer)
     producers_.record(producer, batch->producer_epoch(), producer_batch(*batch, entry.header.base_offset));
   if (batch->is_transactional() && !batch->is_control())
@@ -153,12 +155,23 @@ void Partition::apply_command(const Entry& entry) {
   if (const auto* remove = std::get_if<DeleteRecords>(&*command)) {
     log_start_ = std::max(log_start_, std::min(remove->offset, high_watermark_));
     epochs_.cut(log_start_);
+    if (Moves* moves = moves_.find()) moves->delete_below(log_start_);
     forget_fates(log_start_, limits::kFatesBytesKept);
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
     transactions_.edit().begin(opened->event);
   } else if (const auto* change = std::get_if<share::Change>(&*command)) {
     share_groups_.edit().apply(*change);
     if (share_groups_->is_empty()) share_groups_.reset();
+  } else if (const auto* schedule = std::get_if<ScheduleRecords>(&*command)) {
+    moves_.edit().apply(*schedule);
+    // A deletion may have come between the leader's reading and this command.
+    if (!schedule->records.empty() && schedule->records.front().offset < log_start_)
+      moves_.edit().delete_below(log_start_);
+  } else if (const auto* plan = std::get_if<MovePlan>(&*command)) {
+    moves_.edit().apply(*plan);
+    if (!plan->is_delay() && plan->replaces == 0) share_groups_.edit().apply(plan->share_change());
+  } else if (const auto* end = std::get_if<EndMove>(&*command)) {
+    moves_.edit().apply(*end);
   } else {
     producers_.expire();
   }
@@ -203,7 +216,7 @@ bool Partition::same_state(const Partition& other) const {
   return *transactions_ == *other.transactions_ && *share_groups_ == *other.share_groups_ &&
          applied_ == other.applied_ && started_term_ == other.started_term_ &&
          high_watermark_ == other.high_watermark_ && log_start_ == other.log_start_ &&
-         epochs_ == other.epochs_ && producers_ == other.producers_;
+         epochs_ == other.epochs_ && producers_ == other.producers_ && moves_ == other.moves_;
 }
 
 }  // namespace kontiki::partition

@@ -30,6 +30,7 @@
 #include "model/record_batch.h"
 #include "partition/command.h"
 #include "partition/leader_epochs.h"
+#include "partition/moves.h"
 #include "partition/producer_table.h"
 #include "partition/transactions.h"
 #include "share/groups.h"
@@ -123,6 +124,9 @@ class Partition {
   Participation::Verdict judge(const TransactionEvent& event) const;
   // Admits the control batch of an event that judge() calls new.
   Admission admit_end(std::int64_t now_ms) const;
+  // Admits a valid batch that another partition moves here, and that is newer than all from there. The source has
+  // accepted its records, so sizes and timestamps are not checked again.
+  Admission admit_moved(const RecordBatchView& batch, std::int64_t now_ms) const;
   // A command that the leader should propose now, if any: today, an expiry round of producers once in
   // producer_id_expiration_ms while there are any. Call it now and then (minutes) on every replica, so that
   // who leads next knows how long ago the last round was; a quiet partition that has no producers needs no
@@ -156,6 +160,7 @@ class Partition {
   bool is_past(ProducerId id, std::int16_t epoch, std::int32_t sequence) const;
   const ProducerTable& producers() const { return producers_; }         // applied ones
   const share::Groups& share_groups() const { return *share_groups_; }  // applied changes of them
+  const Moves& moves() const { return *moves_; }
   std::size_t pending_batches() const { return pending_.size(); }
 
   // ---- snapshot ----
@@ -200,10 +205,12 @@ class Partition {
   ProducerTable producers_;
   Lazy<Transactions> transactions_;
   Lazy<share::Groups> share_groups_;
+  Lazy<Moves> moves_;
 
   // This replica's own.
   Offset local_start_{0};  // of the log that it keeps
-  std::optional<std::int64_t> expiry_due_ms_;
+  static constexpr std::int64_t kNotDue = std::numeric_limits<std::int64_t>::min();
+  std::int64_t expiry_due_ms_ = kNotDue;
   std::uint64_t expiry_round_ = 0;  // that had been applied when the time was set
 
   // Leader's own. Bounded by what multiraft allows to be in flight.

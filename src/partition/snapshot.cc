@@ -11,11 +11,13 @@ constexpr std::uint32_t kMagic = 0x5053504B;  // "KPSP"
 constexpr std::uint16_t kPlainVersion = 1;
 constexpr std::uint16_t kTransactionsVersion = 2;
 constexpr std::uint16_t kShareGroupsVersion = 3;
+constexpr std::uint16_t kMovesVersion = 4;
 
 }  // namespace
 
 Slice Partition::snapshot() const {
-  const std::uint16_t version = !share_groups_->is_empty()   ? kShareGroupsVersion
+  const std::uint16_t version = !moves_->is_empty()          ? kMovesVersion
+                                : !share_groups_->is_empty() ? kShareGroupsVersion
                                 : !transactions_->is_empty() ? kTransactionsVersion
                                                              : kPlainVersion;
   ByteWriter out = begin_saved_state(kMagic, version);
@@ -27,11 +29,12 @@ Slice Partition::snapshot() const {
   producers_.write(out);
   if (version >= kTransactionsVersion) transactions_->write(out);
   if (version >= kShareGroupsVersion) share_groups_->write(out);
+  if (version >= kMovesVersion) moves_->write(out);
   return end_saved_state(std::move(out));
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot) {
-  auto saved = open_saved_state(snapshot, kMagic, kShareGroupsVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kMovesVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   if (!restored.read_state(saved->in, saved->version)) return unexpected(RestoreError::kDamaged);
@@ -48,6 +51,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version) {
   if (!epochs_.read(in) || !producers_.read(in)) return false;
   if (version >= kTransactionsVersion && !transactions_.edit().read(in)) return false;
   if (version >= kShareGroupsVersion && !share_groups_.edit().read(in)) return false;
+  if (version >= kMovesVersion && !moves_.edit().read(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

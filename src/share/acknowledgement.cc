@@ -14,7 +14,16 @@ using Refused = AcknowledgeRefusal;
 
 Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings) {
   if (deliveries >= settings.delivery_count_limit)
-    return {.first = first, .last = last, .state = State::kFinished};
+    return archived(first, last, deliveries, Cause::kDeliveryLimit, settings);
+  const int doublings = settings.backoff_doubles ? std::clamp(deliveries - 1, 0, 30) : 0;
+  const auto wait_ms = static_cast<std::int32_t>(
+      std::min<std::int64_t>(std::int64_t{settings.backoff_ms} << doublings, settings.backoff_max_ms));
+  if (wait_ms > 0)
+    return {.first = first,
+            .last = last,
+            .state = State::kBackingOff,
+            .deliveries = deliveries,
+            .wait_ms = wait_ms};
   return {.first = first, .last = last, .state = State::kAvailable, .deliveries = deliveries};
 }
 
@@ -68,9 +77,11 @@ class Acknowledging {
       case AcknowledgeType::kRelease:
         append(result.parts, released(first, last, deliveries, settings_));
         break;
+      case AcknowledgeType::kReject:
+        append(result.parts, archived(first, last, deliveries, Cause::kRejected, settings_));
+        break;
       case AcknowledgeType::kGap:
       case AcknowledgeType::kAccept:
-      case AcknowledgeType::kReject:
         append(result.parts, {.first = first, .last = last, .state = State::kFinished});
         break;
     }
@@ -117,6 +128,11 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
                             "This share group does not renew locks (share.renew.acknowledge.enable=false)."});
 }
 
+Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings) {
+  if (!settings.has_dead_letters) return {.first = first, .last = last, .state = State::kFinished};
+  return {.first = first, .last = last, .state = State::kArchiving, .deliveries = deliveries, .cause = cause};
+}
+
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings) {
   std::vector<Part> parts;
   const Window::Held* held = window.held_by(member);
@@ -138,7 +154,10 @@ std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settin
   std::vector<Part> parts;
   for (const Offset first : ended) {
     const Window::Range& range = window.ranges().at(first);
-    append(parts, released(first, range.last, range.deliveries, settings));
+    if (range.state == State::kBackingOff)
+      append(parts, {.first = first, .last = range.last, .deliveries = range.deliveries});
+    else
+      append(parts, released(first, range.last, range.deliveries, settings));
   }
   return parts;
 }

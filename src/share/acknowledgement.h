@@ -56,9 +56,11 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
                                                      std::span<const Acknowledgement> acknowledgements,
                                                      const Settings& settings, Offset log_start, bool renews);
 
-// All that the member holds is available again, or finished if it was delivered as often as it may.
+// These records are never delivered again: they become dead letters if the group has those.
+Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings);
+// All that the member holds is released, or archived if it was delivered as often as it may.
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings);
-// Likewise, what is held by locks that have ended by `now_ms`.
+// Likewise, what is held by locks that have ended by `now_ms`. Records whose back-off has ended become available.
 std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settings& settings);
 
 }  // namespace kontiki::share

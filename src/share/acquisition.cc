@@ -1,6 +1,7 @@
 #include "share/acquisition.h"
 
 #include "base/limits.h"
+#include "share/acknowledgement.h"
 
 #include <algorithm>
 #include <limits>
@@ -26,7 +27,7 @@ std::int64_t allowance(const Window& window, const std::string& member, const Se
 Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lock, const Settings& settings,
                          std::int64_t records_max, Offset log_start)
     : window_(*groups.find(group)),
-      delivery_limit_(settings.delivery_count_limit),
+      settings_(settings),
       records_max_(records_max),
       from_(std::max(window_.start(), log_start)),
       left_(allowance(window_, lock.member, settings, records_max)),
@@ -68,10 +69,11 @@ bool Acquisition::take_again(Offset first, Offset last) {
   const auto& [start, range] = *window_.find(first);
   const std::int64_t here = std::min(range.last, last) - first + 1;
   std::int64_t count = std::min(here, left_);
-  const std::int64_t often = std::max<std::int64_t>(2, (delivery_limit_ + 1) / 2);
+  const std::int64_t often = std::max<std::int64_t>(2, (settings_.delivery_count_limit + 1) / 2);
   const bool is_suspect = range.deliveries >= often;
   if (is_suspect) {
-    const bool is_last_delivery = delivery_limit_ > 2 && range.deliveries + 1 >= delivery_limit_;
+    const bool is_last_delivery =
+        settings_.delivery_count_limit > 2 && range.deliveries + 1 >= settings_.delivery_count_limit;
     const std::int64_t halvings = std::min<std::int64_t>(range.deliveries - often + 1, 62);
     const std::int64_t size = std::min(range.last - start + 1, records_max_);
     count = is_last_delivery ? 1 : std::min(count, std::max<std::int64_t>(size >> halvings, 1));
@@ -108,6 +110,20 @@ void Acquisition::pass(Offset last) {
     from_ = to + 1;
   }
   from_ = std::max(from_, last + 1);
+}
+
+bool Acquisition::discard(Offset offset) {
+  const bool is_available = next(offset + 1) == offset;
+  from_ = std::max(from_, offset + 1);
+  // Expired records may use half of the reserve: otherwise they could keep a full partition full.
+  if (!is_available || room_ < -std::int64_t{limits::kShareRangesReserve / 2}) return false;
+  const auto range = window_.find(offset);
+  const std::int16_t deliveries =
+      range == window_.ranges().end() ? std::int16_t{0} : range->second.deliveries;
+  const std::size_t parts = change_.parts.size();
+  append(change_.parts, archived(offset, offset, deliveries, Cause::kExpired, settings_));
+  if (change_.parts.size() > parts) room_ -= 2;
+  return true;
 }
 
 Change Acquisition::change() && {

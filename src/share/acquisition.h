@@ -36,6 +36,8 @@ class Acquisition {
   bool take(Offset last);
   // No record stands from next() to `last`: nobody has to wait for one.
   void pass(Offset last);
+  // The record at `offset` has expired; those before it are decided. False if it was not available.
+  bool discard(Offset offset);
 
   const std::vector<Part>& acquired() const { return acquired_; }  // rising
   // There would be more, but limits::kShareRangesMax is reached.
@@ -48,7 +50,7 @@ class Acquisition {
   void acquire(Offset first, std::int64_t count, std::int16_t deliveries);
 
   const Window& window_;
-  const std::int64_t delivery_limit_;
+  const Settings settings_;
   const std::int64_t records_max_;
   Change change_;
   std::vector<Part> acquired_;

@@ -9,11 +9,13 @@ bool read_part(ByteReader& in, Part& part) {
   part.first = Offset(in.fixed<std::int64_t>());
   part.last = Offset(in.fixed<std::int64_t>());
   const auto state = in.fixed<std::uint8_t>();
-  if (state > static_cast<std::uint8_t>(State::kFinished)) return false;
+  if (state > static_cast<std::uint8_t>(State::kBackingOff)) return false;
   part.state = static_cast<State>(state);
   if (part.state != State::kFinished) part.deliveries = in.fixed<std::int16_t>();
+  if (part.state == State::kArchiving && !read_cause(in, part.cause)) return false;
+  if (part.state == State::kBackingOff) part.wait_ms = in.fixed<std::int32_t>();
   return in.ok() && part.first >= Offset(0) && part.last >= part.first && part.last <= kOffsetMax &&
-         part.deliveries >= 0;
+         part.deliveries >= 0 && part.wait_ms >= 0;
 }
 
 }  // namespace
@@ -24,12 +26,18 @@ void write(ByteWriter& out, const Change& change) {
   if (change.kind == Change::Kind::kBegin) out.fixed(change.start.value);
   out.text(change.lock.member);
   out.fixed(change.lock.ms);
-  out.fixed(static_cast<std::uint32_t>(change.parts.size()));
-  for (const Part& part : change.parts) {
+  write(out, change.parts);
+}
+
+void write(ByteWriter& out, const std::vector<Part>& parts) {
+  out.fixed(static_cast<std::uint32_t>(parts.size()));
+  for (const Part& part : parts) {
     out.fixed(part.first.value);
     out.fixed(part.last.value);
     out.fixed(static_cast<std::uint8_t>(part.state));
     if (part.state != State::kFinished) out.fixed(part.deliveries);
+    if (part.state == State::kArchiving) out.fixed(static_cast<std::uint8_t>(part.cause));
+    if (part.state == State::kBackingOff) out.fixed(part.wait_ms);
   }
 }
 
@@ -42,9 +50,13 @@ bool read(ByteReader& in, Change& change) {
   change.lock.member = in.text();
   change.lock.ms = in.fixed<std::int32_t>();
   if (change.start < Offset(0) || change.start > kOffsetMax || change.lock.ms < 0) return false;
+  return read(in, change.parts);
+}
+
+bool read(ByteReader& in, std::vector<Part>& parts) {
   const std::size_t count = in.count(kPartBytesMin);
   for (std::size_t i = 0; i < count && in.ok(); ++i)
-    if (!read_part(in, change.parts.emplace_back())) return false;
+    if (!read_part(in, parts.emplace_back())) return false;
   return in.ok();
 }
 

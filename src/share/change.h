@@ -31,6 +31,8 @@ struct Change {
   friend bool operator==(const Change&, const Change&) = default;
 };
 
+void write(ByteWriter& out, const std::vector<Part>& parts);
+bool read(ByteReader& in, std::vector<Part>& parts);
 void write(ByteWriter& out, const Change& change);
 bool read(ByteReader& in, Change& change);  // false on bytes that write() does not make
 

@@ -28,7 +28,9 @@ template <class Edit>
 void Groups::edit(Windows::iterator at, Edit change) {
   Window& window = at->second;
   ranges_ -= window.ranges().size();
+  archiving_ -= window.archiving_records();
   change(window);
+  archiving_ += window.archiving_records();
   ranges_ += window.ranges().size();
 }
 
@@ -36,6 +38,7 @@ void Groups::apply(const Change& change) {
   auto at = windows_.find(change.group);
   if (change.kind != Change::Kind::kParts && at != windows_.end()) {
     ranges_ -= ranges_for(change.group) + at->second.ranges().size();
+    archiving_ -= at->second.archiving_records();
     windows_.erase(at);
     at = windows_.end();
   }
@@ -54,6 +57,12 @@ void Groups::lock_until(std::string_view group, Offset first, Offset last, std::
   const auto at = windows_.find(group);
   if (at == windows_.end()) return;
   edit(at, [&](Window& window) { window.lock_until(first, last, member, until_ms); });
+}
+
+void Groups::back_off_until(std::string_view group, Offset first, Offset last, std::int64_t until_ms) {
+  const auto at = windows_.find(group);
+  if (at == windows_.end()) return;
+  edit(at, [&](Window& window) { window.back_off_until(first, last, until_ms); });
 }
 
 void Groups::restart_locks(std::int64_t now_ms) {
@@ -78,6 +87,7 @@ bool Groups::read(ByteReader& in) {
     if (!window.read(in)) return false;
     if (!windows_.empty() && group <= windows_.rbegin()->first) return false;
     ranges_ += ranges_for(group) + window.ranges().size();
+    archiving_ += window.archiving_records();
     windows_.emplace_hint(windows_.end(), std::move(group), std::move(window));
   }
   return in.ok();

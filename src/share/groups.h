@@ -25,12 +25,14 @@ class Groups {
   bool is_empty() const { return windows_.empty(); }
   // How much of limits::kShareRangesMax is taken. A group counts as well, a long name as several.
   std::size_t ranges() const { return ranges_; }
+  std::int64_t archiving_records() const { return archiving_; }
   // Whether parts in the middle of ranges still fit.
   bool has_room_for(const std::vector<Part>& parts) const;
 
   // The leader's; see Window.
   void lock_until(std::string_view group, Offset first, Offset last, std::string_view member,
                   std::int64_t until_ms);
+  void back_off_until(std::string_view group, Offset first, Offset last, std::int64_t until_ms);
   void restart_locks(std::int64_t now_ms);
 
   void write(ByteWriter& out) const;
@@ -43,7 +45,8 @@ class Groups {
   void edit(Windows::iterator at, Edit change);
 
   Windows windows_;
-  std::size_t ranges_ = 0;  // Derived.
+  std::size_t ranges_ = 0;      // Derived.
+  std::int64_t archiving_ = 0;  // Derived.
 };
 
 // Of a group of that name without ranges; see Groups::ranges().

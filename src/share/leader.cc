@@ -14,11 +14,13 @@ void Leader::proposed(const Change& change) {
 }
 
 void Leader::applied(const Change& change, std::int64_t now_ms) {
-  if (change.lock.member.empty()) return;
   const std::int64_t before_ms = deadline_of(change.group);
-  for (const Part& part : change.parts)
+  for (const Part& part : change.parts) {
     if (part.state == State::kAcquired)
       live_.lock_until(change.group, part.first, part.last, change.lock.member, now_ms + change.lock.ms);
+    if (part.state == State::kBackingOff)
+      live_.back_off_until(change.group, part.first, part.last, now_ms + part.wait_ms);
+  }
   settle(change.group, before_ms);
 }
 

@@ -11,6 +11,10 @@ struct Settings {
   std::int32_t delivery_count_limit = 5;           // share.delivery.count.limit
   std::int32_t partition_max_record_locks = 2000;  // share.partition.max.record.locks, of one member here
   bool renew_acknowledge_enable = true;            // share.renew.acknowledge.enable
+  bool has_dead_letters = false;                   // errors.deadletterqueue.topic.name is set
+  std::int32_t backoff_ms = 0;                     // after the first failed delivery; 0: no back-off
+  std::int32_t backoff_max_ms = 0;
+  bool backoff_doubles = false;  // with each further one
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 

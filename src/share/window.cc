@@ -8,21 +8,33 @@ namespace {
 constexpr std::size_t kRangeBytesMin = 8 + 1;
 
 bool is_alike(const Window::Range& a, const Window::Range& b) {
-  return a.state == b.state && a.deliveries == b.deliveries && a.lock_ms == b.lock_ms &&
+  return a.state == b.state && a.deliveries == b.deliveries && a.lock_ms == b.lock_ms && a.cause == b.cause &&
          a.member == b.member && a.until_ms == b.until_ms;
 }
 
 }  // namespace
 
+bool read_cause(ByteReader& in, Cause& cause) {
+  cause = static_cast<Cause>(in.fixed<std::uint8_t>());
+  return cause <= Cause::kExpired;
+}
+
 void append(std::vector<Part>& parts, const Part& part) {
   if (!parts.empty()) {
     Part& before = parts.back();
-    if (before.last + 1 == part.first && before.state == part.state && before.deliveries == part.deliveries) {
+    if (before.last + 1 == part.first && before.state == part.state && before.deliveries == part.deliveries &&
+        before.cause == part.cause && before.wait_ms == part.wait_ms) {
       before.last = part.last;
       return;
     }
   }
   parts.push_back(part);
+}
+
+std::int64_t records_in(const std::vector<Part>& parts) {
+  std::int64_t records = 0;
+  for (const Part& part : parts) records += part.last - part.first + 1;
+  return records;
 }
 
 // ---- queries --------------------------------------------------------------------------------------------
@@ -55,7 +67,12 @@ void Window::put(const Part& part, const Lock& lock) {
   split(first);
   split(part.last + 1);
   for (auto at = ranges_.lower_bound(first); at != ranges_.end() && at->first <= part.last;) at = erase(at);
-  Range range{.last = part.last, .state = part.state, .deliveries = part.deliveries, .member = {}};
+  Range range{.last = part.last,
+              .state = part.state,
+              .deliveries = part.deliveries,
+              .cause = part.cause,
+              .lock_ms = part.wait_ms,
+              .member = {}};
   if (part.state == State::kAcquired) {
     const auto held = held_.find(lock.member);
     range.member =
@@ -81,9 +98,23 @@ void Window::lock_until(Offset first, Offset last, std::string_view member, std:
   }
 }
 
+void Window::back_off_until(Offset first, Offset last, std::int64_t until_ms) {
+  for (Offset from = std::max(first, start_); from <= last && from < end();) {
+    const Range& range = find(from)->second;
+    const Offset to = std::min(range.last, last);
+    if (range.state == State::kBackingOff) {
+      split(from);
+      split(to + 1);
+      set_until(ranges_.find(from), until_ms);
+    }
+    from = to + 1;
+  }
+}
+
 void Window::restart_locks(std::int64_t now_ms) {
   for (auto at = ranges_.begin(); at != ranges_.end(); ++at)
-    if (at->second.state == State::kAcquired) at = set_until(at, now_ms + at->second.lock_ms);
+    if (at->second.state == State::kAcquired || at->second.state == State::kBackingOff)
+      at = set_until(at, now_ms + at->second.lock_ms);
 }
 
 Window::At Window::set_until(At at, std::int64_t until_ms) {
@@ -155,10 +186,17 @@ void Window::note(At at) {
       held.ranges.insert(first);
       held.records += records;
       acquired_ += records;
-      if (range.until_ms != kNoDeadline) deadlines_.emplace(range.until_ms, first);
       break;
     }
+    case State::kArchiving:
+      archiving_.insert(first);
+      archiving_records_ += records;
+      break;
+    case State::kBackingOff:
+      backing_off_ += records;
+      break;
   }
+  if (range.until_ms != kNoDeadline) deadlines_.emplace(range.until_ms, first);
 }
 
 void Window::unnote(At at) {
@@ -177,10 +215,17 @@ void Window::unnote(At at) {
       held->second.records -= records;
       if (held->second.ranges.empty()) held_.erase(held);
       acquired_ -= records;
-      deadlines_.erase({range.until_ms, first});
       break;
     }
+    case State::kArchiving:
+      archiving_.erase(first);
+      archiving_records_ -= records;
+      break;
+    case State::kBackingOff:
+      backing_off_ -= records;
+      break;
   }
+  if (range.until_ms != kNoDeadline) deadlines_.erase({range.until_ms, first});
 }
 
 bool operator==(const Window& a, const Window& b) {
@@ -190,7 +235,8 @@ bool operator==(const Window& a, const Window& b) {
     const bool is_held_alike =
         left.member == right.member || (left.member && right.member && *left.member == *right.member);
     return one.first == other.first && left.last == right.last && left.state == right.state &&
-           left.deliveries == right.deliveries && left.lock_ms == right.lock_ms && is_held_alike;
+           left.deliveries == right.deliveries && left.lock_ms == right.lock_ms &&
+           left.cause == right.cause && is_held_alike;
   };
   return a.start_ == b.start_ && std::ranges::equal(a.ranges_, b.ranges_, is_same);
 }
@@ -210,6 +256,8 @@ void Window::write(ByteWriter& out) const {
     out.fixed(range.last.value);
     out.fixed(static_cast<std::uint8_t>(range.state));
     if (range.state != State::kFinished) out.fixed(range.deliveries);
+    if (range.state == State::kArchiving) out.fixed(static_cast<std::uint8_t>(range.cause));
+    if (range.state == State::kBackingOff) out.fixed(range.lock_ms);
     if (range.state != State::kAcquired) continue;
     out.fixed(numbers.at(*range.member));
     out.fixed(range.lock_ms);
@@ -230,8 +278,10 @@ bool Window::read(ByteReader& in) {
     range.last = Offset(in.fixed<std::int64_t>());
     const auto state = in.fixed<std::uint8_t>();
     range.state = static_cast<State>(state);
-    if (state > static_cast<std::uint8_t>(State::kFinished)) return false;
+    if (state > static_cast<std::uint8_t>(State::kBackingOff)) return false;
     if (range.state != State::kFinished) range.deliveries = in.fixed<std::int16_t>();
+    if (range.state == State::kArchiving && !read_cause(in, range.cause)) return false;
+    if (range.state == State::kBackingOff) range.lock_ms = in.fixed<std::int32_t>();
     if (range.state == State::kAcquired) {
       const auto number = in.fixed<std::uint32_t>();
       if (number >= members.size()) return false;

@@ -26,8 +26,19 @@ namespace kontiki::share {
 enum class State : std::uint8_t {  // never renumber
   kAvailable = 0,
   kAcquired = 1,
-  kFinished = 2,  // accepted, rejected, delivered too often, or no record at all
+  kFinished = 2,    // accepted, rejected, delivered too often, or no record at all
+  kArchiving = 3,   // to be written to the group's dead-letter topic
+  kBackingOff = 4,  // released; available again after a wait
 };
+
+// Why a record becomes a dead letter.
+enum class Cause : std::uint8_t {  // never renumber
+  kNone = 0,
+  kRejected = 1,
+  kDeliveryLimit = 2,
+  kExpired = 3,
+};
+bool read_cause(ByteReader& in, Cause& cause);  // false if it is unknown
 
 // The records from `first` to `last` are in this state from now on.
 struct Part {
@@ -35,10 +46,13 @@ struct Part {
   Offset last;
   State state = State::kAvailable;
   std::int16_t deliveries = 0;  // so far, this one included; 0 if finished
+  Cause cause = Cause::kNone;   // kArchiving only
+  std::int32_t wait_ms = 0;     // kBackingOff only
   friend bool operator==(const Part&, const Part&) = default;
 };
 // Adds a part behind the others, or makes the last one longer.
 void append(std::vector<Part>& parts, const Part& part);
+std::int64_t records_in(const std::vector<Part>& parts);
 
 // Who acquires, and for how long.
 struct Lock {
@@ -57,9 +71,10 @@ class Window {
     Offset last;
     State state = State::kAvailable;
     std::int16_t deliveries = 0;
-    std::int32_t lock_ms = 0;                   // 0 unless it is acquired
+    Cause cause = Cause::kNone;
+    std::int32_t lock_ms = 0;                   // how long its lock or its back-off lasts; otherwise 0
     std::shared_ptr<const std::string> member;  // null unless it is acquired
-    // The leader's own, by its steady clock: then the lock ends. Not part of the state.
+    // The leader's own, by its steady clock: then the lock or the back-off ends. Not part of the state.
     std::int64_t until_ms = kNoDeadline;
   };
   using Ranges = std::map<Offset, Range>;  // by their first offset
@@ -82,6 +97,9 @@ class Window {
   const Held* held_by(std::string_view member) const;  // null if nothing
   std::int64_t finished_records() const { return finished_; }
   std::int64_t acquired_records() const { return acquired_; }
+  std::int64_t backing_off_records() const { return backing_off_; }
+  std::int64_t archiving_records() const { return archiving_records_; }
+  const std::set<Offset>& archiving() const { return archiving_; }  // the first offsets of those ranges
 
   // Nothing below the start changes: what is finished there stays so. What lies between the end and a part
   // beyond it is available.
@@ -89,7 +107,9 @@ class Window {
 
   // The leader's. Sets when the member's locks on these records end; those of others stay.
   void lock_until(Offset first, Offset last, std::string_view member, std::int64_t until_ms);
-  // Every lock runs anew.
+  // Sets when the back-off of these records ends.
+  void back_off_until(Offset first, Offset last, std::int64_t until_ms);
+  // Every lock and every back-off runs anew.
   void restart_locks(std::int64_t now_ms);
   // Ranges by the end of their locks, the first one first; without those that have none.
   const std::set<std::pair<std::int64_t, Offset>>& deadlines() const { return deadlines_; }
@@ -115,10 +135,13 @@ class Window {
 
   // Derived.
   std::set<Offset> available_;
+  std::set<Offset> archiving_;
   std::map<std::string, Held, std::less<>> held_;
   std::set<std::pair<std::int64_t, Offset>> deadlines_;
   std::int64_t finished_ = 0;
   std::int64_t acquired_ = 0;
+  std::int64_t backing_off_ = 0;
+  std::int64_t archiving_records_ = 0;
 };
 
 }  // namespace kontiki::share

@@ -20,6 +20,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <span>
@@ -105,8 +106,12 @@ struct Retention {            // of a log; < 0 = unlimited
   std::int64_t bytes = -1;    // retention.bytes
   std::int64_t time_ms = -1;  // retention.ms, against the largest timestamp of a segment or batch
   Offset below{0};            // records below were deleted: their segments go whatever their age and size
+  // Records from here on stay, whatever their age and size.
+  Offset keep_from{std::numeric_limits<std::int64_t>::max()};
+  Offset finished_below{0};       // records below also expire
+  std::int64_t finished_ms = -1;  // at this age
 
-  bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || below > Offset(0); }
+  bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || below > Offset(0); }
 };
 
 // What a compaction makes of the data of a log. Made for one compaction by whoever knows what payloads mean.

@@ -9,8 +9,27 @@
 namespace kontiki::storage {
 namespace {
 
-bool has_expired(std::int64_t timestamp, const Retention& retention, std::int64_t wall_ms) {
-  return retention.time_ms >= 0 && timestamp >= 0 && wall_ms - timestamp > retention.time_ms;
+// Of records that end before the offset `end`.
+bool has_expired(std::int64_t timestamp, Offset end, const Retention& retention, std::int64_t wall_ms) {
+  const auto is_older = [&](std::int64_t ms) {
+    return ms >= 0 && timestamp >= 0 && wall_ms - timestamp > ms;
+  };
+  return end <= retention.keep_from && (is_older(retention.time_ms) ||
+                                        (end <= retention.finished_below && is_older(retention.finished_ms)));
+}
+
+// The last entry, up to `last`, that has no record from `offset` on; perhaps the one before the tail.
+Index last_below(const Tail& tail, Index last, Offset offset) {
+  Index low = tail.first();
+  for (Index high = last + 1; low < high;) {
+    const Index middle = low + (high - low) / 2;
+    if (tail.at(middle).entry.header.next_offset() > offset) {
+      high = middle;
+    } else {
+      low = middle + 1;
+    }
+  }
+  return low - 1;
 }
 
 std::size_t segment_bytes_of(const Log& log, const Options& options) {
@@ -21,7 +40,8 @@ std::size_t segment_bytes_of(const Log& log, const Options& options) {
 bool is_expired(const Segment& segment, const Retention& retention, std::int64_t wall_ms) {
   if (retention.below > Offset(0) && segment.next_offset <= retention.below) return true;
   const bool has_data = segment.next_offset > segment.prev.next_offset;
-  return has_data ? has_expired(segment.max_timestamp, retention, wall_ms) : retention.time_ms >= 0;
+  return has_data ? has_expired(segment.max_timestamp, segment.next_offset, retention, wall_ms)
+                  : retention.time_ms >= 0;
 }
 
 // Who follows a log gets to see what comes, also records that are old already: copies of another cluster's,
@@ -38,10 +58,11 @@ void let_rest(Log& log, std::int64_t rest_ms, std::int64_t steady_ms) {
 Index expired_in(const Tail& tail, Index last, const Retention& retention, std::int64_t wall_ms) {
   const auto timestamp = [&](Index i) { return tail.at(i).entry.header.max_timestamp; };  // -1: none
   const auto stays = [&](Index i) {
-    return timestamp(i) >= 0 && !has_expired(timestamp(i), retention, wall_ms);
+    return timestamp(i) >= 0 &&
+           !has_expired(timestamp(i), tail.at(i).entry.header.next_offset(), retention, wall_ms);
   };
   const Index middle = tail.first() + (last - tail.first()) / 2;
-  if (retention.time_ms < 0 || stays(middle)) return Index(0);
+  if ((retention.time_ms < 0 && retention.finished_ms < 0) || stays(middle)) return Index(0);
   Index end;
   for (Index i = tail.first(); i <= last; ++i) {
     if (stays(i)) return i > middle ? end : Index(0);
@@ -77,6 +98,7 @@ Index StoreParts::droppable(const Log& log, const Retention& retention, std::int
   for (const auto& segment : log.segments) {
     // What is on its way to segments is not recorded as durable yet: the log must not start beyond that.
     if (segment.last > up_to || segment.last > log.durable.last.index) return end;
+    if (segment.next_offset > retention.keep_from) return end;
     const bool is_dated = segment.max_timestamp >= 0;  // otherwise it is as old as what comes after it
     const bool too_large =
         retention.bytes >= 0 && bytes >= static_cast<std::uint64_t>(retention.bytes) + segment.bytes;
@@ -85,8 +107,10 @@ Index StoreParts::droppable(const Log& log, const Retention& retention, std::int
     if (goes) end = segment.last;
     bytes -= segment.bytes;
   }
-  const Index last = std::min({log.rested, log.committed, log.last()});
-  if (log.tail.empty() || last < log.tail.first()) return end;
+  if (log.tail.empty()) return end;
+  const Index last =
+      last_below(log.tail, std::min({log.rested, log.committed, log.last()}), retention.keep_from);
+  if (last < log.tail.first()) return end;
   const Index in_tail = std::max(expired_in(log.tail, last, retention, wall_ms),
                                  surplus_in(log.tail, last, retention, segment_bytes_of(log, options)));
   return in_tail <= up_to ? std::max(end, in_tail) : end;

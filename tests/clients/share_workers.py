@@ -156,6 +156,26 @@ class ShareWorkers(ProcessTest):
             self.assertEqual(sorted(deliveries[value]), [1, 2], value)
         self.check_nothing_left()
 
+    def test_rejected_messages_become_dead_letters(self):
+        self.assertEqual(self.first_worker().stop(), 0)
+        self.create_topic(self.brokers, "dlq.jobs", 2, 3, errors_deadletterqueue_group_enable="true")
+        self.wait_in_step(self.brokers, "dlq.jobs", 3)
+        self.worker("errors.deadletterqueue.topic.name=dlq.jobs", "errors.deadletterqueue.copy.record.enable=true",
+                    "share.release.backoff.mode=exponential", "share.release.backoff.ms=500")
+        self.send(["release"])
+        self.wait_taken(["release"], times=2)
+        rejected = [f"reject-{number}" for number in range(200)]
+        self.send(rejected + ["job"])
+
+        def letters():
+            text = self.kcat(self.addresses(self.brokers), "-C", "-t", "dlq.jobs", "-e", "-f", "%s %h\\n")
+            return text.decode().splitlines()
+
+        wait_until("all dead letters are written", lambda: len(letters()) >= len(rejected))
+        self.check_nothing_left()
+        self.assertEqual(sorted(letter.split()[0] for letter in letters()), sorted(rejected))
+        self.assertRegex(letters()[0], "errors.topic=jobs,.*errors.group=workers,.*errors.message=rejected$")
+
     def test_a_worker_that_hangs_loses_its_messages(self):
         hanging = self.first_worker()
         self.send(["hang"])

@@ -2,6 +2,7 @@
 
 #include "broker/shard/live_settings.h"
 #include "metadata/group_configs.h"
+#include "metadata/move_targets.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -163,6 +164,9 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
     std::string value = metadata::tidy_value(config, *change.value);
     if (auto message = metadata::check_group_config(change.name, value))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
+    if (change.name == metadata::kDeadLetterTopic && !value.empty())
+      if (const auto target = metadata::dead_letter_target(cluster, value); !target)
+        return refused(ErrorCode::kInvalidConfig, fmt::format("{}: {}", change.name, target.error()));
     command.set[change.name] = std::move(value);
   }
   if (replaces)

@@ -249,7 +249,8 @@ ConfigEntries group_config_entries(const metadata::Configs& configs, const Confi
 ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,
                                     std::size_t brokers, const ConfigQuery& query) {
   auto settings = own_settings(options, kafka, brokers);
-  for (const auto& config : metadata::topic_configs()) settings.push_back(default_of(config, options));
+  for (const auto& config : metadata::topic_configs())
+    if (!metadata::is_queue_config(config.name)) settings.push_back(default_of(config, options));
   return entries_of(std::move(settings), query);
 }
 

@@ -1,6 +1,7 @@
 #include "broker/admin/topic_plan.h"
 
 #include "base/limits.h"
+#include "metadata/move_targets.h"
 #include "metadata/names.h"
 #include "metadata/topic_configs.h"
 
@@ -200,6 +201,8 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (view_.cluster.topic(wanted.name) != nullptr) return unexpected(explain(metadata::Error::kTopicExists));
   auto configs = plan_configs(wanted.configs);
   if (!configs) return unexpected(configs.error());
+  if (auto message = metadata::check_queue_configs(view_.cluster, wanted.name, *configs))
+    return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());
   auto placement = wanted.assignments.empty() ? place_counts(wanted.num_partitions, wanted.replication_factor)
                                               : plan_assignments(view_, wanted);

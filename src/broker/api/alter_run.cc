@@ -1,5 +1,7 @@
 #include "broker/api/alter_run.h"
 
+#include "metadata/move_targets.h"
+
 #include <algorithm>
 
 namespace kontiki::broker {
@@ -55,6 +57,8 @@ AdminResult<std::optional<metadata::CommandBody>> plan_resource(const ShardConte
     return unexpected(internal_topic(name));
   auto command = plan(*topic, changes);
   if (!command) return unexpected(command.error());
+  if (auto message = metadata::check_queue_configs(cluster, name, command->set))
+    return refused(ErrorCode::kInvalidConfig, std::move(*message));
   return checked(cluster, std::move(*command));
 }
 

@@ -45,8 +45,8 @@ kafka::ApiVersionsResponse api_versions(const kafka::ApiVersionsRequest& request
   }
   const bool shares = level >= metadata::kLevelOfShareGroups;
   if (shares) {
-    response.supported_features.push_back({"share.version", 1, 1});
-    response.finalized_features.push_back({"share.version", 1, 1});
+    response.supported_features.push_back({"share.version", 1, 2});
+    response.finalized_features.push_back({"share.version", 2, 2});
     response.finalized_features_epoch = level;
   }
   for (const kafka::ApiInfo& api : kafka::apis())

@@ -24,6 +24,7 @@
 #include "kafka/messages/unregister_broker.h"
 #include "kafka/messages/write_txn_markers.h"
 #include "metadata/cluster.h"
+#include "metadata/topic_configs.h"
 
 #include <limits>
 #include <set>
@@ -44,6 +45,18 @@ Topic refuse_topic(const std::string& name) {
   return refused;
 }
 
+// Setting delivery.topic takes the right to write to that topic.
+template <class Topic>
+bool may_deliver(const CallerRef& caller, const Topic& topic) {
+  if constexpr (requires { topic.configs; })
+    for (const auto& config : topic.configs) {
+      if (config.name != metadata::kDeliveryTopic) continue;
+      const std::string target = metadata::tidy_topic_config(config.name, config.value.value_or(""));
+      if (!target.empty() && !caller->may(AclOperation::kWrite, AclResource::kTopic, target)) return false;
+    }
+  return true;
+}
+
 // Of each topic or group, or of the cluster.
 template <class Response, class Result, class Request>
 Permit<Response> need_for_settings(const CallerRef& caller, Request& request, AclOperation operation,
@@ -52,7 +65,8 @@ Permit<Response> need_for_settings(const CallerRef& caller, Request& request, Ac
       request.resources, results,
       [&](const auto& resource) {
         if (resource.resource_type == kTopicResource)
-          return caller->may(operation, AclResource::kTopic, resource.resource_name);
+          return caller->may(operation, AclResource::kTopic, resource.resource_name) &&
+                 may_deliver(caller, resource);
         if (resource.resource_type == kGroupResource)
           return caller->may(operation, AclResource::kGroup, resource.resource_name);
         return caller->may_cluster(operation);
@@ -80,7 +94,8 @@ Permit<kafka::CreateTopicsResponse> permit(const CallerRef& caller, kafka::Creat
   auto permit = take_out(
       request.topics, &Response::topics,
       [&](const auto& topic) {
-        return may_all || caller->may(AclOperation::kCreate, AclResource::kTopic, topic.name);
+        return (may_all || caller->may(AclOperation::kCreate, AclResource::kTopic, topic.name)) &&
+               may_deliver(caller, topic);
       },
       [](const auto& topic) { return refuse_topic<Response::Topic>(topic.name); });
   if (permit.refusal) return permit;

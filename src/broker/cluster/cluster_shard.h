@@ -39,6 +39,9 @@ class ClusterShard : public ReplicaShard {
 
   void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) final;
   void notify(std::shared_ptr<ParticipantNotice> notice) final;
+  void send_moved(LogId target, Slice batch, MoveDone done) final;
+  // The same for a target that this broker leads.
+  void take_moved(LogId target, Slice batch, MoveDone done);
 
  protected:
   ClusterShard(ClusterNode& broker, std::size_t number);

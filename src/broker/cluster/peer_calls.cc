@@ -141,6 +141,21 @@ bool answer_late_acknowledgement(ClusterNode& broker, ByteReader& in, multiraft:
   return true;
 }
 
+bool answer_moved_batch(ClusterNode& broker, ByteReader& in, multiraft::NodeEvents::Reply& reply) {
+  const LogId target(in.fixed<std::uint64_t>());
+  const Bytes batch = in.sized();
+  if (!in.at_end()) return false;
+  broker.shard(0).take_moved(target, Slice::copy_of(batch),
+                             [reply = std::move(reply)](MoveAnswer answer) mutable {
+                               ByteWriter out;
+                               begin(out, static_cast<std::uint8_t>(CallStatus::kTaken));
+                               out.fixed(static_cast<std::int16_t>(answer.error));
+                               out.fixed(answer.newest);
+                               reply(out.take());
+                             });
+  return true;
+}
+
 // What comes after the version and the status, if the call was taken.
 std::optional<ByteReader> taken(const std::optional<Slice>& answer) {
   if (!answer) return std::nullopt;
@@ -236,6 +251,8 @@ bool answer_peer_call(ClusterNode& broker, const Slice& request, multiraft::Node
       return answer_share_offsets(broker, in, reply);
     case PeerCall::kLateAcknowledgement:
       return answer_late_acknowledgement(broker, in, reply);
+    case PeerCall::kMovedBatch:
+      return answer_moved_batch(broker, in, reply);
     case PeerCall::kTellParticipants:
       return answer_tell_participants(broker, in, reply);
     case PeerCall::kTellRoom: {
@@ -377,6 +394,23 @@ void ask_share_offsets(ClusterNode& broker, NodeId leader, const ShareOffsetsCal
           offsets.push_back({.partition = partition, .error = kafka::ErrorCode::kLeaderNotAvailable});
         done(std::move(offsets));
       });
+}
+
+void tell_moved(ClusterNode& broker, NodeId leader, LogId target, const Slice& batch, MoveDone done) {
+  ByteWriter out;
+  begin(out, static_cast<std::uint8_t>(PeerCall::kMovedBatch));
+  out.fixed(target.value);
+  out.sized(batch.bytes());
+  // A large batch gets the time that a link of 1 MB/s takes.
+  broker.node().call(leader, out.take(), kPeerCallTimeoutUs + static_cast<std::int64_t>(batch.size()),
+                     [done = std::move(done)](const std::optional<Slice>& answer) mutable {
+                       ByteReader in = taken(answer).value_or(ByteReader(Bytes()));
+                       MoveAnswer moved;
+                       moved.error = static_cast<kafka::ErrorCode>(in.fixed<std::int16_t>());
+                       moved.newest = in.fixed<std::uint64_t>();
+                       if (!in.at_end()) moved.error = kafka::ErrorCode::kRequestTimedOut;
+                       done(moved);
+                     });
 }
 
 void tell_late(ClusterNode& broker, NodeId leader, const LateAcknowledgement& late, LateDone done) {

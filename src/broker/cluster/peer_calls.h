@@ -12,6 +12,7 @@
 #include "broker/cluster/backlog.h"
 #include "broker/cluster/late_acknowledgements.h"
 #include "broker/cluster/share_offsets.h"
+#include "broker/replicas/move_answer.h"
 #include "env/executor.h"
 #include "model/ids.h"
 #include "model/transaction.h"
@@ -42,6 +43,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   // Since level 1.
   kShareOffsets = 10,         // ShareOffsetsCall; the answer adds the offsets
   kLateAcknowledgement = 11,  // LateAcknowledgement; the answer adds i16 error, text message
+  kMovedBatch = 14,           // u64 group, the batch; the answer adds i16 error, u64 newest plan
 };
 enum class CallStatus : std::uint8_t {
   kTaken = 0,      // kPropose: proposed; whether it is committed shows in the log
@@ -109,5 +111,8 @@ void ask_share_offsets(ClusterNode& broker, NodeId leader, const ShareOffsetsCal
 
 // What `leader` says to an acknowledgement that came to the leader before it. On shard 0.
 void tell_late(ClusterNode& broker, NodeId leader, const LateAcknowledgement& late, LateDone done);
+
+// Gives `leader` a batch that is moved to its partition `target`. On shard 0.
+void tell_moved(ClusterNode& broker, NodeId leader, LogId target, const Slice& batch, MoveDone done);
 
 }  // namespace kontiki::broker

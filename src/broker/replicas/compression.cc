@@ -231,4 +231,24 @@ Result<Slice, UnpackError> decompress(Codec codec, Bytes bytes, std::size_t byte
   return unexpected(UnpackError::kDamaged);
 }
 
+Result<std::size_t, UnpackError> unpack_each(
+    const RecordBatchView& batch, std::size_t bytes_max,
+    const std::function<bool(const RecordBatchView::Record&)>& visit) {
+  const bool is_compressed = batch.codec() != Codec::kNone;
+  const auto unpacked = is_compressed ? decompress(batch.codec(), batch.records(), bytes_max)
+                                      : Result<Slice, UnpackError>(Slice());
+  if (!unpacked) return unexpected(unpacked.error());
+  const Bytes records = is_compressed ? unpacked->bytes() : batch.records();
+  // Produce takes some compressed batches unseen, so their offsets may be wrong.
+  std::int32_t before = -1;
+  bool in_order = true;
+  const bool parses = batch.for_each(records, [&](const RecordBatchView::Record& record) {
+    in_order = record.offset_delta > before && record.offset_delta <= batch.last_offset_delta();
+    before = record.offset_delta;
+    return in_order && visit(record);
+  });
+  if (!parses || !in_order) return unexpected(UnpackError::kDamaged);
+  return records.size();
+}
+
 }  // namespace kontiki::broker

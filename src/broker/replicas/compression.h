@@ -18,6 +18,11 @@ enum class UnpackError : std::uint8_t {
 };
 // Snappy is read both in the framing that Java clients write and as one raw block.
 Result<Slice, UnpackError> decompress(Codec codec, Bytes bytes, std::size_t bytes_max);
+// Calls `visit` for the records of a batch, compressed or not, until it returns false. The value is their size
+// without compression.
+Result<std::size_t, UnpackError> unpack_each(
+    const RecordBatchView& batch, std::size_t bytes_max,
+    const std::function<bool(const RecordBatchView::Record&)>& visit);
 // As every client reads it. None if the codec fails.
 std::optional<Slice> compress(Codec codec, Bytes bytes);
 

@@ -107,6 +107,7 @@ std::optional<multiraft::CompactionRule> PartitionHost::compaction_rule() const 
   if (!compacted_) return std::nullopt;
   multiraft::CompactionRule rule = compacted_->rule;
   rule.below = partition_.last_stable_offset();  // what comes after it may yet be aborted
+  rule.below = std::min(rule.below, to_be_moved_from());
   return rule;
 }
 

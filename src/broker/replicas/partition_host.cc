@@ -34,6 +34,7 @@ PartitionHost::~PartitionHost() = default;
 
 void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
   partition_.set_config(config_of(settings, shard_.options().limits));
+  set_queue_settings(settings.queue);
   compacted_.reset();
   if (settings.is_compacted)
     compacted_ =
@@ -91,6 +92,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   }
   const bool leads_now = partition_.can_produce() && !could_produce;
   if (leads_now && !partition_.share_groups().is_empty()) share();  // locks that it has taken over will end
+  wake_mover();
   const bool changes = partition_.high_watermark() != before || log_start() != start || has_released;
   if (changes || partition_.can_produce() != could_produce) wake();
   drain_later();
@@ -144,14 +146,18 @@ ShareHost* PartitionHost::share() {
 }
 
 void PartitionHost::stop_sharing() {
-  if (Rare* rare = rare_.find()) rare->share.reset();
+  Rare* rare = rare_.find();
+  if (rare == nullptr) return;
+  rare->mover.reset();
+  rare->share.reset();
 }
 
 std::int32_t PartitionHost::share_lock_ms() const {
   std::int32_t longest_ms = 0;
   for (const auto& [group, window] : partition_.share_groups().windows())
     if (window.acquired_records() > 0)
-      for (const auto& [first, range] : window.ranges()) longest_ms = std::max(longest_ms, range.lock_ms);
+      for (const auto& [first, range] : window.ranges())
+        if (range.state == share::State::kAcquired) longest_ms = std::max(longest_ms, range.lock_ms);
   return longest_ms;
 }
 

@@ -6,6 +6,7 @@
 #include "base/queue.h"
 #include "broker/replicas/cold_loads.h"
 #include "broker/replicas/missing.h"
+#include "broker/replicas/move_answer.h"
 #include "broker/replicas/producer_order.h"
 #include "broker/replicas/purgatory.h"
 #include "broker/replicas/replica_host.h"
@@ -28,6 +29,9 @@
 #include <vector>
 
 namespace kontiki::broker {
+
+class RecordMover;
+struct ShareMetrics;
 
 // The answer to one produced batch.
 struct ProduceResult {
@@ -101,6 +105,11 @@ class PartitionHost final : public ReplicaHost {
     std::int64_t lag = 0;
   };
   std::optional<ShareProgress> share_progress(std::string_view group) const;
+  const metadata::QueueSettings& queue_settings() const { return rare_->queue; }
+  // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
+  // returns or while the group applies.
+  void take_moved(const Slice& batch, MoveDone done);
+  void count(ShareMetrics& metrics) const;  // adds to the gauges
 
   kafka::ListOffsetsResponse::Partition list_offsets(const kafka::ListOffsetsRequest::Partition& want,
                                                      std::int16_t version, std::int8_t isolation_level);
@@ -129,6 +138,7 @@ class PartitionHost final : public ReplicaHost {
   bool restore(const Slice& snapshot) override;
   bool can_restore(const Slice& snapshot) const override;
   Offset deleted_below() const override { return partition_.deleted_below(); }
+  void adjust(storage::Retention& retention) const override;
   std::optional<multiraft::CompactionRule> compaction_rule() const override;
   std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms) override;
   void log_compacted(Offset below) override { partition_.log_compacted(below); }
@@ -205,6 +215,11 @@ class PartitionHost final : public ReplicaHost {
   void fail_all(kafka::ErrorCode error);
   void wake();
   void stop_sharing();
+  void set_queue_settings(const metadata::QueueSettings& settings);
+  void wake_mover();
+  Offset to_be_moved_from() const;  // no record below has yet to be moved
+  // The refusal, if too many records wait, or a header with a time cannot be read.
+  std::optional<ProduceResult> refused_by_queue(const Slice& batch);
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;
   ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const;
   // kNone if this is the leader and the client's idea of its epoch is right.
@@ -251,11 +266,13 @@ class PartitionHost final : public ReplicaHost {
     ColdLoads loads;
     // From which offset to which compaction has left no records: who reads on there goes on behind it.
     std::map<Offset, Offset> emptied;
-    std::unique_ptr<ShareHost> share;  // while this leads
+    std::unique_ptr<ShareHost> share;    // while this leads
+    std::shared_ptr<RecordMover> mover;  // likewise; its callbacks hold weak pointers
+    metadata::QueueSettings queue;
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && astray.empty() && loads.is_empty() &&
-             emptied.empty() && share == nullptr;
+             emptied.empty() && share == nullptr && mover == nullptr && queue == metadata::QueueSettings();
     }
   };
   Lazy<Rare> rare_;

@@ -87,6 +87,10 @@ bool PartitionHost::try_produce(Queued& next) {
       return true;
     case partition::Admission::Verdict::kAppend:
       if (!has_room()) return false;
+      if (auto refusal = refused_by_queue(batch)) {
+        done(std::move(*refusal));
+        return true;
+      }
       if (auto refusal = look_into(batch, admission)) {
         done(std::move(*refusal));
         return true;

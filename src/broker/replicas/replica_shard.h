@@ -2,7 +2,9 @@
 // The ShardBroker creates and removes them as the metadata says.
 #pragma once
 
+#include "broker/replicas/due_clock.h"
 #include "broker/replicas/early_expiry.h"
+#include "broker/replicas/move_answer.h"
 #include "broker/replicas/participant_notice.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/shard/shard_context.h"
@@ -39,12 +41,15 @@ class ReplicaShard : public ShardContext {
   void count_queued(std::int64_t bytes) { queued_bytes_ += static_cast<std::size_t>(bytes); }
 
   EarlyExpiry& early_expiry() { return early_expiry_; }
+  DueClock& due_clock() { return due_clock_; }
 
   // These fetches of shard `number` have more to read now. Always a task of its own: a partition calls this
   // while its group applies, and a fetch reads from groups.
   virtual void wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) = 0;
   // Brings the notice to all its participants. Not while a group applies.
   virtual void notify(std::shared_ptr<ParticipantNotice> notice) = 0;
+  // Brings a moved batch to the leader of its target. `done` runs once on this shard, in a task of its own.
+  virtual void send_moved(LogId target, Slice batch, MoveDone done) = 0;
 
  protected:
   using ShardContext::ShardContext;
@@ -58,6 +63,7 @@ class ReplicaShard : public ShardContext {
 
  private:
   EarlyExpiry early_expiry_{*this};
+  DueClock due_clock_{*this};
   std::size_t queued_bytes_ = 0;  // Invariant: the sum of the partitions'
 };
 

@@ -1,8 +1,9 @@
 #include "broker/replicas/share_host.h"
 
+#include "broker/replicas/compression.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_shard.h"
-#include "share/acquisition.h"
+#include "partition/record_times.h"
 
 #include <algorithm>
 #include <iterator>
@@ -16,22 +17,10 @@ constexpr std::int64_t kBusyRetryMs = 100;
 constexpr std::size_t kReadBytesMin = 4u << 10;  // at once
 constexpr std::size_t kReadBytesMax = 128u << 10;
 constexpr std::size_t kReadBytesPerRecord = 1024;  // expected
-
-share::Settings rules_of(const metadata::GroupSettings& settings) {
-  return {.record_lock_duration_ms = settings.record_lock_duration_ms,
-          .delivery_count_limit = settings.delivery_count_limit,
-          .partition_max_record_locks = settings.partition_max_record_locks,
-          .renew_acknowledge_enable = settings.renew_acknowledge_enable};
-}
+constexpr std::size_t kPassedBytesMax = 4u << 20;  // that one request reads without taking them
 
 share::Change change_of(const std::string& group, std::vector<share::Part> parts) {
   return {.group = group, .start = {}, .lock = {}, .parts = std::move(parts)};
-}
-
-std::int64_t count(const std::vector<share::Part>& parts) {
-  std::int64_t records = 0;
-  for (const share::Part& part : parts) records += part.last - part.first + 1;
-  return records;
 }
 
 // Others may get something that they could not have before.
@@ -59,6 +48,20 @@ std::int64_t ShareHost::now_ms() const {
 
 metadata::GroupSettings ShareHost::settings_of(const std::string& group) const {
   return metadata::group_settings(shard_.cluster().configs_of_group(group));
+}
+
+share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {
+  // The back-off varies by up to 20 % either way.
+  const std::int64_t percent =
+      settings.backoff_ms == 0 ? 0 : 80 + static_cast<std::int64_t>(shard_.prng().below(41));
+  return {.record_lock_duration_ms = settings.record_lock_duration_ms,
+          .delivery_count_limit = settings.delivery_count_limit,
+          .partition_max_record_locks = settings.partition_max_record_locks,
+          .renew_acknowledge_enable = settings.renew_acknowledge_enable,
+          .has_dead_letters = !settings.dead_letter_topic.empty(),
+          .backoff_ms = static_cast<std::int32_t>((settings.backoff_ms * percent + 99) / 100),
+          .backoff_max_ms = settings.backoff_max_ms,
+          .backoff_doubles = settings.backoff_doubles};
 }
 
 bool ShareHost::may_decide() const {
@@ -162,8 +165,14 @@ share::Change ShareHost::acquire(const ShareRequest& request, const metadata::Gr
            !(settings.reads_committed && batch.is_transactional() &&
              partition.transactions().is_aborted(batch.producer_id(), batch.base_offset()));
   };
+  std::size_t passed_bytes = 0;
   while (const auto at = acquisition.next(end)) {
-    const auto left = static_cast<std::size_t>(request.records_max - count(acquisition.acquired()));
+    if (passed_bytes >= kPassedBytesMax) {
+      is_cut_short_ = true;
+      break;
+    }
+    const auto left =
+        static_cast<std::size_t>(request.records_max - share::records_in(acquisition.acquired()));
     const std::size_t step = std::clamp(left * kReadBytesPerRecord, kReadBytesMin, kReadBytesMax);
     FetchAnswer read = host_.fetch(
         {.fetch_offset = at->value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()},
@@ -182,25 +191,46 @@ share::Change ShareHost::acquire(const ShareRequest& request, const metadata::Gr
       const RecordBatchView batch = *RecordBatchView::parse(bytes.bytes());
       const Offset last = batch.base_offset() + std::int64_t{batch.last_offset_delta()};
       const auto next = acquisition.next(end);
-      if (!next) break;
+      if (!next || passed_bytes >= kPassedBytesMax) break;
       if (*next > last) continue;  // others have it
       if (*next < batch.base_offset()) acquisition.pass(batch.base_offset() - 1);
       if (!is_record(batch)) {
         acquisition.pass(last);
-      } else if (acquisition.take(last)) {
+        passed_bytes += bytes.size();
+      } else if (host_.queue_settings().has_ttl ? take_alive(acquisition, batch, passed_bytes)
+                                                : acquisition.take(last)) {
         decided.bytes += bytes.size();
         answer.batches.push_back(std::move(bytes));
       }
     }
   }
   answer.acquired = acquisition.acquired();
-  decided.records = count(answer.acquired);
+  decided.records = share::records_in(answer.acquired);
   ShareMetrics& metrics = shard_.metrics().share;
   if (acquisition.is_out_of_room()) ++metrics.without_room;
   for (const share::Part& part : answer.acquired)
     (part.deliveries == 1 ? metrics.delivered : metrics.delivered_again) +=
         static_cast<std::uint64_t>(part.last - part.first + 1);
   return std::move(acquisition).change();
+}
+
+bool ShareHost::take_alive(share::Acquisition& acquisition, const RecordBatchView& batch,
+                           std::size_t& bytes) {
+  const Offset last = batch.base_offset() + std::int64_t{batch.last_offset_delta()};
+  const std::int64_t wall_ms = shard_.due_clock().now_ms();
+  const std::size_t bytes_max = shard_.options().limits.decompressed_bytes_max;
+  bool has_taken = false;
+  // A batch that cannot be unpacked is older than the setting, and does not expire.
+  bytes += unpack_each(batch, bytes_max, [&](const RecordBatchView::Record& record) {
+             const std::int64_t timestamp =
+                 batch.is_log_append_time() ? batch.max_timestamp() : record.timestamp;
+             if (!partition::RecordTimes::of(record).has_expired(timestamp, wall_ms)) return true;
+             const Offset offset = batch.base_offset() + record.offset_delta;
+             has_taken |= acquisition.take(offset - 1);
+             if (acquisition.discard(offset)) ++shard_.metrics().share.expired;
+             return true;
+           }).value_or(bytes_max);
+  return acquisition.take(last) || has_taken;
 }
 
 void ShareHost::end_session(const std::string& group, const std::string& member, std::int64_t session) {
@@ -220,6 +250,20 @@ void ShareHost::reset(const std::string& group, std::optional<Offset> start, Com
   if (start) change.start = *start;
   leader_.proposed(change);
   propose(std::move(change), {}, std::move(done));
+}
+
+bool ShareHost::propose_plan(const partition::MovePlan& plan) {
+  const share::Window* window = leader_.live().find(plan.group);
+  const auto is_there = [&](const share::Part& part) {
+    const auto at = window->find(part.first);
+    return at != window->ranges().end() && at->second.state == share::State::kArchiving &&
+           at->second.last >= part.last;
+  };
+  if (!may_decide() || window == nullptr || !std::ranges::all_of(plan.letters, is_there)) return false;
+  share::Change change = plan.share_change();
+  leader_.proposed(change);
+  propose(partition::encode(plan), std::move(change), {}, [](ErrorCode) {});
+  return !is_astray_;
 }
 
 // ---- the log --------------------------------------------------------------------------------------------
@@ -246,7 +290,12 @@ void ShareHost::settle(share::Change change, Renewal renewal, Committed done) {
 }
 
 void ShareHost::propose(share::Change change, Renewal renewal, Committed done) {
-  const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(change)};
+  Slice command = partition::encode(change);
+  propose(std::move(command), std::move(change), std::move(renewal), std::move(done));
+}
+
+void ShareHost::propose(Slice command, share::Change change, Renewal renewal, Committed done) {
+  const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = std::move(command)};
   const Term term = host_.replica()->term();
   const auto index = host_.replica()->propose({&proposal, 1});
   if (index) {
@@ -260,7 +309,7 @@ void ShareHost::propose(share::Change change, Renewal renewal, Committed done) {
 }
 
 bool ShareHost::applied(const EntryHeader& header) {
-  bool has_news = false;
+  bool has_news = std::exchange(is_cut_short_, false);
   while (!proposed_.empty() && proposed_.front().index <= header.index) {
     Proposed done = std::move(proposed_.front());
     proposed_.pop_front();
@@ -295,9 +344,10 @@ void ShareHost::expire() {
   };
   while (is_due() && may_decide()) {
     const std::string group = leader_.next_deadline()->second;
-    auto parts = share::expire(*leader_.live().find(group), now_ms(), rules_of(settings_of(group)));
-    shard_.metrics().share.locks_expired += static_cast<std::uint64_t>(count(parts));
-    give_back(group, std::move(parts));
+    const share::Window& window = *leader_.live().find(group);
+    const std::int64_t locked = window.acquired_records();
+    give_back(group, share::expire(window, now_ms(), rules_of(settings_of(group))));
+    shard_.metrics().share.locks_expired += static_cast<std::uint64_t>(locked - window.acquired_records());
   }
   arm(is_astray_ || is_due() ? now_ms() + kBusyRetryMs : 0);
 }

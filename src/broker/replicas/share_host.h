@@ -12,6 +12,7 @@
 #include "metadata/group_configs.h"
 #include "model/ids.h"
 #include "partition/partition.h"
+#include "share/acquisition.h"
 #include "share/leader.h"
 
 #include <cstdint>
@@ -72,6 +73,10 @@ class ShareHost {
   void reset(const std::string& group, std::optional<Offset> start,
              std::move_only_function<void(kafka::ErrorCode)> done);
 
+  // Proposes the plan, which takes its dead letters out of their window. False if that cannot be done now, or if
+  // they are not there any more.
+  bool propose_plan(const partition::MovePlan& plan);
+
   // An entry was applied. True if somebody may get records now that could not before.
   bool applied(const EntryHeader& header);
 
@@ -94,17 +99,21 @@ class ShareHost {
   bool may_decide() const;
   std::int64_t now_ms() const;
   metadata::GroupSettings settings_of(const std::string& group) const;
+  share::Settings rules_of(const metadata::GroupSettings& settings);
   share::Acknowledged acknowledge(const ShareRequest& request, const share::Settings& settings,
                                   ShareAnswer& answer);
   std::optional<Offset> start_of(const std::string& group, const metadata::GroupSettings& settings);
   share::Change acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
                         ShareAnswer& answer, Decided& decided);
+  // Like Acquisition::take for the whole batch, without the records that have expired. `bytes` counts what was unpacked.
+  bool take_alive(share::Acquisition& acquisition, const RecordBatchView& batch, std::size_t& bytes);
   void propose(share::Change change, Renewal renewal, Committed done);
+  void propose(Slice command, share::Change change, Renewal renewal, Committed done);
   // `done` when all that the answer rests on is committed.
   void settle(share::Change change, Renewal renewal, Committed done);
   void give_back(const std::string& group, std::vector<share::Part> parts);
   void expire();
-  void arm(std::int64_t earliest_ms);
+  void arm(std::int64_t retry_ms);  // 0: for the next deadline
 
   ReplicaShard& shard_;
   PartitionHost& host_;
@@ -113,6 +122,7 @@ class ShareHost {
   // A change was decided and could not be proposed, so leader_ knows what is not so: it is made anew once all
   // that was proposed is applied.
   bool is_astray_ = false;
+  bool is_cut_short_ = false;  // a request has passed over so much that it stopped, and has to be woken
   // The newest session of a member that has read here; bounded by the sessions of the broker.
   std::map<std::pair<std::string, std::string>, std::int64_t> sessions_;
   Deadlines::Id timer_ = Deadlines::Id::kNone;

@@ -11,6 +11,15 @@ void ShareMetrics::add(const ShareMetrics& other) {
   delivered_again += other.delivered_again;
   locks_expired += other.locks_expired;
   without_room += other.without_room;
+  expired += other.expired;
+  dead_letters += other.dead_letters;
+  delayed += other.delayed;
+  moves_failed += other.moves_failed;
+  locked += other.locked;
+  backing_off += other.backing_off;
+  dead_letters_pending += other.dead_letters_pending;
+  waiting += other.waiting;
+  lateness.add(other.lateness);
 }
 
 void TopicMetrics::add(const TopicMetrics& other) {

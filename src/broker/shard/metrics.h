@@ -17,13 +17,23 @@ struct ApiMetrics {
   Histogram latency;  // from the whole request read to its answer handed to the connection
 };
 
-// Of share groups, counted in records.
+// Of share groups and delayed records, counted in records.
 struct ShareMetrics {
   std::array<std::uint64_t, 5> acknowledged{};  // by share::AcknowledgeType
   std::uint64_t delivered = 0;                  // for the first time
   std::uint64_t delivered_again = 0;
   std::uint64_t locks_expired = 0;
   std::uint64_t without_room = 0;  // requests that got less than there was: limits::kShareRangesMax
+  std::uint64_t expired = 0;       // by their ttl
+  std::uint64_t dead_letters = 0;
+  std::uint64_t delayed = 0;       // copied to their delivery.topic
+  std::uint64_t moves_failed = 0;  // attempts
+  Histogram lateness;              // from the due time of a delayed record to the commit of its copy
+  // Now, in the partitions that this broker leads; filled in by collect().
+  std::uint64_t locked = 0;
+  std::uint64_t backing_off = 0;
+  std::uint64_t dead_letters_pending = 0;
+  std::uint64_t waiting = 0;
 
   void add(const ShareMetrics& other);
 };

@@ -35,6 +35,7 @@ struct BatchFacts {
   bool commits = false;
 
   Offset end() const { return base + count; }
+  bool is_moved() const { return producer != kNoProducer && epoch < 0; }  // by a broker: see MovedRecords
   std::string text() const;
   friend bool operator==(const BatchFacts&, const BatchFacts&) = default;
 };

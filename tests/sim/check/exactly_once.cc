@@ -14,6 +14,7 @@ std::string ExactlyOnce::check(const PartitionKey& key, const OffsetLedger::Part
   bool hole = !whole;
   for (const auto& [base, known] : seen) {
     const BatchFacts& facts = known.facts;
+    if (facts.is_moved()) continue;
     if (!facts.is_control && !was_sent(facts.records))
       return fmt::format("{}: {} saw {}, which nobody has sent", key.text(), known.seen_by, facts.text());
     hole = hole || base != end;  // batches that nobody has seen before retention took them

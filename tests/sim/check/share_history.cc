@@ -19,13 +19,25 @@ std::string check_part(const States& states, const share::Part& part, std::int64
   using enum share::State;
   const auto known = states.find(at);
   const State before = known == states.end() ? State() : known->second;
-  if (before.state == kFinished && part.state != kFinished) return "comes back though it was finished";
+  if ((before.state == kFinished || before.state == kArchiving) && part.state != kFinished)
+    return "comes back though it was finished";
   if (part.state == kAcquired && before.state == kAcquired) return "is given to a second member";
   if (part.state == kAcquired && part.deliveries != before.deliveries + 1) return "is not counted rightly";
   if (part.deliveries > kShareDeliveriesMax) return "is delivered too often";
-  if (part.state == kAvailable && (before.state != kAcquired || part.deliveries != before.deliveries))
+  if (part.state == kAcquired && before.state == kBackingOff) return "is delivered during its back-off";
+  const bool was_away =
+      before.state == kAcquired || (before.state == kBackingOff && part.state == kAvailable);
+  if (part.state != kAcquired && part.state != kFinished &&
+      (!was_away || part.deliveries != before.deliveries))
     return "is given back though nobody had it, or with another count";
   return {};
+}
+
+bool take_letters(States& states, const partition::MovePlan& plan) {
+  for (const share::Part& part : plan.letters)
+    for (std::int64_t at = part.first.value; at <= part.last.value; ++at)
+      if (std::exchange(states[at].state, share::State::kFinished) != share::State::kArchiving) return false;
+  return true;
 }
 
 }  // namespace
@@ -67,6 +79,10 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log) co
     }
     if (entry.header.kind != EntryKind::kCommand) continue;
     const auto command = partition::decode(entry.payload.bytes());
+    if (const auto* plan = command ? std::get_if<partition::MovePlan>(&*command) : nullptr)
+      if (plan->replaces == 0 && !take_letters(groups[plan->group], *plan))
+        return fmt::format("{}: entry {} makes a dead letter of a record that is none", key.text(),
+                           entry.header.index.value);
     const auto* change = command ? std::get_if<share::Change>(&*command) : nullptr;
     if (change == nullptr) continue;
     States& states = groups[change->group];
@@ -79,7 +95,8 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log) co
         };
         if (const std::string what = check_part(states, part, at); !what.empty()) return complain(what);
         State& state = states[at];
-        const bool ends = part.state == share::State::kFinished && state.state != share::State::kFinished;
+        const bool ends = (part.state == share::State::kFinished || part.state == share::State::kArchiving) &&
+                          state.state != share::State::kFinished;
         const bool is_used_up = state.deliveries >= kShareDeliveriesMax || forgetting_.contains(key.topic);
         if (ends && !is_used_up && !no_records.contains(at) && !ending_.contains({change->group, key, at}))
           return complain("ends without a word of its member");

@@ -26,6 +26,13 @@ class ShareHistory {
   void forgets(const Uuid& topic) { forgetting_.insert(topic); }
   // A member sends a word that ends the record: accepted, rejected, or no record there.
   void ending(const std::string& group, const PartitionKey& key, std::int64_t offset);
+  // That word accepts it.
+  void accepting(const std::string& group, const PartitionKey& key, std::int64_t offset) {
+    accepting_.emplace(group, key, offset);
+  }
+  bool may_be_accepted(const std::string& group, const PartitionKey& key, std::int64_t offset) const {
+    return accepting_.contains({group, key, offset});
+  }
   // The broker has taken it.
   void ended(const std::string& group, const PartitionKey& key, std::int64_t offset);
   // A member got it, with this count, having asked at `asked`. Empty, or what is wrong.
@@ -48,6 +55,7 @@ class ShareHistory {
   std::uint64_t deliveries_ = 0;
   std::set<Uuid> forgetting_;
   std::set<Record> ending_;
+  std::set<Record> accepting_;
   std::map<Record, Moment> ended_;
   std::map<Record, Delivery> newest_;
 };

@@ -10,6 +10,7 @@
 #include "sim/check/high_watermark.h"
 #include "sim/check/log_agreement.h"
 #include "sim/check/metadata_history.h"
+#include "sim/check/moved_records.h"
 #include "sim/check/newest_by_key.h"
 #include "sim/check/offset_ledger.h"
 #include "sim/check/share_history.h"
@@ -39,6 +40,7 @@ class Watch {
   GroupHistory groups;
   TransactionHistory transactions;
   ShareHistory shares;
+  MovedRecords moved;
   MetadataAgreement metadata;
 
   // ---- reports ----

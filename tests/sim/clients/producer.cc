@@ -76,7 +76,27 @@ Slice Producer::build(RequestQueue& request_queue, std::int32_t count) {
     if (options_.compacted && i != 0 && client_.prng().chance(1, 10)) record.value.reset();
     record.timestamp_ms = client_.wall_ms();
   }
-  return build_batch(records, {id_, epoch_, id_ == kNoProducer ? -1 : request_queue.next_sequence});
+  const ProducerStamp stamp{id_, epoch_, id_ == kNoProducer ? -1 : request_queue.next_sequence};
+  return options_.delays ? batch_from(with_delays(request_queue, records), stamp)
+                         : build_batch(records, stamp);
+}
+
+std::vector<NewRecord> Producer::with_delays(const RequestQueue& request_queue,
+                                             const std::vector<RecordToBuild>& records) {
+  std::vector<NewRecord> all;
+  for (const RecordToBuild& record : records) {
+    NewRecord& delayed = all.emplace_back(record.timestamp_ms, std::nullopt, as_bytes(*record.value));
+    const auto delay_ms =
+        static_cast<std::int64_t>(client_.prng().chance(1, 5) ? 0 : client_.prng().below(8'000));
+    const std::int64_t due_ms = record.timestamp_ms + delay_ms;
+    watch_.moved.delayed(request_queue.partition, *record.value, due_ms);
+    if (delay_ms == 0) continue;
+    if (options_.delays_relative && client_.prng().chance(1, 2))
+      delayed.add({"x-opt-delivery-delay", as_bytes(std::to_string(delay_ms))});
+    else
+      delayed.add({"x-opt-delivery-time", as_bytes(std::to_string(due_ms))});
+  }
+  return all;
 }
 
 void Producer::make_batch(RequestQueue& request_queue) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "kafka/messages/produce.h"
+#include "model/record_headers.h"
 #include "sim/check/watch.h"
 #include "sim/clients/kafka_client.h"
 
@@ -27,8 +28,10 @@ class Producer {
     std::int64_t pause_us = 50'000;  // between batches, on average
     std::size_t records_max = 5;
     std::size_t value_bytes_max = 100;
-    bool topic_may_go = false;  // it may be deleted: then there is nothing more to do
-    bool compacted = false;     // the topic is: all records have keys, and some delete one
+    bool topic_may_go = false;     // it may be deleted: then there is nothing more to do
+    bool compacted = false;        // the topic is: all records have keys, and some delete one
+    bool delays = false;           // the topic has a delivery.topic: most records have a due time
+    bool delays_relative = false;  // and some have a delay instead
   };
   static constexpr std::size_t kQueueMax = 20;  // batches per lane; more are not made meanwhile
 
@@ -68,6 +71,8 @@ class Producer {
   void arm();
   void make_batch(RequestQueue& request_queue);
   Slice build(RequestQueue& request_queue, std::int32_t count);
+  std::vector<NewRecord> with_delays(const RequestQueue& request_queue,
+                                     const std::vector<RecordToBuild>& records);
   void pump(RequestQueue& request_queue);
   void send(RequestQueue& request_queue, Batch& batch, Wire& wire);
   void answered(RequestQueue& request_queue, std::uint64_t records, std::optional<Answer> answer);

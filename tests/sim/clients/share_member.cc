@@ -138,6 +138,7 @@ void ShareMember::fetch(std::int32_t broker) {
         request.topics.emplace_back(Request::Topic{key.topic, {{key.partition, {}}}}).partitions[0];
     for (const Word& word : session.words[key]) {
       partition.acknowledgement_batches.push_back({word.offset, word.offset, {word.type}});
+      if (word.type == kAccept) watch_.shares.accepting(options_.group, key, word.offset);
       if (word.type != kRelease) watch_.shares.ending(options_.group, key, word.offset);
     }
   }

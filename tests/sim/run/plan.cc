@@ -138,6 +138,7 @@ void draw_shares(Plan& plan) {
   plan.share_groups = 1 + prng.below(2);
   plan.share_members = 1 + prng.below(4);
   if (prng.chance(1, 3)) plan.old_brokers = 1 + prng.below(plan.nodes);
+  plan.moves = prng.chance(2, 3);
 }
 
 // Likewise.

@@ -88,9 +88,10 @@ struct Plan {
   std::size_t members = 0;                 // of each
   std::size_t deleters = 0;                // only with a topic that forgets
   std::size_t transactors = 0;
-  std::size_t share_groups = 0;    // that read the topics that are not compacted
-  std::size_t share_members = 0;   // of each
-  std::size_t old_brokers = 0;     // that begin as an older release, and get the new one before the faults
+  std::size_t share_groups = 0;   // that read the topics that are not compacted
+  std::size_t share_members = 0;  // of each
+  bool moves = false;           // share groups have back-off and dead letters, and a producer delays records
+  std::size_t old_brokers = 0;  // that begin as an older release, and get the new one before the faults
   std::int64_t pause_us = 50'000;  // of producers
   std::int64_t safety_us = 60'000'000;
   // Mean time between two faults of a kind; 0: the kind is off.
@@ -108,6 +109,7 @@ struct Plan {
   void settle();
   // Brokers that vote on the metadata, once the cluster stands.
   std::size_t votes() const { return nodes < 3 ? seeds : std::max<std::size_t>(seeds, 3); }
+  bool are_clocks_right() const { return !has(FaultKind::kClockJump) && !has(FaultKind::kClockDrift); }
   std::size_t share_clients() const { return share_groups * share_members; }
   std::size_t plain_topics() const { return topics.size() - (topics.back().compacted ? 1 : 0); }
 };

@@ -13,8 +13,7 @@ namespace kontiki::sim {
 namespace {
 
 constexpr std::int64_t kSampleUs = 100'000;
-constexpr std::uint64_t kLogsEvery = 10;  // samples
-constexpr std::int64_t kShareLockUs = 3 * kSecond;
+constexpr std::uint64_t kLogsEvery = 10;   // samples
 constexpr std::uint64_t kCoresEvery = 25;  // likewise
 
 // The product's log has one sink per process.
@@ -45,7 +44,7 @@ std::vector<std::string> Run::client_hosts(const Plan& plan) {
   std::vector<std::string> hosts;
   for (std::size_t i = 0;
        i < plan.producers + plan.consumers + plan.admins + plan.deleters + plan.groups * plan.members +
-               plan.keyed_producers + plan.transactors + plan.share_clients();
+               plan.keyed_producers + plan.transactors + plan.share_clients() + (plan.moves ? 1 : 0);
        ++i)
     hosts.push_back("c" + std::to_string(i));
   return hosts;
@@ -147,41 +146,6 @@ bool Run::set_up() {
   return has_topics && upgrade() && set_up_shares();
 }
 
-// One broker after the other.
-bool Run::upgrade() {
-  for (std::size_t i = 0; i < plan_.old_brokers; ++i) {
-    if (!run_for(2 * kSecond)) return false;
-    if (cluster_.broker(i).shard(0).cluster().level() > 0)
-      watch_.judge("upgrade", fmt::format("n{} does not know share groups, and they are on", i));
-    cluster_.crash(i);
-    faults_.restart(i);
-    if (!run_until([this] { return cluster_.all_ready(); }, kLivenessUs)) return false;
-  }
-  return true;
-}
-
-bool Run::set_up_shares() {
-  if (plan_.share_groups == 0) return true;
-  const auto is_on = [this] {
-    for (std::size_t i = 0; i < plan_.nodes; ++i)
-      if (cluster_.broker(i).shard(0).cluster().level() < metadata::kLevelOfShareGroups) return false;
-    return true;
-  };
-  if (!run_until(is_on, kLivenessUs)) {
-    watch_.verdicts.stuck("upgrade", "all brokers know share groups, and they are not on");
-    return false;
-  }
-  for (std::size_t i = 0; i < plan_.share_groups; ++i) {
-    metadata::SetGroupConfigs configs{.group = fmt::format("s{}", i), .set = {}, .remove = {}};
-    configs.set = {{"share.auto.offset.reset", "earliest"},
-                   {"share.session.timeout.ms", "6000"},
-                   {"share.record.lock.duration.ms", std::to_string(kShareLockUs / 1000)},
-                   {"share.delivery.count.limit", std::to_string(kShareDeliveriesMax)}};
-    if (!submit(configs, "the settings of a share group")) return false;
-  }
-  return true;
-}
-
 bool Run::submit(const metadata::CommandBody& command, const std::string& what) {
   std::optional<broker::SubmitResult> result;
   cluster_.node(0).executor(0).post([&] {
@@ -208,13 +172,17 @@ bool Run::create_topic(const TopicPlan& topic) {
     create.configs["min.cleanable.dirty.ratio"] = "0.2";
     watch_.compacting(create.id);
   }
-  for (std::int32_t p = 0; p < topic.partitions; ++p) {
+  topic_plans_[create.id] = static_cast<std::size_t>(&topic - plan_.topics.data());
+  return create_topic(std::move(create), topic.partitions, topic.replication);
+}
+
+bool Run::create_topic(metadata::CreateTopic create, std::int32_t partitions, std::size_t replication) {
+  for (std::int32_t p = 0; p < partitions; ++p) {
     auto& replicas = create.partitions.emplace_back();
-    for (std::size_t r = 0; r < topic.replication; ++r)
+    for (std::size_t r = 0; r < replication; ++r)
       replicas.push_back(BrokerCluster::node_id((static_cast<std::size_t>(p) + r) % plan_.nodes));
   }
-  topic_plans_[create.id] = static_cast<std::size_t>(&topic - plan_.topics.data());
-  return submit(create, topic.name);
+  return submit(create, create.name);
 }
 
 const TopicPlan* Run::topic_plan(const Uuid& id) const {
@@ -307,20 +275,7 @@ void Run::begin_clients() {
     transactors_.back()->begin();
   }
   begin_share_members(prng, host);
-}
-
-void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) {
-  for (std::size_t i = 0; i < plan_.share_clients(); ++i) {
-    ShareMember::Options options{.number = static_cast<int>(i),
-                                 .group = fmt::format("s{}", i / plan_.share_members),
-                                 .topics = {},
-                                 .pause_us = plan_.pause_us};
-    for (const TopicPlan& topic : plan_.topics)
-      if (!topic.compacted) options.topics.push_back(topic.name);
-    share_members_.push_back(
-        std::make_unique<ShareMember>(**host++, bootstrap(), prng.next(), watch_, options));
-    share_members_.back()->begin();
-  }
+  if (plan_.moves) begin_delays(prng, *client_nodes_.back());
 }
 
 // ---- liveness -------------------------------------------------------------------------------------------
@@ -361,6 +316,8 @@ std::string Run::what_is_missing(const Observer::Partition& group) {
                          host->replica()->core().commit().value, *leader,
                          lead->replica()->core().commit().value);
   }
+  if (const broker::PartitionHost* host = cluster_.host(*leader, group.id))
+    if (auto what = what_is_not_moved(*host); !what.empty()) return group.name + ": " + what;
   if (topic_plan(group.key.topic) == nullptr) return {};
   const partition::Partition& partition = cluster_.host(*leader, group.id)->partition();
   const Offset end = partition.high_watermark();
@@ -455,7 +412,7 @@ bool Run::audit(const Observer::Partition& group) {
     }
     if (broker::PartitionHost* host = cluster_.host(i, group.id))
       watch_.judge("deletions", watch_.deletions.check(group.key, audits_, log.start, host->deleted_below()));
-    const bool may_forget = plan != nullptr && plan->forgets();
+    const bool may_forget = plan != nullptr ? plan->forgets() : group.name.starts_with(kDelayTopic);
     std::string what = watch_.acks.check(group.key, log.start, log.end, log.batches, may_forget);
     if (!what.empty()) watch_.judge("acknowledged", fmt::format("on n{}: {}", i, what));
     if (plan != nullptr && !may_forget)
@@ -505,6 +462,7 @@ bool Run::audit() {
   for (const Observer::Partition& group : observer_.groups())
     if (!audit(group)) return false;
   watch_.judge("transactions", watch_.transactions.check());
+  if (plan_.moves) audit_moves();
   for (std::size_t i = 0; i < cluster_.size(); ++i) watch_.judge("replay", observer_.replay(i));
   return audit_metadata();
 }
@@ -535,6 +493,8 @@ Summary Run::summary() const {
           .deletions = watch_.deletions.count(),
           .transactions = watch_.transactions.count(),
           .shared = watch_.shares.deliveries(),
+          .dead_letters = watch_.moved.dead_letters(),
+          .delayed = watch_.moved.delays(),
           .compacted = watch_.newest.gone(),
           .loads = loads,
           .exits = faults_.exits(),

@@ -42,7 +42,9 @@ struct Summary {
   std::uint64_t commits = 0;    // of offsets, acknowledged
   std::uint64_t deletions = 0;  // of records, answered
   std::uint64_t transactions = 0;
-  std::uint64_t shared = 0;     // deliveries to members of share groups
+  std::uint64_t shared = 0;  // deliveries to members of share groups
+  std::uint64_t dead_letters = 0;
+  std::uint64_t delayed = 0;
   std::uint64_t compacted = 0;  // records that compaction took, of those acknowledged, on each replica
   std::uint64_t loads = 0;      // of what was not in memory, for a reader
   std::uint64_t exits = 0;      // brokers that ended themselves
@@ -64,12 +66,20 @@ class Run {
   Summary summary() const;
 
  private:
+  static constexpr const char* kDelayTopic = "later";
+
   static std::vector<std::string> client_hosts(const Plan& plan);
   std::vector<env::Address> bootstrap() const;
   bool set_up();
   bool create_topic(const TopicPlan& topic);
   bool upgrade();
   bool set_up_shares();
+  bool set_up_moves();
+  bool create_topic(metadata::CreateTopic create, std::int32_t partitions, std::size_t replication);
+  void begin_delays(Prng& prng, SimNode& host);
+  static std::string what_is_not_moved(const broker::PartitionHost& host);
+  std::vector<std::vector<Slice>> logs_of(const std::string& topic);  // by partition
+  void audit_moves();
   bool submit(const metadata::CommandBody& command, const std::string& what);
   void begin_clients();
   bool put_old_copy_back();

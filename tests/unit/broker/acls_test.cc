@@ -128,6 +128,21 @@ TEST_F(AclTest, WhoStandsInTheFileMayDoEverything) {
   EXPECT_THAT(ask(admin, everything()).topics, SizeIs(2));
 }
 
+TEST_F(AclTest, DeliveringToATopicNeedsTheRightToWriteToIt) {
+  world.sim().run_for(3 * kSecond);  // until the level is raised
+  allow(AclOperation::kAlterConfigs, AclResource::kTopic, "t");
+  allow(AclOperation::kCreate, AclResource::kTopic, "new");
+  kafka::IncrementalAlterConfigsRequest alter;
+  alter.resources.push_back({2, "t", {{"delivery.topic", 0, " u"}}});
+  kafka::CreateTopicsRequest create;
+  create.topics.push_back({"new", 1, 1, {}, {{"delivery.topic", "u"}}});
+  EXPECT_EQ(ask(alice, alter).responses.at(0).error_code, ErrorCode::kTopicAuthorizationFailed);
+  EXPECT_EQ(ask(alice, create).topics.at(0).error_code, ErrorCode::kTopicAuthorizationFailed);
+  allow(AclOperation::kWrite, AclResource::kTopic, "u");
+  EXPECT_EQ(ask(alice, alter).responses.at(0).error_code, ErrorCode::kNone);
+  EXPECT_EQ(ask(alice, create).topics.at(0).error_code, ErrorCode::kNone);
+}
+
 TEST_F(AclTest, ProducingNeedsARuleForTheTopic) {
   EXPECT_EQ(produce("t"), ErrorCode::kTopicAuthorizationFailed);
   EXPECT_THAT(answer_to_alice(kafka::InitProducerIdRequest{}), HasSubstr("CLUSTER_AUTHORIZATION_FAILED"));

@@ -13,7 +13,7 @@
 #include "kafka/messages/share_fetch.h"
 #include "kafka/messages/share_group_describe.h"
 #include "kafka/messages/share_group_heartbeat.h"
-#include "world.h"
+#include "share_fixture.h"
 
 #include <gmock/gmock.h>
 
@@ -24,185 +24,81 @@ using kafka::ErrorCode;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-constexpr std::int16_t kVersion = 2;
-
-// A member that reads partition 0 of "t", by one connection.
-class Member {
- public:
-  Member(World& world, std::size_t broker, std::string id)
-      : id_(std::move(id)),
-        topic_(world.broker(broker).shard(0).cluster().topic("t")->id),
-        client_(world.client(broker)) {}
-
-  kafka::ShareFetchRequest fetch(std::int32_t records_max = 500, std::int32_t max_wait_ms = 0) {
-    kafka::ShareFetchRequest request;
-    request.group_id = "g";
-    request.member_id = id_;
-    request.share_session_epoch = epoch_++;
-    request.max_wait_ms = max_wait_ms;
-    request.max_bytes = 1 << 20;
-    request.max_records = records_max;
-    if (request.share_session_epoch == 0) request.topics.push_back({topic_, {{0, {}}}});
-    return request;
-  }
-  // Accepts (1), releases (2) or rejects (3) in the next request.
-  kafka::ShareFetchRequest fetch_and(std::int8_t type, std::int64_t first, std::int64_t last) {
-    auto request = fetch();
-    request.topics.push_back({topic_, {{0, {{first, last, {type}}}}}});
-    return request;
-  }
-  ErrorCode acknowledge(std::int8_t type, std::int64_t first, std::int64_t last) {
-    kafka::ShareAcknowledgeRequest request;
-    request.group_id = "g";
-    request.member_id = id_;
-    request.share_session_epoch = epoch_++;
-    request.topics.push_back({topic_, {{0, {{first, last, {type}}}}}});
-    const auto response = client_.call(request, kVersion);
-    if (response.error_code != ErrorCode::kNone) return response.error_code;
-    return response.responses.at(0).partitions.at(0).error_code;
-  }
-  // The offsets that it got, with their counts.
-  std::vector<std::pair<std::int64_t, int>> get(const kafka::ShareFetchRequest& request) {
-    return offsets_of(client_.call(request, kVersion));
-  }
-  static std::vector<std::pair<std::int64_t, int>> offsets_of(const kafka::ShareFetchResponse& response) {
-    EXPECT_EQ(response.error_code, ErrorCode::kNone);
-    std::vector<std::pair<std::int64_t, int>> got;
-    for (const auto& topic : response.responses)
-      for (const auto& partition : topic.partitions) {
-        EXPECT_EQ(partition.error_code, ErrorCode::kNone);
-        for (const auto& acquired : partition.acquired_records)
-          for (std::int64_t at = acquired.first_offset; at <= acquired.last_offset; ++at)
-            got.emplace_back(at, acquired.delivery_count);
-      }
-    return got;
-  }
-  TestClient& client() { return client_; }
-  void restart_session() { epoch_ = 0; }
-
- private:
-  const std::string id_;
-  const Uuid topic_;
-  std::int32_t epoch_ = 0;
-  TestClient client_;
-};
-
-std::vector<std::pair<std::int64_t, int>> range(std::int64_t first, std::int64_t last, int count = 1) {
-  std::vector<std::pair<std::int64_t, int>> all;
-  for (; first <= last; ++first) all.emplace_back(first, count);
-  return all;
-}
-
-class ShareGroupsTest : public testing::Test {
- protected:
-  explicit ShareGroupsTest(World::Options options = {.nodes = 3, .shards = 2, .seed = 1}) : world(options) {
-    world.create_topic("t", 1, options.nodes);
-    EXPECT_TRUE(world.wait([&] {
-      for (std::size_t i = 0; i < world.size(); ++i)
-        if (world.broker(i).shard(0).cluster().level() < metadata::kLevelOfShareGroups) return false;
-      return true;
-    }));
-    set("share.auto.offset.reset", "earliest");
-    set("share.record.lock.duration.ms", "5000");
-  }
-
-  void set(const std::string& name, const std::string& value) {
-    kafka::IncrementalAlterConfigsRequest request;
-    request.resources.push_back({32, "g", {{name, 0, value}}});
-    const auto response = world.client(0).call(request, 1);
-    EXPECT_EQ(response.responses.at(0).error_code, ErrorCode::kNone)
-        << response.responses.at(0).error_message.value_or("");
-    // All brokers apply it within a moment.
-    world.sim().run_for(kSecond);
-  }
-  void produce(int records) {
-    std::vector<std::string> values(static_cast<std::size_t>(records), "v");
-    const auto response = world.client(leader()).call(produce_of("t", 0, batch_of(values)), 9);
-    EXPECT_EQ(only(response).error_code, ErrorCode::kNone);
-  }
-  std::size_t leader() {
-    EXPECT_TRUE(world.wait_leader("t", 0));
-    return *world.leader("t", 0);
-  }
-  Member member(const std::string& id) { return Member(world, leader(), id); }
-
-  World world;
-};
-
 TEST_F(ShareGroupsTest, EachRecordGoesToOneMemberAndIsDoneWhenItIsAccepted) {
   produce(10);
   produce(10);
-  Member a = member("a"), b = member("b");
-  EXPECT_EQ(a.get(a.fetch(12)), range(0, 11));
-  EXPECT_EQ(b.get(b.fetch()), range(12, 19));
+  ShareClient a = member("a"), b = member("b");
+  EXPECT_EQ(a.get(a.fetch(12)), delivered(0, 11));
+  EXPECT_EQ(b.get(b.fetch()), delivered(12, 19));
   EXPECT_THAT(a.get(a.fetch_and(1, 0, 11)), IsEmpty());
   EXPECT_EQ(b.acknowledge(2, 12, 13), ErrorCode::kNone);
-  EXPECT_EQ(a.get(a.fetch()), range(12, 13, 2));
+  EXPECT_EQ(a.get(a.fetch()), delivered(12, 13, 2));
   EXPECT_EQ(b.acknowledge(1, 12, 13), ErrorCode::kInvalidRecordState);
 }
 
 TEST_F(ShareGroupsTest, AFetchWaitsForWhatIsProducedOrReleased) {
-  Member a = member("a"), b = member("b");
-  const auto first = a.client().send(a.fetch(500, 20'000), kVersion);
+  ShareClient a = member("a"), b = member("b");
+  const auto first = a.client().send(a.fetch(500, 20'000), kShareVersion);
   world.sim().run_for(kSecond);
   EXPECT_EQ(a.client().answers(), 0u);
   produce(3);
-  EXPECT_EQ(Member::offsets_of(a.client().receive<kafka::ShareFetchRequest>(first, kVersion)), range(0, 2));
-  const auto second = b.client().send(b.fetch(500, 20'000), kVersion);
+  EXPECT_EQ(ShareClient::offsets_of(a.client().receive<kafka::ShareFetchRequest>(first, kShareVersion)),
+            delivered(0, 2));
+  const auto second = b.client().send(b.fetch(500, 20'000), kShareVersion);
   world.sim().run_for(kSecond);
   EXPECT_EQ(a.acknowledge(2, 1, 1), ErrorCode::kNone);
-  EXPECT_EQ(Member::offsets_of(b.client().receive<kafka::ShareFetchRequest>(second, kVersion)),
-            range(1, 1, 2));
+  EXPECT_EQ(ShareClient::offsets_of(b.client().receive<kafka::ShareFetchRequest>(second, kShareVersion)),
+            delivered(1, 1, 2));
 }
 
 TEST_F(ShareGroupsTest, WhatAMemberHoldsIsGivenToOthersWhenItsConnectionOrItsLockEnds) {
   produce(4);
-  Member a = member("a"), b = member("b");
-  EXPECT_EQ(a.get(a.fetch(2)), range(0, 1));
-  EXPECT_EQ(b.get(b.fetch(2)), range(2, 3));
+  ShareClient a = member("a"), b = member("b");
+  EXPECT_EQ(a.get(a.fetch(2)), delivered(0, 1));
+  EXPECT_EQ(b.get(b.fetch(2)), delivered(2, 3));
   a.client().close();
-  Member c = member("c");
-  EXPECT_EQ(c.get(c.fetch(500, 2'000)), range(0, 1, 2));
+  ShareClient c = member("c");
+  EXPECT_EQ(c.get(c.fetch(500, 2'000)), delivered(0, 1, 2));
   EXPECT_THAT(c.get(c.fetch_and(1, 0, 1)), IsEmpty());
-  EXPECT_EQ(c.get(c.fetch(500, 10'000)), range(2, 3, 2)) << "after 5 s";
+  EXPECT_EQ(c.get(c.fetch(500, 10'000)), delivered(2, 3, 2)) << "after 5 s";
 }
 
 TEST_F(ShareGroupsTest, CountsAndLocksSurviveTheLeader) {
   produce(6);
-  Member a = member("a");
-  EXPECT_EQ(a.get(a.fetch(4)), range(0, 3));
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch(4)), delivered(0, 3));
   EXPECT_EQ(a.acknowledge(1, 0, 0), ErrorCode::kNone);
   EXPECT_EQ(a.acknowledge(2, 1, 1), ErrorCode::kNone);
   const std::size_t old = leader();
   world.crash(old);
   ASSERT_TRUE(world.wait([&] { return world.leader("t", 0).has_value() && *world.leader("t", 0) != old; }));
-  Member b = member("b");
+  ShareClient b = member("b");
   const auto got = b.get(b.fetch());
   EXPECT_THAT(got, ElementsAre(std::pair(1, 2), std::pair(4, 1), std::pair(5, 1)));
-  EXPECT_EQ(b.get(b.fetch(500, 10'000)), range(2, 3, 2)) << "once their locks have ended";
+  EXPECT_EQ(b.get(b.fetch(500, 10'000)), delivered(2, 3, 2)) << "once their locks have ended";
 }
 
 TEST_F(ShareGroupsTest, NobodyGetsARecordBeforeAMajorityKnows) {
   produce(1);
   const std::size_t cut_off = leader();
-  Member a = member("a");
+  ShareClient a = member("a");
   world.cut_off(cut_off);
-  const auto asked = a.client().send(a.fetch(), kVersion);
+  const auto asked = a.client().send(a.fetch(), kShareVersion);
   world.sim().run_for(kSecond / 10);
   EXPECT_EQ(a.client().answers(), 0u);
   ASSERT_TRUE(
       world.wait([&] { return world.leader("t", 0).has_value() && *world.leader("t", 0) != cut_off; }));
-  Member c = member("c");
-  EXPECT_EQ(c.get(c.fetch()), range(0, 0));
-  const auto answer = a.client().receive<kafka::ShareFetchRequest>(asked, kVersion);
+  ShareClient c = member("c");
+  EXPECT_EQ(c.get(c.fetch()), delivered(0, 0));
+  const auto answer = a.client().receive<kafka::ShareFetchRequest>(asked, kShareVersion);
   EXPECT_EQ(answer.responses.at(0).partitions.at(0).error_code, ErrorCode::kNotLeaderOrFollower);
   EXPECT_THAT(answer.responses[0].partitions[0].acquired_records, IsEmpty());
 }
 
 TEST_F(ShareGroupsTest, LateWordsReachTheNextLeader) {
   produce(4);
-  Member a = member("a");
-  EXPECT_EQ(a.get(a.fetch()), range(0, 3));
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 3));
   const std::size_t old = leader(), next = (old + 1) % world.size();
   world.host(old, "t", 0)->replica()->transfer_leader(World::node_id(next));
   ASSERT_TRUE(world.wait([&] { return world.leader("t", 0) == next; }));
@@ -216,22 +112,22 @@ TEST_F(ShareGroupsTest, LateWordsReachTheNextLeader) {
 TEST_F(ShareGroupsTest, AHandOverThatFailsDoesNotStopTheGroup) {
   set("share.record.lock.duration.ms", "600000");
   produce(2);
-  Member a = member("a"), b = member("b");
-  EXPECT_EQ(a.get(a.fetch(1)), range(0, 0));
+  ShareClient a = member("a"), b = member("b");
+  EXPECT_EQ(a.get(a.fetch(1)), delivered(0, 0));
   const std::size_t old = leader();
   world.cut_off(other_than(old));
   ASSERT_TRUE(world.host(old, "t", 0)->replica()->transfer_leader(World::node_id(other_than(old))));
-  EXPECT_EQ(b.client().call(b.fetch(), kVersion).responses.at(0).partitions.at(0).error_code,
+  EXPECT_EQ(b.client().call(b.fetch(), kShareVersion).responses.at(0).partitions.at(0).error_code,
             ErrorCode::kNotLeaderOrFollower);
   world.sim().run_for(10 * kSecond);
   ASSERT_EQ(leader(), old);
-  EXPECT_EQ(b.get(b.fetch()), range(1, 1));
+  EXPECT_EQ(b.get(b.fetch()), delivered(1, 1));
 }
 
 TEST_F(ShareGroupsTest, ARequestMayAcknowledgeAndForgetAPartition) {
   produce(2);
-  Member a = member("a");
-  EXPECT_EQ(a.get(a.fetch(1)), range(0, 0));
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch(1)), delivered(0, 0));
   auto request = a.fetch_and(1, 0, 0);
   request.forgotten_topics_data.push_back({request.topics[0].topic_id, {0}});
   EXPECT_THAT(a.get(request), IsEmpty());
@@ -240,19 +136,19 @@ TEST_F(ShareGroupsTest, ARequestMayAcknowledgeAndForgetAPartition) {
 
 TEST_F(ShareGroupsTest, SessionsAreCounted) {
   produce(1);
-  Member a = member("a");
+  ShareClient a = member("a");
   auto request = a.fetch();
   request.share_session_epoch = 7;
-  EXPECT_EQ(a.client().call(request, kVersion).error_code, ErrorCode::kShareSessionNotFound);
+  EXPECT_EQ(a.client().call(request, kShareVersion).error_code, ErrorCode::kShareSessionNotFound);
   a.restart_session();
-  EXPECT_EQ(a.get(a.fetch()), range(0, 0));
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
   request = a.fetch();
   request.share_session_epoch = 5;
-  EXPECT_EQ(a.client().call(request, kVersion).error_code, ErrorCode::kInvalidShareSessionEpoch);
+  EXPECT_EQ(a.client().call(request, kShareVersion).error_code, ErrorCode::kInvalidShareSessionEpoch);
   request.share_session_epoch = -1;  // gives back what it has
-  EXPECT_EQ(a.client().call(request, kVersion).error_code, ErrorCode::kNone);
-  Member b = member("b");
-  EXPECT_EQ(b.get(b.fetch(1, 1'000)), range(0, 0, 2));
+  EXPECT_EQ(a.client().call(request, kShareVersion).error_code, ErrorCode::kNone);
+  ShareClient b = member("b");
+  EXPECT_EQ(b.get(b.fetch(1, 1'000)), delivered(0, 0, 2));
 }
 
 TEST_F(ShareGroupsTest, MembersAreAssignedPartitionsAndTheGroupIsShownResetAndDeleted) {
@@ -274,8 +170,8 @@ TEST_F(ShareGroupsTest, MembersAreAssignedPartitionsAndTheGroupIsShownResetAndDe
   }));
   ASSERT_TRUE(joined.assignment);
   EXPECT_THAT(joined.assignment->topic_partitions.at(0).partitions, ElementsAre(0));
-  Member a = member("a");
-  EXPECT_EQ(a.get(a.fetch(3)), range(0, 2));
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch(3)), delivered(0, 2));
   EXPECT_EQ(a.acknowledge(1, 0, 1), ErrorCode::kNone);
 
   TestClient client = world.client(coordinator);
@@ -301,8 +197,8 @@ TEST_F(ShareGroupsTest, MembersAreAssignedPartitionsAndTheGroupIsShownResetAndDe
   join.member_epoch = -1;
   EXPECT_EQ(client.call(join, 1).error_code, ErrorCode::kNone);
   EXPECT_EQ(client.call(alter, 0).responses.at(0).partitions.at(0).error_code, ErrorCode::kNone);
-  Member b = member("b");
-  EXPECT_EQ(b.get(b.fetch()), range(4, 4));
+  ShareClient b = member("b");
+  EXPECT_EQ(b.get(b.fetch()), delivered(4, 4));
 
   kafka::DeleteGroupsRequest remove;
   remove.groups_names = {"g"};
@@ -324,6 +220,9 @@ TEST_F(UpgradeTest, ShareGroupsWaitForTheLastBrokerThatDoesNotKnowThem) {
   };
   EXPECT_EQ(world.broker(0).shard(0).cluster().level(), 0u);
   EXPECT_FALSE(offers());
+  kafka::IncrementalAlterConfigsRequest alter;
+  alter.resources.push_back({2, "t", {{"retention.unfinished", 0, "true"}}});
+  EXPECT_EQ(world.client(1).call(alter, 1).responses.at(0).error_code, ErrorCode::kInvalidConfig);
   world.crash(0);
   world.start(0);  // as the newer release
   EXPECT_TRUE(world.wait([&] { return world.broker(0).shard(0).cluster().level() == metadata::kLevelMax; }));

@@ -1,0 +1,125 @@
+#include "broker/replicas/moved_batch.h"
+
+#include "base/limits.h"
+#include "broker/replicas/compression.h"
+#include "partition/record_times.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::string_view kDeadLetterPrefix = "__dlq.errors.";
+constexpr std::size_t kRecordFrameBytes = 24;  // length, attributes, deltas and count of headers, at most
+
+// The copy has an absolute time only: consumers pass headers on, and a relative one would delay again.
+NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms) {
+  NewRecord copy(original.timestamp, original.key, original.value);
+  const bool is_relative = partition::RecordTimes::of(original).delivery_delay.ms.has_value();
+  for_each_header(original, [&](const RecordHeader& header) {
+    const bool is_time =
+        header.name == partition::kDeliveryTimeHeader || header.name == partition::kDeliveryDelayHeader;
+    if (!is_relative || !is_time) copy.add(header);
+  });
+  if (is_relative) copy.add({partition::kDeliveryTimeHeader, as_bytes(std::to_string(due_ms))});
+  return copy;
+}
+
+std::string_view cause_text(share::Cause cause) {
+  if (cause == share::Cause::kRejected) return "rejected";
+  return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
+}
+
+}  // namespace
+
+MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, std::int64_t now_ms,
+                       std::size_t bytes_max)
+    : source_(std::move(source)), replica_(plan.group), now_ms_(now_ms), bytes_max_(bytes_max) {
+  for (const partition::WaitingRecord& one : plan.due)
+    items_.push_back({.offset = one.offset, .due_ms = one.due_ms});
+  std::ranges::sort(items_, {}, &Item::offset);
+  for (const share::Part& part : plan.letters)
+    for (Offset at = part.first; at <= part.last; ++at)
+      items_.push_back({.offset = at, .deliveries = part.deliveries, .cause = part.cause});
+  if (!plan.is_delay() && !plan.copies_records) skip_to(plan.last_offset() + 1);
+}
+
+std::optional<Offset> MovedBatch::next() const {
+  return filled_ < items_.size() ? std::optional(items_[filled_].offset) : std::nullopt;
+}
+
+std::size_t MovedBatch::take(const RecordBatchView& batch) {
+  const Offset end = batch.base_offset() + std::int64_t{batch.last_offset_delta()} + 1;
+  skip_to(batch.base_offset());
+  if (next().value_or(end) >= end) return batch.size();
+  if (batch.codec() != Codec::kNone) codec_ = batch.codec();
+  const auto bytes = unpack_each(batch, limits::kRequestBytesMax, [&](RecordBatchView::Record record) {
+    const Offset offset = batch.base_offset() + record.offset_delta;
+    if (batch.is_log_append_time()) record.timestamp = batch.max_timestamp();
+    skip_to(offset);
+    if (next() == offset) fill(&record);
+    return next().value_or(end) < end;
+  });
+  // Only a dead letter can name a record that cannot be unpacked: a delayed one was read when it was scheduled.
+  skip_to(end);
+  return bytes.value_or(limits::kRequestBytesMax);
+}
+
+void MovedBatch::skip_to(Offset end) {
+  while (next().value_or(end) < end) fill(nullptr);
+}
+
+void MovedBatch::fill(const RecordBatchView::Record* original) {
+  Item& item = items_[filled_];
+  if (!replica_.empty())
+    item.record = dead_letter(item, original);
+  else if (original != nullptr)
+    item.record = due_copy(*original, item.due_ms);
+  if (item.record) bytes_ += item.record->size() + kRecordFrameBytes;
+  if (bytes_ > bytes_max_ && filled_ > 0)
+    items_.resize(filled_);
+  else
+    ++filled_;
+}
+
+NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Record* original) const {
+  NewRecord letter = original == nullptr ? NewRecord(now_ms_, std::nullopt, std::nullopt)
+                                         : NewRecord(now_ms_, original->key, original->value);
+  if (original != nullptr)
+    for_each_header(*original, [&](const RecordHeader& header) {
+      if (!header.name.starts_with(kDeadLetterPrefix)) letter.add(header);
+    });
+  const auto add = [&](const char* name, std::string_view value) {
+    letter.add({std::string(kDeadLetterPrefix) + name, as_bytes(value)});
+  };
+  add("topic", source_.topic);
+  add("partition", std::to_string(source_.partition));
+  add("offset", std::to_string(item.offset.value));
+  add("group", replica_);
+  add("delivery.count", std::to_string(item.deliveries));
+  add("message", cause_text(item.cause));
+  return letter;
+}
+
+std::vector<share::Part> MovedBatch::letters() const {
+  std::vector<share::Part> parts;
+  for (const Item& item : items_)
+    share::append(parts, {item.offset, item.offset, share::State::kArchiving, item.deliveries, item.cause});
+  return parts;
+}
+
+std::optional<Slice> MovedBatch::build(ProducerStamp stamp) && {
+  std::ranges::sort(items_, {}, [](const Item& item) { return std::pair(item.due_ms, item.offset); });
+  std::vector<NewRecord> records;
+  for (Item& item : items_)
+    if (item.record) records.push_back(std::move(*item.record));
+  if (records.empty()) return std::nullopt;
+  Slice plain = batch_from(records, stamp);
+  if (codec_ == Codec::kNone) return plain;
+  const RecordBatchView view = *RecordBatchView::parse(plain.bytes());
+  const auto packed = compress(codec_, view.records());
+  return packed ? with_records(view, packed->bytes(), view.record_count(), codec_) : plain;
+}
+
+}  // namespace kontiki::broker

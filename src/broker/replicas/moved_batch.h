@@ -1,0 +1,53 @@
+// MovedBatch: makes the batch of a MovePlan from the source's log: copies of delayed records, or dead letters. Its
+// owner reads the log where next() says. Pure; owned by a RecordMover.
+#pragma once
+
+#include "model/record_headers.h"
+#include "partition/move_commands.h"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::broker {
+
+class MovedBatch {
+ public:
+  // Dead letters get the timestamp `now_ms`. The batch ends before the record that would make it larger than
+  // `bytes_max`, though not before its first.
+  MovedBatch(const partition::MovePlan& plan, TopicPartition source, std::int64_t now_ms,
+             std::size_t bytes_max);
+
+  std::optional<Offset> next() const;  // to be read; none: the batch is complete
+  // The log has this batch, and no record between next() and it. The value is how many bytes were looked at.
+  std::size_t take(const RecordBatchView& batch);
+  // The log has no record between next() and `end`. A dead letter then only points to its record.
+  void skip_to(Offset end);
+
+  // Of a complete batch.
+  std::vector<share::Part> letters() const;            // that it has
+  std::optional<Slice> build(ProducerStamp stamp) &&;  // none: all its records are deleted
+
+ private:
+  struct Item {
+    Offset offset;
+    std::int64_t due_ms = 0;
+    std::int16_t deliveries = 0;
+    share::Cause cause = share::Cause::kNone;
+    std::optional<NewRecord> record = {};
+  };
+  void fill(const RecordBatchView::Record* original);  // the next item; null: its record is gone
+  NewRecord dead_letter(const Item& item, const RecordBatchView::Record* original) const;
+
+  const TopicPartition source_;
+  const std::string replica_;  // empty: the records are delayed ones
+  const std::int64_t now_ms_;
+  const std::size_t bytes_max_;
+  std::vector<Item> items_;  // by offset
+  std::size_t filled_ = 0;
+  std::size_t bytes_ = RecordBatchView::kHeaderBytes;
+  Codec codec_ = Codec::kNone;  // of the last compressed batch that was read
+};
+
+}  // namespace kontiki::broker

@@ -1,0 +1,127 @@
+// PartitionHost: the parts for topics that are queues. It checks delayed records at the door, keeps the records that
+// are not finished or not moved yet, and takes the batches that other partitions move here.
+
+#include "broker/replicas/compression.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/replicas/record_mover.h"
+#include "broker/replicas/replica_shard.h"
+#include "partition/record_times.h"
+
+#include <algorithm>
+
+namespace kontiki::broker {
+
+void PartitionHost::set_queue_settings(const metadata::QueueSettings& settings) {
+  if (settings == rare_->queue) return;
+  rare_.edit().queue = settings;
+  wake_mover();
+}
+
+void PartitionHost::wake_mover() {
+  const bool has_work = !rare_->queue.delivery_topic.empty() || !partition_.moves().plans().empty() ||
+                        !partition_.moves().waiting().empty() ||
+                        partition_.share_groups().archiving_records() > 0;
+  if (rare_->mover == nullptr && has_work && serves())
+    rare_.edit().mover = std::make_shared<RecordMover>(shard_, *this);
+  if (rare_->mover != nullptr && (has_work || rare_->mover->has_moves())) rare_->mover->wake();
+}
+
+std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch) {
+  const bool delays = !rare_->queue.delivery_topic.empty(), has_ttl = rare_->queue.has_ttl;
+  if (!delays && !has_ttl) return std::nullopt;
+  const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
+  if (delays && view.record_count() > partition::kWaitingRecordsMax)
+    return failure(kafka::ErrorCode::kMessageTooLarge,
+                   "the batch has more records than may wait: send smaller ones");
+  const partition::Moves& moves = partition_.moves();
+  const std::int64_t unread = partition_.log_end_offset() - std::max(moves.scheduled_end(), log_start());
+  if (delays && std::ssize(moves.waiting()) + unread + view.record_count() > partition::kWaitingRecordsMax) {
+    note_refused(turn_of(batch));
+    return failure(kafka::ErrorCode::kNotEnoughReplicas,
+                   fmt::format("at most {} records wait in a partition: try later, or add partitions",
+                               partition::kWaitingRecordsMax));
+  }
+  std::vector<std::int32_t> bad;
+  std::string_view header;
+  const std::size_t bytes_max = shard_.options().limits.decompressed_bytes_max;
+  const auto unpacked = unpack_each(view, bytes_max, [&](const RecordBatchView::Record& record) {
+    const auto times = partition::RecordTimes::of(record);
+    if (delays && times.delivery_time.is_unreadable)
+      header = partition::kDeliveryTimeHeader;
+    else if (delays && times.delivery_delay.is_unreadable)
+      header = partition::kDeliveryDelayHeader;
+    else if (has_ttl && times.ttl.is_unreadable)
+      header = partition::kTtlHeader;
+    else
+      return true;
+    partition::note_bad_record(bad, record.offset_delta);
+    return true;
+  });
+  if (!unpacked && unpacked.error() == UnpackError::kTooLarge)
+    return failure(
+        kafka::ErrorCode::kMessageTooLarge,
+        fmt::format("the batch has more than {} bytes without compression: send smaller ones", bytes_max));
+  if (!unpacked) return failure(kafka::ErrorCode::kInvalidRecord, "the compressed records cannot be read");
+  if (bad.empty()) return std::nullopt;
+  ProduceResult refusal = failure(
+      kafka::ErrorCode::kInvalidRecord,
+      fmt::format("the header {} must hold milliseconds, as digits or as a big-endian number", header));
+  refusal.bad_records = std::move(bad);
+  return refusal;
+}
+
+void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
+  if (!serves()) return done({.error = kafka::ErrorCode::kNotLeaderOrFollower});
+  const auto view = RecordBatchView::validate(batch.bytes());
+  const auto number = view ? partition::move_number(*view) : std::nullopt;
+  if (!number) return done({.error = kafka::ErrorCode::kCorruptMessage});
+  const ProducerId source = view->producer_id();
+  const std::uint64_t newest = partition_.moves().newest_from(source);
+  if (*number <= newest) return done({.newest = newest});
+  // An earlier attempt may still be committed; the source asks again.
+  const bool is_pending = std::ranges::any_of(
+      pending_, [&](const Pending& one) { return one.turn.producer == source && one.turn.epoch < 0; });
+  if (is_pending) return done({.error = kafka::ErrorCode::kRequestTimedOut});
+  if (!replica_->finds_room()) return done({.error = kafka::ErrorCode::kNotEnoughReplicas});
+  ProduceDone produced = [number = *number, done = std::move(done)](const ProduceResult& result) mutable {
+    done({result.error, number});
+  };
+  // The copy is stamped; the source keeps its own for another attempt.
+  if (!propose(Slice::copy_of(batch.bytes()), partition_.admit_moved(*view, shard_.dating_ms()), produced))
+    produced(failure(kafka::ErrorCode::kRequestTimedOut));
+}
+
+Offset PartitionHost::to_be_moved_from() const {
+  Offset first = partition_.moves().needed_from();
+  if (!rare_->queue.delivery_topic.empty()) first = std::min(first, partition_.moves().scheduled_end());
+  for (const auto& [group, window] : partition_.share_groups().windows())
+    if (!window.archiving().empty()) first = std::min(first, *window.archiving().begin());
+  return first;
+}
+
+void PartitionHost::adjust(storage::Retention& retention) const {
+  // Nothing is finished before the first group begins.
+  Offset unfinished = partition_.share_groups().is_empty() ? Offset(0) : share::kOffsetMax;
+  for (const auto& [group, window] : partition_.share_groups().windows())
+    unfinished = std::min(unfinished, window.start());
+  Offset needed = to_be_moved_from();
+  if (rare_->queue.keeps_unfinished) needed = std::min(needed, unfinished);
+  retention.keep_from = std::max(needed, partition_.deleted_below());
+  retention.finished_below = unfinished;
+  retention.finished_ms = rare_->queue.retention_finished_ms;
+}
+
+void PartitionHost::count(ShareMetrics& metrics) const {
+  for (const auto& [group, window] : partition_.share_groups().windows()) {
+    metrics.locked += static_cast<std::uint64_t>(window.acquired_records());
+    metrics.backing_off += static_cast<std::uint64_t>(window.backing_off_records());
+    metrics.dead_letters_pending += static_cast<std::uint64_t>(window.archiving_records());
+  }
+  metrics.waiting += partition_.moves().waiting().size();
+  for (const partition::MovePlan& plan : partition_.moves().plans()) {
+    metrics.waiting += plan.due.size();
+    metrics.dead_letters_pending += static_cast<std::uint64_t>(share::records_in(plan.letters));
+  }
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,193 @@
+// RecordMover: the steps of a move. It is read, planned, sent and ended.
+
+#include "broker/replicas/record_mover.h"
+
+#include "base/log.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/replicas/replica_shard.h"
+
+#include <algorithm>
+#include <limits>
+
+namespace kontiki::broker {
+
+RecordMover::RecordMover(ReplicaShard& shard, PartitionHost& host)
+    : shard_(shard),
+      host_(host),
+      last_number_(host.partition().moves().last_number()),
+      scheduled_end_(host.partition().moves().scheduled_end()) {
+  for (const partition::MovePlan& plan : host.partition().moves().plans()) moves_.emplace_back().plan = plan;
+}
+
+RecordMover::~RecordMover() {
+  shard_.deadlines().cancel(timer_);
+}
+
+void RecordMover::wake(std::int64_t delay_ms) {
+  const std::int64_t at_us = shard_.clock().monotonic_us() + delay_ms * 1000;
+  if (timer_ != Deadlines::Id::kNone && timer_us_ <= at_us) return;
+  shard_.deadlines().cancel(timer_);
+  timer_us_ = at_us;
+  timer_ = shard_.deadlines().after(delay_ms * 1000, [this] {
+    timer_ = Deadlines::Id::kNone;
+    step();
+  });
+}
+
+void RecordMover::step() {
+  if (!host_.serves() || host_.replica()->is_busy() || host_.replica()->is_disk_behind())
+    return wake(kRetryMs);
+  schedule();
+  begin_due();
+  begin_dead_letters();
+  for (auto at = moves_.begin(); at != moves_.end();) at = advance(*at) ? moves_.erase(at) : std::next(at);
+}
+
+bool RecordMover::advance(Move& move) {
+  using enum Move::Stage;
+  if (!host_.serves()) return false;  // a read has found damage
+  if (move.stage == kRead) {
+    if (!read_records(move)) return false;
+    if (move.plan.number == 0 && !propose_plan(move)) {
+      wake(kRetryMs);
+      return true;  // its records are chosen again
+    }
+    const auto batch = std::move(*move.reading).build(partition::move_stamp(host_.id(), move.plan.number));
+    move.reading.reset();
+    move.batch = batch.value_or(Slice());
+    move.stage = batch ? kSend : kEnd;
+  }
+  const bool is_committed = host_.partition().moves().last_number() >= move.plan.number;
+  if (!is_committed) return false;
+  if (move.stage == kSend) send(move);
+  return move.stage == kEnd && propose(partition::EndMove{move.plan.number});
+}
+
+bool RecordMover::read_records(Move& move) {
+  constexpr std::size_t kAtOnceBytes = 4u << 10;  // the next record may lie far ahead
+  if (!move.reading)
+    move.reading.emplace(move.plan, host_.name(), shard_.dating_ms(),
+                         std::numeric_limits<std::size_t>::max());
+  move.reading->skip_to(host_.log_start());
+  std::size_t bytes = 0;
+  while (const auto from = move.reading->next()) {
+    if (bytes >= kStepBytes) {
+      wake();
+      return false;
+    }
+    const auto stretch = read_log(*from, kAtOnceBytes);
+    if (!stretch) return false;
+    bytes += kAtOnceBytes;
+    for (const Slice& batch : stretch->batches)
+      bytes += move.reading->take(*RecordBatchView::parse(batch.bytes()));
+    move.reading->skip_to(stretch->end);
+  }
+  return true;
+}
+
+std::optional<RecordMover::Stretch> RecordMover::read_log(Offset from, std::size_t bytes) {
+  if (is_loading_) return std::nullopt;
+  FetchAnswer read = host_.fetch(
+      {.fetch_offset = from.value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()}, 0,
+      {.step_bytes = bytes, .bytes_max = bytes, .whole_first = true});
+  if (read.missing) {
+    is_loading_ = true;
+    host_.load(from, *read.missing, [weak = weak_from_this()] {
+      const auto mover = weak.lock();
+      if (mover == nullptr) return;
+      mover->is_loading_ = false;
+      mover->wake();
+    });
+    return std::nullopt;
+  }
+  if (read.undecided || read.data.error_code != kafka::ErrorCode::kNone) {
+    failed("the log cannot be read");
+    wake(kLookMs);
+    return std::nullopt;
+  }
+  if (!read.batches.empty()) return Stretch{std::move(read.batches), read.next};
+  // Compaction has emptied what was read. The next read from here goes on behind it.
+  return Stretch{{}, read.more ? from : host_.partition().high_watermark()};
+}
+
+bool RecordMover::propose_plan(Move& move) {
+  move.plan.number = next_number();
+  if (move.plan.is_delay()) return propose(move.plan);
+  move.plan.letters = move.reading->letters();
+  return host_.share()->propose_plan(move.plan);
+}
+
+// Numbers follow the log's index, so that a source whose data was put back from a copy seldom repeats one.
+std::uint64_t RecordMover::next_number() {
+  return last_number_ = std::max(last_number_ + 1, host_.partition().applied().value);
+}
+
+void RecordMover::replan(Move& move, LogId target) {
+  partition::MovePlan plan = move.plan;
+  last_number_ = std::max(last_number_, move.newest_at_target);
+  plan.replaces = std::exchange(plan.number, next_number());
+  plan.target = target;
+  if (!propose(plan)) return;
+  move.plan = std::move(plan);
+  move.stage = Move::Stage::kRead;
+}
+
+void RecordMover::send(Move& move) {
+  if (shard_.clock().monotonic_us() < move.retry_us) return wake(kRetryMs);
+  if (is_deleted(move.plan.target)) {
+    if (const auto target = free_target(move.plan.group))
+      replan(move, target->partition);
+    else if (move.plan.last_offset() < host_.partition().deleted_below())
+      move.stage = Move::Stage::kEnd;
+    return;
+  }
+  // Either this leader was replaced, and commits nothing more, or the partition was put back from a copy.
+  if (move.newest_at_target > move.plan.number) return replan(move, move.plan.target);
+  move.stage = Move::Stage::kSending;  // it stays in moves_ until the answer
+  shard_.send_moved(move.plan.target, move.batch, [weak = weak_from_this(), &move](MoveAnswer answer) {
+    if (const auto mover = weak.lock()) mover->answered(move, answer);
+  });
+}
+
+void RecordMover::answered(Move& move, MoveAnswer answer) {
+  wake();
+  move.stage = Move::Stage::kSend;
+  if (answer.error != kafka::ErrorCode::kNone) {
+    move.retry_us = shard_.clock().monotonic_us() + kRetryMs * 1000;
+    return failed(fmt::format("their topic answers {}", kafka::to_string(answer.error)));
+  }
+  move.newest_at_target = answer.newest;
+  if (answer.newest != move.plan.number) return;
+  move.stage = Move::Stage::kEnd;
+  ShareMetrics& metrics = shard_.metrics().share;
+  metrics.dead_letters += static_cast<std::uint64_t>(share::records_in(move.plan.letters));
+  metrics.delayed += move.plan.due.size();
+  constexpr std::int64_t kLatenessMaxMs = 86'400'000;  // producers choose due times, also ones of long ago
+  const std::int64_t now_ms = shard_.dating_ms();
+  for (const partition::WaitingRecord& record : move.plan.due)
+    if (record.due_ms > 0)
+      metrics.lateness.record(std::clamp<std::int64_t>(now_ms - record.due_ms, 0, kLatenessMaxMs) * 1000);
+}
+
+bool RecordMover::propose(const partition::Command& command) {
+  const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(command)};
+  const bool is_taken = host_.replica()->propose({&proposal, 1}).has_value();
+  if (!is_taken) wake(kRetryMs);
+  return is_taken;
+}
+
+// An election at the target is no reason for a warning: failures are logged once they have lasted.
+void RecordMover::failed(std::string_view why) {
+  constexpr std::int64_t kLastingUs = 10'000'000;
+  constexpr std::int64_t kWarnEveryUs = 300'000'000;
+  const std::int64_t now_us = shard_.clock().monotonic_us();
+  if (now_us - failed_us_ < kRetryMs * 1000) return;
+  ++shard_.metrics().share.moves_failed;
+  if (now_us - std::exchange(failed_us_, now_us) > kLastingUs) warn_us_ = now_us + kLastingUs;
+  if (now_us < warn_us_) return;
+  warn_us_ = now_us + kWarnEveryUs;
+  log(LogLevel::kWarning, "Partition {}-{} keeps dead letters or due records that it cannot write: {}.",
+      host_.name().topic, host_.name().partition, why);
+}
+
+}  // namespace kontiki::broker

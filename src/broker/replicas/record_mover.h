@@ -1,0 +1,101 @@
+// RecordMover: the leader of a partition moves due records and dead letters to other partitions, exactly once. It
+// commits a plan, has the target commit the plan's batch, and commits the plan's end. The next leader repeats the
+// open plans, and the target drops repeats. See docs/design/moving-records.md.
+//
+// Owned by the PartitionHost from the first record to be moved until the lead ends. Used only on its shard.
+#pragma once
+
+#include "broker/replicas/move_answer.h"
+#include "broker/replicas/moved_batch.h"
+#include "broker/shard/deadlines.h"
+#include "partition/command.h"
+
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::broker {
+
+class PartitionHost;
+class ReplicaShard;
+
+class RecordMover : public std::enable_shared_from_this<RecordMover> {
+ public:
+  RecordMover(ReplicaShard& shard, PartitionHost& host);
+  ~RecordMover();
+  RecordMover(const RecordMover&) = delete;
+  RecordMover& operator=(const RecordMover&) = delete;
+
+  // Looks for work after so long at the latest, in a task of its own.
+  void wake(std::int64_t delay_ms = 0);
+  bool has_moves() const { return !moves_.empty(); }
+
+ private:
+  static constexpr std::size_t kStepBytes = 512u << 10;  // that are read before the shard serves others
+  static constexpr std::int64_t kRetryMs = 100;
+  static constexpr std::int64_t kLookMs = 1'000;  // clocks and settings change without notice
+
+  struct Move {
+    enum class Stage : std::uint8_t { kRead, kSend, kSending, kEnd };
+    partition::MovePlan plan;  // its number is 0 until it is proposed
+    Stage stage = Stage::kRead;
+    std::optional<MovedBatch> reading;
+    Slice batch;
+    std::int64_t retry_us = 0;           // monotonic
+    std::uint64_t newest_at_target = 0;  // by its last answer
+  };
+  struct Target {
+    LogId partition;
+    std::size_t batch_bytes_max = 0;
+  };
+  // Whole batches, and no other record up to `end`.
+  struct Stretch {
+    std::vector<Slice> batches;
+    Offset end;
+  };
+
+  // record_mover_plans.cc: the choice of records and targets.
+  void schedule();
+  // False if the schedule ends within the batch. `bytes` counts what was looked at.
+  bool add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
+  void begin_due();
+  void begin_dead_letters();
+  void begin_dead_letters(const std::string& group, const share::Window& window);
+  // For the dead letters of a group, or without one for due records. None if there is none, or another move has it.
+  std::optional<Target> free_target(const std::string& group);
+  bool has_move(std::string_view group) const;
+  bool is_deleted(LogId partition) const;
+
+  // record_mover.cc: the steps of a move.
+  void step();
+  bool advance(Move& move);       // true: it is over
+  bool read_records(Move& move);  // true: all are read
+  bool propose_plan(Move& move);
+  void replan(Move& move, LogId target);
+  void send(Move& move);
+  void answered(Move& move, MoveAnswer answer);
+  // None: the mover is woken when it may try again.
+  std::optional<Stretch> read_log(Offset from, std::size_t bytes);
+  bool propose(const partition::Command& command);
+  std::uint64_t next_number();
+  void failed(std::string_view why);
+
+  ReplicaShard& shard_;
+  PartitionHost& host_;
+  // At most partition::kOpenPlansMax. Invariant: no two have the same target, or the same group.
+  std::list<Move> moves_;
+  std::uint64_t last_number_;
+  Offset scheduled_end_;    // with what is proposed
+  std::string last_group_;  // whose dead letters began to move; groups take turns
+  bool is_loading_ = false;
+  std::int64_t failed_us_ = 0;  // monotonic; when a failure was counted last
+  std::int64_t warn_us_ = 0;    // when failures in a row are logged
+  Deadlines::Id timer_ = Deadlines::Id::kNone;
+  std::int64_t timer_us_ = 0;  // meaningful while timer_ is set
+};
+
+}  // namespace kontiki::broker

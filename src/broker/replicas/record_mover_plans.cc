@@ -1,0 +1,154 @@
+// RecordMover: the choice of records and targets.
+
+#include "broker/replicas/compression.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/replicas/record_mover.h"
+#include "broker/replicas/replica_shard.h"
+#include "broker/shard/live_settings.h"
+#include "metadata/move_targets.h"
+#include "partition/record_times.h"
+
+#include <algorithm>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kScheduledAtOnce = 16'384;  // records
+constexpr std::int64_t kLettersAtOnce = 4'096;
+constexpr std::size_t kCopyGrowsBytes = 32;  // by its deltas and its header with the due time, at most
+
+}  // namespace
+
+// Only the leader unpacks batches and reads the clock. The other replicas get the due times by a command.
+void RecordMover::schedule() {
+  const partition::Partition& state = host_.partition();
+  const bool is_under_way = state.moves().scheduled_end() < scheduled_end_;
+  const bool is_full = std::ssize(state.moves().waiting()) >= partition::kWaitingRecordsMax;
+  const Offset from = std::max(scheduled_end_, host_.log_start()), end = state.last_stable_offset();
+  if (host_.queue_settings().delivery_topic.empty() || is_under_way || is_full || from >= end) return;
+  const auto stretch = read_log(from, kStepBytes);
+  if (!stretch) return;
+  partition::ScheduleRecords command{.end = from, .records = {}};
+  std::size_t bytes = 0;
+  const bool is_whole = std::ranges::all_of(stretch->batches, [&](const Slice& payload) {
+    const RecordBatchView batch = *RecordBatchView::parse(payload.bytes());
+    return batch.base_offset() >= end || (bytes < kStepBytes && add_to(command, batch, bytes));
+  });
+  if (is_whole) command.end = std::min(stretch->end, end);
+  if (command.end == from) return wake(is_whole ? 0 : kLookMs);
+  if (propose(command)) scheduled_end_ = command.end;
+}
+
+bool RecordMover::add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch,
+                         std::size_t& bytes) {
+  const Offset end = batch.base_offset() + std::int64_t{batch.last_offset_delta()} + 1;
+  const bool is_aborted = batch.is_transactional() && host_.partition().transactions().is_aborted(
+                                                          batch.producer_id(), batch.base_offset());
+  bool is_whole = true;
+  if (!batch.is_control() && !is_aborted) {
+    const auto arrival_ms = shard_.due_clock().arrival_ms();
+    const auto unpacked =
+        unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+          const Offset offset = batch.base_offset() + record.offset_delta;
+          if (offset < schedule.end) return true;
+          const auto times = partition::RecordTimes::of(record);
+          is_whole = schedule.records.size() < kScheduledAtOnce && (arrival_ms || !times.delivery_delay.ms);
+          if (!is_whole) return false;
+          schedule.records.push_back({times.due_ms(arrival_ms.value_or(0)), offset,
+                                      static_cast<std::uint32_t>(record.whole.size())});
+          schedule.end = offset + 1;
+          return true;
+        });
+    bytes += unpacked.value_or(kStepBytes);
+    if (!unpacked) {  // Produce refuses such a batch, so it is older than the setting
+      failed(fmt::format(
+          "the batch before offset {} cannot be unpacked; delete the records below that offset", end.value));
+      return false;
+    }
+  }
+  if (is_whole) schedule.end = end;
+  return is_whole;
+}
+
+void RecordMover::begin_due() {
+  const auto& waiting = host_.partition().moves().waiting();
+  if (waiting.empty() || has_move({})) return;
+  const std::int64_t now_ms = std::max<std::int64_t>(shard_.due_clock().now_ms(), 0);
+  if (waiting.begin()->due_ms > now_ms) return wake(std::min(waiting.begin()->due_ms - now_ms, kLookMs));
+  const auto target = free_target({});
+  if (!target) return;
+  partition::MovePlan& plan = moves_.emplace_back().plan;
+  plan.target = target->partition;
+  std::size_t bytes = RecordBatchView::kHeaderBytes;
+  for (const partition::WaitingRecord& record : waiting) {
+    bytes += record.bytes + kCopyGrowsBytes;
+    if (record.due_ms > now_ms || (bytes > target->batch_bytes_max && !plan.due.empty())) break;
+    plan.due.push_back(record);
+  }
+}
+
+void RecordMover::begin_dead_letters() {
+  const share::Groups& groups = host_.partition().share_groups();
+  if (groups.archiving_records() == 0) return;
+  auto at = groups.windows().upper_bound(last_group_);
+  // One plan is kept free for due records.
+  for (std::size_t left = groups.windows().size(); left > 0 && moves_.size() + 1 < partition::kOpenPlansMax;
+       --left, ++at) {
+    if (at == groups.windows().end()) at = groups.windows().begin();
+    if (!at->second.archiving().empty() && !has_move(at->first)) begin_dead_letters(at->first, at->second);
+  }
+}
+
+void RecordMover::begin_dead_letters(const std::string& group, const share::Window& window) {
+  const auto target = free_target(group);
+  if (!target) return;
+  Move& move = moves_.emplace_back();
+  move.plan.target = target->partition;
+  move.plan.group = last_group_ = group;
+  move.plan.copies_records =
+      metadata::group_settings(shard_.cluster().configs_of_group(group)).copies_dead_letters;
+  std::int64_t left = kLettersAtOnce;
+  for (const Offset first : window.archiving()) {
+    const share::Window::Range& range = window.ranges().at(first);
+    const Offset last = std::min(range.last, first + left - 1);
+    move.plan.letters.push_back({first, last, range.state, range.deliveries, range.cause});
+    left -= last - first + 1;
+    if (left == 0) break;
+  }
+  // The sizes of the records show only when they are read. The plan then names those that fit.
+  move.reading.emplace(move.plan, host_.name(), shard_.dating_ms(), target->batch_bytes_max);
+}
+
+// This broker's metadata may be behind. So a missing setting or topic never ends a record: it waits.
+std::optional<RecordMover::Target> RecordMover::free_target(const std::string& group) {
+  wake(kLookMs);
+  const metadata::Cluster& cluster = shard_.cluster();
+  const std::string name = group.empty()
+                               ? host_.queue_settings().delivery_topic
+                               : metadata::group_settings(cluster.configs_of_group(group)).dead_letter_topic;
+  const auto topic =
+      group.empty() ? metadata::delivery_target(cluster, name) : metadata::dead_letter_target(cluster, name);
+  if (!topic) {
+    const std::string_view setting = group.empty() ? metadata::kDeliveryTopic : metadata::kDeadLetterTopic;
+    failed(name.empty() ? fmt::format("{} is not set any more; set it again", setting) : topic.error());
+    return std::nullopt;
+  }
+  const auto& partitions = (*topic)->partitions;
+  const LogId id = partitions[static_cast<std::size_t>(host_.name().partition) % partitions.size()].log_id;
+  if (std::ranges::any_of(moves_, [&](const Move& move) { return move.plan.target == id; }))
+    return std::nullopt;
+  const auto bytes_max =
+      static_cast<std::size_t>(topic_settings((*topic)->configs, shard_.options()).max_message_bytes);
+  return Target{id, std::min(bytes_max, limits::kMessageBytesMax)};
+}
+
+bool RecordMover::has_move(std::string_view group) const {
+  return std::ranges::any_of(moves_, [&](const Move& move) { return move.plan.group == group; });
+}
+
+// A partition that this broker has not heard of yet has a higher id than all that it knows.
+bool RecordMover::is_deleted(LogId partition) const {
+  return partition < shard_.cluster().next_log_id() && !shard_.cluster().partition(partition);
+}
+
+}  // namespace kontiki::broker

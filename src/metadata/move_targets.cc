@@ -1,0 +1,45 @@
+#include "metadata/move_targets.h"
+
+#include "metadata/names.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+namespace kontiki::metadata {
+
+Result<const Topic*, std::string> delivery_target(const Cluster& cluster, const std::string& name) {
+  const Topic* topic = cluster.topic(name);
+  if (is_internal_topic(name))
+    return unexpected(fmt::format("the topic \"{}\" is internal: name another one", name));
+  if (topic == nullptr) return unexpected(fmt::format("there is no topic \"{}\": create it first", name));
+  // Records could go round in a circle.
+  if (!topic_config_value(topic->configs, kDeliveryTopic).empty())
+    return unexpected(
+        fmt::format("the topic \"{}\" has a {} itself: name one that has none", name, kDeliveryTopic));
+  return topic;
+}
+
+Result<const Topic*, std::string> dead_letter_target(const Cluster& cluster, const std::string& name) {
+  auto topic = delivery_target(cluster, name);
+  if (topic && topic_config_value((*topic)->configs, kTakesDeadLetters) != "true")
+    return unexpected(
+        fmt::format("the topic \"{}\" takes no dead letters: set {}=true on it", name, kTakesDeadLetters));
+  return topic;
+}
+
+std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,
+                                               const Configs& set) {
+  for (const auto& [name, value] : set) {
+    if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
+    if (cluster.level() < kLevelOfShareGroups)
+      return fmt::format("{} can be set once all brokers of the cluster run a version that has share groups",
+                         name);
+    if (name != kDeliveryTopic) continue;
+    if (value == topic) return fmt::format("{} must name another topic than \"{}\" itself", name, topic);
+    if (const auto target = delivery_target(cluster, value); !target)
+      return fmt::format("{}: {}", name, target.error());
+  }
+  return std::nullopt;
+}
+
+}  // namespace kontiki::metadata

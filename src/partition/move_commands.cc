@@ -1,0 +1,81 @@
+#include "partition/move_commands.h"
+
+#include <algorithm>
+
+namespace kontiki::partition {
+namespace {
+
+void write_waiting(ByteWriter& out, const std::vector<WaitingRecord>& records) {
+  out.fixed(static_cast<std::uint32_t>(records.size()));
+  for (const WaitingRecord& record : records) write(out, record);
+}
+
+bool read_waiting(ByteReader& in, std::vector<WaitingRecord>& records) {
+  records.resize(in.count(kWaitingRecordBytes));
+  return in.ok() && std::ranges::all_of(records, [&](WaitingRecord& record) { return read(in, record); });
+}
+
+}  // namespace
+
+Offset MovePlan::first_offset() const {
+  return is_delay() ? std::ranges::min(due, {}, &WaitingRecord::offset).offset : letters.front().first;
+}
+
+Offset MovePlan::last_offset() const {
+  return is_delay() ? std::ranges::max(due, {}, &WaitingRecord::offset).offset : letters.back().last;
+}
+
+share::Change MovePlan::share_change() const {
+  share::Change change;
+  change.group = group;
+  for (const share::Part& part : letters)
+    share::append(change.parts, {.first = part.first, .last = part.last, .state = share::State::kFinished});
+  return change;
+}
+
+void write(ByteWriter& out, const WaitingRecord& record) {
+  out.fixed(record.due_ms);
+  out.fixed(record.offset.value);
+  out.fixed(record.bytes);
+}
+
+bool read(ByteReader& in, WaitingRecord& record) {
+  record.due_ms = in.fixed<std::int64_t>();
+  record.offset = Offset(in.fixed<std::int64_t>());
+  record.bytes = in.fixed<std::uint32_t>();
+  return in.ok() && record.due_ms >= 0 && record.offset >= Offset(0) && record.offset <= share::kOffsetMax;
+}
+
+void write(ByteWriter& out, const ScheduleRecords& schedule) {
+  out.fixed(schedule.end.value);
+  write_waiting(out, schedule.records);
+}
+
+bool read(ByteReader& in, ScheduleRecords& schedule) {
+  schedule.end = Offset(in.fixed<std::int64_t>());
+  return schedule.end >= Offset(0) && read_waiting(in, schedule.records);
+}
+
+void write(ByteWriter& out, const MovePlan& plan) {
+  out.fixed(plan.number);
+  out.fixed(plan.replaces);
+  out.fixed(plan.target.value);
+  write_waiting(out, plan.due);
+  out.text(plan.group);
+  out.fixed(static_cast<std::uint8_t>(plan.copies_records));
+  share::write(out, plan.letters);
+}
+
+bool read(ByteReader& in, MovePlan& plan) {
+  plan.number = in.fixed<std::uint64_t>();
+  plan.replaces = in.fixed<std::uint64_t>();
+  plan.target = LogId(in.fixed<std::uint64_t>());
+  if (!read_waiting(in, plan.due)) return false;
+  plan.group = in.text();
+  const auto copies = in.fixed<std::uint8_t>();
+  plan.copies_records = copies == 1;
+  return copies <= 1 && share::read(in, plan.letters) && plan.number > plan.replaces &&
+         plan.due.empty() != plan.letters.empty();
+}
+
+}  // namespace kontiki::partition

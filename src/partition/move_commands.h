@@ -1,0 +1,64 @@
+// The commands by which records move to another partition exactly once: delayed records and dead letters.
+// Values. Design: docs/design/moving-records.md. Encoding: docs/format/partition-snapshot.md.
+#pragma once
+
+#include "base/bytes_io.h"
+#include "model/ids.h"
+#include "share/change.h"
+
+#include <compare>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace kontiki::partition {
+
+// A record of a topic with delivery.topic. Records are ordered by due time, then by arrival.
+struct WaitingRecord {
+  std::int64_t due_ms = 0;  // since 1970; 0: at once
+  Offset offset;
+  std::uint32_t bytes = 0;  // uncompressed
+  friend auto operator<=>(const WaitingRecord&, const WaitingRecord&) = default;
+};
+
+// The leader has read the log up to `end`, and these records of it wait.
+struct ScheduleRecords {
+  Offset end;
+  std::vector<WaitingRecord> records;
+  friend bool operator==(const ScheduleRecords&, const ScheduleRecords&) = default;
+};
+
+// These records become one batch of the target. They leave the waiting records, or the share group's window.
+struct MovePlan {
+  std::uint64_t number = 0;    // rises with each plan of the partition
+  std::uint64_t replaces = 0;  // an open plan with the same records; 0: none
+  LogId target;
+  std::vector<WaitingRecord> due = {};  // delayed records, in the order of the batch
+  // Dead letters.
+  std::string group = {};
+  bool copies_records = false;
+  std::vector<share::Part> letters = {};  // rising; all are kArchiving
+
+  bool is_delay() const { return letters.empty(); }
+  Offset first_offset() const;
+  Offset last_offset() const;
+  share::Change share_change() const;  // finishes the letters in their group's window
+  friend bool operator==(const MovePlan&, const MovePlan&) = default;
+};
+
+// The target has committed the plan's batch.
+struct EndMove {
+  std::uint64_t number = 0;
+  friend bool operator==(const EndMove&, const EndMove&) = default;
+};
+
+// Each read() is false on bytes that its write() does not make.
+inline constexpr std::size_t kWaitingRecordBytes = 8 + 8 + 4;
+void write(ByteWriter& out, const WaitingRecord& record);
+bool read(ByteReader& in, WaitingRecord& record);
+void write(ByteWriter& out, const ScheduleRecords& schedule);
+bool read(ByteReader& in, ScheduleRecords& schedule);
+void write(ByteWriter& out, const MovePlan& plan);
+bool read(ByteReader& in, MovePlan& plan);
+
+}  // namespace kontiki::partition

@@ -1,0 +1,114 @@
+#include "partition/moves.h"
+
+#include "base/check.h"
+
+#include <algorithm>
+
+namespace kontiki::partition {
+namespace {
+
+constexpr std::int64_t kFirstMoverId = std::int64_t{1} << 62;
+constexpr int kSequenceBits = 31;
+constexpr int kEpochBits = 15;
+
+Offset block_of(Offset offset) {
+  constexpr std::int64_t kBlockOffsets = 64;
+  return offset - offset.value % kBlockOffsets;
+}
+
+}  // namespace
+
+ProducerStamp move_stamp(LogId source, std::uint64_t number) {
+  CHECK(number >> (kSequenceBits + kEpochBits) == 0, "the number of a plan fits into epoch and sequence");
+  return {.id = ProducerId(kFirstMoverId + static_cast<std::int64_t>(source.value)),
+          .epoch = static_cast<std::int16_t>(-1 - static_cast<int>(number >> kSequenceBits)),
+          .base_sequence = static_cast<std::int32_t>(number % (std::uint64_t{1} << kSequenceBits))};
+}
+
+std::optional<std::uint64_t> move_number(const RecordBatchView& batch) {
+  if (batch.producer_id().value < kFirstMoverId || batch.producer_epoch() >= 0 || batch.base_sequence() < 0)
+    return std::nullopt;
+  return (static_cast<std::uint64_t>(-1 - batch.producer_epoch()) << kSequenceBits) +
+         static_cast<std::uint64_t>(batch.base_sequence());
+}
+
+Offset Moves::needed_from() const {
+  Offset first = blocks_.empty() ? share::kOffsetMax : blocks_.begin()->first;
+  for (const MovePlan& plan : plans_) first = std::min(first, plan.first_offset());
+  return first;
+}
+
+void Moves::apply(const ScheduleRecords& schedule) {
+  scheduled_end_ = schedule.end;
+  for (const WaitingRecord& record : schedule.records) insert(record);
+}
+
+void Moves::apply(const MovePlan& plan) {
+  apply(EndMove{plan.replaces});
+  for (const WaitingRecord& record : plan.due)
+    if (const auto at = waiting_.find(record); at != waiting_.end()) erase(at);
+  last_number_ = plan.number;
+  plans_.push_back(plan);
+}
+
+void Moves::apply(const EndMove& end) {
+  std::erase_if(plans_, [&](const MovePlan& plan) { return plan.number == end.number; });
+}
+
+void Moves::delete_below(Offset offset) {
+  if (blocks_.empty() || blocks_.begin()->first >= offset) return;
+  for (auto at = waiting_.begin(); at != waiting_.end();)
+    at = at->offset < offset ? erase(at) : std::next(at);
+}
+
+std::uint64_t Moves::newest_from(ProducerId source) const {
+  const auto at = arrived_.find(source);
+  return at == arrived_.end() ? 0 : at->second;
+}
+
+void Moves::insert(const WaitingRecord& record) {
+  const std::size_t before = waiting_.size();
+  waiting_.insert(waiting_.end(), record);
+  if (waiting_.size() > before) ++blocks_[block_of(record.offset)];
+}
+
+Moves::Waiting::iterator Moves::erase(Waiting::iterator at) {
+  const auto block = blocks_.find(block_of(at->offset));
+  if (--block->second == 0) blocks_.erase(block);
+  return waiting_.erase(at);
+}
+
+void Moves::write(ByteWriter& out) const {
+  out.fixed(scheduled_end_.value);
+  out.fixed(static_cast<std::uint32_t>(waiting_.size()));
+  for (const WaitingRecord& record : waiting_) partition::write(out, record);
+  out.fixed(last_number_);
+  out.fixed(static_cast<std::uint32_t>(plans_.size()));
+  for (const MovePlan& plan : plans_) partition::write(out, plan);
+  out.fixed(static_cast<std::uint32_t>(arrived_.size()));
+  for (const auto& [source, number] : arrived_) {
+    out.fixed(source.value);
+    out.fixed(number);
+  }
+}
+
+bool Moves::read(ByteReader& in) {
+  *this = Moves();
+  scheduled_end_ = Offset(in.fixed<std::int64_t>());
+  for (std::size_t left = in.count(kWaitingRecordBytes); left > 0; --left) {
+    WaitingRecord record;
+    if (!partition::read(in, record) || (!waiting_.empty() && record <= *waiting_.rbegin())) return false;
+    insert(record);
+  }
+  last_number_ = in.fixed<std::uint64_t>();
+  for (std::size_t left = in.count(1); left > 0; --left)
+    if (!partition::read(in, plans_.emplace_back())) return false;
+  for (std::size_t left = in.count(8 + 8); left > 0; --left) {
+    const ProducerId source(in.fixed<std::int64_t>());
+    if (!arrived_.empty() && source <= arrived_.rbegin()->first) return false;
+    arrived(source, in.fixed<std::uint64_t>());
+  }
+  return in.ok() && scheduled_end_ >= Offset(0);
+}
+
+}  // namespace kontiki::partition

@@ -1,0 +1,59 @@
+// Moves: the records that have to leave a partition for another one, and the newest batch that came from each
+// other partition. A plain value, a function of the log; part of Partition. See docs/design/moving-records.md.
+#pragma once
+
+#include "model/record_batch.h"
+#include "partition/move_commands.h"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace kontiki::partition {
+
+inline constexpr std::int64_t kWaitingRecordsMax = 1'000'000;  // beyond, Produce is refused
+inline constexpr std::size_t kOpenPlansMax = 5;                // further moves wait
+
+// The producer's stamp of a moved batch names the source partition and the plan. Its epoch is negative, which
+// Partition::admit refuses: no client can write such a batch.
+ProducerStamp move_stamp(LogId source, std::uint64_t number);
+std::optional<std::uint64_t> move_number(const RecordBatchView& batch);  // none: the batch was not moved
+
+class Moves {
+ public:
+  // ---- as a source ----
+  Offset scheduled_end() const { return scheduled_end_; }
+  const std::set<WaitingRecord>& waiting() const { return waiting_; }
+  const std::vector<MovePlan>& plans() const { return plans_; }  // the open ones
+  std::uint64_t last_number() const { return last_number_; }
+  // No record below this offset waits or is planned; share::kOffsetMax if there is none at all.
+  Offset needed_from() const;
+  void apply(const ScheduleRecords& schedule);
+  void apply(const MovePlan& plan);
+  void apply(const EndMove& end);
+  void delete_below(Offset offset);
+
+  // ---- as a target ----
+  std::uint64_t newest_from(ProducerId source) const;  // the number of its plan; 0: none
+  void arrived(ProducerId source, std::uint64_t number) { arrived_[source] = number; }
+
+  bool is_empty() const { return *this == Moves(); }
+  void write(ByteWriter& out) const;
+  bool read(ByteReader& in);  // false, and an unspecified value, on bytes that write() does not make
+  friend bool operator==(const Moves&, const Moves&) = default;
+
+ private:
+  using Waiting = std::set<WaitingRecord>;
+  void insert(const WaitingRecord& record);
+  Waiting::iterator erase(Waiting::iterator at);
+
+  Offset scheduled_end_{0};
+  Waiting waiting_;
+  std::uint64_t last_number_ = 0;
+  std::vector<MovePlan> plans_;                  // Invariant: no two have the same target.
+  std::map<ProducerId, std::uint64_t> arrived_;  // one for each partition that ever moved records here
+  std::map<Offset, std::uint32_t> blocks_;       // Derived: how many records wait in each block of offsets.
+};
+
+}  // namespace kontiki::partition

@@ -1,0 +1,138 @@
+// Run: share groups, dead letters and delayed records, and the upgrade that turns them on.
+
+#include "broker/replicas/partition_host.h"
+#include "sim/run/run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::sim {
+namespace {
+
+constexpr std::int64_t kShareLockUs = 3 * kSecond;
+constexpr const char* kDueTopic = "due";
+constexpr const char* kLettersTopic = "dlq.all";
+constexpr std::int32_t kDelayPartitions = 3;
+
+}  // namespace
+
+// One broker after the other.
+bool Run::upgrade() {
+  for (std::size_t i = 0; i < plan_.old_brokers; ++i) {
+    if (!run_for(2 * kSecond)) return false;
+    if (cluster_.broker(i).shard(0).cluster().level() > 0)
+      watch_.judge("upgrade", fmt::format("n{} does not know share groups, and they are on", i));
+    cluster_.crash(i);
+    faults_.restart(i);
+    if (!run_until([this] { return cluster_.all_ready(); }, kLivenessUs)) return false;
+  }
+  return true;
+}
+
+bool Run::set_up_shares() {
+  if (plan_.share_groups == 0) return true;
+  const auto is_on = [this] {
+    for (std::size_t i = 0; i < plan_.nodes; ++i)
+      if (cluster_.broker(i).shard(0).cluster().level() < metadata::kLevelOfShareGroups) return false;
+    return true;
+  };
+  if (!run_until(is_on, kLivenessUs)) {
+    watch_.verdicts.stuck("upgrade", "all brokers know share groups, and they are not on");
+    return false;
+  }
+  if (plan_.moves && !set_up_moves()) return false;
+  for (std::size_t i = 0; i < plan_.share_groups; ++i) {
+    metadata::SetGroupConfigs configs{.group = fmt::format("s{}", i), .set = {}, .remove = {}};
+    configs.set = {{"share.auto.offset.reset", "earliest"},
+                   {"share.session.timeout.ms", "6000"},
+                   {"share.record.lock.duration.ms", std::to_string(kShareLockUs / 1000)},
+                   {"share.delivery.count.limit", std::to_string(kShareDeliveriesMax)}};
+    if (plan_.moves)
+      configs.set.insert({{"errors.deadletterqueue.topic.name", kLettersTopic},
+                          {"errors.deadletterqueue.copy.record.enable", "true"},
+                          {"share.release.backoff.mode", i == 0 ? "exponential" : "off"},
+                          {"share.release.backoff.ms", "300"}});
+    if (!submit(configs, "the settings of a share group")) return false;
+  }
+  return run_for(kSecond);  // until all brokers have the settings
+}
+
+// Retention would take delayed records long before they are due. Small batches make many plans.
+bool Run::set_up_moves() {
+  const auto create = [this](const char* name, std::int32_t partitions, metadata::Configs configs) {
+    return create_topic(
+        {.name = name, .id = Uuid::random(sim_.prng()), .configs = std::move(configs), .partitions = {}},
+        partitions, std::min<std::size_t>(plan_.nodes, 3));
+  };
+  return create(kLettersTopic, 2,
+                {{"errors.deadletterqueue.group.enable", "true"}, {"max.message.bytes", "4000"}}) &&
+         create(kDueTopic, 2, {{"message.timestamp.type", "LogAppendTime"}, {"max.message.bytes", "4000"}}) &&
+         create(kDelayTopic, kDelayPartitions, {{"delivery.topic", kDueTopic}, {"retention.ms", "500"}});
+}
+
+void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) {
+  for (std::size_t i = 0; i < plan_.share_clients(); ++i) {
+    ShareMember::Options options{.number = static_cast<int>(i),
+                                 .group = fmt::format("s{}", i / plan_.share_members),
+                                 .topics = {},
+                                 .pause_us = plan_.pause_us};
+    for (const TopicPlan& topic : plan_.topics)
+      if (!topic.compacted) options.topics.push_back(topic.name);
+    share_members_.push_back(
+        std::make_unique<ShareMember>(**host++, bootstrap(), prng.next(), watch_, options));
+    share_members_.back()->begin();
+  }
+}
+
+// A delay that begins by a clock that is ahead would outlast the run.
+void Run::begin_delays(Prng& prng, SimNode& host) {
+  const Producer::Options options{.number = static_cast<int>(producers_.size()),
+                                  .topic = kDelayTopic,
+                                  .partitions = kDelayPartitions,
+                                  .idempotent = true,
+                                  .in_flight_max = 1 + prng.below(5),
+                                  .pause_us = 100'000,
+                                  .delays = true,
+                                  .delays_relative = plan_.are_clocks_right()};
+  producers_.push_back(std::make_unique<Producer>(host, bootstrap(), prng.next(), watch_, options));
+  producers_.back()->begin();
+}
+
+std::string Run::what_is_not_moved(const broker::PartitionHost& host) {
+  const partition::Moves& moves = host.partition().moves();
+  const bool has_unread =
+      host.name().topic == kDelayTopic && moves.scheduled_end() < host.partition().high_watermark();
+  if (!has_unread && moves.waiting().empty() && moves.plans().empty()) return {};
+  return fmt::format("records are scheduled up to {}, {} wait, and {} plans are open",
+                     moves.scheduled_end().value, moves.waiting().size(), moves.plans().size());
+}
+
+std::vector<std::vector<Slice>> Run::logs_of(const std::string& topic) {
+  std::vector<std::vector<Slice>> logs;
+  for (const Observer::Partition& group : observer_.groups()) {
+    if (group.key.topic != cluster_.metadata()->topic(topic)->id) continue;
+    Observer::Log log;
+    watch_.judge("log agreement", observer_.read_log(group.replicas.front(), group, log));
+    logs.push_back(std::move(log.payloads));
+  }
+  return logs;
+}
+
+void Run::audit_moves() {
+  watch_.judge("delays", watch_.moved.check_copies(logs_of(kDueTopic), plan_.are_clocks_right()));
+  watch_.judge("dead letters", watch_.moved.read_dead_letters(logs_of(kLettersTopic)));
+  for (const TopicPlan& topic : plan_.topics) {
+    if (topic.forgets() || topic.compacted) continue;
+    PartitionKey key{cluster_.metadata()->topic(topic.name)->id, 0};
+    for (const std::vector<Slice>& log : logs_of(topic.name)) {
+      for (std::size_t i = 0; i < plan_.share_groups; ++i)
+        watch_.judge("dead letters",
+                     watch_.moved.check_source(fmt::format("s{}", i), topic.name, key, log, watch_.shares));
+      ++key.partition;
+    }
+  }
+}
+
+}  // namespace kontiki::sim
