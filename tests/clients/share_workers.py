@@ -110,8 +110,8 @@ class ShareWorkers(ProcessTest):
             return None
         return wait_until("share groups are offered", works)
 
-    def send(self, values):
-        self.kcat(self.addresses(self.brokers), "-P", "-t", "jobs", "-X", "enable.idempotence=true",
+    def send(self, values, *words):
+        self.kcat(self.addresses(self.brokers), "-P", "-t", "jobs", "-X", "enable.idempotence=true", *words,
                   stdin="".join(f"{value}\n" for value in values).encode())
 
     def taken(self):
@@ -178,7 +178,8 @@ class ShareWorkers(ProcessTest):
 
     def test_a_worker_that_hangs_loses_its_messages(self):
         hanging = self.first_worker()
-        self.send(["hang"])
+        # The hanging worker still sends heartbeats and keeps the first partitions. The next worker gets the last.
+        self.send(["hang"], "-p", str(PARTITIONS - 1))
         self.wait_taken(["hang"])
         self.worker()
         self.wait_taken(["hang"], times=2)

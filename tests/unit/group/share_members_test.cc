@@ -77,13 +77,14 @@ TEST_F(ShareMembersTest, RequestsThatSayTooLittleAreRefused) {
 }
 
 TEST_F(ShareMembersTest, WhoLeavesOrFallsSilentIsOut) {
-  const std::int32_t epoch = join("a").epoch;
+  const std::int32_t first = join("a").epoch;
   join("b");
+  const std::int32_t epoch = beat("a", first).epoch;
   EXPECT_EQ(beat("b", kLeaveEpoch).epoch, kLeaveEpoch);
-  EXPECT_EQ(beat("a", epoch).assignment->at(topic_id(1)).size(), 3u);
+  EXPECT_EQ(beat("a", epoch).assignment.value().at(topic_id(1)).size(), 3u);
   world.wait(46'000);
   EXPECT_EQ(world.coordinator->describe("g").state, State::kEmpty);
-  EXPECT_EQ(beat("a", epoch + 2).error, Error::kUnknownMemberId) << "not GROUP_ID_NOT_FOUND, which ends it";
+  EXPECT_EQ(beat("a", epoch + 1).error, Error::kUnknownMemberId) << "not GROUP_ID_NOT_FOUND, which ends it";
 }
 
 TEST_F(ShareMembersTest, AnotherCoordinatorKnowsTheGroupAndItsMembers) {
