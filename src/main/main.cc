@@ -2,9 +2,7 @@
 #include "cli/suggestion.h"
 #include "cli/version.h"
 #include "client/commands/client_commands.h"
-#include "client/records/batch_reader.h"
 #include "main/commit.h"
-#include "server/codecs.h"
 #include "server/server_commands.h"
 
 #include <CLI/CLI.hpp>
@@ -105,7 +103,6 @@ int main(int argc, char** argv) {
   Command selected;
   server::add_server_command(app, selected);
   client::add_client_commands({app, selected});
-  client::set_decompress(&server::decompress);
   server::add_log_commands(app, selected);
   server::add_metrics_commands(app, selected);
   client::add_version_command({app, selected}, version());

@@ -3,8 +3,8 @@
 #include "model/record_batch.h"
 
 #include "base/check.h"
-#include "broker/replicas/compression.h"
 #include "fuzz/fuzzer.h"
+#include "kafka/compression.h"
 
 #include <vector>
 
@@ -32,7 +32,7 @@ void look_inside(const RecordBatchView& batch) {
   };
   if (batch.codec() == Codec::kNone) {
     batch.for_each(visit);
-  } else if (const auto records = broker::decompress(batch.codec(), batch.records(), kOpenedBytesMax)) {
+  } else if (const auto records = kafka::decompress(batch.codec(), batch.records(), kOpenedBytesMax)) {
     CHECK(records->size() <= kOpenedBytesMax, "no more is opened than was allowed");
     batch.for_each(records->bytes(), visit);
   }

@@ -1,7 +1,7 @@
 #include "broker/replicas/key_compaction.h"
 
 #include "base/check.h"
-#include "broker/replicas/compression.h"
+#include "kafka/compression.h"
 
 #include <xxhash.h>
 
@@ -62,7 +62,7 @@ void KeyTable::clear() {
 std::optional<Slice> KeyCompaction::records_of(const Slice& payload, const RecordBatchView& batch) {
   if (batch.codec() == Codec::kNone)
     return payload.sub(RecordBatchView::kHeaderBytes, batch.records().size());
-  auto records = decompress(batch.codec(), batch.records(), options_.decompressed_bytes_max);
+  auto records = kafka::decompress(batch.codec(), batch.records(), options_.decompressed_bytes_max);
   if (records) return std::move(*records);
   thorough_ = false;
   return std::nullopt;
@@ -112,7 +112,7 @@ std::optional<Slice> KeyCompaction::reduce(const Entry& entry, std::optional<std
   if (left.empty()) return with_records(*batch, {}, 0, Codec::kNone);
   std::vector<std::byte> joined;
   for (const Bytes record : left) joined.insert(joined.end(), record.begin(), record.end());
-  const auto packed = compress(batch->codec(), joined);
+  const auto packed = kafka::compress(batch->codec(), joined);
   if (!packed) thorough_ = false;
   if (!packed) return std::nullopt;
   return with_records(*batch, packed->bytes(), static_cast<std::int32_t>(left.size()), batch->codec());

@@ -1,7 +1,7 @@
 #include "broker/replicas/moved_batch.h"
 
 #include "base/limits.h"
-#include "broker/replicas/compression.h"
+#include "kafka/compression.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -54,7 +54,7 @@ std::size_t MovedBatch::take(const RecordBatchView& batch) {
   skip_to(batch.base_offset());
   if (next().value_or(end) >= end) return batch.size();
   if (batch.codec() != Codec::kNone) codec_ = batch.codec();
-  const auto bytes = unpack_each(batch, limits::kRequestBytesMax, [&](RecordBatchView::Record record) {
+  const auto bytes = kafka::unpack_each(batch, limits::kRequestBytesMax, [&](RecordBatchView::Record record) {
     const Offset offset = batch.base_offset() + record.offset_delta;
     if (batch.is_log_append_time()) record.timestamp = batch.max_timestamp();
     skip_to(offset);
@@ -118,7 +118,7 @@ std::optional<Slice> MovedBatch::build(ProducerStamp stamp) && {
   Slice plain = batch_from(records, stamp);
   if (codec_ == Codec::kNone) return plain;
   const RecordBatchView view = *RecordBatchView::parse(plain.bytes());
-  const auto packed = compress(codec_, view.records());
+  const auto packed = kafka::compress(codec_, view.records());
   return packed ? with_records(view, packed->bytes(), view.record_count(), codec_) : plain;
 }
 

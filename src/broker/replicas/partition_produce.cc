@@ -3,9 +3,9 @@
 // batches waiting.
 
 #include "base/check.h"
-#include "broker/replicas/compression.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_shard.h"
+#include "kafka/compression.h"
 
 #include <algorithm>
 
@@ -178,9 +178,9 @@ std::optional<ProduceResult> PartitionHost::look_into(const Slice& batch,
     Allowance& allowance = shard_.unpacking();
     const std::size_t allowed = std::min(shard_.options().limits.decompressed_bytes_max,
                                          allowance.left(shard_.clock().monotonic_us()));
-    const auto records = decompress(view->codec(), view->records(), allowed);
+    const auto records = kafka::decompress(view->codec(), view->records(), allowed);
     allowance.take(records ? records->size() : allowed);
-    if (!records && records.error() == UnpackError::kTooLarge) return std::nullopt;
+    if (!records && records.error() == kafka::UnpackError::kTooLarge) return std::nullopt;
     const bool is_readable = records && view->for_each(records->bytes(), look);
     if (!is_readable || !in_order || seen != view->record_count())
       return failure(kafka::ErrorCode::kInvalidRecord, "the compressed records cannot be read");

@@ -1,10 +1,10 @@
 // PartitionHost: the parts for topics that are queues. It checks delayed records at the door, keeps the records that
 // are not finished or not moved yet, and takes the batches that other partitions move here.
 
-#include "broker/replicas/compression.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/record_mover.h"
 #include "broker/replicas/replica_shard.h"
+#include "kafka/compression.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -44,7 +44,7 @@ std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch)
   std::vector<std::int32_t> bad;
   std::string_view header;
   const std::size_t bytes_max = shard_.options().limits.decompressed_bytes_max;
-  const auto unpacked = unpack_each(view, bytes_max, [&](const RecordBatchView::Record& record) {
+  const auto unpacked = kafka::unpack_each(view, bytes_max, [&](const RecordBatchView::Record& record) {
     const auto times = partition::RecordTimes::of(record);
     if (delays && times.delivery_time.is_unreadable)
       header = partition::kDeliveryTimeHeader;
@@ -57,7 +57,7 @@ std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch)
     partition::note_bad_record(bad, record.offset_delta);
     return true;
   });
-  if (!unpacked && unpacked.error() == UnpackError::kTooLarge)
+  if (!unpacked && unpacked.error() == kafka::UnpackError::kTooLarge)
     return failure(
         kafka::ErrorCode::kMessageTooLarge,
         fmt::format("the batch has more than {} bytes without compression: send smaller ones", bytes_max));

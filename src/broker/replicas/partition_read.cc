@@ -1,9 +1,9 @@
 // PartitionHost: the reading side: Fetch, ListOffsets and OffsetForLeaderEpoch.
 
 #include "base/log.h"
-#include "broker/replicas/compression.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_shard.h"
+#include "kafka/compression.h"
 
 #include <algorithm>
 
@@ -71,7 +71,7 @@ bool visit_records(const storage::TimestampOffset& found, Offset from, const Eff
     return true;
   }
   const std::size_t allowed = std::min(effort.bytes_max, effort.allowance.left(effort.now_us));
-  const auto records = decompress(batch->codec(), batch->records(), allowed);
+  const auto records = kafka::decompress(batch->codec(), batch->records(), allowed);
   effort.allowance.take(records ? records->size() : allowed);
   if (records) batch->for_each(records->bytes(), visit_left);
   return records.has_value();

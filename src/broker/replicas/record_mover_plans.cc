@@ -1,10 +1,10 @@
 // RecordMover: the choice of records and targets.
 
-#include "broker/replicas/compression.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/record_mover.h"
 #include "broker/replicas/replica_shard.h"
 #include "broker/shard/live_settings.h"
+#include "kafka/compression.h"
 #include "metadata/move_targets.h"
 #include "partition/record_times.h"
 
@@ -48,7 +48,7 @@ bool RecordMover::add_to(partition::ScheduleRecords& schedule, const RecordBatch
   if (!batch.is_control() && !is_aborted) {
     const auto arrival_ms = shard_.due_clock().arrival_ms();
     const auto unpacked =
-        unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+        kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
           const Offset offset = batch.base_offset() + record.offset_delta;
           if (offset < schedule.end) return true;
           const auto times = partition::RecordTimes::of(record);

@@ -1,8 +1,8 @@
 #include "broker/replicas/share_host.h"
 
-#include "broker/replicas/compression.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_shard.h"
+#include "kafka/compression.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -221,7 +221,7 @@ bool ShareHost::take_alive(share::Acquisition& acquisition, const RecordBatchVie
   const std::size_t bytes_max = shard_.options().limits.decompressed_bytes_max;
   bool has_taken = false;
   // A batch that cannot be unpacked is older than the setting, and does not expire.
-  bytes += unpack_each(batch, bytes_max, [&](const RecordBatchView::Record& record) {
+  bytes += kafka::unpack_each(batch, bytes_max, [&](const RecordBatchView::Record& record) {
              const std::int64_t timestamp =
                  batch.is_log_append_time() ? batch.max_timestamp() : record.timestamp;
              if (!partition::RecordTimes::of(record).has_expired(timestamp, wall_ms)) return true;

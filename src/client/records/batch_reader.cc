@@ -1,7 +1,9 @@
 #include "client/records/batch_reader.h"
 
 #include "client/connection/client.h"
+#include "kafka/compression.h"
 #include "kafka/messages/fetch.h"
+#include "model/record_headers.h"
 
 #include <fmt/format.h>
 
@@ -13,43 +15,7 @@ namespace {
 
 constexpr std::size_t kUnpackedBytesMax = 256u << 20;
 
-Decompress g_decompress = nullptr;
-
-// Skips to the headers of a record whose structure RecordBatchView has checked, and reads them.
-void read_headers(std::string_view rest, RecordView& into) {
-  const auto varint = [&] {
-    std::uint64_t zigzag = 0;
-    for (unsigned shift = 0, byte = 0x80; (byte & 0x80) != 0; shift += 7) {
-      byte = static_cast<unsigned char>(rest.front());
-      rest.remove_prefix(1);
-      zigzag |= std::uint64_t{byte & 0x7f} << shift;
-    }
-    return static_cast<std::int64_t>(zigzag >> 1) ^ -static_cast<std::int64_t>(zigzag & 1);
-  };
-  const auto bytes = [&]() -> std::optional<std::string_view> {
-    const std::int64_t size = varint();
-    if (size < 0) return std::nullopt;
-    const std::string_view taken = rest.substr(0, static_cast<std::size_t>(size));
-    rest.remove_prefix(taken.size());
-    return taken;
-  };
-  varint();               // length
-  rest.remove_prefix(1);  // attributes
-  varint();               // timestamp
-  varint();               // offset
-  bytes();                // key
-  bytes();                // value
-  for (std::int64_t left = varint(); left > 0; --left) {
-    const std::string_view name = bytes().value_or("");
-    into.headers.emplace_back(name, bytes());
-  }
-}
-
 }  // namespace
-
-void set_decompress(Decompress decompress) {
-  g_decompress = decompress;
-}
 
 Outcome<FetchedRecords> read_batches(const TopicPartition& from, const Slice& batches, std::size_t count_max,
                                      const std::function<bool(std::int64_t)>& wanted) {
@@ -68,8 +34,7 @@ Outcome<FetchedRecords> read_batches(const TopicPartition& from, const Slice& ba
     if (batch->is_control() || batch->record_count() == 0) continue;
     Bytes records = batch->records();
     if (batch->codec() != Codec::kNone) {
-      CHECK(g_decompress != nullptr, "set_decompress() was not called");
-      const auto unpacked = g_decompress(batch->codec(), records, kUnpackedBytesMax);
+      const auto unpacked = kafka::decompress(batch->codec(), records, kUnpackedBytesMax);
       if (!unpacked) return unreadable();
       records = fetched.memory.emplace_back(*unpacked).bytes();
     }
@@ -84,7 +49,9 @@ Outcome<FetchedRecords> read_batches(const TopicPartition& from, const Slice& ba
                                  record.key.transform(as_text),
                                  record.value.transform(as_text),
                                  {}});
-      read_headers(as_text(record.whole), fetched.records.back());
+      for_each_header(record, [&](const RecordHeader& header) {
+        fetched.records.back().headers.emplace_back(header.name, header.value.transform(as_text));
+      });
       return fetched.records.size() < count_max;
     });
     if (!is_sound) return unreadable();

@@ -14,10 +14,6 @@
 
 namespace kontiki::client {
 
-// The compression codecs belong to the broker, which this module does not link. main() passes them in.
-using Decompress = std::optional<Slice> (*)(Codec codec, Bytes bytes, std::size_t bytes_max);
-void set_decompress(Decompress decompress);
-
 // Records, and the memory that they point into.
 struct FetchedRecords {
   std::vector<RecordView> records;

@@ -2,7 +2,7 @@
 
 #include "broker/replicas/key_compaction.h"
 
-#include "broker/replicas/compression.h"
+#include "kafka/compression.h"
 
 #include <gtest/gtest.h>
 
@@ -23,7 +23,8 @@ Entry entry_of(std::int64_t offset, const Records& records, Codec codec = Codec:
   Slice payload = build_batch(records, {ProducerId(7), 0, 5}, attributes);
   if (codec != Codec::kNone) {
     const auto plain = RecordBatchView::parse(payload.bytes());
-    payload = with_records(*plain, compress(codec, plain->records())->bytes(), plain->record_count(), codec);
+    payload =
+        with_records(*plain, kafka::compress(codec, plain->records())->bytes(), plain->record_count(), codec);
   }
   stamp(payload.writable(), Offset(offset), 1);
   return {{.index = Index(static_cast<std::uint64_t>(offset) + 1),
@@ -48,7 +49,7 @@ KeyCompaction::Options compaction_options(std::size_t keys_max = 1000) {
 std::vector<std::string> left_of(const Entry& entry, const std::optional<Slice>& reduced) {
   const auto batch = RecordBatchView::parse(reduced ? reduced->bytes() : entry.payload.bytes());
   EXPECT_TRUE(batch && batch->crc() == batch->computed_crc());
-  const auto records = decompress(batch->codec(), batch->records(), 1u << 20);
+  const auto records = kafka::decompress(batch->codec(), batch->records(), 1u << 20);
   std::vector<std::string> out;
   if (batch->record_count() == 0) return out;
   EXPECT_TRUE(batch->for_each(records->bytes(), [&](const RecordBatchView::Record& r) {

@@ -1,7 +1,7 @@
 // One broker, real encoded requests: what is written is read, at its offsets, and nothing else.
 
 #include "broker/api/produce_run.h"
-#include "broker/replicas/compression.h"
+#include "kafka/compression.h"
 #include "kafka/messages/api_versions.h"
 #include "world.h"
 
@@ -124,7 +124,7 @@ TEST(ProduceFetch, ACompressedBatchThatNobodyCanReadIsRefused) {
   for (const Codec codec : {Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     SCOPED_TRACE(static_cast<int>(codec));
     const auto packed = [&](const Slice& batch) {
-      return *compress(codec, batch.bytes().subspan(RecordBatchView::kHeaderBytes));
+      return *kafka::compress(codec, batch.bytes().subspan(RecordBatchView::kHeaderBytes));
     };
     const Slice good = packed(two);
     EXPECT_EQ(produced(codec, good.bytes()), ErrorCode::kNone);

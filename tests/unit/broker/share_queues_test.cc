@@ -1,7 +1,7 @@
 // Queues in a cluster: back-off, dead letters, expiry, delayed records, and what retention keeps for them.
 
-#include "broker/replicas/compression.h"
 #include "broker/replicas/partition_host.h"
+#include "kafka/compression.h"
 #include "model/record_headers.h"
 #include "share_fixture.h"
 
@@ -70,14 +70,15 @@ class QueuesTest : public ShareGroupsTest {
     PartitionHost& out = host(kOut);
     const auto entries = out.replica()->read_from_offset(out.log_start(), 1u << 20);
     for (const Entry& entry : entries.value())
-      EXPECT_TRUE(unpack_each(RecordBatchView::validate(entry.payload.bytes()).value(), 1u << 20,
-                              [&](const RecordBatchView::Record& one) {
-                                all.emplace_back(one.value ? as_text(*one.value) : "null");
-                                for_each_header(one, [&](const RecordHeader& header) {
-                                  all.back() += fmt::format(" {}={}", header.name, as_text(*header.value));
-                                });
-                                return true;
-                              }));
+      EXPECT_TRUE(kafka::unpack_each(RecordBatchView::validate(entry.payload.bytes()).value(), 1u << 20,
+                                     [&](const RecordBatchView::Record& one) {
+                                       all.emplace_back(one.value ? as_text(*one.value) : "null");
+                                       for_each_header(one, [&](const RecordHeader& header) {
+                                         all.back() +=
+                                             fmt::format(" {}={}", header.name, as_text(*header.value));
+                                       });
+                                       return true;
+                                     }));
     return all;
   }
   static std::string letter(const char* original, int offset, int count, const char* message) {
@@ -205,9 +206,10 @@ TEST_F(QueuesTest, DelayedRecordsComeByDueTimeThenArrival) {
   const Slice plain = batch_from(std::vector{record("d", kDelay, "5000"), record("b", kTime, due),
                                              record("c", kTime, due), record("a")});
   const RecordBatchView view = *RecordBatchView::parse(plain.bytes());
-  EXPECT_EQ(try_send(with_records(view, compress(Codec::kZstd, view.records())->bytes(), 4, Codec::kZstd))
-                .error_code,
-            ErrorCode::kNone);
+  EXPECT_EQ(
+      try_send(with_records(view, kafka::compress(Codec::kZstd, view.records())->bytes(), 4, Codec::kZstd))
+          .error_code,
+      ErrorCode::kNone);
   run(2);
   EXPECT_THAT(moved(), ElementsAre("a"));
   run(2);

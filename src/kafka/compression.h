@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace kontiki::broker {
+namespace kontiki::kafka {
 
 enum class UnpackError : std::uint8_t {
   kDamaged,   // not what the codec makes
@@ -26,4 +26,4 @@ Result<std::size_t, UnpackError> unpack_each(
 // As every client reads it. None if the codec fails.
 std::optional<Slice> compress(Codec codec, Bytes bytes);
 
-}  // namespace kontiki::broker
+}  // namespace kontiki::kafka

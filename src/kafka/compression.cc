@@ -1,4 +1,4 @@
-#include "broker/replicas/compression.h"
+#include "kafka/compression.h"
 
 #include <isa-l/igzip_lib.h>
 #include <snappy.h>
@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace kontiki::broker {
+namespace kontiki::kafka {
 namespace {
 
 using Unpacked = Result<Slice, UnpackError>;
@@ -251,4 +251,4 @@ Result<std::size_t, UnpackError> unpack_each(
   return records.size();
 }
 
-}  // namespace kontiki::broker
+}  // namespace kontiki::kafka

@@ -1,6 +1,6 @@
 // Every codec is read back, and no input makes more than the bound or reads beyond itself.
 
-#include "broker/replicas/compression.h"
+#include "kafka/compression.h"
 
 #include "base/prng.h"
 
@@ -12,7 +12,7 @@
 #include <lz4frame.h>
 #include <string>
 
-namespace kontiki::broker {
+namespace kontiki::kafka {
 namespace {
 
 constexpr std::size_t kMax = 1u << 20;
@@ -127,4 +127,4 @@ TEST(Compression, WhatIsCompressedIsReadBack) {
 }
 
 }  // namespace
-}  // namespace kontiki::broker
+}  // namespace kontiki::kafka
