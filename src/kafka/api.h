@@ -23,7 +23,7 @@
   API(3, Metadata, 0, 13, 0, 13, 9)                    \
   API(8, OffsetCommit, 1, 9, 1, 9, 8)                  \
   API(9, OffsetFetch, 1, 9, 1, 9, 6)                   \
-  API(10, FindCoordinator, 0, 5, 0, 5, 3)              \
+  API(10, FindCoordinator, 0, 6, 0, 6, 3)              \
   API(11, JoinGroup, 0, 9, 0, 9, 6)                    \
   API(12, Heartbeat, 0, 4, 0, 4, 4)                    \
   API(13, LeaveGroup, 0, 5, 0, 5, 4)                   \

@@ -81,5 +81,12 @@ TEST(ApiVersions, UnknownKeysHaveNoApi) {
   EXPECT_EQ(to_string(ApiKey::kFetch), "Fetch");
 }
 
+// kafka-python with api_version=(4, 0) does not ask, and sends the newest versions of that release.
+TEST(ApiVersions, ServesAClientThatIsPinnedToKafka4) {
+  EXPECT_TRUE(find_api(ApiKey::kMetadata)->serves(13));
+  EXPECT_TRUE(find_api(ApiKey::kFindCoordinator)->serves(6));
+  EXPECT_TRUE(find_api(ApiKey::kListOffsets)->serves(10));
+}
+
 }  // namespace
 }  // namespace kontiki::kafka
