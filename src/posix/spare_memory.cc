@@ -22,6 +22,7 @@ namespace {
 constexpr ssize_t kGiveBackAfterMs = 10'000;
 constexpr ssize_t kNever = -1;
 constexpr std::size_t kPageBytes = 4096;
+constexpr std::size_t kLargeBlockBytes = 8u << 20;
 constexpr int kHugePageBits = 21;
 constexpr int kLowestPriority = 19;
 constexpr std::uint64_t kLongestSliceNs = 100'000'000;
@@ -50,6 +51,20 @@ void give_way() {
   if (::syscall(SYS_sched_setattr, 0, &attributes, 0) != 0) ::setpriority(PRIO_PROCESS, 0, kLowestPriority);
 }
 
+// The allocator keeps blocks of 8 MiB and more in an arena of their own. A few of them are all the memory of a small
+// machine, and usual batches never reuse them.
+void give_back_large_blocks_at_once() {
+  void* block = mallocx(kLargeBlockBytes, 0);
+  if (block == nullptr) return;
+  unsigned arena = 0, own = 0;
+  std::size_t size = sizeof arena;
+  ssize_t ms = 0;
+  mallctl("thread.arena", &own, &size, nullptr, 0);
+  if (mallctl("arenas.lookup", &arena, &size, &block, sizeof block) == 0 && arena != own)
+    mallctl(fmt::format("arena.{}.dirty_decay_ms", arena).c_str(), nullptr, nullptr, &ms, sizeof ms);
+  dallocx(block, 0);
+}
+
 // By threads of the allocator's own, so that no shard waits for it. While nothing is given back they have
 // nothing to do, but would be woken up with whatever is freed.
 void give_back_after(ssize_t ms) {
@@ -63,6 +78,7 @@ void give_back_after(ssize_t ms) {
   // An arena that no thread has used yet refuses, and is one of those to come.
   for (unsigned i = 0; i < arenas; ++i)
     mallctl(fmt::format("arena.{}.dirty_decay_ms", i).c_str(), nullptr, nullptr, &ms, sizeof ms);
+  give_back_large_blocks_at_once();
 }
 
 std::size_t freed_bytes(unsigned arena) {

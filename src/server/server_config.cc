@@ -33,6 +33,8 @@ std::size_t at_most_an_eighth_of_memory(std::size_t usual) {
 }
 
 ConfigResult finish(ServerConfig& config) {
+  if (!config.given.contains("socket.request.max.bytes"))
+    config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
   config.is_alone = config.seeds.empty();
   if (config.is_alone) config.seeds = {config.peer};
   if (!config.is_alone && config.peer.port == 0)
@@ -89,7 +91,6 @@ Result<ServerConfig, std::string> make_server_config(const std::optional<std::st
   for (std::size_t* budget : {&config.limits.request_bytes_max, &config.limits.answer_bytes_max,
                               &config.limits.compaction_bytes_max})
     *budget = std::max(at_most_an_eighth_of_memory(*budget), kBudgetBytesMin);
-  config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
   if (file) {
     if (auto read = read_config_file(*file, config); !read) return unexpected(read.error());
   }

@@ -133,7 +133,8 @@ std::vector<ServerKey> limit_keys() {
       live_key({{"connections.max.idle.ms"}}, kDuration),
       number_key({{"socket.request.max.bytes"}}, {kSize, 64 << 10, 1 << 30},
                  KONTIKI_FIELD(limits.request_size_max),
-                 "The largest request. A client that sends a larger one is disconnected."),
+                 "The largest request. A client that sends a larger one is disconnected. "
+                 "Unless this is set, requests above a sixteenth of the memory are refused, too."),
       number_key({{"queued.max.request.bytes"}}, kBudget, KONTIKI_FIELD(limits.request_bytes_max),
                  "Memory for requests in service. Above it, the broker stops reading requests.",
                  kBudgetDefault),
@@ -170,7 +171,7 @@ std::vector<ServerKey> group_keys() {
                  "The replicas of each group coordinator when the first group is created.",
                  "3, or fewer with fewer brokers"),
       bool_key({{"share-groups"}}, KONTIKI_FIELD(share_groups),
-               "Turns on share groups and stored broker settings once it is true on all brokers. "
+               "Turns on share groups, delays and stored broker settings once it is true on all brokers. "
                "Older releases cannot run after that; false keeps the way back open."),
   };
 }

@@ -34,7 +34,7 @@ struct Options {
   std::size_t wal_bytes_max = 256u << 20;       // backlog at which the oldest file is emptied into segments
   std::size_t wal_batch_bytes_max = 16u << 20;  // a larger flush is several batches, still with one sync
   // An entry takes this much memory beside its payload until it is in a segment. It counts towards the backlog.
-  std::size_t entry_memory_bytes = 192;
+  std::size_t entry_memory_bytes = 256;
   // A payload of at least this size is not copied to its segment if half of its WAL file is such: the file is
   // kept. At least 20.
   std::size_t kept_payload_bytes_min = 64u << 10;

@@ -236,7 +236,9 @@ bool Wal::write_staged() {
     unwritten_ = std::move(batch);
     return false;
   }
-  if (file_end_ >= file_bytes_ && staging_file_ == file_number_) ++staging_file_;
+  // A file of small entries ends early, so that it stands for no larger a part of the backlog than others.
+  const std::uint64_t weight = file_end_ + files_[file_number_].entries * entry_memory_bytes_;
+  if (weight >= file_bytes_ && staging_file_ == file_number_) ++staging_file_;
   return true;
 }
 

@@ -70,6 +70,17 @@ TEST_F(SpareMemoryTest, TheAllocatorIsTold) {
   expect_given_back(true);
 }
 
+TEST_F(SpareMemoryTest, ALargeBlockGoesBackAtOnceAlsoUnderLoad) {
+  constexpr std::size_t kBytes = 16u << 20, kPage = 4096;
+  seconds(1, SpareMemory::kBusyBytes);
+  void* block = mallocx(kBytes, MALLOCX_ALIGN(kPage));
+  std::memset(block, 1, kBytes);
+  dallocx(block, 0);
+  std::vector<unsigned char> is_there(kBytes / kPage);
+  ASSERT_EQ(::mincore(block, kBytes, is_there.data()), 0) << std::strerror(errno);
+  EXPECT_EQ(std::ranges::count(is_there, 1), 0);
+}
+
 // The share of so many bytes from the allocator that the kernel need not give first when they are used.
 double ready_share(std::size_t bytes) {
   constexpr std::size_t kPiece = 16u << 10, kPage = 4096;

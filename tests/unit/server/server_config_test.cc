@@ -275,5 +275,14 @@ TEST_F(ConfigFile, AMissingFileIsTold) {
   EXPECT_THAT(config.error(), StartsWith("/nonexistent/kontiki.yaml: cannot read the configuration file"));
 }
 
+TEST(ServerConfig, TheMemoryBoundsARequestUnlessItsSizeIsSet) {
+  constexpr std::size_t kAny = std::numeric_limits<std::size_t>::max();
+  EXPECT_EQ(make_server_config(std::nullopt, {}, {})->limits.request_memory_max,
+            at_most_an_eighth_of_memory(kAny));
+  EXPECT_EQ(make_server_config(std::nullopt, {{"socket.request.max.bytes", "200000000"}}, {})
+                ->limits.request_memory_max,
+            kAny);
+}
+
 }  // namespace
 }  // namespace kontiki::server
