@@ -169,7 +169,7 @@ class TidyTest(TreeTest):
     def test_file_size(self):
         self.write("src/raft/a.cc", "\n" * tidy.LINES_MAX)
         self.expect(tidy.check(self.root))
-        self.check("src/raft/a.cc", "\n" * (tidy.LINES_MAX + 1), "src/raft/a.cc:801: file size")
+        self.check("src/raft/a.cc", "\n" * (tidy.LINES_MAX + 1), "src/raft/a.cc:501: file size")
 
     def test_function_size(self):
         body = "  a();\n" * (tidy.FUNCTION_LINES_MAX - 2)

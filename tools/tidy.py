@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 LINES_AIM = 300  # most files stay under this
-LINES_MAX = 800  # none goes over this
+LINES_MAX = 500  # none goes over this
 FUNCTION_LINES_MAX = 100
 
 CODE = (".cc", ".h")
