@@ -9,8 +9,10 @@ cd "$(dirname "$0")/.."
 
 # A build directory of clang, configured and never built. Each module is one batch, so names that clash show here.
 folder=build/tidy
+batch=1000
+[[ ${1:-all} == all ]] || batch=1
 mkdir -p build
-flock "$folder.lock" cmake --preset debug -B "$folder" --log-level=WARNING -DKONTIKI_BATCH=1000 >/dev/null
+flock "$folder.lock" cmake --preset debug -B "$folder" --log-level=WARNING -DKONTIKI_BATCH="$batch" >/dev/null
 
 unlisted() {
     grep -vxFf tools/lint_exempt.txt || true
