@@ -60,7 +60,7 @@ void add_offsets(const ClusterShard& at, const std::string& name, const group::G
       ++report.usage.unknown_lags;
       continue;
     }
-    if (lags.empty() || lags.back().topic != partition.topic || lags.back().log_id != name)
+    if (lags.empty() || lags.back().topic != partition.topic || lags.back().group != name)
       lags.push_back({.group = name, .topic = partition.topic});
     report.backlogs.push_back({.tag = static_cast<std::uint32_t>(lags.size() - 1),
                                .partition = info->log_id,

@@ -1,4 +1,4 @@
-// PartitionHost: the parts for topics that are queues. It checks delayed records at the door, keeps the records that
+// PartitionHost: the parts for topics that are queues. It checks delayed records on arrival, keeps the records that
 // are not finished or not moved yet, and takes the batches that other partitions move here.
 
 #include "broker/replicas/partition_host.h"
@@ -36,7 +36,7 @@ std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch)
   const partition::Moves& moves = partition_.moves();
   const std::int64_t unread = partition_.log_end_offset() - std::max(moves.scheduled_end(), log_start());
   if (delays && std::ssize(moves.waiting()) + unread + view.record_count() > partition::kWaitingRecordsMax) {
-    note_refused(turn_of(batch));
+    note_refused(sequence_of(batch));
     return failure(kafka::ErrorCode::kNotEnoughReplicas,
                    fmt::format("at most {} records wait in a partition: try later, or add partitions",
                                partition::kWaitingRecordsMax));
@@ -79,8 +79,9 @@ void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
   const std::uint64_t newest = partition_.moves().newest_from(source);
   if (*number <= newest) return done({.newest = newest});
   // An earlier attempt may still be committed; the source asks again.
-  const bool is_pending = std::ranges::any_of(
-      pending_, [&](const Pending& one) { return one.turn.producer == source && one.turn.epoch < 0; });
+  const bool is_pending = std::ranges::any_of(pending_, [&](const Pending& one) {
+    return one.sequence.producer == source && one.sequence.epoch < 0;
+  });
   if (is_pending) return done({.error = kafka::ErrorCode::kRequestTimedOut});
   if (!replica_->finds_room()) return done({.error = kafka::ErrorCode::kNotEnoughReplicas});
   ProduceDone produced = [number = *number, done = std::move(done)](const ProduceResult& result) mutable {
