@@ -103,6 +103,13 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
   const auto wanted = [&](const EntryHeader& header) {
     return header.kind == EntryKind::kData && header.next_offset() > from;
   };
+  // Share groups may put millions of commands behind a batch. The next read finds its batch without them.
+  constexpr std::size_t kPassedBytesMax = 128u << 10;
+  std::size_t passed_bytes = 0;
+  const auto passes_too_much = [&](const EntryHeader& header, std::size_t payload_bytes) {
+    if (!wanted(header) && !out.entries.empty()) passed_bytes += sizeof(Entry) + payload_bytes;
+    return passed_bytes > kPassedBytesMax;
+  };
   const LogStart end = log.segments_end();
   if (from < end.next_offset) {
     if (log.damage) return unexpected(broken(log));
@@ -121,7 +128,8 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
       const ReadHint& hint = log.hint;
       const bool hinted = hint.segment == segment->first() && hint.offset == from && segment == begin;
       const auto stops = [&](const EntryHeader& header, std::size_t payload_bytes) {
-        return full = header.index > out.last || (wanted(header) && out.is_full(header, payload_bytes));
+        return full = header.index > out.last || (wanted(header) && out.is_full(header, payload_bytes)) ||
+                      passes_too_much(header, payload_bytes);
       };
       const Segments::How how{.chunk_bytes = chunk_for(bytes_max), .wait = wait, .stops = stops};
       Segments::Place place{hint.next, hint.position};
@@ -133,6 +141,7 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
       const bool cut_short = !read && read.error().code == ErrorCode::kNotCached && !out.entries.empty();
       if (!read && !cut_short) return unexpected(read.error());
       if (read || visited) log.hint = {segment->first(), place.index, next_offset, place.position};
+      if (passed_bytes > kPassedBytesMax) log.hint = {};
       if (full || cut_short) return std::move(out.entries);
     }
   }
@@ -149,6 +158,7 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
   }
   for (; low <= out.last; ++low) {
     const Entry& entry = log.tail.at(low).entry;
+    if (passes_too_much(entry.header, entry.payload.size())) break;
     if (wanted(entry.header) && !out.add(entry.header, entry.payload)) break;
   }
   return std::move(out.entries);

@@ -190,6 +190,20 @@ TEST_F(QueueInSegmentsTest, RetentionBySizeStopsAtUnfinishedRecords) {
   EXPECT_LE(world.host(0, "t", 0)->log_start(), Offset(50));
 }
 
+TEST_F(QueueInSegmentsTest, AReadStopsInALongRunOfCommands) {
+  multiraft::Replica& replica = *world.host(0, "t", 0)->replica();
+  const multiraft::Proposal command{.kind = EntryKind::kCommand,
+                                    .payload = partition::encode(partition::ExpireProducers{})};
+  produce(1);
+  ASSERT_TRUE(replica.propose(std::vector(5'000, command)));
+  produce(1);
+  EXPECT_EQ(replica.read_from_offset(Offset(0), 1u << 20).value().size(), 1u);
+  for (int i = 0; i < 30; ++i) produce(5'000);  // the commands go into a segment
+  world.sim().run_for(2 * kSecond);
+  EXPECT_EQ(replica.read_from_offset(Offset(0), 1u << 20).value().size(), 1u);
+  EXPECT_EQ(replica.read_from_offset(Offset(1), 1).value().at(0).header.base_offset, Offset(1));
+}
+
 TEST_F(QueuesTest, FinishedRecordsExpireSooner) {
   set_topic("retention.finished.ms", "1000");
   for (int i = 0; i < 10; ++i) send({record("v")});
