@@ -112,7 +112,7 @@ TEST(Compression, WhatIsCompressedIsReadBack) {
   for (const Codec codec : {Codec::kNone, Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     for (const std::size_t size : {1u, 100u, 300'000u}) {
       const std::string text = text_of(size);
-      const auto packed = broker::compress(codec, as_bytes(text));
+      const auto packed = kafka::compress(codec, as_bytes(text));
       ASSERT_TRUE(packed);
       if (codec != Codec::kNone && size > 100) {
         EXPECT_LT(packed->size(), size / 2);
@@ -122,7 +122,7 @@ TEST(Compression, WhatIsCompressedIsReadBack) {
       EXPECT_EQ(back->text(), text);
     }
   }
-  const auto lz4 = broker::compress(Codec::kLz4, as_bytes(text_of(200'000)));
+  const auto lz4 = kafka::compress(Codec::kLz4, as_bytes(text_of(200'000)));
   EXPECT_NE(static_cast<int>(lz4->bytes()[4]) & 0x20, 0) << "blocks that depend on each other: not for Java";
 }
 
