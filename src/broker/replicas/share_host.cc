@@ -131,6 +131,9 @@ share::Acknowledged ShareHost::acknowledge(const ShareRequest& request, const sh
     return refuse(
         ErrorCode::kRequestTimedOut,
         "The share groups of this partition are in too many pieces: acknowledge records in their order.");
+  // Retention has taken these records here, and the next leader may still have them.
+  if (window->start() < host_.log_start())
+    said->parts.push_back({window->start(), host_.log_start() - 1, share::State::kFinished});
   ShareMetrics& metrics = shard_.metrics().share;
   for (std::size_t type = 0; type < metrics.acknowledged.size(); ++type)
     metrics.acknowledged[type] += static_cast<std::uint64_t>(said->records[type]);

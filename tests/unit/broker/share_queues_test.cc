@@ -204,6 +204,20 @@ TEST_F(QueueInSegmentsTest, AReadStopsInALongRunOfCommands) {
   EXPECT_EQ(replica.read_from_offset(Offset(1), 1).value().at(0).header.base_offset, Offset(1));
 }
 
+TEST_F(QueuesTest, AnAcceptedRecordThatOnlyTheLeaderHasDeletedStaysFinished) {
+  set("share.record.lock.duration.ms", "600000");
+  send({record("v")});
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
+  PartitionHost& first = host();
+  first.replica()->set_retention({.time_ms = 1});
+  ASSERT_TRUE(world.wait([&] { return first.log_start() == Offset(1); }, 400 * kSecond));
+  EXPECT_EQ(a.acknowledge(1, 0, 0), ErrorCode::kNone);
+  world.crash(leader());
+  EXPECT_EQ(host().log_start(), Offset(0));
+  EXPECT_EQ(host().share_progress("g")->start, Offset(1));
+}
+
 TEST_F(QueuesTest, FinishedRecordsExpireSooner) {
   set_topic("retention.finished.ms", "1000");
   for (int i = 0; i < 10; ++i) send({record("v")});
