@@ -45,14 +45,18 @@ Topic refuse_topic(const std::string& name) {
   return refused;
 }
 
-// Setting delivery.topic takes the right to write to that topic.
+// Setting delivery.topic takes the right to write to that topic. It copies records out, so on an existing topic
+// it also takes the right to read them.
 template <class Topic>
 bool may_deliver(const CallerRef& caller, const Topic& topic) {
   if constexpr (requires { topic.configs; })
     for (const auto& config : topic.configs) {
       if (config.name != metadata::kDeliveryTopic) continue;
       const std::string target = metadata::tidy_topic_config(config.name, config.value.value_or(""));
-      if (!target.empty() && !caller->may(AclOperation::kWrite, AclResource::kTopic, target)) return false;
+      if (target.empty()) continue;
+      if (!caller->may(AclOperation::kWrite, AclResource::kTopic, target)) return false;
+      if constexpr (requires { topic.resource_name; })
+        if (!caller->may(AclOperation::kRead, AclResource::kTopic, topic.resource_name)) return false;
     }
   return true;
 }

@@ -139,6 +139,9 @@ TEST_F(AclTest, DeliveringToATopicNeedsTheRightToWriteToIt) {
   EXPECT_EQ(ask(alice, alter).responses.at(0).error_code, ErrorCode::kTopicAuthorizationFailed);
   EXPECT_EQ(ask(alice, create).topics.at(0).error_code, ErrorCode::kTopicAuthorizationFailed);
   allow(AclOperation::kWrite, AclResource::kTopic, "u");
+  EXPECT_EQ(ask(alice, alter).responses.at(0).error_code, ErrorCode::kTopicAuthorizationFailed)
+      << "it would copy records that she may not read";
+  allow(AclOperation::kRead, AclResource::kTopic, "t");
   EXPECT_EQ(ask(alice, alter).responses.at(0).error_code, ErrorCode::kNone);
   EXPECT_EQ(ask(alice, create).topics.at(0).error_code, ErrorCode::kNone);
 }
