@@ -54,13 +54,15 @@ void give_way() {
 // The allocator keeps blocks of 8 MiB and more in an arena of their own. A few of them are all the memory of a small
 // machine, and usual batches never reuse them.
 void give_back_large_blocks_at_once() {
+  unsigned arena = 0, automatic = 0;
+  std::size_t size = sizeof arena;
+  mallctl("thread.arena", &arena, &size, nullptr, 0);
+  mallctl("opt.narenas", &automatic, &size, nullptr, 0);
+  if (arena >= automatic) return;  // a thread with a hand-made arena gets all blocks from there
   void* block = mallocx(kLargeBlockBytes, 0);
   if (block == nullptr) return;
-  unsigned arena = 0, own = 0;
-  std::size_t size = sizeof arena;
   ssize_t ms = 0;
-  mallctl("thread.arena", &own, &size, nullptr, 0);
-  if (mallctl("arenas.lookup", &arena, &size, &block, sizeof block) == 0 && arena != own)
+  if (mallctl("arenas.lookup", &arena, &size, &block, sizeof block) == 0)
     mallctl(fmt::format("arena.{}.dirty_decay_ms", arena).c_str(), nullptr, nullptr, &ms, sizeof ms);
   dallocx(block, 0);
 }
