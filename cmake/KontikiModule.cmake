@@ -118,8 +118,16 @@ function(kontiki_test name)
     target_compile_options(test_${name} PRIVATE -O0)
   endif()
   add_dependencies(kontiki_tests test_${name})
-  add_test(NAME unit_${name} COMMAND test_${name} --gtest_brief=1)
-  set_tests_properties(unit_${name} PROPERTIES LABELS unit TIMEOUT 600)  # a minute, but beside other work
+  if(name STREQUAL "broker")  # takes as long as all others together, so it runs in four parts, and first
+    foreach(part RANGE 3)
+      add_test(NAME unit_${name}_${part} COMMAND test_${name} --gtest_brief=1)
+      set_tests_properties(unit_${name}_${part} PROPERTIES LABELS unit TIMEOUT 900 COST 100
+        ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part}")
+    endforeach()
+  else()
+    add_test(NAME unit_${name} COMMAND test_${name} --gtest_brief=1)
+    set_tests_properties(unit_${name} PROPERTIES LABELS unit TIMEOUT 600)
+  endif()
 endfunction()
 
 # The faulty environment (library kontiki_sim of tests/sim/*.cc), the simulator of whole clusters on top of it

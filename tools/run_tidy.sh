@@ -12,7 +12,8 @@ folder=build/tidy
 batch=1000
 [[ ${1:-all} == all ]] || batch=1
 mkdir -p build
-flock "$folder.lock" cmake --preset debug -B "$folder" --log-level=WARNING -DKONTIKI_BATCH="$batch" >/dev/null
+flock "$folder.lock" cmake --preset debug -B "$folder" --log-level=WARNING -DKONTIKI_BATCH="$batch" \
+    -DKONTIKI_SANITIZE= -DCMAKE_CXX_FLAGS= >/dev/null
 
 unlisted() {
     grep -vxFf tools/lint_exempt.txt || true
@@ -20,11 +21,17 @@ unlisted() {
 
 case "${1:-all}" in
     all)
-        # src/ as it is compiled, several files at a time: their headers are read once.
-        mapfile -t files < <(
-            sed -n "s|^ *\"file\": \"$PWD/\(.*\)\",\?$|\1|p" "$folder/compile_commands.json" |
-                grep -E '^(build/[^/]*/batches/[^/]*/)?src/'
-            git ls-files --cached --others --exclude-standard -- '*.cc' ':!src' | unlisted)
+        # The files as they are compiled. The exempt ones leave their batches; CMake writes those anew each time.
+        files=()
+        while read -r file; do
+            [[ $file != "$folder/commit.cc" ]] || continue  # only a build writes it
+            if [[ $file == "$folder"/batches/* ]]; then
+                rest=$(cut -d '"' -f 2 "$file" | unlisted)
+                [[ -n $rest ]] || continue
+                sed 's/.*/#include "&"/' <<<"$rest" >"$file"
+            fi
+            files+=("$file")
+        done < <(sed -n "s|^ *\"file\": \"$PWD/\(.*\)\",\?$|\1|p" "$folder/compile_commands.json" | unlisted)
         ;;
     changed)
         mapfile -t files < <({ git diff --name-only --diff-filter=d "${2:-HEAD}" -- '*.cc'

@@ -12,8 +12,8 @@ namespace {
 
 using kafka::ShareGroupDescribeResponse;
 
-ShareGroupDescribeResponse::Group show(const metadata::Cluster& cluster, std::string name,
-                                       group::GroupDescription& description) {
+ShareGroupDescribeResponse::Group show_share_group(const metadata::Cluster& cluster, std::string name,
+                                                   group::GroupDescription& description) {
   ShareGroupDescribeResponse::Group shown;
   shown.group_id = std::move(name);
   const bool is_other =
@@ -48,7 +48,7 @@ void handle(const RequestContext& context, kafka::ShareGroupDescribeRequest requ
   describe_groups<ShareGroupDescribeResponse>(
       shard, std::move(request.group_ids), request.include_authorized_operations,
       [&shard](std::string name, group::GroupDescription& description) {
-        return show(shard.cluster(), std::move(name), description);
+        return show_share_group(shard.cluster(), std::move(name), description);
       },
       std::move(respond));
 }

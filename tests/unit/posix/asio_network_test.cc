@@ -260,7 +260,7 @@ TEST_F(AsioNetworkTest, AllAddressesAreThoseOfIpv6AsWell) {
 }
 
 TEST_F(AsioNetworkTest, WithoutDescriptorsAcceptingPausesAndGoesOnLater) {
-#ifdef __SANITIZE_ADDRESS__
+#ifndef KONTIKI_JEMALLOC  // builds with sanitizers
   GTEST_SKIP() << "the sanitizers of this build need descriptors themselves";
 #endif
   listen_echo();
