@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 from typing import Any, Iterator
 
-from table import number, target
+from table import lines, number, target
 
 
 def page(report: dict[str, Any]) -> Iterator[str]:
@@ -23,9 +23,15 @@ def page(report: dict[str, Any]) -> Iterator[str]:
     for name, result in report["scenarios"].items():
         for row in result["rows"]:
             share = "" if row["share"] is None else f"{row['share']:.2f} of {number(row['limit'])}"
+            share += f" ({row['limit_is']})" if share and row["limit_is"] else ""
             met = {None: "", True: ", met", False: ", **not met**"}[row["is_met"]]
             value = f"{number(row['value'])} {row['unit']}"
             yield f"| `{name}` | {row['what'].strip()} | {value} | {share} | {target(row)}{met} |"
+    noise = [f"- `{name}`: {line.split(': ', 1)[1]}" for name, result in report["scenarios"].items()
+             for line in lines(name, result, machine["cores"]) if line.startswith("  noise: ")]
+    if noise:
+        yield "\n**The machine was not quiet in this run:**"
+        yield from noise
 
 
 def main() -> None:
