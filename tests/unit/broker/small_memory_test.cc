@@ -42,22 +42,23 @@ TEST(SmallMemory, ARequestThatDecodesToTooMuchEndsItsConnection) {
 
 TEST(SmallMemory, RecordsLargerThanTheBudgetAreServedOneAtATime) {
   constexpr std::size_t kRecordBytes = 900'000;
-  World world({.limits = {.answer_bytes_max = 256u << 10}});
+  // Fetches of the other shard have their grants before the first of them reads.
+  World world({.shards = 2, .limits = {.answer_bytes_max = 256u << 10}});
   world.create_topic("t", 1, 1);
   kafka::FetchRequest fetch = fetch_of("t", 0, 0, 20'000);
   fetch.max_bytes = 1000;  // so all fetches get their grants at once
   std::deque<TestClient> consumers;
-  for (int i = 0; i < 8; ++i)
+  for (int i = 0; i < 24; ++i)
     consumers.emplace_back(world.sim(), World::name(0), 9092).send(fetch, kFetchVersion);
   world.sim().run_for(kSecond);
   TestClient producer = world.client(0);
   producer.send(produce_of("t", 0, batch_of({std::string(kRecordBytes, 'x')})), kProduceVersion);
-  std::uint64_t most = 0;
-  ASSERT_TRUE(world.wait([&] {
-    most = std::max(most, world.broker(0).shard(0).collect().answer_bytes_unsent);
-    return std::ranges::all_of(consumers, [](const TestClient& one) { return one.answers() == 1; });
-  }));
-  EXPECT_LT(most, 2 * kRecordBytes);
+  const auto fetched = [&] {
+    return world.broker(0).shard(0).collect().fetch_bytes + world.broker(0).shard(1).collect().fetch_bytes;
+  };
+  ASSERT_TRUE(world.wait([&] { return fetched() > 0; }));
+  world.sim().run_for(5'000);  // less than a fetch waits for its next turn
+  EXPECT_LT(fetched(), 3 * kRecordBytes) << "one for each shard";
   for (TestClient& consumer : consumers)
     EXPECT_EQ(values_of(only(consumer.receive<kafka::FetchRequest>(1, kFetchVersion))).size(), 1u);
 }
