@@ -66,6 +66,10 @@ void ShareMember::act() {
         if (const auto leader = client_.place(name, key.partition).leader; leader >= 0)
           leaders.insert(leader);
   if (leaders.empty()) return client_.refreshing() ? next() : client_.refresh([this] { next(); });
+  // A cold disk gives a few records with each answer. Waits at idle brokers in between would make a backlog look stuck.
+  if (const auto last = std::exchange(served_by_, std::nullopt);
+      finishing_ && last && leaders.contains(*last))
+    return fetch(*last);
   auto leader = leaders.begin();
   std::advance(leader, client_.prng().below(leaders.size()));
   fetch(*leader);
@@ -178,6 +182,7 @@ void ShareMember::answered(std::int32_t broker, const Request& request, ShareHis
         watch_.judge("share groups",
                      fmt::format("{}: told {}", state(), got.acknowledge_error_message.value_or("")));
       is_elsewhere |= got.error_code != ErrorCode::kNone;
+      if (!got.acquired_records.empty()) served_by_ = broker;
       take(session, key, got, asked);
     }
   for (const auto& [key, words] : said)

@@ -66,7 +66,8 @@ class ShareMember {
   std::int32_t epoch_ = 0;  // in the group
   int lives_ = 0;
   std::optional<std::int32_t> coordinator_;
-  std::int64_t beat_us_ = 0;  // when the next heartbeat is due
+  std::optional<std::int32_t> served_by_;  // the broker whose last answer had records
+  std::int64_t beat_us_ = 0;               // when the next heartbeat is due
   std::vector<PartitionKey> assigned_;
   std::map<std::int32_t, Session> sessions_;  // by broker
   bool finishing_ = false;

@@ -326,8 +326,7 @@ std::string Run::what_is_missing(const Observer::Partition& group) {
     return fmt::format("{}: not every share group has begun", group.name);
   for (const auto& [name, window] : partition.share_groups().windows())
     if (window.start() < end)
-      return fmt::format("{}: share group {} has finished what is below {} of {}", group.name, name,
-                         window.start().value, end.value);
+      return fmt::format("{}: share group {} {}", group.name, name, describe(window, end));
   for (std::size_t c = 0; c < consumers_.size(); ++c)
     if (consumers_[c]->position(group.key) < end)
       return fmt::format("{}: consumer {} has read up to {} of {}", group.name, c,

@@ -97,6 +97,7 @@ class Run {
   std::string what_is_missing_in_metadata();
   std::string what_is_missing(const Observer::Partition& group);
   std::string describe(const Observer::Partition& group);
+  std::string describe(const share::Window& window, Offset end) const;
   Observer::Partition metadata_group() const;
   // Lets the world go on until `done`, at most for `timeout_us`; false then, or when something is broken.
   bool run_until(const std::function<bool()>& done, std::int64_t timeout_us);

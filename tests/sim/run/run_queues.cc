@@ -110,6 +110,15 @@ void Run::begin_delays(Prng& prng, SimNode& host) {
   }
 }
 
+std::string Run::describe(const share::Window& window, Offset end) const {
+  std::string text = fmt::format(
+      "has finished what is below {} of {}, and was given what is below {}: {} ranges, {} records locked, {} backing off, {} archiving",
+      window.start().value, end.value, window.end().value, window.ranges().size(), window.acquired_records(),
+      window.backing_off_records(), window.archiving_records());
+  for (const auto& member : share_members_) text += "; " + member->state();
+  return text;
+}
+
 std::string Run::what_is_not_moved(const broker::PartitionHost& host) {
   const partition::Moves& moves = host.partition().moves();
   const bool has_unread =
