@@ -75,8 +75,10 @@ void Moves::apply(const CancelRecords& cancel) {
 
 void Moves::delete_below(Offset offset) {
   if (blocks_.empty() || blocks_.begin()->first >= offset) return;
-  for (auto at = waiting_.begin(); at != waiting_.end();)
-    at = at->offset < offset ? erase(at) : std::next(at);
+  std::vector<WaitingRecord> deleted;
+  for (const WaitingRecord& record : waiting_.all())
+    if (record.offset < offset) deleted.push_back(record);
+  erase(deleted);
 }
 
 std::uint64_t Moves::newest_from(ProducerId source) const {
@@ -85,20 +87,15 @@ std::uint64_t Moves::newest_from(ProducerId source) const {
 }
 
 void Moves::insert(const WaitingRecord& record) {
-  const std::size_t before = waiting_.size();
-  waiting_.insert(waiting_.end(), record);
-  if (waiting_.size() > before) ++blocks_[block_of(record.offset)];
+  if (waiting_.insert(record)) ++blocks_[block_of(record.offset)];
 }
 
 void Moves::erase(const std::vector<WaitingRecord>& records) {
-  for (const WaitingRecord& record : records)
-    if (const auto at = waiting_.find(record); at != waiting_.end()) erase(at);
-}
-
-Moves::Waiting::iterator Moves::erase(Waiting::iterator at) {
-  const auto block = blocks_.find(block_of(at->offset));
-  if (--block->second == 0) blocks_.erase(block);
-  return waiting_.erase(at);
+  for (const WaitingRecord& record : records) {
+    if (!waiting_.erase(record)) continue;
+    const auto block = blocks_.find(block_of(record.offset));
+    if (--block->second == 0) blocks_.erase(block);
+  }
 }
 
 PlanForm Moves::shortest_form() const {
@@ -109,7 +106,7 @@ PlanForm Moves::shortest_form() const {
 void Moves::write(ByteWriter& out, PlanForm form) const {
   out.fixed(scheduled_end_.value);
   out.fixed(static_cast<std::uint32_t>(waiting_.size()));
-  for (const WaitingRecord& record : waiting_) partition::write(out, record);
+  for (const WaitingRecord& record : waiting_.all()) partition::write(out, record);
   out.fixed(last_number_);
   out.fixed(static_cast<std::uint32_t>(plans_.size()));
   for (const MovePlan& plan : plans_) partition::write(out, plan, form);
@@ -131,7 +128,7 @@ bool Moves::read(ByteReader& in, PlanForm form) {
   scheduled_end_ = Offset(in.fixed<std::int64_t>());
   for (std::size_t left = in.count(kWaitingRecordBytes); left > 0; --left) {
     WaitingRecord record;
-    if (!partition::read(in, record) || (!waiting_.empty() && record <= *waiting_.rbegin())) return false;
+    if (!partition::read(in, record) || (!waiting_.empty() && record <= waiting_.back())) return false;
     insert(record);
   }
   last_number_ = in.fixed<std::uint64_t>();

@@ -4,10 +4,10 @@
 
 #include "model/record_batch.h"
 #include "partition/move_commands.h"
+#include "partition/waiting_records.h"
 
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -26,7 +26,7 @@ class Moves {
  public:
   // ---- as a source ----
   Offset scheduled_end() const { return scheduled_end_; }
-  const std::set<WaitingRecord>& waiting() const { return waiting_; }
+  const WaitingRecords& waiting() const { return waiting_; }
   const std::vector<MovePlan>& plans() const { return plans_; }  // the open ones
   std::uint64_t last_number() const { return last_number_; }
   // No record below this offset waits or is planned; share::kOffsetMax if there is none at all.
@@ -54,13 +54,11 @@ class Moves {
   friend bool operator==(const Moves&, const Moves&) = default;
 
  private:
-  using Waiting = std::set<WaitingRecord>;
   void insert(const WaitingRecord& record);
   void erase(const std::vector<WaitingRecord>& records);
-  Waiting::iterator erase(Waiting::iterator at);
 
   Offset scheduled_end_{0};
-  Waiting waiting_;
+  WaitingRecords waiting_;
   std::uint64_t last_number_ = 0;
   std::vector<MovePlan> plans_;                  // Invariant: no two have the same target.
   std::map<ProducerId, std::uint64_t> arrived_;  // one for each partition that ever moved records here

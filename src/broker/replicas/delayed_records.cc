@@ -41,12 +41,14 @@ kafka::ListDelayedResponse delayed_page(const PartitionHost& host, const kafka::
     page.unread = host.partition().high_watermark() - std::max(moves.scheduled_end(), host.log_start());
   const std::size_t count =
       std::min(static_cast<std::size_t>(std::max(request.records_max, 0)), kDelayedAtOnce);
-  auto at = moves.waiting().upper_bound(
-      {request.after_due_ms, Offset(request.after_offset), std::numeric_limits<std::uint32_t>::max()});
-  for (; at != moves.waiting().end() && page.records.size() < count; ++at)
+  std::vector<partition::WaitingRecord> records = moves.waiting().after(
+      {request.after_due_ms, Offset(request.after_offset), std::numeric_limits<std::uint32_t>::max()},
+      count + 1);
+  page.has_more = records.size() > count;
+  if (page.has_more) records.pop_back();
+  for (const partition::WaitingRecord& record : records)
     page.records.push_back(
-        {at->offset.value, at->due_ms, static_cast<std::int32_t>(at->bytes), std::nullopt});
-  page.has_more = at != moves.waiting().end();
+        {record.offset.value, record.due_ms, static_cast<std::int32_t>(record.bytes), std::nullopt});
   return page;
 }
 
@@ -103,7 +105,7 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
     if (matches_.back() >= std::max(moves.scheduled_end(), host.log_start()))
       return again(&Cancellation::sift,
                    "the record is not scheduled yet, for example behind an open transaction");
-    for (const partition::WaitingRecord& record : moves.waiting())
+    for (const partition::WaitingRecord& record : moves.waiting().all())
       if (found_.size() < kDelayedAtOnce && std::ranges::binary_search(matches_, record.offset))
         found_.push_back(record);
     const std::vector<Offset> sifted = std::exchange(matches_, {});

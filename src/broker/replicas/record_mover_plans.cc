@@ -74,13 +74,13 @@ void RecordMover::begin_due() {
                 [&](const partition::WaitingRecord& record) { return !waiting.contains(record); });
   if (waiting.empty() || has_move({})) return;
   const std::int64_t now_ms = std::max<std::int64_t>(shard_.due_clock().now_ms(witness_ms()), 0);
-  if (waiting.begin()->due_ms > now_ms) return wake(std::min(waiting.begin()->due_ms - now_ms, kLookMs));
+  if (waiting.front().due_ms > now_ms) return wake(std::min(waiting.front().due_ms - now_ms, kLookMs));
   const auto target = free_target({});
   if (!target) return;
   partition::MovePlan plan;
   plan.target = target->partition;
   std::size_t bytes = RecordBatchView::kHeaderBytes;
-  for (const partition::WaitingRecord& record : waiting) {
+  for (const partition::WaitingRecord& record : waiting.all()) {
     if (cancelled_.contains(record)) continue;
     bytes += record.bytes + kCopyGrowsBytes;
     if (record.due_ms > now_ms || (bytes > target->batch_bytes_max && !plan.due.empty())) break;

@@ -117,7 +117,7 @@ TEST_F(QueueRequestsTest, ACancelThatRacesWithTheMoveSaysWhichOneWon) {
   for (const bool cancels_first : {true, false}) {
     send({delayed("a", now_ms() + 1'100)});
     run(1);
-    const partition::CancelRecords cancellation{0, {*at.partition().moves().waiting().begin()}};
+    const partition::CancelRecords cancellation{0, {at.partition().moves().waiting().front()}};
     std::size_t cancelled = 0;
     const auto cancel_now = [&] {
       at.cancel_waiting(cancellation, world.sim().now_us() + kSecond,
