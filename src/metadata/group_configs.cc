@@ -11,7 +11,6 @@ namespace kontiki::metadata {
 namespace {
 
 constexpr std::string_view kByDuration = "by_duration:";
-constexpr std::int64_t kHalfADayMs = 43'200'000;
 
 const std::vector<TopicConfig>& group_table() {
   static const std::vector<TopicConfig> kTable = {
@@ -57,7 +56,7 @@ const std::vector<TopicConfig>& group_table() {
        .documentation = "How many records of a partition one member has under way, at most.",
        .min = 100,
        .max = 10'000},
-      {.name = "share.record.lock.duration.ms",
+      {.name = kRecordLockDuration,
        .type = ConfigType::kInt,
        .default_value = "30000",
        .documentation = "How long a member may work on a record before others get it.",
@@ -136,6 +135,12 @@ std::optional<std::pair<GroupStart, std::int64_t>> start_of(std::string_view val
   return std::pair(GroupStart::kByDuration, *before_ms);
 }
 
+std::int32_t number_in(std::string_view checked) {
+  std::int32_t number = 0;
+  std::from_chars(checked.data(), checked.data() + checked.size(), number);
+  return number;
+}
+
 }  // namespace
 
 std::span<const TopicConfig> group_configs() {
@@ -159,35 +164,49 @@ std::optional<std::string> check_group_config(std::string_view name, std::string
   return check_value(*config, value);
 }
 
-GroupSettings group_settings(const Configs& configs) {
-  const auto value = [&](std::string_view name) {
+std::optional<std::string> check_broker_bound(std::string_view name, std::string_view value,
+                                              const GroupDefaults& defaults) {
+  if (name != kRecordLockDuration || number_in(value) <= defaults.record_lock_duration_max_ms)
+    return std::nullopt;
+  return fmt::format(
+      "{} must be at most {}, not {}. Raise the broker's group.share.max.record.lock.duration.ms for longer locks.",
+      name, defaults.record_lock_duration_max_ms, value);
+}
+
+GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaults) {
+  const auto own = [&](std::string_view name) -> const std::string* {
     const auto set = configs.find(std::string(name));
-    const bool is_readable = set != configs.end() && !check_group_config(name, set->second);
-    return is_readable ? std::string_view(set->second) : find_group_config(name)->default_value;
+    return set != configs.end() && !check_group_config(name, set->second) ? &set->second : nullptr;
   };
-  const auto number = [&](std::string_view name) {
-    const std::string_view text = value(name);
-    std::int32_t read = 0;
-    std::from_chars(text.data(), text.data() + text.size(), read);
-    return read;
+  const auto value = [&](std::string_view name) {
+    const std::string* text = own(name);
+    return text != nullptr ? std::string_view(*text) : find_group_config(name)->default_value;
+  };
+  const auto number = [&](std::string_view name) { return number_in(value(name)); };
+  const auto number_or = [&](std::string_view name, std::int32_t of_broker) {
+    const std::string* text = own(name);
+    return text != nullptr ? number_in(*text) : of_broker;
   };
   const auto [start, before_ms] = *start_of(value("share.auto.offset.reset"));
   const std::string_view backoff = value("share.release.backoff.mode");
-  return {.session_timeout_ms = number("share.session.timeout.ms"),
-          .heartbeat_interval_ms = number("share.heartbeat.interval.ms"),
-          .record_lock_duration_ms = number("share.record.lock.duration.ms"),
-          .delivery_count_limit = number("share.delivery.count.limit"),
-          .partition_max_record_locks = number("share.partition.max.record.locks"),
-          .assignment_interval_ms = number("share.assignment.interval.ms"),
-          .renew_acknowledge_enable = value("share.renew.acknowledge.enable") == "true",
-          .reads_committed = value("share.isolation.level") == "read_committed",
-          .start = start,
-          .start_before_ms = before_ms,
-          .backoff_ms = backoff == "off" ? 0 : number("share.release.backoff.ms"),
-          .backoff_max_ms = number("share.release.backoff.max.ms"),
-          .backoff_doubles = backoff == "exponential",
-          .dead_letter_topic = std::string(value(kDeadLetterTopic)),
-          .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true"};
+  return {
+      .session_timeout_ms = number_or("share.session.timeout.ms", defaults.session_timeout_ms),
+      .heartbeat_interval_ms = number_or("share.heartbeat.interval.ms", defaults.heartbeat_interval_ms),
+      .record_lock_duration_ms = std::min(number_or(kRecordLockDuration, defaults.record_lock_duration_ms),
+                                          defaults.record_lock_duration_max_ms),
+      .delivery_count_limit = number_or("share.delivery.count.limit", defaults.delivery_count_limit),
+      .partition_max_record_locks =
+          number_or("share.partition.max.record.locks", defaults.partition_max_record_locks),
+      .assignment_interval_ms = number("share.assignment.interval.ms"),
+      .renew_acknowledge_enable = value("share.renew.acknowledge.enable") == "true",
+      .reads_committed = value("share.isolation.level") == "read_committed",
+      .start = start,
+      .start_before_ms = before_ms,
+      .backoff_ms = backoff == "off" ? 0 : number("share.release.backoff.ms"),
+      .backoff_max_ms = number("share.release.backoff.max.ms"),
+      .backoff_doubles = backoff == "exponential",
+      .dead_letter_topic = std::string(value(kDeadLetterTopic)),
+      .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true"};
 }
 
 }  // namespace kontiki::metadata

@@ -14,6 +14,8 @@
 namespace kontiki::metadata {
 
 inline constexpr std::string_view kDeadLetterTopic = "errors.deadletterqueue.topic.name";
+inline constexpr std::string_view kRecordLockDuration = "share.record.lock.duration.ms";
+inline constexpr std::int32_t kHalfADayMs = 43'200'000;  // the longest lock and the longest back-off
 
 std::span<const TopicConfig> group_configs();  // by name
 const TopicConfig* find_group_config(std::string_view name);
@@ -25,11 +27,11 @@ enum class GroupStart : std::uint8_t { kLatest, kEarliest, kByDuration };
 
 // The settings as numbers.
 struct GroupSettings {
-  std::int32_t session_timeout_ms = 45'000;
-  std::int32_t heartbeat_interval_ms = 5'000;
-  std::int32_t record_lock_duration_ms = 30'000;
-  std::int32_t delivery_count_limit = 5;
-  std::int32_t partition_max_record_locks = 2'000;
+  std::int32_t session_timeout_ms = 0;
+  std::int32_t heartbeat_interval_ms = 0;
+  std::int32_t record_lock_duration_ms = 0;
+  std::int32_t delivery_count_limit = 0;
+  std::int32_t partition_max_record_locks = 0;
   std::int32_t assignment_interval_ms = 1'000;
   bool renew_acknowledge_enable = true;
   bool reads_committed = false;
@@ -42,7 +44,21 @@ struct GroupSettings {
   bool copies_dead_letters = false;
   friend bool operator==(const GroupSettings&, const GroupSettings&) = default;
 };
+
+// The broker's part of the settings: values for groups that set none, and the bound of every group's locks.
+struct GroupDefaults {
+  std::int32_t session_timeout_ms = 45'000;
+  std::int32_t heartbeat_interval_ms = 5'000;
+  std::int32_t record_lock_duration_ms = 30'000;
+  std::int32_t delivery_count_limit = 5;
+  std::int32_t partition_max_record_locks = 2'000;
+  std::int32_t record_lock_duration_max_ms = kHalfADayMs;
+};
+
+// As check_group_config, for a value that has passed it.
+std::optional<std::string> check_broker_bound(std::string_view name, std::string_view value,
+                                              const GroupDefaults& defaults);
 // A value that this program cannot read (set by a newer one) counts as the default.
-GroupSettings group_settings(const Configs& configs);
+GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaults);
 
 }  // namespace kontiki::metadata

@@ -177,6 +177,12 @@ std::vector<ServerKey> group_keys() {
                  KONTIKI_FIELD(coordinator_replication),
                  "The replicas of each group coordinator when the first group is created.",
                  "3, or fewer with fewer brokers"),
+      live_key({{"group.share.session.timeout.ms"}}, kDuration),
+      live_key({{"group.share.heartbeat.interval.ms"}}, kDuration),
+      live_key({{"group.share.delivery.count.limit"}}),
+      live_key({{"group.share.partition.max.record.locks"}}),
+      live_key({{"group.share.record.lock.duration.ms"}}, kDuration),
+      live_key({{"group.share.max.record.lock.duration.ms"}}, kDuration),
       bool_key({{"share-groups"}}, KONTIKI_FIELD(share_groups),
                "Turns on share groups, delays and stored broker settings once it is true on all brokers. "
                "Older releases cannot run after that; false keeps the way back open."),

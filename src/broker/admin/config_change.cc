@@ -141,7 +141,7 @@ AdminResult<metadata::SetTopicConfigs> plan_replacement(const metadata::Topic& t
 }
 
 AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster& cluster,
-                                                         const std::string& group,
+                                                         const BrokerOptions& own, const std::string& group,
                                                          std::span<const ConfigChange> changes,
                                                          bool replaces) {
   if (cluster.level() < metadata::kLevelOfShareGroups)
@@ -163,6 +163,8 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
     if (change.operation != static_cast<std::int8_t>(ConfigOperation::kSet)) return no_list(change);
     std::string value = metadata::tidy_value(config, *change.value);
     if (auto message = metadata::check_group_config(change.name, value))
+      return refused(ErrorCode::kInvalidConfig, std::move(*message));
+    if (auto message = metadata::check_broker_bound(change.name, value, own.group_defaults))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (change.name == metadata::kDeadLetterTopic && !value.empty())
       if (const auto target = metadata::dead_letter_target(cluster, value); !target)

@@ -39,7 +39,7 @@ AdminResult<metadata::SetTopicConfigs> plan_replacement(const metadata::Topic& t
                                                         std::span<const ConfigChange> configs);
 // Likewise of a share group. `replaces`: what is not named goes back to its default.
 AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster& cluster,
-                                                         const std::string& group,
+                                                         const BrokerOptions& own, const std::string& group,
                                                          std::span<const ConfigChange> changes,
                                                          bool replaces);
 // Likewise of the broker with this number, or of all brokers if `broker` is empty. `own`: this broker's options.

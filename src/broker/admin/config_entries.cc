@@ -242,8 +242,9 @@ ConfigEntries topic_config_entries(const metadata::Configs& configs, const Confi
   return entries_of(metadata::topic_configs(), configs, query, ConfigSource::kTopic, defaults);
 }
 
-ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query) {
-  return entries_of(metadata::group_configs(), configs, query, ConfigSource::kGroup, BrokerOptions());
+ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query,
+                                   const BrokerOptions& defaults) {
+  return entries_of(metadata::group_configs(), configs, query, ConfigSource::kGroup, defaults);
 }
 
 ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,

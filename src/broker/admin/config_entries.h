@@ -38,7 +38,8 @@ using ConfigEntries = std::vector<kafka::DescribeConfigsResponse::Config>;
 ConfigEntries topic_config_entries(const metadata::Configs& configs, const ConfigQuery& query,
                                    const BrokerOptions& defaults = BrokerOptions());
 // Likewise of a share group.
-ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query);
+ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query,
+                                   const BrokerOptions& defaults);
 // `kafka`: the address as bound; `brokers`: so many the cluster has.
 ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,
                                     std::size_t brokers, const ConfigQuery& query);

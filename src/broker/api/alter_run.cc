@@ -40,7 +40,7 @@ AdminResult<std::optional<metadata::CommandBody>> plan_resource(const ShardConte
     return checked(cluster, std::move(*command));
   }
   if (type == kGroupResource) {
-    auto command = plan_group_change(cluster, name, changes, plan == &plan_replacement);
+    auto command = plan_group_change(cluster, shard.options(), name, changes, plan == &plan_replacement);
     if (!command) return unexpected(command.error());
     return checked(cluster, std::move(*command));
   }

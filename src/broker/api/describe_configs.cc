@@ -53,7 +53,8 @@ AdminResult<ConfigEntries> describe(RequestShard& shard,
   if (resource.resource_type == kTopicResource) return describe_topic(shard, resource.resource_name, query);
   if (resource.resource_type == kBrokerResource) return describe_broker(shard, resource.resource_name, query);
   if (resource.resource_type == kGroupResource)
-    return group_config_entries(shard.cluster().configs_of_group(resource.resource_name), query);
+    return group_config_entries(shard.cluster().configs_of_group(resource.resource_name), query,
+                                shard.options());
   return refused(
       ErrorCode::kInvalidRequest,
       fmt::format("Resources of type {} have no settings here; topics (2), brokers (4) and groups (32) have.",

@@ -5,7 +5,7 @@
 
 #include "broker/api/share_call.h"
 #include "broker/cluster/cluster_view.h"
-#include "metadata/group_configs.h"
+#include "broker/shard/live_settings.h"
 
 #include <utility>
 
@@ -55,7 +55,7 @@ void handle(const RequestContext& context, kafka::ShareAcknowledgeRequest reques
   if (session == nullptr) return refuse(why_not);
 
   const std::int32_t lock_ms =
-      metadata::group_settings(shard.cluster().configs_of_group(call.group)).record_lock_duration_ms;
+      group_settings(shard.cluster(), call.group, shard.options()).record_lock_duration_ms;
   const auto waiting = std::make_shared<Respond<ShareAcknowledgeResponse>>(std::move(respond));
   auto done = [&shard, waiting, lock_ms](std::vector<SharePlace> places) {
     (*waiting)(acknowledge_answer(shard, waiting->listener(), lock_ms, std::move(places)));

@@ -5,7 +5,7 @@
 
 #include "broker/api/share_call.h"
 #include "broker/cluster/cluster_view.h"
-#include "metadata/group_configs.h"
+#include "broker/shard/live_settings.h"
 
 #include <algorithm>
 #include <utility>
@@ -132,8 +132,7 @@ void handle(const RequestContext& context, ShareFetchRequest request, Respond<Sh
     return;
   }
 
-  const metadata::GroupSettings settings =
-      metadata::group_settings(shard.cluster().configs_of_group(call.group));
+  const metadata::GroupSettings settings = group_settings(shard.cluster(), call.group, shard.options());
   const bool wants_records = takes_records(call, request);
   auto places = places_of(*sessions, *session, call, request);
   ShareRun::Options options{

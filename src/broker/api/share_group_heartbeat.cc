@@ -5,8 +5,8 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
+#include "broker/shard/live_settings.h"
 #include "broker/shard/remote_host.h"
-#include "metadata/group_configs.h"
 
 #include <string>
 #include <utility>
@@ -42,7 +42,7 @@ void handle(const RequestContext& context, kafka::ShareGroupHeartbeatRequest req
     response.error_code = kafka::ErrorCode::kUnsupportedVersion;
     return respond(response);
   }
-  const auto settings = metadata::group_settings(shard.cluster().configs_of_group(request.group_id));
+  const auto settings = group_settings(shard.cluster(), request.group_id, shard.options());
   group::ShareRequest heartbeat;
   heartbeat.group = request.group_id;
   heartbeat.member_id = std::move(request.member_id);

@@ -25,7 +25,7 @@ bool is_final(const decltype(group::Answer::body)& body) {
 CoordinatorHost::CoordinatorHost(ReplicaShard& shard, LogId id, TopicPartition name,
                                  const group::Config& config, Prng prng)
     : CommandHost(shard, id, std::move(name)),
-      topics_(shard.cluster()),
+      topics_(shard.cluster(), shard.options()),
       coordinator_(groups_, topics_, config, prng) {}
 
 // ---- requests -------------------------------------------------------------------------------------------

@@ -134,8 +134,7 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
   Move& move = moves_.emplace_back();
   move.plan.target = target->partition;
   move.plan.group = last_group_ = group;
-  move.plan.copies_records =
-      metadata::group_settings(shard_.cluster().configs_of_group(group)).copies_dead_letters;
+  move.plan.copies_records = group_settings(shard_.cluster(), group, shard_.options()).copies_dead_letters;
   std::int64_t left = kLettersAtOnce;
   for (const Offset first : window.archiving()) {
     const share::Window::Range& range = window.ranges().at(first);
@@ -152,9 +151,8 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
 std::optional<RecordMover::Target> RecordMover::free_target(const std::string& group) {
   wake(kLookMs);
   const metadata::Cluster& cluster = shard_.cluster();
-  const std::string name = group.empty()
-                               ? host_.queue_settings().delivery_topic
-                               : metadata::group_settings(cluster.configs_of_group(group)).dead_letter_topic;
+  const std::string name = group.empty() ? host_.queue_settings().delivery_topic
+                                         : group_settings(cluster, group, shard_.options()).dead_letter_topic;
   const auto topic =
       group.empty() ? metadata::delivery_target(cluster, name) : metadata::dead_letter_target(cluster, name);
   if (!topic) {

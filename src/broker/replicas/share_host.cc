@@ -2,6 +2,7 @@
 
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_shard.h"
+#include "broker/shard/live_settings.h"
 #include "kafka/compression.h"
 #include "partition/record_times.h"
 
@@ -47,7 +48,7 @@ std::int64_t ShareHost::now_ms() const {
 }
 
 metadata::GroupSettings ShareHost::settings_of(const std::string& group) const {
-  return metadata::group_settings(shard_.cluster().configs_of_group(group));
+  return group_settings(shard_.cluster(), group, shard_.options());
 }
 
 share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {

@@ -1,6 +1,6 @@
 #include "broker/replicas/topic_directory.h"
 
-#include "metadata/group_configs.h"
+#include "broker/shard/live_settings.h"
 #include "metadata/names.h"
 
 #include <re2/re2.h>
@@ -28,7 +28,7 @@ std::optional<std::vector<std::string>> ClusterTopics::matching(const std::strin
 }
 
 std::optional<std::int64_t> ClusterTopics::share_session_ms(const std::string& group) const {
-  return metadata::group_settings(cluster_.configs_of_group(group)).session_timeout_ms;
+  return group_settings(cluster_, group, options_).session_timeout_ms;
 }
 
 std::optional<std::vector<std::string>> ClusterTopics::look_for(const std::string& regex) const {

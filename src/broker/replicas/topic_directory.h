@@ -1,6 +1,7 @@
 // ClusterTopics: the topics as consumer groups need them, from a shard's copy of the metadata.
 #pragma once
 
+#include "broker/shard/options.h"
 #include "group/assignor.h"
 #include "metadata/cluster.h"
 
@@ -16,7 +17,8 @@ namespace kontiki::broker {
 
 class ClusterTopics final : public group::TopicDirectory {
  public:
-  explicit ClusterTopics(const metadata::Cluster& cluster) : cluster_(cluster) {}
+  ClusterTopics(const metadata::Cluster& cluster, const BrokerOptions& options)
+      : cluster_(cluster), options_(options) {}
 
   std::uint64_t version() const override { return cluster_.applied().value; }
   std::optional<Topic> find(std::string_view name) const override;
@@ -28,6 +30,7 @@ class ClusterTopics final : public group::TopicDirectory {
   std::optional<std::vector<std::string>> look_for(const std::string& regex) const;
 
   const metadata::Cluster& cluster_;
+  const BrokerOptions& options_;
   // What expressions matched, by the metadata of `matches_version_`.
   mutable std::map<std::string, std::optional<std::vector<std::string>>> matches_;
   mutable std::uint64_t matches_version_ = 0;

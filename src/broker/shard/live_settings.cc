@@ -32,6 +32,12 @@ LiveSetting topic_default(std::string_view name, std::string_view of_topic, std:
   return {ranged(name, config.min, config.max, effect), get, set, of_topic};
 }
 
+// The bounds are those of the group's own setting.
+metadata::TopicConfig like_group(std::string_view name, std::string_view of_group, std::string_view effect) {
+  const metadata::TopicConfig& config = *metadata::find_group_config(of_group);
+  return ranged(name, config.min, config.max, effect);
+}
+
 std::vector<LiveSetting> make_live_settings() {
   using metadata::ConfigType;
   return {
@@ -85,6 +91,27 @@ std::vector<LiveSetting> make_live_settings() {
       {ranged("transaction.max.timeout.ms", 1, kSettingIntMax,
               "The longest transaction timeout that a producer may ask for."),
        KONTIKI_FIELD(limits.transaction_timeout_ms_max)},
+      {like_group("group.share.session.timeout.ms", "share.session.timeout.ms",
+                  "The session timeout of share groups that do not set share.session.timeout.ms."),
+       KONTIKI_FIELD(group_defaults.session_timeout_ms)},
+      {like_group("group.share.heartbeat.interval.ms", "share.heartbeat.interval.ms",
+                  "The heartbeat interval of share groups that do not set share.heartbeat.interval.ms."),
+       KONTIKI_FIELD(group_defaults.heartbeat_interval_ms)},
+      {like_group(
+           "group.share.delivery.count.limit", "share.delivery.count.limit",
+           "The most deliveries of a record in share groups that do not set share.delivery.count.limit."),
+       KONTIKI_FIELD(group_defaults.delivery_count_limit)},
+      {like_group(
+           "group.share.partition.max.record.locks", "share.partition.max.record.locks",
+           "The most locks of a member in a partition, if its group does not set share.partition.max.record.locks."),
+       KONTIKI_FIELD(group_defaults.partition_max_record_locks)},
+      {like_group("group.share.record.lock.duration.ms", metadata::kRecordLockDuration,
+                  "The duration of a lock in share groups that do not set share.record.lock.duration.ms."),
+       KONTIKI_FIELD(group_defaults.record_lock_duration_ms)},
+      {like_group(
+           "group.share.max.record.lock.duration.ms", metadata::kRecordLockDuration,
+           "The longest lock of any share group. A longer one is refused, or shortened if it is already set."),
+       KONTIKI_FIELD(group_defaults.record_lock_duration_max_ms)},
       {ranged("metrics.topics.max", 0, 100'000,
               "The most topics with metrics of their own. The rest are summed."),
        KONTIKI_FIELD(metrics_topics_max)},
@@ -161,6 +188,11 @@ metadata::TopicSettings topic_settings(metadata::Configs configs, const BrokerOp
     if (!setting.topic_config.empty())
       configs.try_emplace(std::string(setting.topic_config), setting.text(options));
   return metadata::topic_settings(configs);
+}
+
+metadata::GroupSettings group_settings(const metadata::Cluster& cluster, const std::string& group,
+                                       const BrokerOptions& options) {
+  return metadata::group_settings(cluster.configs_of_group(group), options.group_defaults);
 }
 
 }  // namespace kontiki::broker

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "env/network.h"
 #include "group/coordinator.h"
+#include "metadata/group_configs.h"
 #include "metadata/topic_configs.h"
 #include "metadata/types.h"
 #include "model/ids.h"
@@ -90,6 +91,7 @@ struct BrokerOptions {
   std::int32_t default_partitions = 1;
   std::int32_t default_replication_factor = 0;  // 0: see replication_factor()
   metadata::TopicSettings topic_defaults;       // only the fields that live_settings.cc names are used
+  metadata::GroupDefaults group_defaults;       // of share groups
 
   // Bytes per second; Kafka's tools set them for a reassignment.
   std::int64_t leader_throttle = kNoThrottle;

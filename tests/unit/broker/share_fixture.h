@@ -91,14 +91,20 @@ class ShareGroupsTest : public testing::Test {
     set("share.record.lock.duration.ms", "5000");
   }
 
-  void set(const std::string& name, const std::string& value) {
+  static constexpr std::int8_t kBrokers = 4, kGroups = 32;  // types of resources
+
+  // No value deletes the setting.
+  kafka::ErrorCode alter(std::int8_t type, const std::string& name, const std::optional<std::string>& value) {
     kafka::IncrementalAlterConfigsRequest request;
-    request.resources.push_back({32, "g", {{name, 0, value}}});
+    request.resources.push_back(
+        {type, type == kGroups ? "g" : "", {{name, static_cast<std::int8_t>(value ? 0 : 1), value}}});
     const auto response = world.client(0).call(request, 1);
-    EXPECT_EQ(response.responses.at(0).error_code, kafka::ErrorCode::kNone)
-        << response.responses.at(0).error_message.value_or("");
     // All brokers apply it within a moment.
     world.sim().run_for(kSecond);
+    return response.responses.at(0).error_code;
+  }
+  void set(const std::string& name, const std::string& value) {
+    EXPECT_EQ(alter(kGroups, name, value), kafka::ErrorCode::kNone) << name;
   }
   void produce(int records) {
     std::vector<std::string> values(static_cast<std::size_t>(records), "v");

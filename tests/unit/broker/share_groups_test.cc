@@ -124,6 +124,29 @@ TEST_F(ShareGroupsTest, AHandOverThatFailsDoesNotStopTheGroup) {
   EXPECT_EQ(b.get(b.fetch()), delivered(1, 1));
 }
 
+TEST_F(ShareGroupsTest, TheBrokersSetDefaultsAndBoundTheLocks) {
+  const std::string lock = "share.record.lock.duration.ms", bound = "group.share.max.record.lock.duration.ms";
+  ShareClient a = member("a");
+  const auto lock_ms = [&] { return a.client().call(a.fetch(), kShareVersion).acquisition_lock_timeout_ms; };
+  ASSERT_EQ(alter(kBrokers, "group." + lock, "9000"), ErrorCode::kNone);
+  EXPECT_EQ(lock_ms(), 5000) << "the group's own value wins";
+  ASSERT_EQ(alter(kGroups, lock, std::nullopt), ErrorCode::kNone);
+  EXPECT_EQ(lock_ms(), 9000);
+
+  EXPECT_EQ(alter(kBrokers, bound, "43200001"), ErrorCode::kInvalidConfig);
+  ASSERT_EQ(alter(kBrokers, bound, "43200000"), ErrorCode::kNone);
+  set(lock, "43200000");
+  EXPECT_EQ(lock_ms(), 43'200'000);
+
+  ASSERT_EQ(alter(kBrokers, bound, "2000"), ErrorCode::kNone);
+  EXPECT_EQ(alter(kGroups, lock, "2001"), ErrorCode::kInvalidConfig);
+  produce(1);
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
+  world.sim().run_for(3 * kSecond);
+  ShareClient b = member("b");
+  EXPECT_EQ(b.get(b.fetch()), delivered(0, 0, 2)) << "the lock ended at the bound";
+}
+
 TEST_F(ShareGroupsTest, ARequestMayAcknowledgeAndForgetAPartition) {
   produce(2);
   ShareClient a = member("a");

@@ -75,9 +75,12 @@ TEST(GroupConfigsTest, AreKeptForANameAndForgottenWithTheLast) {
 }
 
 TEST(GroupConfigsTest, DefaultsAreThoseOfTheTable) {
-  for (const TopicConfig& config : group_configs())
+  Configs of_table;
+  for (const TopicConfig& config : group_configs()) {
     EXPECT_EQ(check_group_config(config.name, config.default_value), std::nullopt) << config.name;
-  EXPECT_EQ(group_settings({}), GroupSettings());
+    of_table.emplace(config.name, config.default_value);
+  }
+  EXPECT_EQ(group_settings({}, {}), group_settings(of_table, {}));
   EXPECT_TRUE(std::ranges::is_sorted(group_configs(), {}, &TopicConfig::name));
 }
 
@@ -88,7 +91,8 @@ TEST(GroupConfigsTest, ValuesAreCheckedAndRead) {
   const GroupSettings read = group_settings({{"share.delivery.count.limit", "3"},
                                              {"share.isolation.level", "read_committed"},
                                              {"share.renew.acknowledge.enable", "false"},
-                                             {"share.record.lock.duration.ms", "a newer program's"}});
+                                             {"share.record.lock.duration.ms", "a newer program's"}},
+                                            {});
   EXPECT_EQ(read.delivery_count_limit, 3);
   EXPECT_TRUE(read.reads_committed);
   EXPECT_FALSE(read.renew_acknowledge_enable);
@@ -99,7 +103,7 @@ TEST(GroupConfigsTest, AGroupMayBeginSoLongBeforeNow) {
   const auto before_ms = [](std::string_view duration) -> std::int64_t {
     const std::string value = "by_duration:" + std::string(duration);
     if (check_group_config("share.auto.offset.reset", value)) return -1;
-    const GroupSettings settings = group_settings({{"share.auto.offset.reset", value}});
+    const GroupSettings settings = group_settings({{"share.auto.offset.reset", value}}, {});
     EXPECT_EQ(settings.start, GroupStart::kByDuration);
     return settings.start_before_ms;
   };
