@@ -34,6 +34,9 @@ class ShardBroker final : public ClientShard {
   void stop();
   void leadership_changed(const multiraft::Leadership& leadership);
 
+  // ReplicaShard
+  Result<void, std::string> create_dead_letter_topic(const std::string& name) override;
+
   // ClusterShard
   void apply_metadata(std::span<const Entry> entries) override;
   void restore_metadata(const Slice& snapshot) override;

@@ -7,6 +7,7 @@
 // there are started, and what the store has beyond them is deleted.
 
 #include "base/log.h"
+#include "broker/admin/topic_plan.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
@@ -256,6 +257,19 @@ void ShardBroker::drop_replica(LogId log_id, kafka::ErrorCode why) {
 void ShardBroker::leadership_changed(const multiraft::Leadership& leadership) {
   // Whoever waits to read here may have to look elsewhere: the host knows when its own role changes.
   if (std::ranges::binary_search(alive_, leadership.leader)) elections().led(leadership.log_id);
+}
+
+// The mover asks again for as long as the topic is missing.
+Result<void, std::string> ShardBroker::create_dead_letter_topic(const std::string& name) {
+  constexpr std::int64_t kTimeoutUs = 1'000'000;
+  const ClusterView view = view_of(*this);
+  auto command = TopicPlanner(view, options_, prng()).create_for_dead_letters(name);
+  if (!command) return unexpected(command.error().message);
+  submit(std::move(*command), kTimeoutUs, [name](SubmitResult result) {
+    if (explain(result).code == kafka::ErrorCode::kNone)
+      log(LogLevel::kInfo, "Created the topic {} for dead letters.", name);
+  });
+  return {};
 }
 
 }  // namespace kontiki::broker

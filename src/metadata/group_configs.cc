@@ -1,5 +1,7 @@
 #include "metadata/group_configs.h"
 
+#include "metadata/names.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +12,7 @@
 namespace kontiki::metadata {
 namespace {
 
+constexpr std::string_view kBackoff = "share.release.backoff.ms";
 constexpr std::string_view kByDuration = "by_duration:";
 
 const std::vector<TopicConfig>& group_table() {
@@ -62,7 +65,7 @@ const std::vector<TopicConfig>& group_table() {
        .documentation = "How long a member may work on a record before others get it.",
        .min = 1'000,
        .max = kHalfADayMs},
-      {.name = "share.release.backoff.max.ms",
+      {.name = kBackoffMax,
        .type = ConfigType::kInt,
        .default_value = "60000",
        .documentation = "The longest wait between two deliveries of a record.",
@@ -73,7 +76,7 @@ const std::vector<TopicConfig>& group_table() {
        .default_value = "off",
        .documentation = "Whether a released record waits, and whether the wait doubles with each delivery.",
        .allowed = {"exponential", "fixed", "off"}},
-      {.name = "share.release.backoff.ms",
+      {.name = kBackoff,
        .type = ConfigType::kInt,
        .default_value = "2000",
        .documentation = "The wait after the first failed delivery; it varies by up to 20 % either way.",
@@ -159,18 +162,25 @@ std::optional<std::string> check_group_config(std::string_view name, std::string
     return fmt::format(
         "{} must be latest, earliest, or by_duration: and a duration such as PT1H or P7D, not \"{}\"", name,
         value);
-  if (name == kDeadLetterTopic && !value.empty() && !value.starts_with("dlq."))
-    return fmt::format("{} must begin with \"dlq.\", and \"{}\" does not", name, value);
+  if (name == kDeadLetterTopic && !value.empty() && !is_valid_topic_name(value))
+    return fmt::format("{} must be the name of a topic, and \"{}\" is none", name, value);
   return check_value(*config, value);
 }
 
-std::optional<std::string> check_broker_bound(std::string_view name, std::string_view value,
+std::optional<std::string> check_broker_rules(std::string_view name, std::string_view value,
                                               const GroupDefaults& defaults) {
-  if (name != kRecordLockDuration || number_in(value) <= defaults.record_lock_duration_max_ms)
-    return std::nullopt;
-  return fmt::format(
-      "{} must be at most {}, not {}. Raise the broker's group.share.max.record.lock.duration.ms for longer locks.",
-      name, defaults.record_lock_duration_max_ms, value);
+  const auto at_most = [&](std::int32_t bound, std::string_view of_broker) -> std::optional<std::string> {
+    if (number_in(value) <= bound) return std::nullopt;
+    return fmt::format("{} must be at most {}, not {}. The brokers' {} sets this bound", name, bound, value,
+                       of_broker);
+  };
+  if (name == kRecordLockDuration)
+    return at_most(defaults.record_lock_duration_max_ms, kRecordLockDurationMax);
+  if (name == kBackoff || name == kBackoffMax) return at_most(defaults.backoff_max_ms, kBackoffMaxOfBroker);
+  if (name == kDeadLetterTopic && !value.empty() && !value.starts_with(defaults.dead_letter_prefix))
+    return fmt::format("{} must begin with \"{}\", and \"{}\" does not", name, defaults.dead_letter_prefix,
+                       value);
+  return std::nullopt;
 }
 
 GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaults) {
@@ -202,8 +212,8 @@ GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaul
       .reads_committed = value("share.isolation.level") == "read_committed",
       .start = start,
       .start_before_ms = before_ms,
-      .backoff_ms = backoff == "off" ? 0 : number("share.release.backoff.ms"),
-      .backoff_max_ms = number("share.release.backoff.max.ms"),
+      .backoff_ms = backoff == "off" ? 0 : number(kBackoff),
+      .backoff_max_ms = std::min(number(kBackoffMax), defaults.backoff_max_ms),
       .backoff_doubles = backoff == "exponential",
       .dead_letter_topic = std::string(value(kDeadLetterTopic)),
       .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true"};

@@ -15,6 +15,10 @@ namespace kontiki::metadata {
 
 inline constexpr std::string_view kDeadLetterTopic = "errors.deadletterqueue.topic.name";
 inline constexpr std::string_view kRecordLockDuration = "share.record.lock.duration.ms";
+inline constexpr std::string_view kBackoffMax = "share.release.backoff.max.ms";
+// The broker's bounds of those two.
+inline constexpr std::string_view kRecordLockDurationMax = "group.share.max.record.lock.duration.ms";
+inline constexpr std::string_view kBackoffMaxOfBroker = "group.share.max.release.backoff.ms";
 inline constexpr std::int32_t kHalfADayMs = 43'200'000;  // the longest lock and the longest back-off
 
 std::span<const TopicConfig> group_configs();  // by name
@@ -45,18 +49,22 @@ struct GroupSettings {
   friend bool operator==(const GroupSettings&, const GroupSettings&) = default;
 };
 
-// The broker's part of the settings: values for groups that set none, and the bound of every group's locks.
+// The broker's part of the settings: values for groups that set none, and rules for all groups.
 struct GroupDefaults {
   std::int32_t session_timeout_ms = 45'000;
   std::int32_t heartbeat_interval_ms = 5'000;
   std::int32_t record_lock_duration_ms = 30'000;
   std::int32_t delivery_count_limit = 5;
   std::int32_t partition_max_record_locks = 2'000;
+
   std::int32_t record_lock_duration_max_ms = kHalfADayMs;
+  std::int32_t backoff_max_ms = kHalfADayMs;
+  std::string dead_letter_prefix = "dlq.";  // of a topic's name when a group names it
+  bool creates_dead_letter_topics = false;
 };
 
 // As check_group_config, for a value that has passed it.
-std::optional<std::string> check_broker_bound(std::string_view name, std::string_view value,
+std::optional<std::string> check_broker_rules(std::string_view name, std::string_view value,
                                               const GroupDefaults& defaults);
 // A value that this program cannot read (set by a newer one) counts as the default.
 GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaults);

@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "metadata/cluster.h"
+#include "metadata/group_configs.h"
 
 #include <optional>
 #include <string>
@@ -12,6 +13,8 @@ namespace kontiki::metadata {
 
 Result<const Topic*, std::string> delivery_target(const Cluster& cluster, const std::string& name);
 Result<const Topic*, std::string> dead_letter_target(const Cluster& cluster, const std::string& name);
+// Whether the dead-letter topic is missing, and the broker creates it with the first dead letter.
+bool is_made_on_demand(const Cluster& cluster, const std::string& name, const GroupDefaults& defaults);
 
 // Nothing if the topic may get these settings, as far as they are those of queues.
 std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,

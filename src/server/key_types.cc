@@ -5,6 +5,7 @@
 #include "broker/shard/live_settings.h"
 #include "cli/text_file.h"
 #include "cli/units.h"
+#include "model/topic_name.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -112,6 +113,13 @@ ServerKey text_key(Spellings names, std::string_view type, std::string_view defa
   return {
       std::move(names), type, std::string(default_text), effect,
       [set](ServerConfig& config, const std::string& text, const Spelling&) { return set(config, text); }};
+}
+
+ConfigResult set_topic_prefix(std::string& into, const std::string& value) {
+  if (!is_valid_topic_name(value + "x"))
+    return wrong("must be the beginning of a topic's name: letters, digits, '.', '_' and '-'");
+  into = value;
+  return {};
 }
 
 ConfigResult set_rack(ServerConfig& config, const std::string& value) {

@@ -42,6 +42,7 @@ ConfigResult set_advertised(std::optional<env::Address>& into, const std::string
 ConfigResult set_seeds(ServerConfig& config, const std::string& value, bool joins);
 ConfigResult set_data(ServerConfig& config, const std::string& value, const Spelling& spelling);
 ConfigResult set_file(std::string& into, const std::string& value);
+ConfigResult set_topic_prefix(std::string& into, const std::string& value);
 ConfigResult set_rack(ServerConfig& config, const std::string& value);
 
 bool is_wildcard(const std::string& host);

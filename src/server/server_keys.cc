@@ -183,6 +183,12 @@ std::vector<ServerKey> group_keys() {
       live_key({{"group.share.partition.max.record.locks"}}),
       live_key({{"group.share.record.lock.duration.ms"}}, kDuration),
       live_key({{"group.share.max.record.lock.duration.ms"}}, kDuration),
+      live_key({{"group.share.max.release.backoff.ms"}}, kDuration),
+      live_key({{"errors.deadletterqueue.auto.create.topics.enable"}}),
+      text_key(
+          {{"errors.deadletterqueue.topic.name.prefix"}}, "TEXT", "dlq.",
+          "The name of a share group's dead-letter topic must begin with this. Give each broker the same.",
+          KONTIKI_TEXT(set_topic_prefix, group_defaults.dead_letter_prefix)),
       bool_key({{"share-groups"}}, KONTIKI_FIELD(share_groups),
                "Turns on share groups, delays and stored broker settings once it is true on all brokers. "
                "Older releases cannot run after that; false keeps the way back open."),

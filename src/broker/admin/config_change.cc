@@ -164,9 +164,10 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
     std::string value = metadata::tidy_value(config, *change.value);
     if (auto message = metadata::check_group_config(change.name, value))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
-    if (auto message = metadata::check_broker_bound(change.name, value, own.group_defaults))
+    if (auto message = metadata::check_broker_rules(change.name, value, own.group_defaults))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
-    if (change.name == metadata::kDeadLetterTopic && !value.empty())
+    if (change.name == metadata::kDeadLetterTopic && !value.empty() &&
+        !metadata::is_made_on_demand(cluster, value, own.group_defaults))
       if (const auto target = metadata::dead_letter_target(cluster, value); !target)
         return refused(ErrorCode::kInvalidConfig, fmt::format("{}: {}", change.name, target.error()));
     command.set[change.name] = std::move(value);

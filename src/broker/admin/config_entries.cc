@@ -161,6 +161,7 @@ std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env:
   const auto& external_advertised =
       options.external_advertised ? options.external_advertised : options.external;
   const std::string id = std::to_string(options.node_id.value);
+  const std::string& prefix = options.group_defaults.dead_letter_prefix;
   std::string seeds;
   for (const env::Address& seed : options.seeds) seeds += (seeds.empty() ? "" : ",") + seed.text();
   std::vector<BrokerSetting> settings = {
@@ -169,6 +170,9 @@ std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env:
       {"broker.id", kInt, id, kSet, "The id of this broker."},
       {"controller.quorum.bootstrap.servers", kList, seeds, kSet,
        "The peer addresses of the brokers that vote on the metadata."},
+      {"errors.deadletterqueue.topic.name.prefix", kString, prefix,
+       prefix == metadata::GroupDefaults().dead_letter_prefix ? kBuiltIn : kSet,
+       "The beginning of the name of every dead-letter topic."},
       {"listeners", kList, listeners(kafka, options.external), kSet,
        "The addresses on which this broker serves clients."},
       {"log.dirs", kString, options.data_dir, kSet, "The folder of this broker's data."},

@@ -226,6 +226,12 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create_default(const std::strin
   return create(wanted);
 }
 
+AdminResult<metadata::CreateTopic> TopicPlanner::create_for_dead_letters(const std::string& name) {
+  auto command = create_default(name);
+  if (command) command->configs.emplace(metadata::kTakesDeadLetters, "true");
+  return command;
+}
+
 AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
     const kafka::CreatePartitionsRequest::Topic& wanted) {
   const auto* topic = view_.cluster.topic(wanted.name);

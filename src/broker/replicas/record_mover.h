@@ -75,6 +75,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   void begin_dead_letters(const std::string& group, const share::Window& window);
   // For the dead letters of a group, or without one for due records. None if there is none, or another move has it.
   std::optional<Target> free_target(const std::string& group);
+  void create_target(const std::string& topic);
   bool has_move(std::string_view group) const;
   bool has_move_to(LogId target) const;
   bool has_room_for_letters() const;
@@ -105,6 +106,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   std::set<partition::WaitingRecord> cancelled_;  // by commands that are under way, which the replica bounds
   std::int64_t witness_ms_ = -1;
   std::int64_t witness_again_us_ = 0;  // monotonic
+  std::int64_t create_again_us_ = 0;   // monotonic
   bool is_loading_ = false;
   std::int64_t failed_us_ = 0;  // monotonic; when a failure was counted last
   std::int64_t warn_us_ = 0;    // when failures in a row are logged

@@ -153,6 +153,10 @@ std::optional<RecordMover::Target> RecordMover::free_target(const std::string& g
   const metadata::Cluster& cluster = shard_.cluster();
   const std::string name = group.empty() ? host_.queue_settings().delivery_topic
                                          : group_settings(cluster, group, shard_.options()).dead_letter_topic;
+  if (!group.empty() && metadata::is_made_on_demand(cluster, name, shard_.options().group_defaults)) {
+    create_target(name);
+    return std::nullopt;
+  }
   const auto topic =
       group.empty() ? metadata::delivery_target(cluster, name) : metadata::dead_letter_target(cluster, name);
   if (!topic) {
@@ -166,6 +170,17 @@ std::optional<RecordMover::Target> RecordMover::free_target(const std::string& g
   const auto bytes_max =
       static_cast<std::size_t>(topic_settings((*topic)->configs, shard_.options()).max_message_bytes);
   return Target{id, std::min(bytes_max, limits::kMessageBytesMax)};
+}
+
+void RecordMover::create_target(const std::string& topic) {
+  const std::int64_t now_us = shard_.clock().monotonic_us();
+  if (now_us < create_again_us_) return;
+  const bool is_repeated = now_us < create_again_us_ + 2 * kLookMs * 1000;
+  create_again_us_ = now_us + kLookMs * 1000;
+  const auto proposed = shard_.create_dead_letter_topic(topic);
+  if (!proposed || is_repeated)
+    failed(fmt::format("the topic \"{}\" cannot be created: {}", topic,
+                       proposed ? "the cluster has not taken it yet" : proposed.error()));
 }
 
 bool RecordMover::has_move(std::string_view group) const {

@@ -2,6 +2,7 @@
 // The ShardBroker creates and removes them as the metadata says.
 #pragma once
 
+#include "base/result.h"
 #include "broker/replicas/due_clock.h"
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/move_answer.h"
@@ -13,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <unordered_map>
 #include <vector>
 
@@ -50,6 +52,8 @@ class ReplicaShard : public ShardContext {
   virtual void notify(std::shared_ptr<ParticipantNotice> notice) = 0;
   // Brings a moved batch to the leader of its target. `done` runs once on this shard, in a task of its own.
   virtual void send_moved(LogId target, Slice batch, MoveDone done) = 0;
+  // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
+  virtual Result<void, std::string> create_dead_letter_topic(const std::string& name) = 0;
 
  protected:
   using ShardContext::ShardContext;

@@ -26,6 +26,10 @@ metadata::TopicConfig ranged(std::string_view name, std::int64_t min, std::int64
           min,  max};
 }
 
+metadata::TopicConfig switched(std::string_view name, std::string_view effect) {
+  return {name, metadata::ConfigType::kBoolean, "", effect, 0, 0, {"false", "true"}};
+}
+
 LiveSetting topic_default(std::string_view name, std::string_view of_topic, std::string_view effect,
                           decltype(LiveSetting::get) get, decltype(LiveSetting::set) set) {
   const metadata::TopicConfig& config = *metadata::find_topic_config(of_topic);
@@ -41,13 +45,7 @@ metadata::TopicConfig like_group(std::string_view name, std::string_view of_grou
 std::vector<LiveSetting> make_live_settings() {
   using metadata::ConfigType;
   return {
-      {{"auto.create.topics.enable",
-        ConfigType::kBoolean,
-        "",
-        "Creates a topic when a client first asks for it.",
-        0,
-        0,
-        {"false", "true"}},
+      {switched("auto.create.topics.enable", "Creates a topic when a client first asks for it."),
        KONTIKI_FIELD(auto_create_topics)},
       {ranged("num.partitions", 1, limits::kPartitionsPerTopicMax,
               "The default number of partitions of a new topic."),
@@ -109,9 +107,16 @@ std::vector<LiveSetting> make_live_settings() {
                   "The duration of a lock in share groups that do not set share.record.lock.duration.ms."),
        KONTIKI_FIELD(group_defaults.record_lock_duration_ms)},
       {like_group(
-           "group.share.max.record.lock.duration.ms", metadata::kRecordLockDuration,
+           metadata::kRecordLockDurationMax, metadata::kRecordLockDuration,
            "The longest lock of any share group. A longer one is refused, or shortened if it is already set."),
        KONTIKI_FIELD(group_defaults.record_lock_duration_max_ms)},
+      {like_group(
+           metadata::kBackoffMaxOfBroker, metadata::kBackoffMax,
+           "The longest back-off of any share group. A longer one is refused, or shortened if it is already set."),
+       KONTIKI_FIELD(group_defaults.backoff_max_ms)},
+      {switched("errors.deadletterqueue.auto.create.topics.enable",
+                "Creates a share group's dead-letter topic with its first dead letter."),
+       KONTIKI_FIELD(group_defaults.creates_dead_letter_topics)},
       {ranged("metrics.topics.max", 0, 100'000,
               "The most topics with metrics of their own. The rest are summed."),
        KONTIKI_FIELD(metrics_topics_max)},

@@ -65,6 +65,36 @@ TEST_F(QueuesTest, ADeadLetterWaitsForItsTopicAndHoldsBackRetention) {
   EXPECT_EQ(host().log_start(), Offset(2));
 }
 
+TEST_F(QueuesTest, TheBrokersMayCreateTheTopicForDeadLetters) {
+  const std::string topic = "errors.deadletterqueue.topic.name";
+  delete_out();
+  EXPECT_EQ(alter(kGroups, topic, kOut), ErrorCode::kInvalidConfig);
+  ASSERT_EQ(alter(kBrokers, "errors.deadletterqueue.auto.create.topics.enable", "true"), ErrorCode::kNone);
+  EXPECT_EQ(alter(kGroups, topic, "dlq.no name"), ErrorCode::kInvalidConfig);
+  EXPECT_EQ(alter(kGroups, topic, "other"), ErrorCode::kInvalidConfig);
+  set(topic, kOut);
+  EXPECT_EQ(world.broker(0).shard(0).cluster().topic(kOut), nullptr) << "no letter needs it yet";
+  send({record("a")});
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
+  EXPECT_EQ(a.acknowledge(3, 0, 0), ErrorCode::kNone);
+  run(3);
+  EXPECT_THAT(moved(), ElementsAre(letter("null", 0, 1, "rejected")));
+}
+
+TEST_F(QueuesTest, TheBrokersBoundTheBackOff) {
+  set("share.release.backoff.mode", "fixed");
+  set("share.release.backoff.ms", "50000");
+  ASSERT_EQ(alter(kBrokers, "group.share.max.release.backoff.ms", "3000"), ErrorCode::kNone);
+  EXPECT_EQ(alter(kGroups, "share.release.backoff.ms", "3001"), ErrorCode::kInvalidConfig);
+  EXPECT_EQ(alter(kGroups, "share.release.backoff.max.ms", "3001"), ErrorCode::kInvalidConfig);
+  produce(1);
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
+  EXPECT_THAT(a.get(a.fetch_and(2, 0, 0)), IsEmpty());
+  EXPECT_EQ(a.get(a.fetch(1, 3'500)), delivered(0, 0, 2));
+}
+
 TEST_F(QueuesTest, ExpiredRecordsAreSkippedOrBecomeDeadLetters) {
   set_topic("record.ttl.enable", "true");
   send({record("a"), record("b", "ttl", "500"), record("c", "ttl", "60000")});

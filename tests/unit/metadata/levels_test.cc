@@ -99,6 +99,15 @@ TEST(GroupConfigsTest, ValuesAreCheckedAndRead) {
   EXPECT_EQ(read.record_lock_duration_ms, 30'000);
 }
 
+TEST(GroupConfigsTest, TheBrokerChoosesThePrefixOfDeadLetterTopics) {
+  EXPECT_TRUE(check_broker_rules(kDeadLetterTopic, "failed-jobs", {}));
+  EXPECT_FALSE(check_broker_rules(kDeadLetterTopic, "failed-jobs", {.dead_letter_prefix = "failed-"}));
+  EXPECT_TRUE(check_broker_rules(kDeadLetterTopic, "dlq.jobs", {.dead_letter_prefix = "failed-"}));
+  EXPECT_EQ(group_settings({{std::string(kDeadLetterTopic), "failed-jobs"}}, {}).dead_letter_topic,
+            "failed-jobs")
+      << "a broker with another prefix must not drop the group's letters";
+}
+
 TEST(GroupConfigsTest, AGroupMayBeginSoLongBeforeNow) {
   const auto before_ms = [](std::string_view duration) -> std::int64_t {
     const std::string value = "by_duration:" + std::string(duration);

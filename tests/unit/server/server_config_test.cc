@@ -240,6 +240,17 @@ TEST_F(ConfigFile, MillisecondsBeatMinutesAndMinutesBeatHours) {
   EXPECT_THAT(error_of("node.id: 5\nbroker.id: 6"), HasSubstr("another name for node.id"));
 }
 
+TEST(ServerConfig, ShareGroupsHaveKafkasSettings) {
+  const auto config =
+      make_server_config(std::nullopt, {{"group.share.max.record.lock.duration.ms", "1h"},
+                                        {"errors.deadletterqueue.topic.name.prefix", "failed-"}});
+  ASSERT_TRUE(config.has_value()) << config.error();
+  EXPECT_EQ(config->group_defaults.record_lock_duration_max_ms, 3'600'000);
+  EXPECT_EQ(config->group_defaults.dead_letter_prefix, "failed-");
+  EXPECT_TRUE(
+      error_of_flags({{"errors.deadletterqueue.topic.name.prefix", "a b"}}).contains("a topic's name"));
+}
+
 TEST(ServerConfig, DurationsAndSizesTakeUnits) {
   const auto config = make_server_config(std::nullopt, {{"default-retention", "30d"},
                                                         {"default-retention-bytes", "1GiB"},
