@@ -222,11 +222,13 @@ std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& s
     if (!here || broker.node().shard_of(group.id) != shard) continue;
     std::string what;
     const auto log = found_log(store, group.id, what);
+    const auto* coordinator = cluster_.coordinator(i, group.id);
+    // Damage to what stands before the snapshot shows only when somebody needs it.
+    if (!log && damage_expected_ && (group.id == kMetadataLog || coordinator != nullptr)) continue;
     if (log && group.id == kMetadataLog) {
       what = replay_metadata(*log, broker.shard(0).cluster());
-    } else if (const auto* coordinator = cluster_.coordinator(i, group.id)) {
-      // Damage to what stands before the snapshot shows only when somebody needs it.
-      what = log ? replay_coordinator(*log, *coordinator) : damage_expected_ ? "" : what;
+    } else if (log && coordinator != nullptr) {
+      what = replay_coordinator(*log, *coordinator);
     } else if (log) {
       what = replay_partition(*log, cluster_.host(i, group.id)->partition());
       watch_.judge("share groups", watch_.shares.judge(group.key, *log));
