@@ -6,6 +6,7 @@
 
 #include <bit>
 #include <cstring>
+#include <utility>
 #include <vector>
 
 namespace kontiki {
@@ -31,63 +32,66 @@ void store(std::span<std::byte> bytes, std::size_t at, T v) {
   std::memcpy(bytes.data() + at, &v, sizeof(T));
 }
 
-// Reads the zigzag varints that stand inside records.
+// Reads the zigzag varints that stand inside records. Produce reads every record with it, so its functions are
+// always inlined: the position then stays in a register.
 class RecordReader {
  public:
-  explicit RecordReader(Bytes bytes) : rest_(bytes) {}
+  explicit RecordReader(Bytes bytes) : at_(bytes.data()), end_(bytes.data() + bytes.size()) {}
 
-  std::int64_t varint(int bits_max) {
-    std::uint64_t n = 0;
-    for (int shift = 0; shift < bits_max; shift += 7) {
-      const Bytes b = take(1);
-      if (b.empty()) return 0;
-      const auto byte = static_cast<std::uint64_t>(b[0]);
-      n |= (byte & 0x7f) << shift;
-      if ((byte & 0x80) == 0) return static_cast<std::int64_t>(n >> 1) ^ -static_cast<std::int64_t>(n & 1);
-    }
-    ok_ = false;
-    return 0;
-  }
   // Fails for what 32 bits do not hold, lest two readers cut it down to different values.
-  std::int64_t varint32() {
-    const std::int64_t v = varint(35);
-    if (v != static_cast<std::int32_t>(v)) ok_ = false;
-    return v;
+  [[gnu::always_inline]] std::int64_t varint32() {
+    const std::uint64_t n = unsigned_varint(35);
+    if (n >> 32 != 0) fail();
+    return unzigzag(n);
   }
-  std::int64_t varint64() { return varint(70); }
+  [[gnu::always_inline]] std::int64_t varint64() { return unzigzag(unsigned_varint(70)); }
 
-  Bytes take(std::size_t n) {
-    if (!ok_ || n > rest_.size()) {
-      ok_ = false;
+  [[gnu::always_inline]] Bytes take(std::size_t n) {
+    if (n > rest().size()) {
+      fail();
       return {};
     }
-    const Bytes b = rest_.first(n);
-    rest_ = rest_.subspan(n);
-    return b;
+    return {std::exchange(at_, at_ + n), n};
   }
-  // A length, then the bytes; a length of -1 is null.
-  std::optional<Bytes> nullable() {
+  // A length, then the bytes; a length of -1 is null. Another negative length is too large for take().
+  [[gnu::always_inline]] std::optional<Bytes> nullable() {
     const std::int64_t n = varint32();
     if (n == -1) return std::nullopt;
-    if (n < 0) {
-      ok_ = false;
-      return std::nullopt;
-    }
     return take(static_cast<std::size_t>(n));
   }
-  Bytes rest() const { return rest_; }
+  Bytes rest() const { return {at_, end_}; }
   bool ok() const { return ok_; }
-  bool at_end() const { return ok_ && rest_.empty(); }
-  void fail() { ok_ = false; }
+  bool at_end() const { return ok_ && at_ == end_; }
+  void fail() {
+    ok_ = false;
+    at_ = end_;
+  }
 
  private:
-  Bytes rest_;
-  bool ok_ = true;
+  static std::int64_t unzigzag(std::uint64_t n) {
+    return static_cast<std::int64_t>(n >> 1) ^ -static_cast<std::int64_t>(n & 1);
+  }
+  [[gnu::always_inline]] std::uint64_t unsigned_varint(int bits_max) {
+    std::uint64_t n = 0;
+    for (int shift = 0; shift < bits_max && at_ != end_; shift += 7) {
+      const auto byte = static_cast<std::uint64_t>(*at_++);
+      n |= (byte & 0x7f) << shift;
+      if (byte < 0x80) return n;
+    }
+    fail();
+    return 0;
+  }
+
+  const std::byte* at_;
+  const std::byte* end_;
+  bool ok_ = true;  // Invariant: if not, at_ is end_.
 };
 
 // Reads the fields of one record body, without its length.
 template <class VisitHeader>
-RecordBatchView::Record read_record(RecordReader& in, std::int64_t base_timestamp, const VisitHeader& visit) {
+[[gnu::always_inline]] inline RecordBatchView::Record read_record(RecordReader& in,
+                                                                  std::int64_t base_timestamp,
+                                                                  const VisitHeader& visit) {
   RecordBatchView::Record record;
   in.take(1);  // attributes, always 0
   // Unsigned: hostile bytes may overflow.
