@@ -197,7 +197,7 @@ bool Wal::write_batch(Batch& batch) {
   batch.pieces.push_back(zeros_.sub(0, static_cast<std::size_t>(padding)));
   const auto written = file_->write(file_end_, batch.pieces);
   batch.pieces.pop_back();
-  if (!finds_room(written, "write", path_of(dir_, file_number_))) {
+  if (!written && !finds_room(written, "write", path_of(dir_, file_number_))) {
     static_cast<void>(file_->truncate(file_bytes_held_));  // a part of it may have taken the last room
     return false;
   }
