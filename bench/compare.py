@@ -3,7 +3,9 @@
 machine does meets both. The load generator is that of this tree for both; only the broker differs.
 build/compare/results.json has the ratios as a report, for figures.py.
 
-Usage: compare.py A B --scenario NAME [--rounds N] [--seconds N]      A, B: commits; "." is the tree as it is
+Without --scenario, both run at the same time and take three loads in turns of a second, which shows smaller differences.
+
+Usage: compare.py A B [--scenario NAME [--rounds N] [--seconds N]]      A, B: commits; "." is the tree as it is
 """
 import argparse
 import json
@@ -23,7 +25,7 @@ ROUNDS_TO_AGREE = 5  # by chance, one row in sixteen would
 def parse():
     parser = argparse.ArgumentParser(description="Compares two commits by ratio.")
     parser.add_argument("commits", nargs=2, metavar="COMMIT", help="'.' is the tree as it is, changes included")
-    parser.add_argument("--scenario", action="append", required=True, help="see run.py --list; may be given again")
+    parser.add_argument("--scenario", action="append", help="see run.py --list; may be given again")
     parser.add_argument("--rounds", type=int, default=5, help="of both (default 5)")
     parser.add_argument("--seconds", type=float, default=5, help="of each measurement (default 5)")
     parser.add_argument("--tiny", action="store_true", help="small counts: only to see that everything runs")
@@ -82,10 +84,27 @@ def ratios_of(name_of_a, results):
     return compared.as_json()
 
 
+def in_turns(options, brokers):
+    """Runs the scenario other_build, which prints the ratios."""
+    subprocess.run([sys.executable, "-B", ROOT / "bench/run.py", "--scenario", "other_build", "--limit-seconds", "0.05",
+                    "--out", BUILD, "--no-plots", *(["--tiny"] if options.tiny else [])], check=True,
+                   env={**os.environ, "KONTIKI": str(brokers[1]), "KONTIKI_OTHER": str(brokers[0]),
+                        "KONTIKI_OTHER_NAME": options.commits[0], "KONTIKI_BENCH": str(ROOT / "build/release/kontiki_bench")})
+    save(json.loads((BUILD / "results.json").read_text()))
+    return 0
+
+
+def save(report):
+    report["command"] = " ".join(["bench/compare.py", *sys.argv[1:]])
+    (BUILD / "results.json").write_text(json.dumps(report, indent=1) + "\n")
+
+
 def main():
     options = parse()
     brokers = [build(commit, options.jobs) for commit in options.commits]
     compile_in(ROOT, ROOT / "build/release", ["kontiki_bench"], options.jobs)
+    if not options.scenario:
+        return in_turns(options, brokers)
     reports = ([], [])
     for round_number in range(options.rounds):
         for i in (1, 0) if round_number % 2 else (0, 1):  # the second run of a round may be worse off
@@ -94,8 +113,7 @@ def main():
             print(f"round {round_number + 1} of {options.rounds}, {'AB'[i]}: done", file=sys.stderr, flush=True)
     scenarios = {name: ratios_of(options.commits[0], [[one["scenarios"][name] for one in rounds] for rounds in reports])
                  for name in options.scenario}
-    report = {**reports[1][0], "command": " ".join(["bench/compare.py", *sys.argv[1:]]), "scenarios": scenarios}
-    (BUILD / "results.json").write_text(json.dumps(report, indent=1) + "\n")
+    save({**reports[1][0], "scenarios": scenarios})
     print(f"{options.rounds} rounds, medians; A = {options.commits[0]}, B = {options.commits[1]}")
     for name, result in scenarios.items():
         print(f"\n{name:56} {'A':>12} {'B':>12}   B / A")

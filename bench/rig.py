@@ -119,9 +119,9 @@ class Kontiki(Servers):
 
 
 @contextmanager
-def kontiki(count, *options):
+def kontiki(count, *options, binary=None):
     """So many brokers in temporary folders under tempfile's folder."""
-    host = Brokers()
+    host = Brokers(binary)
     done = False
     try:
         brokers = host.cluster(*range(1, count + 1), options=options) if count > 1 else [host.one_broker(*options)]

@@ -20,13 +20,14 @@ import machine
 import plots
 import rig
 import table
-from scenarios import cluster, over_http, peers, producing, queues, reading
+from scenarios import builds, cluster, over_http, peers, producing, queues, reading
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             producing.transactions, producing.tls, reading.catch_up, reading.cold,
                                             reading.compaction, cluster.idle, cluster.failover, cluster.clean_stop,
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
-                                            over_http.http_produce, over_http.listeners, peers.peers, peers.in_turn)}
+                                            over_http.http_produce, over_http.listeners, peers.peers, peers.in_turn,
+                                            builds.other_build)}
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
 TINY_TRIES = 3  # the machine may stand still for longer than such a run takes; what is broken fails each time

@@ -156,7 +156,8 @@ class Broker:
 class Brokers:
     """A temporary folder, brokers in it, and Kontiki's own client and kcat for them; end it with remove()."""
 
-    def __init__(self):
+    def __init__(self, binary=None):
+        self.binary = binary or KONTIKI  # of the brokers
         self.folder = tempfile.mkdtemp(prefix="kontiki-test-")
         self.brokers = []
 
@@ -177,6 +178,7 @@ class Brokers:
         made = [Broker(self.folder, node_id, ports[3 * i:3 * i + 3], options) for i, node_id in enumerate(node_ids)]
         for broker in made:
             broker.seeds = ",".join(other.peer for other in made)
+            broker.binary = self.binary
         self.brokers += made
         return made
 
