@@ -72,6 +72,7 @@ class RecordReader {
     return static_cast<std::int64_t>(n >> 1) ^ -static_cast<std::int64_t>(n & 1);
   }
   [[gnu::always_inline]] std::uint64_t unsigned_varint(int bits_max) {
+    if (at_ != end_ && static_cast<int>(*at_) < 0x80) return static_cast<std::uint64_t>(*at_++);
     std::uint64_t n = 0;
     for (int shift = 0; shift < bits_max && at_ != end_; shift += 7) {
       const auto byte = static_cast<std::uint64_t>(*at_++);
@@ -89,10 +90,8 @@ class RecordReader {
 
 // Reads the fields of one record body, without its length.
 template <class VisitHeader>
-[[gnu::always_inline]] inline RecordBatchView::Record read_record(RecordReader& in,
-                                                                  std::int64_t base_timestamp,
-                                                                  const VisitHeader& visit) {
-  RecordBatchView::Record record;
+[[gnu::always_inline]] inline void read_record(RecordReader& in, std::int64_t base_timestamp,
+                                               RecordBatchView::Record& record, const VisitHeader& visit) {
   in.take(1);  // attributes, always 0
   // Unsigned: hostile bytes may overflow.
   record.timestamp = static_cast<std::int64_t>(static_cast<std::uint64_t>(base_timestamp) +
@@ -107,7 +106,6 @@ template <class VisitHeader>
     if (!name) in.fail();  // a header's key is never null
     visit(RecordHeader{as_text(name.value_or(Bytes())), in.nullable()});
   }
-  return record;
 }
 
 // Reads a record with its length.
@@ -118,7 +116,7 @@ template <class VisitHeader>
   if (!in.ok() || length < 0) return false;
   RecordReader body(in.take(static_cast<std::size_t>(length)));
   if (!in.ok()) return false;
-  record = read_record(body, base_timestamp, [](const RecordHeader&) {});
+  read_record(body, base_timestamp, record, [](const RecordHeader&) {});
   record.whole = from.first(from.size() - in.rest().size());
   return body.at_end();
 }
@@ -211,8 +209,8 @@ std::uint32_t RecordBatchView::computed_crc() const {
 bool RecordBatchView::for_each(Bytes records, const std::function<bool(const Record&)>& visit) const {
   RecordReader in(records);
   const std::int64_t base = base_timestamp();
-  for (std::int32_t i = 0; i < record_count(); ++i) {
-    Record record;
+  Record record;
+  for (std::int32_t left = record_count(); left > 0; --left) {
     if (!read_whole_record(in, base, record)) return false;
     if (!visit(record)) return true;
   }
@@ -268,7 +266,8 @@ void for_each_header(const RecordBatchView::Record& record,
                      const std::function<void(const RecordHeader&)>& visit) {
   RecordReader in(record.whole);
   in.varint32();  // its length
-  read_record(in, 0, visit);
+  RecordBatchView::Record again;
+  read_record(in, 0, again, visit);
 }
 
 NewRecord::NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value)
