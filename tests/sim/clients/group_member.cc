@@ -149,6 +149,14 @@ void GroupMember::failed(ErrorCode error) {
     case ErrorCode::kUnknownMemberId:
       rejoin(true);
       return next();
+    case ErrorCode::kFencedInstanceId:
+      // A first join that was given up may arrive late. The coordinator cannot tell it from a restart's.
+      if (lost_first_joins_ > 0) {
+        --lost_first_joins_;
+        rejoin(true);
+        return next();
+      }
+      [[fallthrough]];
     default:
       watch_.judge("groups", fmt::format("{}: told {}", state(), kafka::to_string(error)));
   }
@@ -213,6 +221,7 @@ void GroupMember::join() {
   subscription.topics = options_.topics;
   request.protocols.push_back({"sim", kafka::encode_embedded(subscription, kSubscriptionVersion)});
   wire->call<kafka::JoinGroupRequest>(request, 9, kAnswerTimeoutUs, [this](auto response) {
+    if (!response && member_id_.empty()) ++lost_first_joins_;
     if (!response) return lost();
     if (response->error_code == ErrorCode::kMemberIdRequired) member_id_ = response->member_id;
     if (response->error_code != ErrorCode::kNone) return failed(response->error_code);
