@@ -164,6 +164,8 @@ std::optional<std::string> check_group_config(std::string_view name, std::string
         value);
   if (name == kDeadLetterTopic && !value.empty() && !is_valid_topic_name(value))
     return fmt::format("{} must be the name of a topic, and \"{}\" is none", name, value);
+  if (name == kDeadLetterTopic && value.starts_with("__"))
+    return fmt::format("{} must not begin with \"__\", as internal topics do", name);
   return check_value(*config, value);
 }
 

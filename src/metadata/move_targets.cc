@@ -28,8 +28,7 @@ Result<const Topic*, std::string> dead_letter_target(const Cluster& cluster, con
 }
 
 bool is_made_on_demand(const Cluster& cluster, const std::string& name, const GroupDefaults& defaults) {
-  return defaults.creates_dead_letter_topics && !name.empty() && !is_internal_topic(name) &&
-         cluster.topic(name) == nullptr;
+  return defaults.creates_dead_letter_topics && !name.empty() && cluster.topic(name) == nullptr;
 }
 
 std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,

@@ -100,6 +100,7 @@ TEST(GroupConfigsTest, ValuesAreCheckedAndRead) {
 }
 
 TEST(GroupConfigsTest, TheBrokerChoosesThePrefixOfDeadLetterTopics) {
+  EXPECT_TRUE(check_group_config(kDeadLetterTopic, "__cluster_metadata")) << "with any prefix";
   EXPECT_TRUE(check_broker_rules(kDeadLetterTopic, "failed-jobs", {}));
   EXPECT_FALSE(check_broker_rules(kDeadLetterTopic, "failed-jobs", {.dead_letter_prefix = "failed-"}));
   EXPECT_TRUE(check_broker_rules(kDeadLetterTopic, "dlq.jobs", {.dead_letter_prefix = "failed-"}));
