@@ -19,7 +19,7 @@ FIGURES: dict[str, tuple[str, Callable[[Run], float]]] = {
 
 def row_of(what: str, unit: str, ours: list[float], others: list[float], other_name: str) -> Row:
     """The median of the turns' ratios. The range holds the true median with a chance of about 95 % (sign test)."""
-    ratios = sorted(our / other for our, other in zip(ours, others) if other) or [1.0]
+    ratios = sorted(our / other for our, other in zip(ours, others))
     outside = max(0, math.floor(len(ratios) / 2 - math.sqrt(len(ratios))))
     return Row(f"{what} (ratio {ratios[outside]:.2f} to {ratios[-1 - outside]:.2f})", statistics.median(ours), unit,
                statistics.median(others), other_name, statistics.median(ratios))
