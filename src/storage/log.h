@@ -19,7 +19,7 @@ namespace kontiki::storage {
 // One segment file. The entries (prev.index, last] stand in it.
 struct Segment {
   LogStart prev;                    // the entry before the first
-  Index last;                       // == prev.index while it has no entry
+  Index last;                       // == prev.index only during its first write
   Offset next_offset{0};            // after `last`
   std::uint64_t bytes = 0;          // file length, with the holes that stand for kept payloads
   std::uint64_t command_bytes = 0;  // of those; after a start, rounded up as its index has it

@@ -173,8 +173,8 @@ void Mover::record() {
     const auto it = logs_.find(moved.log_id);
     if (it == logs_.end() || it->second->epoch != moved.epoch) continue;
     Log& log = *it->second;
-    // Retention may have moved the start meanwhile, but never past what was recorded as durable.
-    log.durable = moved.end;
+    // If nothing found room, retention may have taken all segments meanwhile, and entries behind them.
+    if (moved.end.last.index > log.start.index) log.durable = moved.end;
     hooks_.stage_state(log);
     // Readers that keep up are served from the tail. Memory for what nobody reads is not free: fresh pages
     // cost more than the copying, on a virtual machine several times as much.

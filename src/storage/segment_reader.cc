@@ -116,11 +116,6 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
 
 Result<void, Error> Segments::scan_after(Log& log, Segment& segment, const Before& before, const How& how,
                                          Place& place, const Visitor& visit) {
-  // A full disk may have had room for the header only. Such a segment has no block in its index.
-  if (segment.last == segment.prev.index) {
-    place = {segment.first(), kSegmentHeaderBytes};
-    return {};
-  }
   auto block = find_block(log, segment, before, how.wait);
   if (!block && block.error().code == ErrorCode::kNotCached) return unexpected(block.error());
   if (block) {

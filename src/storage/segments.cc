@@ -4,7 +4,6 @@
 #include "storage/codec.h"
 
 #include <algorithm>
-#include <ranges>
 
 namespace kontiki::storage {
 namespace {
@@ -124,7 +123,7 @@ Segment* Segments::open_segment(Log& log, std::size_t entry_bytes, Unsynced& uns
   const std::size_t limit = log.segment_bytes != 0 ? log.segment_bytes : options_.segment_bytes;
   if (!log.segments.empty() && !log.segments.back().sealed) {
     Segment& active = log.segments.back();
-    if (active.last == active.prev.index || active.bytes + entry_bytes <= limit) return &active;
+    if (active.bytes + entry_bytes <= limit) return &active;
     if (!seal(log, unsynced)) return nullptr;
   }
   return create_segment(log, unsynced) ? &log.segments.back() : nullptr;
@@ -166,6 +165,8 @@ Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsyn
         !write_index(log, segment, encode_index_entries(indexer.take()))) {
       if (into != nullptr) require(into->truncate(at), "cut", path);  // some may have had room
       segment = before;
+      // The next try has the same name. Retention would remove that file together with the empty segment.
+      if (segment.last == segment.prev.index) log.segments.pop_back();
       return {total, false};
     }
     log.tail.drop_to(last);
@@ -276,15 +277,9 @@ void Segments::drop_cache(const Log& log) {
 }
 
 SegmentsEnd Segments::end_of(const Log& log) const {
-  SegmentsEnd end{.last = log.segments_end(), .first = Index(0), .bytes = 0};
-  // One that found room for its header only does not count yet.
-  for (const Segment& segment : std::views::reverse(log.segments)) {
-    if (segment.last == segment.prev.index) continue;
-    end.first = segment.first();
-    end.bytes = segment.bytes;
-    break;
-  }
-  return end;
+  if (log.segments.empty()) return {.last = log.segments_end(), .first = Index(0), .bytes = 0};
+  return {
+      .last = log.segments_end(), .first = log.segments.back().first(), .bytes = log.segments.back().bytes};
 }
 
 void Segments::remove_files(LogId log_id, Index first) {
