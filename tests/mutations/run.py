@@ -29,6 +29,9 @@ BUILD_SECONDS_MAX = 1800
 # When none of its own killers noticed: seeds of the whole-cluster simulator, where there is one.
 SIMULATOR, SIMULATOR_TARGET, SIMULATOR_SEEDS = "kontiki_sim", "kontiki_sim_main", 20
 UNCHANGED = TREE / "kontiki_sim_unchanged"
+# A mutation often removes the last use of a name, and warnings are errors.
+MAY_LEAVE_UNUSED = "".join(f'#pragma GCC diagnostic ignored "-Wunused-{kind}"\n'
+                           for kind in ("variable", "parameter", "function", "but-set-variable"))
 
 
 @dataclass
@@ -216,7 +219,7 @@ def main():
     rows = []
     for mutation in chosen:
         for file, text in mutated(mutation, ROOT)[0].items():
-            write_if_changed(TREE / file, text.encode())
+            write_if_changed(TREE / file, (MAY_LEAVE_UNUSED + text).encode())
         try:
             result = hunt(mutation, options.jobs)
         finally:
