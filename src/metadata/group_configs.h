@@ -16,7 +16,7 @@ namespace kontiki::metadata {
 inline constexpr std::string_view kDeadLetterTopic = "errors.deadletterqueue.topic.name";
 inline constexpr std::string_view kRecordLockDuration = "share.record.lock.duration.ms";
 inline constexpr std::string_view kBackoffMax = "share.release.backoff.max.ms";
-// The broker's bounds of those two.
+// These settings of the broker bound a group's locks and back-offs.
 inline constexpr std::string_view kRecordLockDurationMax = "group.share.max.record.lock.duration.ms";
 inline constexpr std::string_view kBackoffMaxOfBroker = "group.share.max.release.backoff.ms";
 inline constexpr std::int32_t kHalfADayMs = 43'200'000;  // the longest lock and the longest back-off
@@ -63,7 +63,7 @@ struct GroupDefaults {
   bool creates_dead_letter_topics = false;
 };
 
-// As check_group_config, for a value that has passed it.
+// The value must have passed check_group_config. The result is a sentence if it breaks a rule of the broker.
 std::optional<std::string> check_broker_rules(std::string_view name, std::string_view value,
                                               const GroupDefaults& defaults);
 // A value that this program cannot read (set by a newer one) counts as the default.

@@ -81,7 +81,7 @@ std::size_t WaitingRecords::chunk_of(const WaitingRecord& record) const {
   return static_cast<std::size_t>(found - chunks_.begin());
 }
 
-// Without this, cancellations could leave a chunk for each record.
+// Cancellations could otherwise leave a chunk for each record.
 void WaitingRecords::join_if_small(std::size_t first) {
   if (first + 1 >= chunks_.size()) return;
   Chunk& left = chunks_[first];

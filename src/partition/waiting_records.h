@@ -14,7 +14,7 @@ class WaitingRecords {
  public:
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  // These two need a record.
+  // front() and back() need a record.
   const WaitingRecord& front() const { return chunks_.front().front(); }
   const WaitingRecord& back() const { return chunks_.back().back(); }
   auto all() const { return std::views::join(chunks_); }
@@ -23,7 +23,7 @@ class WaitingRecords {
   bool contains(const WaitingRecord& record) const;
   std::size_t memory_bytes() const;
 
-  // Each is false if it changes nothing.
+  // insert() and erase() return false if they change nothing.
   bool insert(const WaitingRecord& record);
   bool erase(const WaitingRecord& record);
 

@@ -37,7 +37,7 @@ void apply_stored_settings(const metadata::Cluster& cluster, BrokerOptions& opti
 std::size_t learner_rate(const BrokerOptions& options);
 // The settings of a topic, with this broker's defaults for those that the topic does not set.
 metadata::TopicSettings topic_settings(metadata::Configs configs, const BrokerOptions& options);
-// Likewise of a share group.
+// The settings of a share group get this broker's defaults and bounds.
 metadata::GroupSettings group_settings(const metadata::Cluster& cluster, const std::string& group,
                                        const BrokerOptions& options);
 
