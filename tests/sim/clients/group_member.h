@@ -73,8 +73,8 @@ class GroupMember {
   const Options options_;
   Step step_ = Step::kFind;
   bool finishing_ = false;
-  int lost_first_joins_ =
-      0;  // without a member id and without an answer; each may fence a static member once
+  // These joins had no member id and got no answer. Each may fence a static member once.
+  int lost_first_joins_ = 0;
   std::optional<std::int32_t> coordinator_;  // node
   std::string member_id_;
   std::int32_t generation_ = -1;  // or epoch

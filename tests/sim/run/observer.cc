@@ -223,7 +223,7 @@ std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& s
     std::string what;
     const auto log = found_log(store, group.id, what);
     const auto* coordinator = cluster_.coordinator(i, group.id);
-    // Damage to what stands before the snapshot shows only when somebody needs it.
+    // A broker finds damage below its snapshot only when a peer needs those entries.
     if (!log && damage_expected_ && (group.id == kMetadataLog || coordinator != nullptr)) continue;
     if (log && group.id == kMetadataLog) {
       what = replay_metadata(*log, broker.shard(0).cluster());
