@@ -86,7 +86,8 @@ struct PartitionInfo {
 inline constexpr std::uint32_t kLevelOfShareGroups = 1;
 inline constexpr std::uint32_t kLevelOfBrokerConfigs = 1;
 inline constexpr std::uint32_t kLevelOfRedrive = 2;  // also of cancelling, and of the other APIs of our own
-inline constexpr std::uint32_t kLevelMax = kLevelOfRedrive;  // known to this program
+inline constexpr std::uint32_t kLevelOfHeldTopics = 3;
+inline constexpr std::uint32_t kLevelMax = kLevelOfHeldTopics;  // known to this program
 
 using Configs = std::map<std::string, std::string>;  // only what differs from the defaults
 
