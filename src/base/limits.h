@@ -26,8 +26,8 @@ inline constexpr std::size_t kTransactionsRemembered = 1000;  // that have ended
 inline constexpr std::size_t kFatesBytesKept = 256u << 10;  // though their records are gone
 inline constexpr std::size_t kFatesBytesMax = 16u << 20;
 // Ranges of offsets in the state of all share groups of a partition, of some 32 bytes each when it is saved.
-inline constexpr std::size_t kShareRangesMax = 65'536;
-inline constexpr std::size_t kShareRangesReserve = 8'192;  // of those, for what becomes of acquired records
+inline constexpr std::size_t kShareRangesMax = 262'144;
+inline constexpr std::size_t kShareRangesReserve = 131'072;  // of those, for acknowledgements
 inline constexpr std::size_t kShareSessionsMax = 2000;  // Kafka's group.share.max.share.sessions; of a shard
 inline constexpr std::int32_t kTransactionTimeoutMsMax = 900'000;   // Kafka's transaction.max.timeout.ms
 inline constexpr std::size_t kTransactionalIdsMax = 100'000;        // of one coordinator
@@ -41,9 +41,10 @@ inline constexpr std::size_t kReplicasMax = 15;               // of one partitio
 inline constexpr std::size_t kPartitionsMax = 1'000'000;      // of a cluster
 inline constexpr std::size_t kTopicConfigsMax = 64;           // settings of one topic
 inline constexpr std::size_t kGroupsWithConfigsMax = 10'000;  // share groups with settings of their own
-inline constexpr std::size_t kUsersMax = 10'000;              // that the cluster knows, to log in
-inline constexpr std::size_t kAclsMax = 10'000;               // rules of what they may do
-inline constexpr std::size_t kMetadataTextBytesMax = 4096;    // a host, rack, user, setting's name or value
+inline constexpr std::size_t kTopicHoldsMax = 100'000;  // pairs of a share group and a topic that it reads
+inline constexpr std::size_t kUsersMax = 10'000;        // that the cluster knows, to log in
+inline constexpr std::size_t kAclsMax = 10'000;         // rules of what they may do
+inline constexpr std::size_t kMetadataTextBytesMax = 4096;  // a host, rack, user, setting's name or value
 inline constexpr std::size_t kMetadataTokensRemembered =
     4096;                                                 // metadata commands whose repeats are recognised
 inline constexpr std::size_t kGroupsMax = 100'000;        // consumer groups of one coordinator

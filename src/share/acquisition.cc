@@ -1,6 +1,5 @@
 #include "share/acquisition.h"
 
-#include "base/limits.h"
 #include "share/acknowledgement.h"
 
 #include <algorithm>
@@ -10,10 +9,8 @@
 namespace kontiki::share {
 namespace {
 
-std::int64_t room_in(const Groups& groups) {
-  constexpr auto kMax = std::int64_t{limits::kShareRangesMax - limits::kShareRangesReserve};
-  return kMax - static_cast<std::int64_t>(groups.ranges());
-}
+// Expired records may make so many ranges beyond the group's room: otherwise they could keep a full group full.
+constexpr std::int64_t kExpiredRangesMax = 2048;
 
 std::int64_t allowance(const Window& window, const std::string& member, const Settings& settings,
                        std::int64_t records_max) {
@@ -31,7 +28,7 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
       records_max_(records_max),
       from_(std::max(window_.start(), log_start)),
       left_(allowance(window_, lock.member, settings, records_max)),
-      room_(room_in(groups)) {
+      room_(groups.room_of(group)) {
   change_.group = group;
   change_.lock = std::move(lock);
   if (window_.start() < log_start)
@@ -115,8 +112,7 @@ void Acquisition::pass(Offset last) {
 bool Acquisition::discard(Offset offset) {
   const bool is_available = next(offset + 1) == offset;
   from_ = std::max(from_, offset + 1);
-  // Expired records may use half of the reserve: otherwise they could keep a full partition full.
-  if (!is_available || room_ < -std::int64_t{limits::kShareRangesReserve / 2}) return false;
+  if (!is_available || room_ < -kExpiredRangesMax) return false;
   const auto range = window_.find(offset);
   const std::int16_t deliveries =
       range == window_.ranges().end() ? std::int16_t{0} : range->second.deliveries;

@@ -40,7 +40,7 @@ class Acquisition {
   bool discard(Offset offset);
 
   const std::vector<Part>& acquired() const { return acquired_; }  // rising
-  // There would be more, but limits::kShareRangesMax is reached.
+  // There would be more, but the group has no room for further ranges (Groups::room_of).
   bool is_out_of_room() const { return out_of_room_; }
   Change change() &&;  // is_empty(): nothing to propose
 

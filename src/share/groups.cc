@@ -20,6 +20,14 @@ const Window* Groups::find(std::string_view group) const {
   return at == windows_.end() ? nullptr : &at->second;
 }
 
+std::int64_t Groups::room_of(std::string_view group) const {
+  constexpr auto kAcquiredMax = std::int64_t{limits::kShareRangesMax - limits::kShareRangesReserve};
+  const Window* window = find(group);
+  const std::size_t own = window == nullptr ? ranges_for(group) : window->ranges().size();
+  // A new range adds to the group's own, and takes from those that are left.
+  return (kAcquiredMax - static_cast<std::int64_t>(ranges_ + own)) / 2;
+}
+
 bool Groups::has_room_for(const std::vector<Part>& parts) const {
   return ranges_ + 2 * parts.size() <= limits::kShareRangesMax;
 }

@@ -26,6 +26,9 @@ class Groups {
   // How much of limits::kShareRangesMax is taken. A group counts as well, a long name as several.
   std::size_t ranges() const { return ranges_; }
   std::int64_t archiving_records() const { return archiving_; }
+  // How many more ranges the group may make by acquiring records; 0 or less: none. A group may have as many
+  // as are left for all groups, so the back-offs of one group leave room for the others.
+  std::int64_t room_of(std::string_view group) const;
   // Whether parts in the middle of ranges still fit.
   bool has_room_for(const std::vector<Part>& parts) const;
 

@@ -29,8 +29,8 @@ TEST(ShareBoundsTest, AtTheBoundNothingNewIsAcquiredAndAllElseGoesOn) {
   world.begin("g", Offset(0));
   while (work(world, "a")) {
   }
-  EXPECT_LE(world.replicated.ranges(), limits::kShareRangesMax);
-  EXPECT_GT(world.replicated.ranges(), limits::kShareRangesMax / 2);
+  EXPECT_LE(world.replicated.ranges(), limits::kShareRangesMax / 3);
+  EXPECT_GT(world.replicated.ranges(), limits::kShareRangesMax / 5);
   EXPECT_LE(state_of(world.replicated).size(), 2u << 20);
   Acquisition refused(world.leader.live(), "g", {"b", 1}, world.settings, 10, Offset(0));
   EXPECT_FALSE(refused.next(world.end));
