@@ -272,11 +272,13 @@ Error Cluster::check_command(const SetUserCredentials& command) const {
   return known != users_.end() || users_.size() < limits::kUsersMax ? Error::kNone : Error::kLimit;
 }
 
-void Cluster::execute(const SetUserCredentials& command, ApplyResult&) {
+void Cluster::execute(const SetUserCredentials& command, ApplyResult& result) {
   ScramCredentials& credentials = users_[command.user];
   for (const ScramMechanism mechanism : command.remove) credentials.erase(mechanism);
   for (const auto& [mechanism, credential] : command.set) credentials[mechanism] = credential;
-  if (credentials.empty()) users_.erase(command.user);
+  if (!credentials.empty()) return;
+  users_.erase(command.user);
+  result.changes.emplace_back(AccessChanged{});
 }
 
 Error Cluster::check_command(const ChangeAcls& command) const {
@@ -287,9 +289,10 @@ Error Cluster::check_command(const ChangeAcls& command) const {
   return acls_.size() + command.add.size() <= limits::kAclsMax ? Error::kNone : Error::kLimit;
 }
 
-void Cluster::execute(const ChangeAcls& command, ApplyResult&) {
+void Cluster::execute(const ChangeAcls& command, ApplyResult& result) {
   for (const Acl& acl : command.remove) acls_.remove(acl);
   for (const Acl& acl : command.add) acls_.add(acl);
+  result.changes.emplace_back(AccessChanged{});
 }
 
 // ---- levels and share groups ----------------------------------------------------------------------------
@@ -306,17 +309,20 @@ Error Cluster::check_command(const SetGroupConfigs& command) const {
   if (level_ < kLevelOfShareGroups || command.group.empty() || !is_short(command.group))
     return Error::kInvalidRequest;
   if (!are_within_limits(changed(configs_of_group(command.group), command))) return Error::kInvalidConfig;
-  const bool has_room =
-      group_configs_.contains(command.group) || group_configs_.size() < limits::kGroupsWithConfigsMax;
+  const bool has_room = group_configs_.contains(command.group) || !deleted_groups_.empty() ||
+                        group_configs_.size() < limits::kGroupsWithConfigsMax;
   return command.set.empty() || has_room ? Error::kNone : Error::kLimit;
 }
 
 void Cluster::execute(const SetGroupConfigs& command, ApplyResult&) {
   Configs configs = changed(configs_of_group(command.group), command);
+  if (configs.empty() || !command.set.empty()) deleted_groups_.erase(command.group);
   if (configs.empty())
     group_configs_.erase(command.group);
   else
     group_configs_[command.group] = std::move(configs);
+  if (group_configs_.size() > limits::kGroupsWithConfigsMax && !deleted_groups_.empty())
+    forget_oldest_deleted_group();
 }
 
 Error Cluster::check_command(const SetBrokerConfigs& command) const {
@@ -382,6 +388,8 @@ void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
   }
   collisions_.erase(collision_key(it->first));
   names_.erase(command.id);
+  hold_count_ -= holds_of(command.id).size();
+  holds_.erase(command.id);
   result.changes.push_back(TopicDeleted{std::move(it->second)});
   topics_.erase(it);
 }

@@ -61,8 +61,16 @@ struct ReplicasChanged {  // of one partition, or their reassignment
 struct BrokerConfigChanged {
   friend bool operator==(const BrokerConfigChanged&, const BrokerConfigChanged&) = default;
 };
+struct TopicHeld {
+  TopicId id;
+  std::string group;
+  friend bool operator==(const TopicHeld&, const TopicHeld&) = default;
+};
+struct AccessChanged {  // the access rules, or a user was deleted
+  friend bool operator==(const AccessChanged&, const AccessChanged&) = default;
+};
 using Change = std::variant<ClusterIdChanged, NodeChanged, TopicCreated, TopicDeleted, PartitionsAdded,
-                            ConfigChanged, ReplicasChanged, BrokerConfigChanged>;
+                            ConfigChanged, ReplicasChanged, BrokerConfigChanged, TopicHeld, AccessChanged>;
 
 // The answer to a command; remembered for its token.
 struct Outcome {
@@ -116,6 +124,8 @@ class Cluster {
   // Settings of share groups, by group; without those that have none of their own.
   const std::map<std::string, Configs, std::less<>>& group_configs() const { return group_configs_; }
   const Configs& configs_of_group(std::string_view group) const;
+  const TopicHolds& holds_of(const TopicId& id) const;  // the share groups that read the topic
+  bool holds_any_topic(std::string_view group) const;
   const Configs& configs_of_broker(NodeId node) const;            // or of kAllBrokers
   std::size_t partition_count() const { return places_.size(); }  // of all topics
   LogId next_log_id() const { return next_log_id_; }
@@ -153,6 +163,8 @@ class Cluster {
   Error check_command(const RaiseLevel& command) const;
   Error check_command(const SetGroupConfigs& command) const;
   Error check_command(const SetBrokerConfigs& command) const;
+  Error check_command(const HoldTopic& command) const;
+  Error check_command(const ReleaseTopics& command) const;
   Error check_replicas(const std::vector<Replicas>& partitions, std::size_t replication_factor) const;
 
   // Carry out a command that check_command() has passed.
@@ -171,6 +183,9 @@ class Cluster {
   void execute(const RaiseLevel& command, ApplyResult& result);
   void execute(const SetGroupConfigs& command, ApplyResult& result);
   void execute(const SetBrokerConfigs& command, ApplyResult& result);
+  void execute(const HoldTopic& command, ApplyResult& result);
+  void execute(const ReleaseTopics& command, ApplyResult& result);
+  void forget_oldest_deleted_group();
 
   const PartitionInfo* partition(const TopicId& id, std::int32_t partition) const;
   PartitionInfo& partition_for_change(const TopicId& id, std::int32_t partition);
@@ -189,6 +204,8 @@ class Cluster {
   bool read_rules(ByteReader& in);
   bool read_level_and_group_configs(ByteReader& in);
   bool read_broker_configs(ByteReader& in);
+  void write_holds(ByteWriter& out) const;
+  bool read_holds(ByteReader& in);
 
   Index applied_;
   Uuid cluster_id_;
@@ -205,6 +222,10 @@ class Cluster {
   std::map<std::string, Configs, std::less<>> group_configs_;
   // Invariant: none is empty; each is of kAllBrokers or of a registered broker.
   std::map<NodeId, Configs> broker_configs_;
+  std::map<TopicId, TopicHolds> holds_;  // Invariant: none is empty; each is of a topic that exists.
+  // Deleted groups that have settings, with the index of their deletion. Their settings make room for those
+  // of other groups.
+  std::map<std::string, Index, std::less<>> deleted_groups_;
 
   // Derived from the above.
   std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_
@@ -212,6 +233,7 @@ class Cluster {
   std::unordered_map<std::string, std::string> collisions_;  // name with '.' as '_' -> name
   std::unordered_map<LogId, Place> places_;
   std::set<LogId> reassigning_;
+  std::size_t hold_count_ = 0;  // bounded by kTopicHoldsMax
 };
 
 }  // namespace kontiki::metadata

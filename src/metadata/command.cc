@@ -28,6 +28,8 @@ enum class Kind : std::uint8_t {
   kRaiseLevel = 15,
   kSetGroupConfigs = 16,
   kSetBrokerConfigs = 17,
+  kHoldTopic = 18,
+  kReleaseTopics = 19,
 };
 
 Kind kind_of(const SetClusterId&) {
@@ -76,6 +78,12 @@ Kind kind_of(const SetBrokerConfigs&) {
 }
 Kind kind_of(const SetGroupConfigs&) {
   return Kind::kSetGroupConfigs;
+}
+Kind kind_of(const HoldTopic&) {
+  return Kind::kHoldTopic;
+}
+Kind kind_of(const ReleaseTopics&) {
+  return Kind::kReleaseTopics;
 }
 
 void write_texts(ByteWriter& out, const std::vector<std::string>& texts) {
@@ -131,6 +139,16 @@ void write(ByteWriter& out, const SetGroupConfigs& command) {
   out.text(command.group);
   write_configs(out, command.set);
   write_texts(out, command.remove);
+}
+void write(ByteWriter& out, const HoldTopic& command) {
+  out.text(command.group);
+  out.uuid(command.id);
+  out.fixed(command.now_ms);
+}
+void write(ByteWriter& out, const ReleaseTopics& command) {
+  out.text(command.group);
+  out.fixed(static_cast<std::uint32_t>(command.ids.size()));
+  for (const TopicId& id : command.ids) out.uuid(id);
 }
 void write(ByteWriter& out, const SetBrokerConfigs& command) {
   out.fixed(command.node.value);
@@ -203,6 +221,22 @@ SetBrokerConfigs read_set_broker_configs(ByteReader& in) {
   command.node = NodeId(in.fixed<std::int32_t>());
   command.set = read_configs(in);
   command.remove = read_texts(in);
+  return command;
+}
+
+HoldTopic read_hold_topic(ByteReader& in) {
+  HoldTopic command;
+  command.group = in.text();
+  command.id = in.uuid();
+  command.now_ms = in.fixed<std::int64_t>();
+  return command;
+}
+
+ReleaseTopics read_release_topics(ByteReader& in) {
+  ReleaseTopics command;
+  command.group = in.text();
+  command.ids.resize(in.count(16));
+  for (TopicId& id : command.ids) id = in.uuid();
   return command;
 }
 
@@ -280,6 +314,10 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
       return read_set_group_configs(in);
     case Kind::kSetBrokerConfigs:
       return read_set_broker_configs(in);
+    case Kind::kHoldTopic:
+      return read_hold_topic(in);
+    case Kind::kReleaseTopics:
+      return read_release_topics(in);
   }
   return std::nullopt;
 }

@@ -121,6 +121,21 @@ struct SetGroupConfigs {
   friend bool operator==(const SetGroupConfigs&, const SetGroupConfigs&) = default;
 };
 
+// The share group reads the topic from now on. It changes nothing if the group holds the topic already.
+struct HoldTopic {
+  std::string group;
+  TopicId id;
+  std::int64_t now_ms = 0;
+  friend bool operator==(const HoldTopic&, const HoldTopic&) = default;
+};
+
+// The share group no longer reads these topics.
+struct ReleaseTopics {
+  std::string group;
+  std::vector<TopicId> ids;  // none: the group is deleted
+  friend bool operator==(const ReleaseTopics&, const ReleaseTopics&) = default;
+};
+
 inline constexpr NodeId kAllBrokers = kNoNode;
 
 // Settings of one registered broker, or the defaults of all brokers.
@@ -134,7 +149,7 @@ struct SetBrokerConfigs {
 using CommandBody =
     std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions, SetTopicConfigs,
                  AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, RemoveNode,
-                 ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs>;
+                 ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic, ReleaseTopics>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

@@ -19,7 +19,8 @@ constexpr std::uint16_t kVersionOfUsers = 3;  // and of external endpoints
 constexpr std::uint16_t kVersionOfAcls = 4;
 constexpr std::uint16_t kVersionOfLevels = 5;  // and of the settings of share groups
 constexpr std::uint16_t kVersionOfBrokerConfigs = 6;
-constexpr std::uint16_t kVersionMax = kVersionOfBrokerConfigs;
+constexpr std::uint16_t kVersionOfHolds = 7;  // and of deleted groups
+constexpr std::uint16_t kVersionMax = kVersionOfHolds;
 
 void write_partition(ByteWriter& out, const PartitionInfo& partition) {
   write_replicas(out, partition.replicas);
@@ -109,6 +110,7 @@ Outcome read_outcome(ByteReader& in) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (!holds_.empty() || !deleted_groups_.empty()) return kVersionOfHolds;
   if (!broker_configs_.empty()) return kVersionOfBrokerConfigs;
   if (level_ > 0) return kVersionOfLevels;
   if (acls_.size() > 0) return kVersionOfAcls;
@@ -161,6 +163,7 @@ void Cluster::write_state(ByteWriter& out) const {
     out.fixed(node.value);
     write_configs(out, configs);
   }
+  if (needed_version() >= kVersionOfHolds) write_holds(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -183,7 +186,9 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfUsers || read_users_and_endpoints(in)) &&
          (version < kVersionOfAcls || read_rules(in)) &&
          (version < kVersionOfLevels || read_level_and_group_configs(in)) &&
-         (version < kVersionOfBrokerConfigs || read_broker_configs(in)) && in.at_end() &&
+         (version < kVersionOfBrokerConfigs || read_broker_configs(in)) &&
+         (version < kVersionOfHolds || read_holds(in)) &&
+         (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }
 
@@ -261,7 +266,7 @@ bool Cluster::read_broker_configs(ByteReader& in) {
     if (node != kAllBrokers && !nodes_.contains(node)) return false;
     if (configs.empty() || !broker_configs_.emplace(node, std::move(configs)).second) return false;
   }
-  return in.ok() && brokers > 0;
+  return in.ok();
 }
 
 }  // namespace kontiki::metadata

@@ -99,6 +99,14 @@ struct Topic {
   friend bool operator==(const Topic&, const Topic&) = default;
 };
 
+// A share group reads a topic. Each partition of the topic then has a window of the group, or gets one.
+struct TopicHold {
+  std::int32_t partitions = 0;  // that the topic had then; the group reads later ones from their start
+  std::int64_t since_ms = 0;    // by the wall clock of the proposer
+  friend bool operator==(const TopicHold&, const TopicHold&) = default;
+};
+using TopicHolds = std::map<std::string, TopicHold, std::less<>>;  // by group
+
 struct ProducerIdBlock {
   ProducerId first = kNoProducer;
   std::int32_t count = 0;

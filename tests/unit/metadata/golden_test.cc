@@ -123,6 +123,8 @@ class Script {
   }
   static std::string described(const ClusterIdChanged&) { return "cluster id changed"; }
   static std::string described(const BrokerConfigChanged&) { return "broker settings changed"; }
+  static std::string described(const TopicHeld& c) { return "held by " + c.group; }
+  static std::string described(const AccessChanged&) { return "access changed"; }
   static std::string described(const NodeChanged& c) { return fmt::format("node {} changed", c.node.value); }
   static std::string described(const TopicCreated& c) {
     return fmt::format("topic {} created", c.id.bytes[15]);

@@ -1,0 +1,103 @@
+// Cluster: the topics that share groups read, and the settings that deleted groups leave behind.
+#include "base/limits.h"
+#include "metadata/cluster.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace kontiki::metadata {
+namespace {
+
+bool is_name_of_a_group(std::string_view group) {
+  return !group.empty() && group.size() <= limits::kMetadataTextBytesMax;
+}
+
+}  // namespace
+
+const TopicHolds& Cluster::holds_of(const TopicId& id) const {
+  static const TopicHolds kNoHolds;
+  const auto at = holds_.find(id);
+  return at == holds_.end() ? kNoHolds : at->second;
+}
+
+bool Cluster::holds_any_topic(std::string_view group) const {
+  return std::ranges::any_of(holds_, [&](const auto& topic) { return topic.second.contains(group); });
+}
+
+Error Cluster::check_command(const HoldTopic& command) const {
+  if (level_ < kLevelOfHeldTopics || !is_name_of_a_group(command.group)) return Error::kInvalidRequest;
+  if (!names_.contains(command.id)) return Error::kUnknownTopic;
+  const bool has_room = hold_count_ < limits::kTopicHoldsMax || holds_of(command.id).contains(command.group);
+  return has_room ? Error::kNone : Error::kLimit;
+}
+
+void Cluster::execute(const HoldTopic& command, ApplyResult& result) {
+  const TopicHold hold{static_cast<std::int32_t>(topic(command.id)->partitions.size()), command.now_ms};
+  if (!holds_[command.id].emplace(command.group, hold).second) return;
+  ++hold_count_;
+  deleted_groups_.erase(command.group);
+  result.changes.emplace_back(TopicHeld{command.id, command.group});
+}
+
+Error Cluster::check_command(const ReleaseTopics& command) const {
+  return level_ >= kLevelOfHeldTopics && is_name_of_a_group(command.group) ? Error::kNone
+                                                                           : Error::kInvalidRequest;
+}
+
+void Cluster::execute(const ReleaseTopics& command, ApplyResult&) {
+  const auto release = [&](auto at) {
+    hold_count_ -= at->second.erase(command.group);
+    return at->second.empty() ? holds_.erase(at) : std::next(at);
+  };
+  for (const TopicId& id : command.ids)
+    if (const auto at = holds_.find(id); at != holds_.end()) release(at);
+  if (!command.ids.empty()) return;
+  for (auto at = holds_.begin(); at != holds_.end();) at = release(at);
+  if (group_configs_.contains(command.group)) deleted_groups_[command.group] = applied_;
+}
+
+void Cluster::forget_oldest_deleted_group() {
+  const auto oldest =
+      std::ranges::min_element(deleted_groups_, {}, [](const auto& group) { return group.second; });
+  group_configs_.erase(oldest->first);
+  deleted_groups_.erase(oldest);
+}
+
+void Cluster::write_holds(ByteWriter& out) const {
+  out.fixed(static_cast<std::uint32_t>(hold_count_));
+  for (const auto& [id, holds] : holds_)
+    for (const auto& [group, hold] : holds) {
+      out.uuid(id);
+      out.text(group);
+      out.fixed(hold.partitions);
+      out.fixed(hold.since_ms);
+    }
+  out.fixed(static_cast<std::uint32_t>(deleted_groups_.size()));
+  for (const auto& [group, index] : deleted_groups_) {
+    out.text(group);
+    out.fixed(index.value);
+  }
+}
+
+bool Cluster::read_holds(ByteReader& in) {
+  hold_count_ = in.count(16 + 4 + 4 + 8);
+  for (std::size_t i = 0; i < hold_count_ && in.ok(); ++i) {
+    const TopicId id = in.uuid();
+    std::string group = in.text();
+    TopicHold hold;
+    hold.partitions = in.fixed<std::int32_t>();
+    hold.since_ms = in.fixed<std::int64_t>();
+    if (!names_.contains(id) || !holds_[id].emplace(std::move(group), hold).second) return false;
+  }
+  const std::size_t groups = in.count(4 + 8);
+  for (std::size_t i = 0; i < groups && in.ok(); ++i) {
+    std::string group = in.text();
+    const Index index(in.fixed<std::uint64_t>());
+    if (!group_configs_.contains(group) || !deleted_groups_.emplace(std::move(group), index).second)
+      return false;
+  }
+  return in.ok();
+}
+
+}  // namespace kontiki::metadata
