@@ -216,7 +216,10 @@ bool Broker::ready() const {
 
 void Broker::set_users(const GivenUsers& users) {
   for (std::size_t i = 0; i < shards_.size(); ++i)
-    shards_[0]->to_shard(i, [users](ShardBroker& at) { at.set_given_users(users); });
+    shards_[0]->to_shard(i, [users](ShardBroker& at) {
+      at.set_given_users(users);
+      at.follow_access();
+    });
 }
 
 void Broker::set_live_settings(const BrokerOptions& options) {

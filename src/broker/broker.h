@@ -55,7 +55,7 @@ class Broker final : public ClusterNode {
   // served.
   bool ready() const;
   void collect(std::move_only_function<void(Metrics)> done) override;
-  // On shard 0: those of BrokerOptions::users, anew. Who has logged in stays.
+  // On shard 0: those of BrokerOptions::users, anew. A user that no longer exists loses its connections.
   void set_users(const GivenUsers& users);
   // On shard 0: takes the live settings of these options (shard/live_settings.h).
   void set_live_settings(const BrokerOptions& options);

@@ -32,6 +32,8 @@ class ShardBroker final : public ClientShard {
   void set_process_options(const BrokerOptions& options);
   // Closes every connection and stops the groups of the shard.
   void stop();
+  // Ends what users may no longer do, after a change of the users or the access rules.
+  void follow_access();
   void leadership_changed(const multiraft::Leadership& leadership);
 
   // ReplicaShard
@@ -59,6 +61,7 @@ class ShardBroker final : public ClientShard {
   void drop_replica(LogId log_id, kafka::ErrorCode why);
   bool is_replica(const metadata::PartitionInfo& info) const { return metadata::has(info.replicas, self()); }
   void configure(const metadata::Topic& topic);
+  void follow_hold(const metadata::TopicHeld& held);
   void reconcile();
   void remove_orphans();
   void upkeep();

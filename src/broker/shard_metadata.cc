@@ -91,6 +91,7 @@ void ShardBroker::follow_later() {
 void ShardBroker::follow() {
   if (!caught_up_) return changes_.clear();
   reassigner_.wake();
+  bool has_access_changed = restored_;
   if (std::exchange(restored_, false)) reconcile();
   for (const metadata::Change& change : std::exchange(changes_, {})) {
     if (const auto* created = std::get_if<metadata::TopicCreated>(&change)) {
@@ -106,7 +107,26 @@ void ShardBroker::follow() {
       if (topic != nullptr) configure(*topic);
     } else if (std::holds_alternative<metadata::BrokerConfigChanged>(change)) {
       follow_settings();
+    } else if (const auto* held = std::get_if<metadata::TopicHeld>(&change)) {
+      follow_hold(*held);
+    } else if (std::holds_alternative<metadata::AccessChanged>(change)) {
+      has_access_changed = true;
     }
+  }
+  if (has_access_changed) follow_access();
+}
+
+void ShardBroker::follow_access() {
+  connections().users_changed();
+  if (options().acls) end_waiting();
+}
+
+void ShardBroker::follow_hold(const metadata::TopicHeld& held) {
+  const metadata::Topic* topic = cluster_.topic(held.id);
+  if (topic == nullptr) return;  // deleted since
+  for (const auto& partition : topic->partitions) {
+    PartitionHost* led = host(partition.log_id);
+    if (led != nullptr && led->serves()) led->share()->begin(held.group);
   }
 }
 
@@ -123,6 +143,8 @@ void ShardBroker::reconcile() {
     configure(topic);
     replica_work_.start(topic.id);
   }
+  for (const LogId id : leads())
+    if (PartitionHost* led = host(id)) led->begin_holding_groups();
   std::vector<LogId> deleted, moved;
   for (const auto& [id, host] : hosts_) {
     const auto ref = cluster_.partition(id);

@@ -5,7 +5,9 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
+#include "broker/cluster/group_holds.h"
 #include "broker/cluster/share_offsets.h"
+#include "kafka/dead_letter.h"
 
 #include <map>
 #include <utility>
@@ -46,6 +48,18 @@ AlterShareGroupOffsetsResponse answer_of(const metadata::Cluster& cluster,
   return response;
 }
 
+// The position of a topic's redrive is no reader: it stands at the start of each partition in which it has not begun.
+std::vector<TopicId> topics_read(const metadata::Cluster& cluster,
+                                 const AlterShareGroupOffsetsRequest& request) {
+  std::vector<TopicId> topics;
+  for (const AlterShareGroupOffsetsRequest::Topic& topic : request.topics) {
+    const metadata::Topic* known = cluster.topic(topic.topic_name);
+    if (known != nullptr && request.group_id != kafka::redrive_group(topic.topic_name))
+      topics.push_back(known->id);
+  }
+  return topics;
+}
+
 }  // namespace
 
 void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request,
@@ -68,7 +82,11 @@ void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request
               call.partitions.push_back({info->log_id, Offset(one.start_offset)});
         auto done = [&shard, request = std::move(request),
                      respond = std::move(respond)](const std::vector<ShareOffset>& offsets) mutable {
-          respond(answer_of(shard.cluster(), request, offsets));
+          hold_topics(shard, request.group_id, topics_read(shard.cluster(), request),
+                      [response = answer_of(shard.cluster(), request, offsets),
+                       respond = std::move(respond)](ErrorCode error) mutable {
+                        respond(error == ErrorCode::kNone ? response : refuse_to_alter(error));
+                      });
         };
         // To name no partition means all, and their offsets are not known.
         call.partitions.empty() ? done({}) : ask_share_offsets(shard, call, std::move(done));

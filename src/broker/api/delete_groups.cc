@@ -5,6 +5,7 @@
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
+#include "broker/cluster/group_holds.h"
 #include "broker/cluster/share_offsets.h"
 
 #include <algorithm>
@@ -25,12 +26,19 @@ void delete_group(RequestShard& shard, const std::string& name, const Deleted& d
 
 // A share group is forgotten in the partitions first: what it has done stands there. A partition without a
 // leader at the moment keeps it, and a new group of that name would go on from there.
-void delete_share_group(RequestShard& shard, const std::string& name, const Deleted& done) {
+void forget_share_group(RequestShard& shard, const std::string& name, const Deleted& done) {
   const ShareOffsetsCall call{.kind = ShareOffsetsCall::Kind::kForget, .group = name, .partitions = {}};
   ask_share_offsets(shard, call, [&shard, name, done](const std::vector<ShareOffset>& forgotten) {
     const bool has_failed = std::ranges::any_of(
         forgotten, [](const ShareOffset& one) { return one.error != kafka::ErrorCode::kNone; });
     has_failed ? done(group::Error::kCoordinatorNotAvailable) : delete_group(shard, name, done);
+  });
+}
+
+void delete_share_group(RequestShard& shard, const std::string& name, const Deleted& done) {
+  release_topics(shard, name, {}, [&shard, name, done](kafka::ErrorCode error) {
+    error == kafka::ErrorCode::kNone ? forget_share_group(shard, name, done)
+                                     : done(group::Error::kCoordinatorNotAvailable);
   });
 }
 
@@ -48,14 +56,15 @@ void handle(const RequestContext& context, kafka::DeleteGroupsRequest request,
       run->response.results[at].error_code = code_of(error);
       run->part_done();
     };
-    ask_coordinator(context.shard, name, FreeShareGroupAsk{name},
-                    [run, name, done](const group::ErrorAnswer& answer) {
-                      // Another kind of group, or none.
-                      if (answer.error == group::Error::kGroupIdNotFound)
-                        return delete_group(run->shard, name, done);
-                      answer.error == group::Error::kNone ? delete_share_group(run->shard, name, done)
-                                                          : done(answer.error);
-                    });
+    ask_coordinator(
+        context.shard, name, FreeShareGroupAsk{name}, [run, name, done](const group::ErrorAnswer& answer) {
+          // Another kind of group, or none. A fetch makes a group hold its topic even then.
+          if (answer.error == group::Error::kGroupIdNotFound)
+            return run->shard.cluster().holds_any_topic(name) ? delete_share_group(run->shard, name, done)
+                                                              : delete_group(run->shard, name, done);
+          answer.error == group::Error::kNone ? delete_share_group(run->shard, name, done)
+                                              : done(answer.error);
+        });
   }
   run->part_done();
 }

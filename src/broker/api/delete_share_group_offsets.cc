@@ -4,6 +4,7 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
+#include "broker/cluster/group_holds.h"
 #include "broker/cluster/share_offsets.h"
 
 #include <map>
@@ -46,6 +47,31 @@ DeleteShareGroupOffsetsResponse answer_of(const metadata::Cluster& cluster,
   return response;
 }
 
+void forget_topics(RequestShard& shard, DeleteShareGroupOffsetsRequest request,
+                   Respond<DeleteShareGroupOffsetsResponse> respond) {
+  const std::string group = request.group_id;
+  ShareOffsetsCall call{.kind = ShareOffsetsCall::Kind::kForget, .group = group, .partitions = {}};
+  std::vector<TopicId> topics;
+  for (const DeleteShareGroupOffsetsRequest::Topic& topic : request.topics)
+    if (const metadata::Topic* known = shard.cluster().topic(topic.topic_name)) {
+      topics.push_back(known->id);
+      for (const auto& partition : known->partitions)
+        call.partitions.push_back({.partition = partition.log_id});
+    }
+  // To name no topic would mean all.
+  if (topics.empty()) return respond(answer_of(shard.cluster(), request, {}));
+  auto forget = [&shard, call = std::move(call), request = std::move(request),
+                 respond = std::move(respond)](ErrorCode error) mutable {
+    if (error != ErrorCode::kNone) return respond(refuse_to_forget(error));
+    ask_share_offsets(shard, call,
+                      [&shard, request = std::move(request),
+                       respond = std::move(respond)](const std::vector<ShareOffset>& offsets) mutable {
+                        respond(answer_of(shard.cluster(), request, offsets));
+                      });
+  };
+  release_topics(shard, group, std::move(topics), std::move(forget));
+}
+
 }  // namespace
 
 void handle(const RequestContext& context, DeleteShareGroupOffsetsRequest request,
@@ -60,18 +86,7 @@ void handle(const RequestContext& context, DeleteShareGroupOffsetsRequest reques
                     shard.count_error(code_of(answer.error));
                     if (answer.error != group::Error::kNone)
                       return respond(refuse_to_forget(code_of(answer.error)));
-                    ShareOffsetsCall call{
-                        .kind = ShareOffsetsCall::Kind::kForget, .group = request.group_id, .partitions = {}};
-                    for (const DeleteShareGroupOffsetsRequest::Topic& topic : request.topics)
-                      if (const metadata::Topic* known = shard.cluster().topic(topic.topic_name))
-                        for (const auto& partition : known->partitions)
-                          call.partitions.push_back({.partition = partition.log_id});
-                    auto done = [&shard, request = std::move(request), respond = std::move(respond)](
-                                    const std::vector<ShareOffset>& offsets) mutable {
-                      respond(answer_of(shard.cluster(), request, offsets));
-                    };
-                    // To name no partition would mean all.
-                    call.partitions.empty() ? done({}) : ask_share_offsets(shard, call, std::move(done));
+                    forget_topics(shard, std::move(request), std::move(respond));
                   });
 }
 

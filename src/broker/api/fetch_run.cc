@@ -361,7 +361,7 @@ void FetchRun::wake() {
 }
 
 void FetchRun::expire() {
-  timer_ = Deadlines::Id::kNone;
+  shard_.deadlines().cancel(std::exchange(timer_, Deadlines::Id::kNone));
   expired_ = true;
   wake();
 }

@@ -75,6 +75,7 @@ class FetchRun {
   bool is_wanted() const { return respond_.wanted(); }
   // It might wait for memory that its own client's answers have.
   bool can_wait() const { return !too_many() && !respond_.has_answers_behind(); }
+  void expire();  // the client's time is up
   void finish();
   std::size_t partitions() const { return places_.size(); }
   // Before it is destroyed: nobody has to wake it any more.
@@ -97,7 +98,6 @@ class FetchRun {
   bool must_load() const;
   bool lacks_room() const;
   bool has_errors() const;
-  void expire();
   bool is_enough() const;
   bool too_many() const;
   kafka::FetchResponse::Topic& topic_of(kafka::FetchResponse& response, const FetchKey& key) const;

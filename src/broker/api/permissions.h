@@ -1,6 +1,6 @@
 // Permissions: changes the requests of users who may not do everything, before their handler sees them. A
 // permit() takes out what the user may not do, or refuses the whole request, and the answer says so. So
-// handlers know nothing of users. See docs/design/security.md.
+// few handlers have to know the user. See docs/design/security.md.
 #pragma once
 
 #include "base/uuid.h"

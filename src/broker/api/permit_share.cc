@@ -16,48 +16,15 @@
 #include <utility>
 
 namespace kontiki::broker {
-namespace {
 
-// A topic that does not exist is for the handler to say.
-bool may_read(const CallerRef& caller, const TopicId& id) {
-  const metadata::Topic* topic = caller->cluster().topic(id);
-  return topic == nullptr || caller->may(AclOperation::kRead, AclResource::kTopic, topic->name);
-}
-
-// ShareFetch and ShareAcknowledge name topics alike, and their answers have the error in the same place.
-template <class Response, class Request>
-Permit<Response> permit_share(const CallerRef& caller, Request& request) {
-  auto permit = need_group<Response>(caller, AclOperation::kRead, request.group_id.value_or(""));
-  if (permit.refusal) return permit;
-  // The rest of the request counts in its session, whatever is taken out of it.
-  std::vector<typename Response::Topic> refused;
-  std::erase_if(request.topics, [&](const auto& topic) {
-    if (may_read(caller, topic.topic_id)) return false;
-    auto& answered = refused.emplace_back();
-    answered.topic_id = topic.topic_id;
-    for (const auto& partition : topic.partitions) {
-      auto& one = answered.partitions.emplace_back();
-      one.partition_index = partition.partition_index;
-      one.error_code = ErrorCode::kTopicAuthorizationFailed;
-    }
-    return true;
-  });
-  if (!refused.empty())
-    permit.amend = [refused = std::move(refused)](Response& response) {
-      if (response.error_code == ErrorCode::kNone)
-        std::ranges::copy(refused, std::back_inserter(response.responses));
-    };
-  return permit;
-}
-
-}  // namespace
-
+// run_share() checks the topics of these two, with the others of their session.
 Permit<kafka::ShareFetchResponse> permit(const CallerRef& caller, kafka::ShareFetchRequest& request) {
-  return permit_share<kafka::ShareFetchResponse>(caller, request);
+  return need_group<kafka::ShareFetchResponse>(caller, AclOperation::kRead, request.group_id.value_or(""));
 }
 Permit<kafka::ShareAcknowledgeResponse> permit(const CallerRef& caller,
                                                kafka::ShareAcknowledgeRequest& request) {
-  return permit_share<kafka::ShareAcknowledgeResponse>(caller, request);
+  return need_group<kafka::ShareAcknowledgeResponse>(caller, AclOperation::kRead,
+                                                     request.group_id.value_or(""));
 }
 
 Permit<kafka::ShareGroupHeartbeatResponse> permit(const CallerRef& caller,

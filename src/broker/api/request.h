@@ -32,10 +32,8 @@ struct RequestContext {
   const std::string& remote;  // "host:port" of the client, for log lines
   std::size_t buffer_bytes;   // slices of the request keep so many in memory
   std::size_t& work_shard;    // the connection's; a handler sets it if one other does all of the work
-  // The connection's, for what a handler keeps until it ends; null at first. Then the connection stays on its
-  // shard.
-  std::shared_ptr<void>& companion;
-  const CallerRef& caller;  // null if the client may do everything; most handlers need not look at it
+  std::uint64_t connection;   // its number on the shard
+  const CallerRef& caller;    // null if the client may do everything; most handlers need not look at it
   std::int16_t version() const { return header.api_version; }
 };
 

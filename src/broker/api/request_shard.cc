@@ -5,6 +5,7 @@
 #include "broker/api/produce_run.h"
 #include "broker/api/share_run.h"
 
+#include <set>
 #include <utility>
 
 namespace kontiki::broker {
@@ -48,9 +49,8 @@ void RequestShard::end_fetch(std::uint64_t id) {
   ended.mapped()->leave_purgatories();
 }
 
-std::uint64_t RequestShard::add(std::unique_ptr<ShareRun> run) {
-  shares_.emplace(next_id_, std::move(run));
-  return next_id_++;
+void RequestShard::add(std::uint64_t id, std::unique_ptr<ShareRun> run) {
+  shares_.emplace(id, std::move(run));
 }
 
 ShareRun* RequestShard::share_run(std::uint64_t id) {
@@ -70,6 +70,16 @@ void RequestShard::wake_fetches(std::size_t number, std::vector<std::uint64_t> f
       if (ShareRun* run = at.share_run(id)) run->wake();
     }
   });
+}
+
+void RequestShard::end_waiting() {
+  std::set<std::uint64_t> ids;
+  for (const auto& [id, run] : fetches_) ids.insert(id);
+  for (const auto& [id, run] : shares_) ids.insert(id);
+  for (const std::uint64_t id : ids) {
+    if (FetchRun* run = fetch_run(id)) run->expire();
+    if (ShareRun* run = share_run(id)) run->expire();
+  }
 }
 
 void RequestShard::drop_requests() {

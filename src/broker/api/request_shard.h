@@ -3,6 +3,7 @@
 #pragma once
 
 #include "broker/api/fetch_sessions.h"
+#include "broker/api/share_sessions.h"
 #include "broker/cluster/cluster_shard.h"
 
 #include <cstddef>
@@ -27,30 +28,32 @@ class RequestShard : public ClusterShard {
   std::uint64_t add(std::unique_ptr<FetchRun> run);
   FetchRun* fetch_run(std::uint64_t id);
   void end_fetch(std::uint64_t id);
-  std::uint64_t add(std::unique_ptr<ShareRun> run);
+  std::uint64_t new_run_id() { return next_id_++; }
+  void add(std::uint64_t id, std::unique_ptr<ShareRun> run);
   ShareRun* share_run(std::uint64_t id);
   void end_share(std::uint64_t id);
   void wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) final;
   std::size_t fetches_under_way() const { return fetches_.size(); }
   std::size_t partitions_fetched() const { return partitions_fetched_; }  // by all of them
   FetchSessions& sessions() { return sessions_; }
-  std::size_t share_sessions() const { return share_sessions_; }  // of all connections
-  void count_share_sessions(std::ptrdiff_t more) { share_sessions_ += static_cast<std::size_t>(more); }
+  ShareSessions& share_sessions() { return share_sessions_; }
   virtual AnswerBudget& answer_budget() = 0;
 
  protected:
   RequestShard(ClusterNode& broker, std::size_t number);
   ~RequestShard();
   void drop_requests();
+  // Answers the fetches that wait for records. The next ones meet the access rules as they are then.
+  void end_waiting();
 
  private:
   std::uint64_t next_id_ = 1;
   std::unordered_map<std::uint64_t, std::unique_ptr<ProduceRun>> produces_;  // bounded by the budget
   std::unordered_map<std::uint64_t, std::unique_ptr<FetchRun>> fetches_;     // likewise
   std::unordered_map<std::uint64_t, std::unique_ptr<ShareRun>> shares_;      // likewise
-  std::size_t share_sessions_ = 0;
   std::size_t partitions_fetched_ = 0;  // Invariant: the sum of their partitions.
   FetchSessions sessions_;
+  ShareSessions share_sessions_{*this};
 };
 
 }  // namespace kontiki::broker

@@ -5,7 +5,6 @@
 
 #include "broker/api/share_call.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/shard/live_settings.h"
 
 #include <utility>
 
@@ -41,28 +40,20 @@ ShareAcknowledgeResponse acknowledge_answer(RequestShard& shard, metadata::Liste
 void handle(const RequestContext& context, kafka::ShareAcknowledgeRequest request,
             Respond<ShareAcknowledgeResponse> respond) {
   RequestShard& shard = context.shard;
-  const auto refuse = [&](ErrorCode error) {
-    shard.count_error(error);
-    ShareAcknowledgeResponse response;
-    response.error_code = error;
-    respond(response);
+  const auto waiting = std::make_shared<Respond<ShareAcknowledgeResponse>>(std::move(respond));
+  auto done = [&shard, waiting](ShareOutcome outcome) {
+    shard.count_error(outcome.error);
+    auto response =
+        acknowledge_answer(shard, waiting->listener(), outcome.lock_ms, std::move(outcome.places));
+    response.error_code = outcome.error;
+    (*waiting)(response);
   };
   auto [call, error] = share_call(shard, request);
-  if (error != ErrorCode::kNone) return refuse(error);
-  if (call.epoch == ShareSessions::kFirst) return refuse(ErrorCode::kInvalidShareSessionEpoch);
-  const auto sessions = ShareSessions::of(context);
-  const auto [session, why_not] = sessions->use(call.group, call.member, call.epoch);
-  if (session == nullptr) return refuse(why_not);
-
-  const std::int32_t lock_ms =
-      group_settings(shard.cluster(), call.group, shard.options()).record_lock_duration_ms;
-  const auto waiting = std::make_shared<Respond<ShareAcknowledgeResponse>>(std::move(respond));
-  auto done = [&shard, waiting, lock_ms](std::vector<SharePlace> places) {
-    (*waiting)(acknowledge_answer(shard, waiting->listener(), lock_ms, std::move(places)));
-  };
-  auto places = named_places(call);
-  begin_share(context, sessions, *session, call, {.request = {.renews = request.is_renew_ack}},
-              std::move(places), waiting, std::move(done));
+  if (error != ErrorCode::kNone) return done({.error = error});
+  if (call.epoch == ShareSessions::kFirst) return done({.error = ErrorCode::kInvalidShareSessionEpoch});
+  run_share(
+      context, std::move(call), {.request = {.renews = request.is_renew_ack}},
+      [waiting] { return waiting->wanted(); }, std::move(done));
 }
 
 }  // namespace kontiki::broker

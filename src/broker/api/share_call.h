@@ -9,8 +9,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,7 +23,9 @@ struct ShareCall {
   std::string group;
   std::string member;
   std::int32_t epoch = 0;
-  Acknowledgements named;  // every partition that the request names; some without acknowledgements
+  Acknowledgements named;   // every partition that the request names; some without acknowledgements
+  bool adds_named = false;  // to the session
+  std::vector<SharePartition> forgotten = {};
 
   bool acknowledges() const;
   bool is_final() const { return epoch == ShareSessions::kFinal; }
@@ -47,34 +49,14 @@ std::pair<ShareCall, kafka::ErrorCode> share_call(const RequestShard& shard, Req
   return {std::move(call), error};
 }
 
-// The places of a request that only acknowledges.
-std::vector<SharePlace> named_places(ShareCall& call);
-
-// Begins the run. A request that still waits for records in the session is answered first: answers leave in the
-// order of the requests. If the call is the session's last, all that its member still holds is given to others
-// before `done`.
-template <class Response>
-void begin_share(const RequestContext& context, const std::shared_ptr<ShareSessions>& sessions,
-                 ShareSession& session, const ShareCall& call, ShareRun::Options options,
-                 std::vector<SharePlace> places, std::shared_ptr<Respond<Response>> respond,
-                 ShareRun::Done done) {
-  RequestShard& shard = context.shard;
-  if (ShareRun* before = shard.share_run(session.run)) before->expire();
-  options.request.group = call.group;
-  options.request.member = call.member;
-  options.request.session = session.number;
-  options.is_behind = respond->is_behind();
-  auto then = [done = std::move(done), weak = std::weak_ptr(sessions), group = call.group,
-               member = call.member, is_final = call.is_final()](std::vector<SharePlace> answered) mutable {
-    const auto still = weak.lock();
-    if (is_final && still != nullptr) still->end(group, member);
-    done(std::move(answered));
-  };
-  auto run = std::make_unique<ShareRun>(
-      shard, std::move(options), std::move(places), [respond] { return respond->wanted(); }, std::move(then));
-  ShareRun& made = *run;
-  session.run = shard.add(std::move(run));
-  made.start(session.run);
-}
+// Finds the session and runs the request in it. If the call is the session's last, all that its member still holds is
+// given to others before `done`. `is_wanted`: whether the client is still there.
+struct ShareOutcome {
+  kafka::ErrorCode error = kafka::ErrorCode::kNone;  // of the session
+  std::int32_t lock_ms = 0;
+  std::vector<SharePlace> places = {};
+};
+void run_share(const RequestContext& context, ShareCall call, ShareRun::Options options,
+               std::function<bool()> is_wanted, std::move_only_function<void(ShareOutcome)> done);
 
 }  // namespace kontiki::broker

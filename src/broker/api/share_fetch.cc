@@ -5,7 +5,6 @@
 
 #include "broker/api/share_call.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/shard/live_settings.h"
 
 #include <algorithm>
 #include <utility>
@@ -80,31 +79,6 @@ bool takes_records(const ShareCall& call, const ShareFetchRequest& request) {
   return request.max_records > 0 && !request.is_renew_ack && !call.is_final();
 }
 
-std::vector<SharePlace> places_of(ShareSessions& sessions, ShareSession& session, ShareCall& call,
-                                  const ShareFetchRequest& request) {
-  std::set<SharePartition> added;
-  for (const auto& [partition, acknowledgements] : call.named)
-    if (session.partitions.size() < ShareSession::kPartitionsMax &&
-        session.partitions.insert(partition).second)
-      added.insert(partition);
-  std::set<SharePartition> forgotten;
-  for (const auto& topic : request.forgotten_topics_data)
-    for (const std::int32_t partition : topic.partitions)
-      if (session.partitions.contains({topic.topic_id, partition}))
-        forgotten.insert({topic.topic_id, partition});
-  if (!forgotten.empty()) sessions.forget(call.group, call.member, forgotten);
-  if (!takes_records(call, request)) return named_places(call);
-  std::vector<SharePlace> places;
-  for (const SharePartition& partition : session.in_turn()) {
-    auto named = call.named.extract(partition);
-    places.push_back({.partition = partition, .is_new = added.contains(partition)});
-    if (named.empty()) continue;
-    places.back().acknowledges = !named.mapped().empty();
-    places.back().acknowledgements = std::move(named.mapped());
-  }
-  return places;
-}
-
 }  // namespace
 
 void handle(const RequestContext& context, ShareFetchRequest request, Respond<ShareFetchResponse> respond) {
@@ -122,31 +96,27 @@ void handle(const RequestContext& context, ShareFetchRequest request, Respond<Sh
   const BrokerLimits& limits = shard.options().limits;
   const std::int64_t wait_us =
       std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000, 0, limits.fetch_wait_us_max);
-  const auto sessions = ShareSessions::of(context);
-  const auto [session, why_not] = sessions->use(call.group, call.member, call.epoch);
-  if (session == nullptr) {
-    // Whoever is told at once asks again at once.
-    const bool is_full = why_not == ErrorCode::kShareSessionLimitReached;
-    if (!is_full) return refuse(why_not);
-    shard.deadlines().after(wait_us, [refuse, why = why_not] { refuse(why); });
-    return;
-  }
-
-  const metadata::GroupSettings settings = group_settings(shard.cluster(), call.group, shard.options());
   const bool wants_records = takes_records(call, request);
-  auto places = places_of(*sessions, *session, call, request);
+  call.adds_named = true;
+  for (const auto& topic : request.forgotten_topics_data)
+    for (const std::int32_t partition : topic.partitions)
+      call.forgotten.push_back({topic.topic_id, partition});
   ShareRun::Options options{
       .request = {.renews = request.is_renew_ack,
                   .records_max = wants_records ? request.max_records : 0,
                   .bytes_max = std::min(static_cast<std::size_t>(std::max(request.max_bytes, 0)),
                                         limits.fetch_response_bytes_max)},
-      .wait_us = wants_records ? wait_us : 0};
-  auto done = [&shard, waiting,
-               lock_ms = settings.record_lock_duration_ms](std::vector<SharePlace> answered) {
-    (*waiting)(fetch_answer(shard, waiting->listener(), lock_ms, std::move(answered)));
+      .wait_us = wants_records ? wait_us : 0,
+      .is_behind = waiting->is_behind()};
+  auto done = [&shard, waiting, refuse, wait_us](ShareOutcome outcome) {
+    if (outcome.error == ErrorCode::kNone)
+      return (*waiting)(fetch_answer(shard, waiting->listener(), outcome.lock_ms, std::move(outcome.places)));
+    if (outcome.error != ErrorCode::kShareSessionLimitReached) return refuse(outcome.error);
+    // A client that is refused at once asks again at once.
+    shard.deadlines().after(wait_us, [refuse] { refuse(ErrorCode::kShareSessionLimitReached); });
   };
-  begin_share(context, sessions, *session, call, std::move(options), std::move(places), waiting,
-              std::move(done));
+  run_share(
+      context, std::move(call), std::move(options), [waiting] { return waiting->wanted(); }, std::move(done));
 }
 
 }  // namespace kontiki::broker

@@ -16,6 +16,7 @@ using kafka::ErrorCode;
 
 constexpr std::int64_t kNoRoomRetryUs = 10'000;
 constexpr std::size_t kVisitsAtOnce = 16;  // of a shard, before others have their turn
+constexpr int kLateLoadsMax = 3;  // a request without time to wait still gets the records that are there
 
 // A task of its own: it may be called while the partition's group applies, and the run may go on to ask that.
 void answer_home(RequestShard& shard, const SharePass& pass, std::size_t place, ErrorCode error,
@@ -27,30 +28,32 @@ void answer_home(RequestShard& shard, const SharePass& pass, std::size_t place, 
   });
 }
 
-// Acknowledgements that came to a leader of before.
-void pass_on(RequestShard& shard, const SharePass& pass, SharePass::Visit& visit) {
-  const auto leader = shard.other_leader_of(visit.log_id);
-  auto done = [&shard, leader, home = pass.home, run = pass.run, place = visit.place](ErrorCode error,
-                                                                                      std::string message) {
+// Answers the place when the acknowledgements have reached the partition's leader.
+void pass_on(RequestShard& shard, const SharePass& pass, std::size_t place, LateAcknowledgement late) {
+  auto done = [&shard, log_id = late.partition, home = pass.home, run = pass.run, place](
+                  ErrorCode error, std::string message) {
     SharePass to;
     to.home = home;
     to.run = run;
     answer_home(
-        shard, to, place, ErrorCode::kNotLeaderOrFollower, leader,
+        shard, to, place, ErrorCode::kNotLeaderOrFollower, shard.other_leader_of(log_id),
         {.is_passed_on = true, .acknowledge_error = error, .acknowledge_message = std::move(message)});
   };
-  LateAcknowledgement late{visit.log_id, pass.request.group, pass.request.member, pass.request.renews,
-                           std::exchange(visit.acknowledgements, {})};
-  const bool is_known = leader.node != kNoNode;
-  is_known ? pass_on(shard, leader.node, std::move(late), std::move(done))
-           : done(ErrorCode::kNotLeaderOrFollower, {});
+  pass_on(shard, std::move(late), std::move(done));
 }
 
 void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
   PartitionHost* host = shard.host(visit.log_id);
   ShareHost* share = host == nullptr ? nullptr : host->share();
   if (host != nullptr) visit.changes = host->changes();
-  if (share == nullptr && !visit.acknowledgements.empty()) return pass_on(shard, pass, visit);
+  visit.missing.reset();
+  visit.lacks_start = false;
+  LateAcknowledgement late;  // clients do not repeat acknowledgements that a change of leaders has lost
+  if (!visit.acknowledgements.empty())
+    late = {visit.log_id, pass.request.group, pass.request.member, pass.request.renews,
+            std::exchange(visit.acknowledgements, {})};
+  if (share == nullptr && !late.acknowledgements.empty())
+    return pass_on(shard, pass, visit.place, std::move(late));
   if (share == nullptr) {
     // Who leads and has not applied its whole log will in a moment, and wakes whoever waits.
     const bool is_loading = host != nullptr && host->leads();
@@ -59,13 +62,15 @@ void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
                        is_loading ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower, leader, {});
   }
   ShareRequest request = pass.request;
-  request.acknowledgements = std::exchange(visit.acknowledgements, {});
+  request.acknowledgements = late.acknowledgements;
   request.is_first = pass.taken == 0;
-  auto done = [&shard, group = visit.log_id, home = pass.home, run = pass.run, place = visit.place](
-                  ErrorCode error, ShareAnswer answer) mutable {
+  auto done = [&shard, group = visit.log_id, home = pass.home, run = pass.run, place = visit.place,
+               late = std::move(late)](ErrorCode error, ShareAnswer answer) mutable {
     SharePass to;
     to.home = home;
     to.run = run;
+    if (error != ErrorCode::kNone && !late.acknowledgements.empty())
+      return pass_on(shard, to, place, std::move(late));
     const auto leader = error == ErrorCode::kNone ? ShardContext::Leader() : shard.other_leader_of(group);
     answer_home(shard, to, place, error, leader, std::move(answer));
   };
@@ -75,6 +80,7 @@ void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
   pass.taken += decided.records;
   visit.missing = std::move(decided.missing);
   visit.missing_from = decided.missing_from;
+  visit.lacks_start = decided.lacks_start;
 }
 
 void wait_at(RequestShard& shard, ShareHost& share, const SharePass& pass, const SharePass::Visit& visit) {
@@ -93,7 +99,7 @@ void wait_at(RequestShard& shard, ShareHost& share, const SharePass& pass, const
 // A worker usually acknowledges with its next fetch, and the next record may come before that is committed.
 void wait_at_once(RequestShard& shard, SharePass& pass) {
   const auto is_elsewhere_or_cold = [&](const SharePass::Visit& visit) {
-    return visit.shard != shard.number() || visit.missing;
+    return visit.shard != shard.number() || visit.must_load();
   };
   if (pass.taken > 0 || pass.request.records_max == 0 ||
       std::ranges::any_of(pass.visits, is_elsewhere_or_cold))
@@ -123,16 +129,17 @@ void visit_one(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
   }
 }
 
-// The pass goes home when what the partition misses is in memory.
+// The pass goes home when the partition has what it misses.
 void load(RequestShard& shard, std::unique_ptr<SharePass> pass) {
-  const SharePass::Visit& visit = pass->visits[pass->next];
-  const Missing missing = *visit.missing;
-  const Offset offset = visit.missing_from;
+  const SharePass::Visit visit = pass->visits[pass->next];
+  const std::string group = pass->request.group;
   PartitionHost* host = shard.host(visit.log_id);
+  ShareHost* share = host == nullptr ? nullptr : host->share();
   pass->next = pass->visits.size();
-  if (host == nullptr || host->replica() == nullptr) return advance_share(shard, std::move(pass));
-  host->load(offset, missing,
-             [&shard, pass = std::move(pass)]() mutable { advance_share(shard, std::move(pass)); });
+  env::Task go_home = [&shard, pass = std::move(pass)]() mutable { advance_share(shard, std::move(pass)); };
+  if (share == nullptr) return go_home();
+  if (visit.lacks_start) return share->await_start(group, std::move(go_home));
+  host->load(visit.missing_from, *visit.missing, std::move(go_home));
 }
 
 }  // namespace
@@ -179,6 +186,7 @@ void ShareRun::look_up() {
   const metadata::Cluster& cluster = shard_.cluster();
   for (std::size_t i = 0; i < places_.size(); ++i) {
     SharePlace& place = places_[i];
+    if (place.error != ErrorCode::kNone) continue;
     const metadata::Topic* topic = cluster.topic(place.partition.topic);
     const auto number = static_cast<std::size_t>(place.partition.partition);
     if (topic == nullptr) {
@@ -254,7 +262,7 @@ void ShareRun::send(SharePass::Kind kind) {
   }
   pass->visits = std::exchange(visits_, {});
   if (kind == SharePass::Kind::kLoad)
-    while (!pass->visits[pass->next].missing) ++pass->next;
+    while (!pass->visits[pass->next].must_load()) ++pass->next;
   is_under_way_ = kind != SharePass::Kind::kUnwatch;
   if (kind == SharePass::Kind::kWatch) is_watching_ = true;
   advance_share(shard_, std::move(pass));
@@ -308,15 +316,17 @@ void ShareRun::look_at_answers() {
   const bool had_no_room = granted_ == 0;
   shard_.answer_budget().give_back(std::exchange(granted_, 0));
   if (had_no_room) return serve_in(kNoRoomRetryUs);
-  const bool must_load =
-      std::ranges::any_of(visits_, [](const SharePass::Visit& visit) { return visit.missing.has_value(); });
-  send(must_load ? SharePass::Kind::kLoad : SharePass::Kind::kWatch);
+  if (!has_time()) ++late_loads_;
+  send(must_load() ? SharePass::Kind::kLoad : SharePass::Kind::kWatch);
+}
+
+bool ShareRun::must_load() const {
+  return std::ranges::any_of(visits_, &SharePass::Visit::must_load);
 }
 
 bool ShareRun::is_enough() const {
-  if (options_.request.records_max == 0 || options_.wait_us <= 0 || is_expired_ || taken_ > 0 ||
-      visits_.empty())
-    return true;
+  if (options_.request.records_max == 0 || taken_ > 0 || visits_.empty()) return true;
+  if (!has_time() && (!must_load() || late_loads_ >= kLateLoadsMax)) return true;
   return std::ranges::any_of(places_, [](const SharePlace& place) {
     return place.error != ErrorCode::kNone || place.answer.acknowledge_error != ErrorCode::kNone;
   });

@@ -8,12 +8,12 @@
 // which belongs to one shard at a time.
 #pragma once
 
+#include "broker/api/share_partition.h"
 #include "broker/replicas/share_host.h"
 #include "broker/shard/deadlines.h"
 #include "kafka/error.h"
 #include "model/ids.h"
 
-#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -25,12 +25,6 @@
 namespace kontiki::broker {
 
 class RequestShard;
-
-struct SharePartition {
-  TopicId topic;
-  std::int32_t partition = 0;
-  friend auto operator<=>(const SharePartition&, const SharePartition&) = default;
-};
 
 // One partition of a request, and what came of it.
 struct SharePlace {
@@ -48,7 +42,7 @@ struct SharePlace {
 struct SharePass {
   enum class Kind : std::uint8_t {
     kServe,
-    kLoad,      // go to the partition that misses something, and wait until that is in memory
+    kLoad,      // go to the partition that misses something, and wait until it has that
     kWatch,     // wait in the purgatories, unless there is news since the visit
     kUnwatch,   // leave them
     kWithdraw,  // take the claim back, and nothing else
@@ -61,6 +55,9 @@ struct SharePass {
     std::uint64_t changes = 0;  // PartitionHost::news() before it was served
     std::optional<Missing> missing = std::nullopt;
     Offset missing_from = kNoOffset;
+    bool lacks_start = false;
+
+    bool must_load() const { return missing || lacks_start; }
   };
   Kind kind = Kind::kServe;
   std::size_t home = 0;    // shard of the run
@@ -114,6 +111,8 @@ class ShareRun {
   void send(SharePass::Kind kind);
   void look_at_answers();
   bool is_enough() const;
+  bool has_time() const { return options_.wait_us > 0 && !is_expired_; }
+  bool must_load() const;
   void finish();
 
   RequestShard& shard_;
@@ -127,6 +126,7 @@ class ShareRun {
   std::size_t open_ = 0;                  // answers that are awaited
   std::size_t granted_ = 0;               // of the budget for answers
   std::int64_t taken_ = 0;                // records, in the last round
+  int late_loads_ = 0;                    // that began when the time was up
   ShareClaim claim_;                      // null unless partitions may have it
   bool is_handed_ = false;                // a partition has claimed the run, and has answered
   bool is_under_way_ = false;             // a pass is

@@ -4,18 +4,53 @@
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/partition_host.h"
 
+#include <memory>
 #include <utility>
 
 namespace kontiki::broker {
 
-void pass_on(ClusterShard& home, NodeId leader, LateAcknowledgement late, LateDone done) {
-  home.to_shard(0, [from = home.number(), leader, late = std::move(late),
-                    done = std::move(done)](ClusterShard& at) mutable {
+namespace {
+
+constexpr std::int64_t kPassOnUs = 3'000'000;
+constexpr std::int64_t kPassOnPauseUs = 20'000;
+
+void tell_leader(ClusterShard& home, const LateAcknowledgement& late, LateDone done) {
+  const PartitionHost* host = home.host(late.partition);
+  if (host != nullptr && host->leads()) return take_late(home, late, std::move(done));
+  const NodeId leader = home.other_leader_of(late.partition).node;
+  if (leader == kNoNode) return done(kafka::ErrorCode::kNotLeaderOrFollower, {});
+  home.to_shard(0, [from = home.number(), leader, late, done = std::move(done)](ClusterShard& at) mutable {
     tell_late(at.broker(), leader, late,
               [&at, from, done = std::move(done)](kafka::ErrorCode error, std::string message) mutable {
                 at.to_shard(from, [error, message = std::move(message), done = std::move(done)](
                                       ClusterShard&) mutable { done(error, std::move(message)); });
               });
+  });
+}
+
+void pass_on_after(ClusterShard& home, std::int64_t pause_us, std::int64_t deadline_us,
+                   std::shared_ptr<const LateAcknowledgement> late, LateDone done) {
+  if (home.is_stopped()) return;
+  home.deadlines().after(
+      pause_us, [&home, deadline_us, late = std::move(late), done = std::move(done)]() mutable {
+        tell_leader(home, *late,
+                    [&home, deadline_us, late, done = std::move(done)](kafka::ErrorCode error,
+                                                                       std::string message) mutable {
+                      if (error != kafka::ErrorCode::kNotLeaderOrFollower ||
+                          home.clock().monotonic_us() >= deadline_us)
+                        return done(error, std::move(message));
+                      pass_on_after(home, kPassOnPauseUs, deadline_us, std::move(late), std::move(done));
+                    });
+      });
+}
+
+}  // namespace
+
+void pass_on(ClusterShard& home, LateAcknowledgement late, LateDone done) {
+  // A task of its own: the caller may be a ShareHost that is being destroyed.
+  home.executor().post([&home, late = std::move(late), done = std::move(done)]() mutable {
+    pass_on_after(home, 0, home.clock().monotonic_us() + kPassOnUs,
+                  std::make_shared<const LateAcknowledgement>(std::move(late)), std::move(done));
   });
 }
 

@@ -25,8 +25,9 @@ struct LateAcknowledgement {
 
 using LateDone = std::move_only_function<void(kafka::ErrorCode, std::string message)>;
 
-// `done` on the same shard: what the leader says; kNotLeaderOrFollower if it cannot be reached.
-void pass_on(ClusterShard& home, NodeId leader, LateAcknowledgement late, LateDone done);
+// On the partition's shard. It waits out an election, after which this broker may be the leader. `done` on the same
+// shard: what the leader says; kNotLeaderOrFollower if none could be reached for some seconds.
+void pass_on(ClusterShard& home, LateAcknowledgement late, LateDone done);
 // Another broker has passed it on to this one.
 void take_late(ClusterShard& home, LateAcknowledgement late, LateDone done);
 

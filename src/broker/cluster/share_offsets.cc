@@ -1,6 +1,7 @@
 #include "broker/cluster/share_offsets.h"
 
 #include "broker/cluster/cluster_shard.h"
+#include "broker/cluster/group_holds.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gathered_list.h"
@@ -85,9 +86,7 @@ void ask_broker(ClusterShard& home, NodeId leader, ShareOffsetsCall call, ShareO
   });
 }
 
-}  // namespace
-
-void share_offsets_here(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
+void serve_shards(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
   std::map<std::size_t, ShareOffsetsCall> by_shard;
   for (const auto& one : call.partitions) by_shard[home.shard_of(one.partition)].partitions.push_back(one);
   if (call.partitions.empty())
@@ -105,6 +104,20 @@ void share_offsets_here(ClusterShard& home, const ShareOffsetsCall& call, ShareO
       });
     });
   }
+}
+
+}  // namespace
+
+void share_offsets_here(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
+  if (call.kind != Kind::kForget) return serve_shards(home, call, std::move(done));
+  // A leader that still knows the group's hold would begin the group again.
+  await_releases(home, [&home, call, done = std::move(done)](ErrorCode error) mutable {
+    if (error == ErrorCode::kNone) return serve_shards(home, call, std::move(done));
+    std::vector<ShareOffset> failed;
+    for (const auto& one : call.partitions) failed.push_back({.partition = one.partition, .error = error});
+    if (failed.empty()) failed.push_back({.error = error});
+    done(std::move(failed));
+  });
 }
 
 void ask_share_offsets(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {

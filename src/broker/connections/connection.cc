@@ -99,6 +99,7 @@ void Connection::close(std::string_view why) {
     log(LogLevel::kWarning, "Closed the connection of {}: {}.", remote_, why);
   }
   shard_.deadlines().cancel(idle_);
+  shard_.share_sessions().connection_closed(id_, ShareSessions::ClosedBy::kBroker);
   // Before anything is released: that may wake the next who waits for memory, and it must not be us.
   auto dead = std::exchange(connection_, nullptr);
   if (const std::size_t charge = std::exchange(queued_charge_, 0); charge > 0)
@@ -133,8 +134,9 @@ env::Connection::ReadDone Connection::reader(void (Connection::*then)(const Slic
     const auto self = weak.lock();
     if (self == nullptr || self->connection_ == nullptr) return;
     self->reading_ = false;
-    if (!bytes) return self->close({});  // the client went away
-    (*self.*then)(*bytes);
+    if (bytes) return (*self.*then)(*bytes);
+    self->shard_.share_sessions().connection_closed(self->id_, ShareSessions::ClosedBy::kClient);
+    self->close({});
   };
 }
 
@@ -289,8 +291,7 @@ void Connection::serve(const Request& request) {
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
   std::size_t work_shard = shard_.number();
-  const RequestContext context{shard_,     header,     remote_, request.buffer_bytes,
-                               work_shard, companion_, caller_};
+  const RequestContext context{shard_, header, remote_, request.buffer_bytes, work_shard, id_, caller_};
   const auto done = find_handler(header.api_key)(context, request.body, Reply(weak_from_this(), place));
   count_work(header.api_key, work_shard);
   if (!skips_the_queue(header.api_key))
@@ -314,9 +315,9 @@ void Connection::count_work(kafka::ApiKey key, std::size_t shard) {
 }
 
 bool Connection::should_move(const Incoming& incoming) const {
-  return !has_moved_ && !client_.is_relayed() && companion_ == nullptr &&
-         incoming.key == kafka::ApiKey::kProduce && work_shard_ != shard_.number() &&
-         work_in_a_row_ >= kWorkToMove;
+  return !has_moved_ && !client_.is_relayed() && incoming.key == kafka::ApiKey::kProduce &&
+         work_shard_ != shard_.number() && work_in_a_row_ >= kWorkToMove &&
+         !shard_.share_sessions().has_any(id_);
 }
 
 void Connection::move_to_work(const Incoming& incoming) {
@@ -403,7 +404,9 @@ bool Connection::holds_answers() const {
 void Connection::watch_idle() {
   const std::int64_t allowed_us = shard_.options().limits.connection_idle_us;
   const std::int64_t idle_us = authenticator_ == nullptr ? allowed_us : std::min(allowed_us, kLoginUs);
-  const std::int64_t left_us = active_us_ + idle_us - shard_.clock().monotonic_us();
+  // A worker is quiet while it does a job, and most clients cannot acknowledge it by a new connection.
+  const std::int64_t since_us = std::max(active_us_, shard_.share_sessions().locks_end_us(id_));
+  const std::int64_t left_us = since_us + idle_us - shard_.clock().monotonic_us();
   if (left_us <= 0 && in_service_.empty()) return close({});
   idle_ = shard_.deadlines().after(left_us > 0 ? left_us : idle_us, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->watch_idle();

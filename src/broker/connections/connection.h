@@ -63,6 +63,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   // Whether memory has been taken for a request that the client has begun and does not send.
   bool is_slow() const;
   const std::string& remote() const { return remote_; }
+  // Closes the connection if its user no longer exists.
+  void users_changed();
 
   // ReplySink
   void answer(std::uint64_t place, std::vector<Slice> pieces) override;
@@ -129,8 +131,6 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::unique_ptr<env::Connection> connection_;  // null once closed
 
   std::unique_ptr<Authenticator> authenticator_;  // while the client has to log in
-
-  std::shared_ptr<void> companion_;  // see RequestContext
 
   ReplyQueue replies_;
   std::unordered_map<std::uint64_t, InService> in_service_;  // by place; those not answered yet

@@ -39,7 +39,8 @@ void Connection::answer_login(const Slice& frame) {
   if (!answer.refusal.empty()) return refuse_login(std::move(answer.frame), answer.refusal);
   if (authenticator_->is_done()) {
     client_.user = authenticator_->user();
-    know_user();
+    users_changed();  // SCRAM has looked the user up a request earlier
+    if (connection_ == nullptr) return;
     authenticator_.reset();
     active_us_ = shard_.clock().monotonic_us();
   }
@@ -56,6 +57,14 @@ void Connection::answer_login(const Slice& frame) {
 
 void Connection::know_user() {
   caller_ = caller_of(shard_, client_.user, remote_);
+}
+
+// The broker that relays a client watches that client's login.
+void Connection::users_changed() {
+  if (connection_ == nullptr || client_.user.empty()) return;
+  if (!client_.is_relayed() && shard_.credentials_of(client_.user) == nullptr)
+    return close(fmt::format("the user {:?} was deleted", client_.user));
+  know_user();
 }
 
 // Late, so that guessing takes its time.

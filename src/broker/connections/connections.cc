@@ -83,6 +83,11 @@ void Connections::close_all() {
   for (const auto& [id, connection] : all) connection->close({});
 }
 
+void Connections::users_changed() {
+  const auto all = connections_;
+  for (const auto& [id, connection] : all) connection->users_changed();
+}
+
 void Connections::forget(std::uint64_t connection) {
   const auto gone = connections_.extract(connection);
   if (gone.empty()) return;

@@ -38,6 +38,8 @@ class Connections final : public AnswerBudget {
   // From now on requests are read; before, clients would be told that the topics they ask for do not exist.
   void open();
   void close_all();
+  // Closes the connections of users that no longer exist.
+  void users_changed();
   // The connection has closed.
   void forget(std::uint64_t connection);
   // The connection goes on as one of shard `to`, with the request whose start was read, or as a new one of

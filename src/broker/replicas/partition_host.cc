@@ -67,6 +67,7 @@ Offset PartitionHost::log_start() const {
 void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   if (rare_->is_empty()) rare_.reset();
+  begin_holding_groups();  // for which there was no room before
   // Once it was asked for, a command is due again only a whole period later.
   if (partition_.can_produce() && (!serves() || replica_->is_busy())) return;
   const auto command = partition_.due_command(steady_ms);
@@ -92,6 +93,11 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   }
   const bool leads_now = partition_.can_produce() && !could_produce;
   if (leads_now && !partition_.share_groups().is_empty()) share();  // locks that it has taken over will end
+  if (leads_now && !holds().empty())
+    shard_.executor().post([&shard = shard_, id = id_] {
+      PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
+      if (host != nullptr) host->begin_holding_groups();
+    });
   wake_mover();
   const bool changes = partition_.high_watermark() != before || log_start() != start || has_released;
   if (changes || partition_.can_produce() != could_produce) wake();
@@ -143,6 +149,17 @@ ShareHost* PartitionHost::share() {
   if (!serves()) return nullptr;
   if (share_if_any() == nullptr) rare_.edit().share = std::make_unique<ShareHost>(shard_, *this);
   return share_if_any();
+}
+
+const metadata::TopicHolds& PartitionHost::holds() const {
+  const auto ref = shard_.cluster().partition(id_);
+  return shard_.cluster().holds_of(ref ? ref->topic->id : TopicId());
+}
+
+void PartitionHost::begin_holding_groups() {
+  if (!serves()) return;
+  for (const auto& [group, hold] : holds())
+    if (partition_.share_groups().find(group) == nullptr) share()->begin(group);
 }
 
 void PartitionHost::stop_sharing() {

@@ -97,6 +97,10 @@ class PartitionHost final : public ReplicaHost {
   // What the leader does for share groups; null unless serves().
   ShareHost* share();
   ShareHost* share_if_any() { return rare_->share.get(); }  // likewise, and while nobody has shared it
+  // The share groups that read this partition's topic.
+  const metadata::TopicHolds& holds() const;
+  // Gives each of them a window here, if this broker leads. Not while the partition's log applies.
+  void begin_holding_groups();
   // How long the longest lock of a record lasts; 0: none is locked.
   std::int32_t share_lock_ms() const;
   // How far a share group is; none: it has not begun here. Of what is committed.

@@ -140,6 +140,9 @@ void PartitionHost::adjust(storage::Retention& retention) const {
   Offset unfinished = partition_.share_groups().is_empty() ? Offset(0) : share::kOffsetMax;
   for (const auto& [group, window] : partition_.share_groups().windows())
     unfinished = std::min(unfinished, window.start());
+  // A group that reads the topic has finished nothing before its window is committed.
+  for (const auto& [group, hold] : holds())
+    if (partition_.share_groups().find(group) == nullptr) unfinished = Offset(0);
   Offset needed = to_be_moved_from();
   if (rare_->queue.keeps_unfinished) needed = std::min(needed, unfinished);
   retention.keep_from = std::max(needed, partition_.deleted_below());

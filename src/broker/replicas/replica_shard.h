@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "broker/replicas/due_clock.h"
 #include "broker/replicas/early_expiry.h"
+#include "broker/replicas/hold_requests.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/replicas/participant_notice.h"
 #include "broker/replicas/replica_host.h"
@@ -44,6 +45,7 @@ class ReplicaShard : public ShardContext {
 
   EarlyExpiry& early_expiry() { return early_expiry_; }
   DueClock& due_clock() { return due_clock_; }
+  HoldRequests& hold_requests() { return hold_requests_; }
 
   // These fetches of shard `number` have more to read now. Always a task of its own: a partition calls this
   // while its group applies, and a fetch reads from groups.
@@ -68,6 +70,7 @@ class ReplicaShard : public ShardContext {
  private:
   EarlyExpiry early_expiry_{*this};
   DueClock due_clock_{*this};
+  HoldRequests hold_requests_{*this};
   std::size_t queued_bytes_ = 0;  // Invariant: the sum of the partitions'
 };
 

@@ -15,6 +15,7 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr std::int64_t kBusyRetryMs = 100;
+constexpr std::size_t kDeferredMax = 100'000;
 constexpr std::size_t kReadBytesMin = 4u << 10;  // at once
 constexpr std::size_t kReadBytesMax = 128u << 10;
 constexpr std::size_t kReadBytesPerRecord = 1024;  // expected
@@ -40,7 +41,9 @@ ShareHost::ShareHost(ReplicaShard& shard, PartitionHost& host)
 
 ShareHost::~ShareHost() {
   shard_.deadlines().cancel(timer_);
+  is_astray_ = false;  // nothing is tried again
   for (Proposed& proposed : proposed_) proposed.done(ErrorCode::kNotLeaderOrFollower);
+  for (Deferred& task : deferred_) task(false);
 }
 
 std::int64_t ShareHost::now_ms() const {
@@ -65,36 +68,59 @@ share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {
           .backoff_doubles = settings.backoff_doubles};
 }
 
+bool ShareHost::may_propose() const {
+  return !is_astray_ && !host_.replica()->is_busy();
+}
+
+// Acknowledgements do not wait for a disk that is behind: the records that were acquired bound them.
 bool ShareHost::may_decide() const {
-  const multiraft::Replica& replica = *host_.replica();
-  return !is_astray_ && !replica.is_busy() && !replica.is_disk_behind();
+  return deferred_.empty() && may_propose() && !host_.replica()->is_disk_behind();
+}
+
+void ShareHost::defer(Deferred task) {
+  if (deferred_.empty() && may_propose()) return task(true);
+  if (deferred_.size() >= kDeferredMax) return task(false);
+  deferred_.push_back(std::move(task));
+  arm(now_ms() + kBusyRetryMs);
+}
+
+void ShareHost::run_deferred() {
+  while (!deferred_.empty() && may_propose()) {
+    Deferred task = std::move(deferred_.front());
+    deferred_.pop_front();
+    task(true);
+  }
 }
 
 // ---- requests -------------------------------------------------------------------------------------------
 
 ShareHost::Decided ShareHost::serve(const ShareRequest& request, Done done) {
+  if (may_decide()) return decide(request, std::move(done));
+  is_cut_short_ |= request.records_max > 0;
+  if (request.acknowledgements.empty()) {
+    done(ErrorCode::kNone, {});
+    return {};
+  }
+  ShareRequest later = request;
+  later.records_max = 0;
+  defer([this, later = std::move(later), done = std::move(done)](bool may) mutable {
+    if (!may) return done(ErrorCode::kNotLeaderOrFollower, {});
+    decide(later, std::move(done));
+  });
+  return {};
+}
+
+ShareHost::Decided ShareHost::decide(const ShareRequest& request, Done done) {
   Decided decided;
   ShareAnswer answer;
-  if (!may_decide()) {
-    // Whoever wants records asks again.
-    if (!request.acknowledgements.empty()) answer.acknowledge_error = ErrorCode::kRequestTimedOut;
-    done(ErrorCode::kNone, std::move(answer));
-    return decided;
-  }
   const metadata::GroupSettings settings = settings_of(request.group);
   share::Acknowledged said = acknowledge(request, rules_of(settings), answer);
   share::Change change = change_of(request.group, std::move(said.parts));
   leader_.proposed(change);
   if (request.records_max > 0) {
     sessions_[{request.group, request.member}] = request.session;
-    if (leader_.live().find(request.group) == nullptr) {
-      if (const auto start = start_of(request.group, settings)) {
-        change.kind = share::Change::Kind::kBegin;
-        change.start = *start;
-        leader_.proposed(change);
-      }
-    }
-    if (leader_.live().find(request.group) != nullptr) {
+    begin_for_fetch(request.group, change, decided);
+    if (has_window(request.group)) {
       share::Change acquired = acquire(request, settings, answer, decided);
       leader_.proposed(acquired);
       change.lock = std::move(acquired.lock);
@@ -139,22 +165,6 @@ share::Acknowledged ShareHost::acknowledge(const ShareRequest& request, const sh
   for (std::size_t type = 0; type < metrics.acknowledged.size(); ++type)
     metrics.acknowledged[type] += static_cast<std::uint64_t>(said->records[type]);
   return std::move(*said);
-}
-
-// None if there is no room for one more group.
-std::optional<Offset> ShareHost::start_of(const std::string& group, const metadata::GroupSettings& settings) {
-  const std::size_t ranges = leader_.live().ranges() + share::ranges_for(group);
-  if (ranges > limits::kShareRangesMax - limits::kShareRangesReserve) {
-    ++shard_.metrics().share.without_room;
-    return std::nullopt;
-  }
-  if (settings.start == metadata::GroupStart::kEarliest) return host_.log_start();
-  const Offset end = host_.partition().high_watermark();
-  if (settings.start == metadata::GroupStart::kLatest) return end;
-  const std::int64_t since_ms =
-      std::max<std::int64_t>(shard_.clock().wall_ms() - settings.start_before_ms, 0);
-  const auto found = host_.list_offsets({.timestamp = since_ms}, 1, 0);
-  return found.error_code == ErrorCode::kNone && found.offset >= 0 ? Offset(found.offset) : end;
 }
 
 share::Change ShareHost::acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
@@ -208,7 +218,7 @@ share::Change ShareHost::acquire(const ShareRequest& request, const metadata::Gr
   }
   answer.acquired = acquisition.acquired();
   decided.records = share::records_in(answer.acquired);
-  if (acquisition.is_out_of_room()) ++shard_.metrics().share.without_room;
+  if (acquisition.is_out_of_room()) note_without_room(request.group);
   count_delivered(answer.acquired);
   return std::move(acquisition).change();
 }
@@ -243,10 +253,11 @@ void ShareHost::end_session(const std::string& group, const std::string& member,
   const auto newest = sessions_.find({group, member});
   if (newest != sessions_.end() && newest->second > session) return;
   if (newest != sessions_.end()) sessions_.erase(newest);
-  // Otherwise their locks will end.
-  const share::Window* window = leader_.live().find(group);
-  if (window != nullptr && may_decide())
-    give_back(group, share::give_up(*window, member, rules_of(settings_of(group))));
+  // Behind the member's acknowledgements that wait. If it cannot be done, the locks will end.
+  defer([this, group, member](bool may) {
+    const share::Window* window = may ? leader_.live().find(group) : nullptr;
+    if (window != nullptr) give_back(group, share::give_up(*window, member, rules_of(settings_of(group))));
+  });
 }
 
 void ShareHost::leave_session(const std::string& group, const std::string& member, std::int64_t session) {
@@ -350,6 +361,15 @@ bool ShareHost::applied(const EntryHeader& header) {
     }
     done.done(is_ours ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower);
   }
+  // This task comes before the one in which producers take the room.
+  if (!deferred_.empty() && !std::exchange(is_run_posted_, true))
+    shard_.executor().post([&shard = shard_, id = host_.id()] {
+      PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
+      ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
+      if (share == nullptr) return;
+      share->is_run_posted_ = false;
+      share->run_deferred();
+    });
   return has_news;
 }
 
@@ -367,6 +387,7 @@ void ShareHost::expire() {
     leader_ = share::Leader(host_.partition().share_groups(), now_ms());
     is_astray_ = false;
   }
+  run_deferred();
   const auto is_due = [&] {
     return leader_.next_deadline() != nullptr && leader_.next_deadline()->first <= now_ms();
   };
@@ -377,7 +398,7 @@ void ShareHost::expire() {
     give_back(group, share::expire(window, now_ms(), rules_of(settings_of(group))));
     shard_.metrics().share.locks_expired += static_cast<std::uint64_t>(locked - window.acquired_records());
   }
-  arm(is_astray_ || is_due() ? now_ms() + kBusyRetryMs : 0);
+  arm(is_astray_ || !deferred_.empty() || is_due() ? now_ms() + kBusyRetryMs : 0);
 }
 
 void ShareHost::arm(std::int64_t retry_ms) {

@@ -9,6 +9,7 @@
 #include "broker/replicas/missing.h"
 #include "broker/replicas/purgatory.h"
 #include "broker/shard/deadlines.h"
+#include "env/executor.h"
 #include "kafka/error.h"
 #include "metadata/group_configs.h"
 #include "model/ids.h"
@@ -69,8 +70,10 @@ class ShareHost {
     std::size_t bytes = 0;
     std::optional<Missing> missing;  // there is more, and only the device has it: load it and ask again
     Offset missing_from = kNoOffset;
+    bool lacks_start = false;  // the group has not begun here: await_start() and ask again
   };
   using Done = std::move_only_function<void(kafka::ErrorCode, ShareAnswer)>;
+  // While the replica takes no more entries, acknowledgements wait here, and nothing is acquired.
   Decided serve(const ShareRequest& request, Done done);
   // The request waits. If a batch is proposed for it, its acquisition is proposed with the batch, so that one commit
   // serves both. `done` runs as for serve(), and only if this host has set the claim.
@@ -83,6 +86,12 @@ class ShareHost {
   // A session goes on without this partition. Its member keeps its records until their locks end.
   void leave_session(const std::string& group, const std::string& member, std::int64_t session);
   std::size_t session_count() const { return sessions_.size(); }
+
+  // Gives the group a window, if it holds the topic and has none here.
+  void begin(const std::string& group);
+  // Makes the group hold the topic, and gives it a window. `then` may be null; it also runs if that fails.
+  void await_start(const std::string& group, env::Task then);
+  bool has_window(std::string_view group) const { return leader_.live().find(group) != nullptr; }
 
   // The group begins anew at `start`; none: it is forgotten here. `done` when that is committed.
   void reset(const std::string& group, std::optional<Offset> start,
@@ -121,7 +130,15 @@ class ShareHost {
     Done done;
   };
 
-  bool may_decide() const;
+  // Runs once. False: this broker no longer leads, or too many wait.
+  using Deferred = std::move_only_function<void(bool may_propose)>;
+
+  bool may_propose() const;
+  bool may_decide() const;  // also on further records, which come after all that is deferred
+  // Runs the task as soon as a command may be proposed, in the order of the calls.
+  void defer(Deferred task);
+  void run_deferred();
+  Decided decide(const ShareRequest& request, Done done);
   bool hand_out(Waiting& waiting);  // true: it waits no longer
   void count_delivered(const std::vector<share::Part>& acquired);
   std::int64_t now_ms() const;
@@ -129,7 +146,13 @@ class ShareHost {
   share::Settings rules_of(const metadata::GroupSettings& settings);
   share::Acknowledged acknowledge(const ShareRequest& request, const share::Settings& settings,
                                   ShareAnswer& answer);
-  std::optional<Offset> start_of(const std::string& group, const metadata::GroupSettings& settings);
+  // For a member that wants records. The change begins the group's window, if that can be done now.
+  void begin_for_fetch(const std::string& group, share::Change& change, Decided& decided);
+  void write_start(const std::string& group, const metadata::TopicHold& hold);
+  bool has_room_to_begin(const std::string& group);
+  Offset start_of(const std::string& group, const metadata::TopicHold& hold);
+  std::optional<Offset> first_offset_since(std::int64_t wall_ms);
+  void note_without_room(const std::string& group);
   share::Change acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
                         ShareAnswer& answer, Decided& decided);
   // Like Acquisition::take for the whole batch, without the records that have expired. `bytes` counts what was unpacked.
@@ -148,10 +171,13 @@ class ShareHost {
   std::deque<Proposed> proposed_;           // bounded by what the group lets be uncommitted
   std::deque<Slice> uncommitted_;           // the newest batches of the log; likewise
   std::map<FetchWaiter, Waiting> waiting_;  // bounded by the requests under way
+  std::deque<Deferred> deferred_;           // bounded by kDeferredMax
+  bool is_run_posted_ = false;              // a task will run them
   // A change was decided and could not be proposed, so leader_ knows what is not so: it is made anew once all
   // that was proposed is applied.
   bool is_astray_ = false;
-  bool is_cut_short_ = false;  // a request has passed over so much that it stopped, and has to be woken
+  bool is_cut_short_ = false;  // a request got less than there is, and has to be woken by the next entry
+  std::optional<std::int64_t> warned_ms_;  // of the last warning that a group has no room
   // The newest session of a member that has read here; bounded by the sessions of the broker.
   std::map<std::pair<std::string, std::string>, std::int64_t> sessions_;
   Deadlines::Id timer_ = Deadlines::Id::kNone;

@@ -133,7 +133,7 @@ int run_delete(Io& io, const UserOptions& options) {
   for (const auto& credential : user->credential_infos)
     request.deletions.push_back({user->user, credential.mechanism});
   if (const auto deleted = alter(**client, request); !deleted) return fail(io, deleted.error());
-  fmt::print(io.out, "deleted user {}; its open connections stay open\n", user->user);
+  fmt::print(io.out, "deleted user {}\n", user->user);
   return 0;
 }
 
