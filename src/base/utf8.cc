@@ -38,4 +38,15 @@ bool is_utf8(std::string_view text) {
   return true;
 }
 
+std::string as_utf8(std::string text) {
+  if (is_utf8(text)) return text;
+  std::string mended;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::size_t n = sequence_bytes(rest);
+    mended += n == 0 ? "\xEF\xBF\xBD" : rest.substr(0, n);
+    rest.remove_prefix(n == 0 ? 1 : n);
+  }
+  return mended;
+}
+
 }  // namespace kontiki

@@ -1,10 +1,13 @@
 // Whether bytes are text. RFC 3629: shortest form, no surrogates.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace kontiki {
 
 bool is_utf8(std::string_view text);
+// Replaces each byte that is not part of a character by U+FFFD.
+std::string as_utf8(std::string text);
 
 }  // namespace kontiki

@@ -38,7 +38,8 @@ json::object to_json(const RecordView& record) {
   put(line, "value", record.value);
   json::array headers;
   for (const auto& [name, value] : record.headers) {
-    json::object header{{"name", name}};
+    json::object header{{"name", as_utf8(std::string(name))}};
+    if (!is_utf8(name)) put(header, "name", name);
     put(header, "value", value);
     headers.push_back(std::move(header));
   }
@@ -50,15 +51,20 @@ std::string to_json_line(const RecordView& record) {
   return json::serialize(to_json(record)) + '\n';
 }
 
+std::string_view JsonRecord::decoded(const JsonFields& fields, std::string_view name) {
+  auto bytes = sasl::from_base64(fields.text(name));
+  if (!bytes) fields.reject(name, "base64");
+  return decoded_.emplace_back(std::move(bytes).value_or(""));
+}
+
 std::optional<std::string_view> JsonRecord::bytes_of(const json::value& object, const std::string& name,
                                                      std::string& error) {
   const JsonFields fields(object, error);
   const std::string encoded = name + "_base64";
   if (fields.has(encoded)) {
-    auto bytes = sasl::from_base64(fields.text(encoded));
-    if (!bytes) fields.reject(encoded, "base64");
+    const std::string_view bytes = decoded(fields, encoded);
     if (fields.has(name)) fields.reject(name, "left out beside " + encoded);
-    return decoded_.emplace_back(std::move(bytes).value_or(""));
+    return bytes;
   }
   if (!fields.has(name)) return std::nullopt;
   return fields.text(name);
@@ -91,8 +97,12 @@ Result<RecordView, std::string> JsonRecord::parse(std::string_view line) {
   record.key = bytes_of(parsed_, "key", error);
   record.value = bytes_of(parsed_, "value", error);
   if (fields.has("headers"))
-    for (const json::value& header : fields.array("headers"))
-      record.headers.emplace_back(JsonFields(header, error).text("name"), bytes_of(header, "value", error));
+    for (const json::value& header : fields.array("headers")) {
+      const JsonFields parts(header, error);
+      const std::string_view name =
+          parts.has("name_base64") ? decoded(parts, "name_base64") : parts.text("name");
+      record.headers.emplace_back(name, bytes_of(header, "value", error));
+    }
   if (!error.empty()) return unexpected(error);
   return record;
 }

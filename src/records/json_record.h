@@ -11,7 +11,8 @@
 
 namespace kontiki::records {
 
-// Bytes that are not UTF-8 stand as base64 under "key_base64" or "value_base64".
+// Bytes that are not UTF-8 stand as base64 under "key_base64" or "value_base64". Such a name of a header stands under
+// "name_base64", and with U+FFFD in place of those bytes under "name".
 json::object to_json(const RecordView& record);
 std::string to_json_line(const RecordView& record);
 
@@ -24,6 +25,7 @@ class JsonRecord {
   bool has_all_fields() const;
 
  private:
+  std::string_view decoded(const JsonFields& fields, std::string_view name);  // from base64
   std::optional<std::string_view> bytes_of(const json::value& object, const std::string& name,
                                            std::string& error);
 

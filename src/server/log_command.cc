@@ -1,5 +1,8 @@
 // `kontiki log dump`: a file of the data folder in readable lines. Works on a copy or on the folder of a
 // stopped broker; needs no cluster.
+#include "base/bytes_io.h"
+#include "base/crc32c.h"
+#include "base/utf8.h"
 #include "posix/posix_disk.h"
 #include "server/server_commands.h"
 #include "storage/dump.h"
@@ -10,7 +13,9 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <fstream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
 
@@ -22,6 +27,37 @@ struct DumpOptions {
   bool json = false;
 };
 
+// Files beside the logs. Each ends with the CRC-32C of all bytes before.
+struct SmallFile {
+  std::string_view magic;
+  std::string_view content;
+};
+constexpr SmallFile kSmallFiles[] = {
+    {"KTID", "the identity of a data folder"},
+    {"KTCL", "the id and the brokers of a cluster"},
+    {"KTAG", "the age of a data folder"},
+    {"KTCK", "the last time that a broker knew"},
+    {"KONTISTO", "the identity of a shard's store"},
+};
+
+// Whether the file is intact. None if it is not one of kSmallFiles.
+std::optional<bool> dump_small_file(const std::string& path, const storage::DumpLine& line) {
+  constexpr std::size_t kSmallBytesMax = 1u << 20;
+  std::string bytes(kSmallBytesMax, '\0');
+  std::ifstream file(path, std::ios::binary);
+  bytes.resize(static_cast<std::size_t>(file.read(bytes.data(), std::ssize(bytes)).gcount()));
+  for (const auto& [magic, content] : kSmallFiles) {
+    if (!bytes.starts_with(magic)) continue;
+    const Bytes all = as_bytes(bytes);
+    const bool is_intact =
+        ByteReader(all.last(4)).fixed<std::uint32_t>() == crc32c(all.first(all.size() - 4));
+    line(fmt::format("{}, {} bytes, {}", content, all.size(),
+                     is_intact ? "checksum correct" : "DAMAGED: wrong checksum"));
+    return is_intact;
+  }
+  return std::nullopt;
+}
+
 int run_log_dump(cli::Io& io, const DumpOptions& options) {
   std::error_code error;
   if (!std::filesystem::exists(options.path, error)) {
@@ -30,14 +66,25 @@ int run_log_dump(cli::Io& io, const DumpOptions& options) {
                             fmt::format("cannot look for {}: {}", options.path, error.message())});
     return cli::fail(io, {cli::ExitCode::kNotFound, fmt::format("there is no file {}", options.path)});
   }
-  posix::PosixDisk disk;
-  const auto is_intact = storage::dump_file(disk, options.path, [&](std::string_view line) {
+  const bool is_folder = std::filesystem::is_directory(options.path, error);
+  if (is_folder || std::filesystem::path(options.path).filename() == "lock")
+    return cli::fail(
+        io,
+        {cli::ExitCode::kUsage,
+         fmt::format(
+             "{} {}; name one file of a log, such as shard-0/wal/*.wal or shard-0/groups/*/*.seg in the data folder",
+             options.path, is_folder ? "is a folder" : "only keeps a second broker out of its folder")});
+  const storage::DumpLine print = [&](std::string_view line) {
     if (options.json) {
-      fmt::print(io.out, "{}\n", boost::json::serialize(boost::json::value{{"line", line}}));
+      fmt::print(io.out, "{}\n", as_utf8(boost::json::serialize(boost::json::value{{"line", line}})));
     } else {
       fmt::print(io.out, "{}\n", line);
     }
-  });
+  };
+  posix::PosixDisk disk;
+  const std::optional<bool> small = dump_small_file(options.path, print);
+  const auto is_intact =
+      small ? Result<bool, storage::Error>(*small) : storage::dump_file(disk, options.path, print);
   if (!is_intact) {
     return cli::fail(io, {cli::ExitCode::kInputOutput, is_intact.error().message});
   }

@@ -62,6 +62,16 @@ void ServerNetworks::look_after_certificates(std::int64_t now_us) {
   }
 }
 
+namespace {
+
+void warn_of_spaces(const std::string& what, const std::string& text) {
+  const bool begins = text.starts_with(' ') || text.starts_with('\t');
+  if (begins || text.ends_with(' ') || text.ends_with('\t'))
+    log(LogLevel::kWarning, "{} {} with a space, which belongs to it", what, begins ? "begins" : "ends");
+}
+
+}  // namespace
+
 Result<broker::GivenUsers, std::string> read_users(const std::string& path) {
   const auto wrong = [&](const std::string& what) { return unexpected(path + what); };
   const auto text = cli::read_text(path, "the users");
@@ -76,9 +86,9 @@ Result<broker::GivenUsers, std::string> read_users(const std::string& path) {
       return wrong(fmt::format(":{}: must be NAME:PASSWORD", number));
     const auto [user, is_new] = users.try_emplace(line.substr(0, colon));
     if (!is_new) return wrong(fmt::format(":{}: the user {} is listed twice", number, user->first));
-    if (line.ends_with(' ') || line.ends_with('\t'))
-      log(LogLevel::kWarning, "{}:{}: the password of {} ends with a space, which belongs to it", path,
-          number, user->first);
+    warn_of_spaces(fmt::format("{}:{}: the name \"{}\"", path, number, user->first), user->first);
+    warn_of_spaces(fmt::format("{}:{}: the password of {}", path, number, user->first),
+                   line.substr(colon + 1));
     user->second = sasl::credentials_of(line.substr(colon + 1));
   }
   if (users.empty()) return wrong(": names no user, so nobody could log in and make one");

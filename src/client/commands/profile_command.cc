@@ -26,6 +26,7 @@ struct ProfileOptions {
 Outcome<void> add_profile(Io& io, const ProfileOptions& options) {
   auto config = options.file.empty() ? ClientConfig{} : read_client_config(options.file);
   if (!config) return failed(ExitCode::kUsage, config.error());
+  if (const auto usable = library_settings(*config); !usable) return failed(ExitCode::kUsage, usable.error());
   if (!options.brokers.empty()) config->brokers = options.brokers;
   if (read_profile(options.name))
     return failed(ExitCode::kUsage,

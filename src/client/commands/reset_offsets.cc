@@ -57,10 +57,14 @@ Outcome<std::vector<Reset>> plan_topic(Client& client, const ResetOptions& optio
   }
   std::map<std::int32_t, std::int64_t> before;
   for (const GroupOffset& offset : committed)
-    if (offset.topic == topic->name) before[offset.partition] = offset.offset;
+    if (offset.topic == topic->name && offset.offset >= 0) before[offset.partition] = offset.offset;
+  // A shift of a whole topic leaves out the partitions in which the group has no offset.
+  const bool skips_unread =
+      options.to.kind == ResetTo::Kind::kShift && wanted.partitions.empty() && !before.empty();
   std::vector<Reset> resets;
   for (std::size_t i = 0; i < partitions->size(); ++i) {
     Reset reset{topic->name, (*partitions)[i], -1, 0};
+    if (skips_unread && !before.contains(reset.partition)) continue;
     if (earliest[i] < 0 || latest[i] < 0)
       return unexpected(Failure{ExitCode::kUnreachable,
                                 fmt::format("the leader of partition {} of topic '{}' did not report its "
@@ -216,7 +220,9 @@ void add_reset_offsets_command(Syntax group) {
       .within(0, Syntax::kLongMax);
   where.on_value("--to-time TIME", to(Kind::kTime),
                  fmt::format("the first message of this time or later: {}", kTimeForms));
-  where.on_value("--shift-by N", to(Kind::kShift), "this many offsets forward, or back if negative")
+  where
+      .on_value("--shift-by N", to(Kind::kShift),
+                "this many offsets forward, or back if negative, in the partitions where the group has one")
       .within(-Syntax::kLongMax, Syntax::kLongMax);
   command.boolean("--dry-run", options.dry_run, "show the new offsets and change nothing");
   add_yes_flag(command);

@@ -135,7 +135,9 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
                {"receive.message.max.bytes", std::to_string(kAnswerBytesMax)}};
   // Else a fast reader waits up to a second each time that it has emptied the queue.
   if (type == RD_KAFKA_CONSUMER) all.emplace_back("queued.min.messages", "1000000");
-  all.insert(all.end(), client_config().settings.begin(), client_config().settings.end());
+  const auto of_file = library_settings(client_config());
+  if (!of_file) return failed(ExitCode::kUsage, of_file.error());
+  all.insert(all.end(), of_file->begin(), of_file->end());
   all.insert(all.end(), settings.begin(), settings.end());
   for (const auto& [key, value] : all) {
     if (rd_kafka_conf_set(conf.get(), key.c_str(), value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK) {
@@ -287,7 +289,9 @@ std::string describe(rd_kafka_resp_err_t error) {
   for (const std::string_view prefix : {"Local: ", "Broker: "}) {
     if (text.starts_with(prefix)) text.remove_prefix(prefix.size());
   }
-  return fmt::format("{} ({})", text, rd_kafka_err2name(error));
+  const std::string_view name = rd_kafka_err2name(error);
+  if (!name.ends_with("_AUTHORIZATION_FAILED")) return fmt::format("{} ({})", text, name);
+  return fmt::format("{}: {} ({})", text, kLacksPermission, name);
 }
 
 Outcome<std::vector<std::int32_t>> choose_partitions(const TopicInfo& topic,

@@ -17,6 +17,8 @@ namespace kontiki::client {
 
 inline constexpr std::chrono::milliseconds kReachTimeout{5000};  // until a cluster counts as not reachable
 
+inline constexpr const char* kLacksPermission = "this user lacks the permission; see `kontiki acl list`";
+
 struct PartitionInfo {
   std::int32_t id = 0;
   std::int32_t leader = -1;  // -1: none at the moment

@@ -1,6 +1,7 @@
 #include "client/connection/client_config.h"
 
 #include "cli/text_file.h"
+#include "client/connection/rdkafka.h"
 
 #include <fmt/format.h>
 
@@ -89,19 +90,46 @@ Result<ClientConfig, std::string> read_client_config(const std::string& path) {
   std::string line;
   for (int number = 1; std::getline(lines, line); ++number) {
     const std::string_view text = trimmed(line);
-    if (text.empty() || text.starts_with('#')) continue;
+    if (text.empty() || text.starts_with('#') || text.starts_with('!')) continue;
     const std::size_t equals = text.find('=');
     if (equals == 0 || equals == text.npos)
       return unexpected(
           fmt::format("{}:{}: must be KEY=VALUE, such as security.protocol=SASL_SSL", path, number));
     const std::string key(trimmed(text.substr(0, equals)));
     std::string value(trimmed(text.substr(equals + 1)));
-    if (const auto set = apply(config, key, value); !set)
-      return unexpected(fmt::format("{}:{}: {} {}", path, number, key, set.error()));
+    // Only this value goes on in the next line: a password of librdkafka may end with a backslash.
+    for (; key == kJaasKey && value.ends_with('\\') && std::getline(lines, line); ++number) {
+      value.pop_back();
+      value += trimmed(line);
+    }
+    Set set = apply(config, key, value);
+    for (auto& [own_key, own_value] : from_java(key, value).value_or(LibrarySettings{}))
+      if (set && (own_key != key || own_value != value)) set = apply(config, own_key, own_value);
+    if (!set) return unexpected(fmt::format("{}:{}: {} {}", path, number, key, set.error()));
     if (std::ranges::find(kBrokers, key) == std::end(kBrokers))
       config.settings.emplace_back(key, std::move(value));
   }
   return config;
+}
+
+Result<LibrarySettings, std::string> library_settings(const ClientConfig& config) {
+  LibrarySettings all;
+  for (const auto& [key, value] : config.settings) {
+    const auto translated = from_java(key, value);
+    if (!translated) return unexpected(fmt::format("in the client file, {} {}", key, translated.error()));
+    all.insert(all.end(), translated->begin(), translated->end());
+  }
+  const Conf trial(rd_kafka_conf_new());
+  for (const auto& [key, value] : all) {
+    char error[512];
+    const auto result = rd_kafka_conf_set(trial.get(), key.c_str(), value.c_str(), error, sizeof error);
+    if (result == RD_KAFKA_CONF_UNKNOWN)
+      return unexpected(fmt::format(
+          "in the client file, {} is not a setting of librdkafka; correct or remove its line", key));
+    if (result != RD_KAFKA_CONF_OK)
+      return unexpected(fmt::format("in the client file, {} is refused: {}", key, error));
+  }
+  return all;
 }
 
 const ClientConfig& client_config() {

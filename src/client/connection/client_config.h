@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "client/connection/java_properties.h"
 #include "sasl/mechanism.h"
 
 #include <string>
@@ -32,8 +33,11 @@ struct ClientConfig {
   std::string password;
 };
 
-// Lines "key=value"; blank ones and those that begin with # are not read. An error is one sentence.
+// Lines "key=value"; blank ones and those that begin with # or ! are not read. An error is one sentence.
 Result<ClientConfig, std::string> read_client_config(const std::string& path);
+
+// The settings as librdkafka takes them. An error names the setting that it would refuse.
+Result<LibrarySettings, std::string> library_settings(const ClientConfig& config);
 
 const ClientConfig& client_config();
 void set_client_config(ClientConfig config);

@@ -56,8 +56,14 @@ void Sender::on_report(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
     ++sender.delivered_;
     return;
   }
-  ++sender.failures_[message->err];
+  sender.count_failure(message->err);
   sender.failed_topic_ = rd_kafka_topic_name(message->rkt);
+}
+
+// After a fatal error, such as a refused producer id, librdkafka reports only that it has given the messages up.
+void Sender::count_failure(rd_kafka_resp_err_t error) {
+  const bool is_given_up = error == RD_KAFKA_RESP_ERR__FATAL || error == RD_KAFKA_RESP_ERR__PURGE_QUEUE;
+  ++failures_[is_given_up && is_broken() ? rd_kafka_fatal_error(client_->handle(), nullptr, 0) : error];
 }
 
 void Sender::send(const RecordView& record) {
@@ -78,7 +84,7 @@ void Sender::send(const RecordView& record) {
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
     static_cast<void>(headers.release());  // the message owns them now
   } else {
-    ++failures_[error];
+    count_failure(error);
     failed_topic_ = topic_;
   }
   rd_kafka_poll(client_->handle(), 0);
@@ -116,6 +122,8 @@ Failure Sender::not_delivered() const {
         fmt::format("{}{} for {}", reasons.empty() ? "" : "; ", describe(error), count_of(count, "message"));
     if (error == RD_KAFKA_RESP_ERR_INVALID_RECORD)
       reasons += " (if the topic is compacted, every message needs a key: see --key-delimiter)";
+    if (error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED)
+      reasons += " (sending takes the right to write to the topic)";
     if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) closed = client_->out_of_reach();
   }
   if (!closed.empty()) reasons += "; " + closed;

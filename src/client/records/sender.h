@@ -34,6 +34,7 @@ class Sender {
  private:
   explicit Sender(std::FILE* err) : err_(err) {}
   static void on_report(rd_kafka_t*, const rd_kafka_message_t* message, void*);
+  void count_failure(rd_kafka_resp_err_t error);
   Failure not_delivered() const;
 
   std::FILE* err_;

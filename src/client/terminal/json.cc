@@ -1,12 +1,14 @@
 #include "client/terminal/json.h"
 
+#include "base/utf8.h"
+
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 namespace kontiki::client {
 
 void print_json(std::FILE* out, const json::value& value) {
-  fmt::print(out, "{}\n", json::serialize(value));
+  fmt::print(out, "{}\n", as_utf8(json::serialize(value)));
 }
 
 void print_rows(std::FILE* out, bool as_json, const json::array& rows, const Table& table,

@@ -96,16 +96,7 @@ json::object problem_json(const Problem& problem) {
 }
 
 std::string json_text(const json::value& value) {
-  std::string text = json::serialize(value);
-  if (is_utf8(text)) return text;
-  std::string mended;
-  for (std::string_view rest = text; !rest.empty();) {
-    std::size_t size = 1;
-    while (size <= 4 && !is_utf8(rest.substr(0, size))) ++size;
-    mended += size <= 4 ? rest.substr(0, size) : "\xEF\xBF\xBD";
-    rest.remove_prefix(size <= 4 ? size : 1);
-  }
-  return mended;
+  return as_utf8(json::serialize(value));
 }
 
 // ---- the head -------------------------------------------------------------------------------------------

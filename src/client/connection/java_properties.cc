@@ -1,0 +1,83 @@
+#include "client/connection/java_properties.h"
+
+#include "cli/text_file.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iomanip>
+#include <iterator>
+#include <optional>
+#include <sstream>
+
+namespace kontiki::client {
+namespace {
+
+// A truststore in PEM has no password, and its type shows in the file.
+constexpr std::string_view kJavaKeysWithoutEffect[] = {
+    "client.dns.lookup",  "default.api.timeout.ms", "key.deserializer",    "key.serializer",
+    "max.block.ms",       "max.poll.records",       "ssl.truststore.type", "ssl.truststore.password",
+    "value.deserializer", "value.serializer"};
+
+// Java removes the backslashes of the file before it parses the value. None for \t, \u00e9 and their like.
+std::optional<std::string> without_file_escapes(std::string_view value) {
+  std::string plain;
+  for (std::size_t at = 0; at < value.size(); ++at) {
+    if (value[at] == '\\' && at + 1 < value.size() && std::string_view("tnrfu").contains(value[++at]))
+      return std::nullopt;
+    plain += value[at];
+  }
+  return plain;
+}
+
+// MODULE required username="..." password="...";
+std::optional<LibrarySettings> jaas_login(const std::string& value) {
+  std::string text = without_file_escapes(value).value_or("");
+  text.erase(text.find_last_not_of("; \t") + 1);
+  std::istringstream words(text);
+  std::string module, flag;
+  words >> module >> flag;
+  if (!module.ends_with(".PlainLoginModule") && !module.ends_with(".ScramLoginModule")) return std::nullopt;
+  std::optional<std::string> user, password;
+  for (std::string name, option; std::getline(words >> std::ws, name, '=');) {
+    name.erase(name.find_last_not_of(" \t") + 1);
+    const char quote = (words >> std::ws).peek() == '\'' ? '\'' : '"';
+    if (!(words >> std::quoted(option, quote))) return std::nullopt;
+    if (name == "username")
+      user = option;
+    else if (name == "password")
+      password = option;
+    else if (name != "serviceName")
+      return std::nullopt;
+  }
+  if (!user || !password) return std::nullopt;
+  return LibrarySettings{{"sasl.username", *user}, {"sasl.password", *password}};
+}
+
+}  // namespace
+
+Result<LibrarySettings, std::string> from_java(const std::string& key, const std::string& value) {
+  if (std::ranges::find(kJavaKeysWithoutEffect, key) != std::end(kJavaKeysWithoutEffect))
+    return LibrarySettings{};
+  if (key == kJaasKey) {
+    if (auto login = jaas_login(value)) return std::move(*login);
+    return unexpected<std::string>(
+        "must name PlainLoginModule or ScramLoginModule with a username and a password; or set sasl.username and sasl.password instead");
+  }
+  if (key == "ssl.truststore.location") {
+    if (cli::read_text(value, "certificates").value_or("").contains("-----BEGIN CERTIFICATE-----"))
+      return LibrarySettings{{"ssl.ca.location", value}};
+    return unexpected(fmt::format(
+        "must name a PEM file that can be read; convert a Java truststore with `keytool -list -rfc -keystore {} > ca.pem`, "
+        "and set ssl.ca.location=ca.pem instead",
+        value));
+  }
+  if (key == "ssl.truststore.certificates" || key == "ssl.keystore.key" ||
+      key == "ssl.keystore.certificate.chain" || key == "ssl.keystore.type")
+    return unexpected<std::string>(
+        "is not supported here; name PEM files with ssl.ca.location, ssl.certificate.location and ssl.key.location");
+  if (key == "ssl.endpoint.identification.algorithm" && value.empty()) return LibrarySettings{{key, "none"}};
+  return LibrarySettings{{key, value}};
+}
+
+}  // namespace kontiki::client
