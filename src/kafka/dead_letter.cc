@@ -68,6 +68,8 @@ DeadLetter read_dead_letter(const HeaderTexts& headers, bool has_content) {
       letter.partition = static_cast<std::int32_t>(partition);
     letter.offset = std::clamp<std::int64_t>(header_number(origin("offset"), style.is_binary), -1,
                                              std::numeric_limits<std::int64_t>::max() - 1);
+    if (const std::string_view id = header_value(headers, kLetterTopicIdHeader); !id.empty())
+      letter.topic_id = Uuid::parse(id).value_or(Uuid{});
     const std::string_view reason = header_value(headers, style.reason);
     letter.reason = short_reason(reason.empty() ? header_value(headers, style.exception) : reason);
     letter.is_pointer =
@@ -94,7 +96,7 @@ bool is_dead_letter_header(std::string_view name) {
 }
 
 std::string redrive_group(std::string_view topic) {
-  return "kontiki-dlq." + std::string(topic);
+  return std::string(kRedriveGroupPrefix).append(topic);
 }
 
 std::size_t partition_of_key(Bytes key, std::size_t partitions) {

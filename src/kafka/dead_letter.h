@@ -1,6 +1,7 @@
 // The headers that Kafka's share groups (KIP-1191), Kafka Connect and Spring put on a dead letter. Pure.
 #pragma once
 
+#include "base/uuid.h"
 #include "model/record_batch.h"
 
 #include <cstdint>
@@ -13,14 +14,17 @@
 namespace kontiki::kafka {
 
 inline constexpr std::string_view kShareLetterPrefix = "__dlq.errors.";
+inline constexpr std::string_view kLetterOffsetHeader = "__dlq.errors.offset";
+inline constexpr std::string_view kLetterTopicIdHeader = "__dlq.errors.topic.id";  // Kafka does not write it
 
 struct DeadLetter {
   // The place of its record. Empty and -1 where the headers do not say.
   std::string topic;
   std::int32_t partition = -1;
   std::int64_t offset = -1;
-  std::string reason;       // one line of UTF-8
-  bool is_pointer = false;  // the content was not copied and is still at the origin
+  std::optional<Uuid> topic_id;  // none: the letter has no such header. Zero matches no topic.
+  std::string reason;            // one line of UTF-8
+  bool is_pointer = false;       // the content was not copied and is still at the origin
 };
 using HeaderTexts = std::vector<std::pair<std::string_view, std::optional<std::string_view>>>;
 // `has_content`: the letter has a key or a value.
@@ -32,6 +36,7 @@ bool is_dead_letter_header(std::string_view name);
 
 // The share group whose start offsets say which letters of the topic are sent back or dropped.
 std::string redrive_group(std::string_view topic);
+inline constexpr std::string_view kRedriveGroupPrefix = "kontiki-dlq.";
 
 // The partition of a key, by librdkafka's default rule, which `kontiki produce` follows.
 std::size_t partition_of_key(Bytes key, std::size_t partitions);

@@ -19,6 +19,7 @@
 #include <algorithm>
 #include <deque>
 #include <memory>
+#include <set>
 #include <utility>
 
 namespace kontiki::broker {
@@ -60,12 +61,17 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
 
  private:
   static constexpr std::int64_t kLettersAtOnce = 1024;
+  static_assert(kLettersAtOnce <= kRemoteRecordsMax);
+  static constexpr std::size_t kHeldBytesMax =
+      8u << 20;  // of contents; above it, originals are fetched one by one
   static constexpr std::size_t kLetterFrameBytes = 24;  // of a record in a batch, at most
 
   struct Letter {
     Offset offset;
     kafka::DeadLetter facts;
-    Slice content;  // a batch of one record; empty while that is still at the origin
+    std::int64_t timestamp_ms;
+    ProducerId mover;  // names the partition that wrote the letter; none if a client did
+    Slice content;     // a batch of one record; empty while that is still at the origin
   };
   struct Refusal {
     ErrorCode error;
@@ -123,8 +129,9 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     end_ = read.end;  // letters that fail again meanwhile are not taken again
     if (read.records.empty()) return finish(ErrorCode::kNone);
     for (ReadRecord& record : read.records) {
-      Letter& letter =
-          letters_.emplace_back(record.offset, kafka::read_dead_letter(only_record(record.batch)), Slice());
+      const RecordBatchView::Record whole = only_record(record.batch);
+      Letter& letter = letters_.emplace_back(record.offset, kafka::read_dead_letter(whole), whole.timestamp,
+                                             record.mover, Slice());
       if (!letter.facts.is_pointer) letter.content = std::move(record.batch);
     }
     gather();
@@ -135,7 +142,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     for (; !letters_.empty(); letters_.pop_front()) {
       if (!request_.drops) {
         const auto added = letters_.front().content.empty() ? fetch_original() : add(letters_.front());
-        if (is_fetching_) return;
+        if (!fetching_.empty()) return;
         if (added != true && gathered_ > 0) break;
         if (!added) return refuse(added.error());
       }
@@ -148,6 +155,12 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   // False if it needs another plan.
   Result<bool, Refusal> add(const Letter& letter) {
     const RecordBatchView::Record content = only_record(letter.content);
+    // Nothing else tells whether a letter that a client wrote without the id means this topic.
+    if (letter.facts.is_pointer && !letter.facts.topic_id && letter.mover == kNoProducer &&
+        content.timestamp > letter.timestamp_ms)
+      return unexpected(
+          Refusal{ErrorCode::kResourceNotFound,
+                  "its content was not copied, and the message at its offset is newer than the letter"});
     const auto target = target_of(letter.facts, content);
     if (!target) return unexpected(target.error());
     // With its old timestamp, retention might delete it unread.
@@ -208,27 +221,67 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes)};
   }
 
-  // Sets is_fetching_, or refuses the first letter.
+  // Sets fetching_, or refuses the first letter.
   Result<bool, Refusal> fetch_original() {
-    const kafka::DeadLetter& letter = letters_.front().facts;
-    const auto topic = topic_for(letter.topic, metadata::AclOperation::kRead);
+    const Letter& first = letters_.front();
+    const auto topic = topic_for(first.facts.topic, metadata::AclOperation::kRead);
     if (!topic) return unexpected(topic.error());
-    const metadata::PartitionInfo* origin = shard_.cluster().partition(letter.topic, letter.partition);
-    if (origin == nullptr || letter.offset < 0)
+    const metadata::PartitionInfo* origin =
+        shard_.cluster().partition(first.facts.topic, first.facts.partition);
+    if (origin == nullptr || first.facts.offset < 0)
       return unexpected(
           Refusal{ErrorCode::kResourceNotFound, "its content was not copied, and the original is deleted"});
-    is_fetching_ = true;
-    read_record_anywhere(shard_, origin->log_id, Offset(letter.offset), then(&RedriveRun::fetched));
+    // Letters of older versions have no id, but the stamp of their batch names the partition that wrote them.
+    const bool is_same =
+        first.facts.topic_id
+            ? first.facts.topic_id == (*topic)->id
+            : first.mover == kNoProducer || first.mover == partition::move_stamp(origin->log_id, 0).id;
+    if (!is_same)
+      return unexpected(Refusal{
+          ErrorCode::kResourceNotFound,
+          fmt::format("its content was not copied, and the original was in an earlier topic named '{}'",
+                      first.facts.topic)});
+    fetching_ = offsets_to_fetch();
+    read_records_anywhere(shard_, origin->log_id, fetching_, then(&RedriveRun::fetched));
     return false;
   }
 
-  void fetched(ErrorCode error, Slice batch) {
-    is_fetching_ = false;
-    if (error != ErrorCode::kNone && !kafka::is_retriable(error))
-      return refuse({error, "its original cannot be read"});
+  // Whether the letter waits for a record of the same partition as the first letter.
+  bool shares_origin(const Letter& letter) const {
+    const Letter& first = letters_.front();
+    return letter.content.empty() && letter.facts.offset >= 0 &&
+           letter.facts.partition == first.facts.partition && letter.mover == first.mover &&
+           letter.facts.topic_id == first.facts.topic_id && letter.facts.topic == first.facts.topic;
+  }
+
+  // One fetch serves many letters, so that a batch of originals is not unpacked once for each.
+  std::vector<Offset> offsets_to_fetch() const {
+    std::set<Offset> offsets;
+    std::size_t held = 0;
+    for (const Letter& letter : letters_) {
+      held += letter.content.size();
+      if (shares_origin(letter)) offsets.emplace(letter.facts.offset);
+    }
+    if (fetches_singly_ || held > kHeldBytesMax) return {Offset(letters_.front().facts.offset)};
+    return {offsets.begin(), offsets.end()};
+  }
+
+  void fetched(ErrorCode error, std::vector<Slice> batches) {
+    const std::vector<Offset> offsets = std::exchange(fetching_, {});
+    if (error != ErrorCode::kNone && !kafka::is_retriable(error)) {
+      if (offsets.size() == 1) return refuse({error, "its original cannot be read"});
+      fetches_singly_ = true;
+    }
     if (error != ErrorCode::kNone) return later(&RedriveRun::gather);
-    if (batch.empty()) letters_.front().facts.offset = -1;
-    letters_.front().content = std::move(batch);
+    for (Letter& letter : letters_) {
+      const auto at = std::ranges::lower_bound(offsets, Offset(letter.facts.offset));
+      const auto place = static_cast<std::size_t>(at - offsets.begin());
+      if (at == offsets.end() || at->value != letter.facts.offset || place >= batches.size() ||
+          !shares_origin(letter))
+        continue;
+      letter.content = batches[place];
+      if (letter.content.empty()) letter.facts.offset = -1;
+    }
     gather();
   }
 
@@ -295,7 +348,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   std::vector<NewRecord> records_;
   std::size_t bytes_ = 0;
 
-  bool is_fetching_ = false;
+  std::vector<Offset> fetching_;  // of the first letter's origin; empty unless a fetch is under way
+  bool fetches_singly_ = false;   // after an error, which may belong to any of the offsets
   bool is_over_ = false;
   Deadlines::Id timer_ = Deadlines::Id::kNone;
 };

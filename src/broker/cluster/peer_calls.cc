@@ -8,6 +8,7 @@
 #include "broker/cluster/participants.h"
 #include "broker/replicas/replica_host.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
@@ -170,16 +171,18 @@ bool answer_moved_batch(ClusterNode& broker, ByteReader& in, multiraft::NodeEven
 
 bool answer_read_record(ClusterNode& broker, ByteReader& in, multiraft::NodeEvents::Reply& reply) {
   const LogId partition(in.fixed<std::uint64_t>());
-  const Offset offset(in.fixed<std::int64_t>());
-  if (!in.at_end()) return false;
-  auto done = [reply = std::move(reply)](kafka::ErrorCode error, const Slice& batch) mutable {
+  std::vector<Offset> offsets(std::clamp<std::size_t>(in.left() / 8, 1, kRemoteRecordsMax));
+  for (Offset& offset : offsets) offset = Offset(in.fixed<std::int64_t>());
+  if (!in.at_end() || !std::ranges::is_sorted(offsets)) return false;
+  auto done = [reply = std::move(reply)](kafka::ErrorCode error, std::vector<Slice> batches) mutable {
+    if (batches.empty()) batches.emplace_back();
     ByteWriter out;
     begin(out, static_cast<std::uint8_t>(CallStatus::kTaken));
     out.fixed(static_cast<std::int16_t>(error));
-    out.sized(batch.bytes());
+    for (const Slice& batch : batches) out.sized(batch.bytes());
     reply(out.take());
   };
-  read_record_here(broker.shard(0), partition, offset, std::move(done));
+  read_records_here(broker.shard(0), partition, std::move(offsets), std::move(done));
   return true;
 }
 
@@ -439,17 +442,23 @@ void ask_share_offsets(ClusterNode& broker, NodeId leader, const ShareOffsetsCal
       });
 }
 
-void ask_record(ClusterNode& broker, NodeId leader, LogId partition, Offset offset, RecordDone done) {
+void ask_records(ClusterNode& broker, NodeId leader, LogId partition, const std::vector<Offset>& offsets,
+                 RecordDone done) {
   ByteWriter out;
   begin(out, static_cast<std::uint8_t>(PeerCall::kReadRecord));
   out.fixed(partition.value);
-  out.fixed(offset.value);
+  for (const Offset offset : offsets) out.fixed(offset.value);
   auto answered = [done = std::move(done)](const std::optional<Slice>& answer) mutable {
     ByteReader in = taken(answer).value_or(ByteReader(Bytes()));
     const auto error = static_cast<kafka::ErrorCode>(in.fixed<std::int16_t>());
-    const Bytes batch = in.sized();
-    const bool is_sound = in.at_end() && (batch.empty() || RecordBatchView::validate(batch));
-    is_sound ? done(error, Slice::copy_of(batch)) : done(kafka::ErrorCode::kRequestTimedOut, {});
+    std::vector<Slice> batches;
+    do {
+      const Bytes batch = in.sized();
+      if (!in.ok() || (!batch.empty() && !RecordBatchView::validate(batch)))
+        return done(kafka::ErrorCode::kRequestTimedOut, {});
+      batches.push_back(Slice::copy_of(batch));
+    } while (in.left() > 0);
+    done(error, std::move(batches));
   };
   broker.node().call(leader, out.take(), kPeerCallTimeoutUs, std::move(answered));
 }

@@ -47,7 +47,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kLateAcknowledgement = 11,  // LateAcknowledgement; the answer adds i16 error, text message
   kMovedBatch = 14,           // u64 group, the batch; the answer adds i16 error, u64 newest plan
   // Since level 2.
-  kReadRecord = 17,  // u64 group, i64 offset; the answer adds i16 error, a batch of that record
+  kReadRecord = 17,  // u64 group, i64 offsets; the answer adds i16 error, a batch for each record
 };
 enum class CallStatus : std::uint8_t {
   kTaken = 0,      // kPropose: proposed; whether it is committed shows in the log
@@ -124,8 +124,9 @@ void ask_share_offsets(ClusterNode& broker, NodeId leader, const ShareOffsetsCal
 // What `leader` says to an acknowledgement that came to the leader before it. On shard 0.
 void tell_late(ClusterNode& broker, NodeId leader, const LateAcknowledgement& late, LateDone done);
 
-// Asks `leader` for one record of its partition. On shard 0.
-void ask_record(ClusterNode& broker, NodeId leader, LogId partition, Offset offset, RecordDone done);
+// Asks `leader` for records of its partition. On shard 0.
+void ask_records(ClusterNode& broker, NodeId leader, LogId partition, const std::vector<Offset>& offsets,
+                 RecordDone done);
 
 // Gives `leader` a batch that is moved to its partition `target`. On shard 0.
 void tell_moved(ClusterNode& broker, NodeId leader, LogId target, const Slice& batch, MoveDone done);

@@ -5,51 +5,70 @@
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
 namespace {
 
-constexpr std::int64_t kRecordPatienceUs = 2'000'000;
+// Less than a call between brokers may take, so that the records that were read by then still arrive.
+constexpr std::int64_t kRecordPatienceUs = 1'000'000;
+constexpr std::uint32_t kLevelOfRecordLists = 3;  // an older broker takes one offset in a call
 
 // For shard `at`: runs `done` on shard `home`.
 RecordDone record_to(ClusterShard& at, std::size_t home, RecordDone done) {
-  return [&at, home, done = std::move(done)](kafka::ErrorCode error, Slice batch) mutable {
-    at.post_to_shard(home, [error, batch = std::move(batch), done = std::move(done)](ClusterShard&) mutable {
-      done(error, std::move(batch));
-    });
+  return [&at, home, done = std::move(done)](kafka::ErrorCode error, std::vector<Slice> batches) mutable {
+    at.post_to_shard(home, [error, batches = std::move(batches), done = std::move(done)](
+                               ClusterShard&) mutable { done(error, std::move(batches)); });
   };
 }
 
-void read_record_at(ClusterShard& at, LogId partition, Offset offset, RecordDone done) {
+// The reading may have ended early, so the offsets behind its last record are left out.
+std::vector<Slice> batches_at(const std::vector<Offset>& offsets, const std::vector<ReadRecord>& records) {
+  std::vector<Slice> batches(records.empty() ? offsets.size() : 0);
+  for (const ReadRecord& record : records) {
+    batches.resize(
+        static_cast<std::size_t>(std::ranges::lower_bound(offsets, record.offset) - offsets.begin()));
+    batches.push_back(record.batch);
+  }
+  return batches;
+}
+
+void read_records_at(ClusterShard& at, LogId partition, std::vector<Offset> offsets, RecordDone done) {
   with_confirmed_lead(
-      at, partition, [&at, partition, offset, done = std::move(done)](PartitionHost* host) mutable {
+      at, partition,
+      [&at, partition, offsets = std::move(offsets), done = std::move(done)](PartitionHost* host) mutable {
         if (host == nullptr) return done(kafka::ErrorCode::kNotLeaderOrFollower, {});
-        if (offset >= host->partition().high_watermark()) return done(kafka::ErrorCode::kNone, {});
-        read_records(
-            at, partition, {offset, offset + 1, 1, at.clock().monotonic_us() + kRecordPatienceUs},
-            [done = std::move(done)](kafka::ErrorCode error, const std::vector<ReadRecord>& records) mutable {
-              done(error, records.empty() ? Slice() : records.front().batch);
-            });
+        const Offset end = std::min(offsets.back(), host->partition().high_watermark() - 1) + 1;
+        const RecordsToRead wanted{offsets.front(), end, offsets.size(),
+                                   at.clock().monotonic_us() + kRecordPatienceUs, offsets};
+        read_records(at, partition, wanted,
+                     [offsets, done = std::move(done)](kafka::ErrorCode error,
+                                                       const std::vector<ReadRecord>& records) mutable {
+                       if (error != kafka::ErrorCode::kNone && records.empty()) return done(error, {});
+                       done(kafka::ErrorCode::kNone, batches_at(offsets, records));
+                     });
       });
 }
 
 }  // namespace
 
-void read_record_here(ClusterShard& home, LogId partition, Offset offset, RecordDone done) {
-  home.post_to_shard(home.shard_of(partition), [from = home.number(), partition, offset,
+void read_records_here(ClusterShard& home, LogId partition, std::vector<Offset> offsets, RecordDone done) {
+  home.post_to_shard(home.shard_of(partition), [from = home.number(), partition, offsets = std::move(offsets),
                                                 done = std::move(done)](ClusterShard& at) mutable {
-    read_record_at(at, partition, offset, record_to(at, from, std::move(done)));
+    read_records_at(at, partition, std::move(offsets), record_to(at, from, std::move(done)));
   });
 }
 
-void read_record_anywhere(ClusterShard& home, LogId partition, Offset offset, RecordDone done) {
+void read_records_anywhere(ClusterShard& home, LogId partition, std::vector<Offset> offsets,
+                           RecordDone done) {
   const NodeId leader = home.other_leader_of(partition).node;
-  if (leader == kNoNode) return read_record_here(home, partition, offset, std::move(done));
-  home.to_shard(
-      0, [from = home.number(), leader, partition, offset, done = std::move(done)](ClusterShard& at) mutable {
-        ask_record(at.broker(), leader, partition, offset, record_to(at, from, std::move(done)));
-      });
+  if (leader == kNoNode) return read_records_here(home, partition, std::move(offsets), std::move(done));
+  if (home.cluster().level() < kLevelOfRecordLists) offsets.resize(1);
+  home.to_shard(0, [from = home.number(), leader, partition, offsets = std::move(offsets),
+                    done = std::move(done)](ClusterShard& at) mutable {
+    ask_records(at.broker(), leader, partition, offsets, record_to(at, from, std::move(done)));
+  });
 }
 
 }  // namespace kontiki::broker

@@ -1,22 +1,27 @@
-// Reading one record of any partition, at its leader. For dead letters that only point to their records.
+// Reading chosen records of any partition, at its leader. For dead letters that only point to their records.
 #pragma once
 
 #include "base/slice.h"
 #include "kafka/error.h"
 #include "model/ids.h"
 
+#include <cstddef>
 #include <functional>
+#include <vector>
 
 namespace kontiki::broker {
 
 class ClusterShard;
 
-// The record as a batch of its own. It is empty if the log has no committed record at that offset.
-using RecordDone = std::move_only_function<void(kafka::ErrorCode, Slice)>;
+inline constexpr std::size_t kRemoteRecordsMax = 1024;  // offsets in one call
 
-// `done` runs once on the same shard, in a task of its own.
-void read_record_anywhere(ClusterShard& home, LogId partition, Offset offset, RecordDone done);
+// The records at the first offsets that were asked for, each as a batch of its own: about 1 MiB at most, and at least
+// one unless there is an error. A batch is empty if the log has no committed record at that offset.
+using RecordDone = std::move_only_function<void(kafka::ErrorCode, std::vector<Slice>)>;
+
+// `offsets` rise, and there is at least one. `done` runs once on the same shard, in a task of its own.
+void read_records_anywhere(ClusterShard& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
 // The same if this broker leads the partition.
-void read_record_here(ClusterShard& home, LogId partition, Offset offset, RecordDone done);
+void read_records_here(ClusterShard& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
 
 }  // namespace kontiki::broker

@@ -26,6 +26,7 @@ std::optional<std::size_t> walk_batch(const PartitionHost& host, LogWalk& walk,
   const Offset end = batch.base_offset() + std::int64_t{batch.last_offset_delta()} + 1;
   const Offset from = std::exchange(walk.from, std::max(walk.from, end));
   if (from >= end || !host.partition().has_committed_records(batch)) return batch.size();
+  if (walk.enter) walk.enter(batch);
   const auto bytes =
       kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
         const Offset offset = batch.base_offset() + record.offset_delta;
@@ -93,11 +94,17 @@ void walk_log(ReplicaShard& shard, LogId partition, LogWalk walk) {
 
 void read_records(ReplicaShard& shard, LogId partition, const RecordsToRead& wanted, RecordsRead done) {
   const auto records = std::make_shared<std::vector<ReadRecord>>();
-  auto visit = [records, count_max = wanted.count_max, bytes = std::size_t{0}](
+  const auto mover = std::make_shared<ProducerId>(kNoProducer);
+  auto next = [only = wanted.only, end = wanted.end](const PartitionHost&, Offset from) {
+    const auto at = std::ranges::lower_bound(only, from);
+    return only.empty() ? from : at == only.end() ? end : *at;
+  };
+  auto visit = [records, mover, only = wanted.only, count_max = wanted.count_max, bytes = std::size_t{0}](
                    Offset offset, const RecordBatchView::Record& record) mutable {
+    if (!only.empty() && !std::ranges::binary_search(only, offset)) return true;
     NewRecord copy(record.timestamp, record.key, record.value);
     for_each_header(record, [&](const RecordHeader& header) { copy.add(header); });
-    records->push_back({offset, batch_from({&copy, 1})});
+    records->push_back({offset, batch_from({&copy, 1}), *mover});
     bytes += copy.size();
     return records->size() < count_max && bytes < limits::kMessageBytesMax;
   };
@@ -105,11 +112,14 @@ void read_records(ReplicaShard& shard, LogId partition, const RecordsToRead& wan
            {.from = wanted.from,
             .end = wanted.end,
             .deadline_us = wanted.deadline_us,
-            .next = nullptr,
+            .next = std::move(next),
             .visit = std::move(visit),
-            .done = [records, done = std::move(done)](PartitionHost*, ErrorCode error) mutable {
-              done(error, std::move(*records));
-            }});
+            .done = [records, done = std::move(done)](
+                        PartitionHost*, ErrorCode error) mutable { done(error, std::move(*records)); },
+            .enter =
+                [mover](const RecordBatchView& batch) {
+                  *mover = partition::move_number(batch) ? batch.producer_id() : kNoProducer;
+                }});
 }
 
 }  // namespace kontiki::broker

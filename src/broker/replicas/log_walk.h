@@ -44,6 +44,8 @@ struct LogWalk {
   std::move_only_function<bool(Offset, const RecordBatchView::Record&)> visit;
   // Runs once, perhaps before walk_log() returns. The host is null exactly if there is an error.
   std::move_only_function<void(PartitionHost*, kafka::ErrorCode)> done;
+  // Gets each batch before `visit` gets its records. It may be null.
+  std::move_only_function<void(const RecordBatchView&)> enter = nullptr;
 };
 void walk_log(ReplicaShard& shard, LogId partition, LogWalk walk);
 
@@ -51,13 +53,17 @@ void walk_log(ReplicaShard& shard, LogId partition, LogWalk walk);
 struct ReadRecord {
   Offset offset;
   Slice batch;
+  ProducerId mover =
+      kNoProducer;  // of its batch in the log, if that was moved here; see partition::move_stamp
 };
 struct RecordsToRead {
   Offset from;
   Offset end;
   std::size_t count_max = 1;  // reading also ends after 1 MiB
   std::int64_t deadline_us = 0;
+  std::vector<Offset> only = {};  // rising; empty: all records
 };
+// After an error it gets the records that were read before.
 using RecordsRead = std::move_only_function<void(kafka::ErrorCode, std::vector<ReadRecord>)>;
 void read_records(ReplicaShard& shard, LogId partition, const RecordsToRead& wanted, RecordsRead done);
 

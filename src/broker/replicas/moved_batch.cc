@@ -34,9 +34,13 @@ std::string_view cause_text(share::Cause cause) {
 
 }  // namespace
 
-MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, std::int64_t now_ms,
-                       std::size_t bytes_max)
-    : source_(std::move(source)), replica_(plan.group), now_ms_(now_ms), bytes_max_(bytes_max) {
+MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id,
+                       std::int64_t now_ms, std::size_t bytes_max)
+    : source_(std::move(source)),
+      source_id_(source_id),
+      replica_(plan.group),
+      now_ms_(now_ms),
+      bytes_max_(bytes_max) {
   for (const partition::WaitingRecord& one : plan.due)
     items_.push_back({.offset = one.offset, .due_ms = one.due_ms});
   std::ranges::sort(items_, {}, &Item::offset);
@@ -110,6 +114,7 @@ NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Recor
   add("group", replica_);
   add("delivery.count", std::to_string(item.deliveries));
   add("message", cause_text(item.cause));
+  if (!source_id_.is_zero()) letter.add({kafka::kLetterTopicIdHeader, as_bytes(source_id_.text())});
   return letter;
 }
 

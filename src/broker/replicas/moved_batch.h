@@ -16,7 +16,7 @@ class MovedBatch {
  public:
   // Dead letters get the timestamp `now_ms`. The batch ends before the record that would make it larger than
   // `bytes_max`, though not before its first.
-  MovedBatch(const partition::MovePlan& plan, TopicPartition source, std::int64_t now_ms,
+  MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id, std::int64_t now_ms,
              std::size_t bytes_max);
 
   std::optional<Offset> next() const;  // to be read; none: the batch is complete
@@ -41,6 +41,7 @@ class MovedBatch {
   NewRecord dead_letter(const Item& item, const RecordBatchView::Record* original) const;
 
   const TopicPartition source_;
+  const TopicId source_id_;    // zero: this broker's metadata does not have the topic
   const std::string replica_;  // empty: the records are delayed ones
   const std::int64_t now_ms_;
   const std::size_t bytes_max_;

@@ -84,7 +84,7 @@ void RecordMover::redrive(partition::MovePlan plan, Delivered done) {
 bool RecordMover::read_records(Move& move) {
   constexpr std::size_t kAtOnceBytes = 4u << 10;  // the next record may lie far ahead
   if (!move.reading)
-    move.reading.emplace(move.plan, host_.name(), shard_.dating_ms(),
+    move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(),
                          std::numeric_limits<std::size_t>::max());
   move.reading->skip_to(host_.log_start());
   std::size_t bytes = 0;

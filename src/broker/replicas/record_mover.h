@@ -81,6 +81,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool has_room_for_letters() const;
   std::int64_t witness_ms();  // for DueClock
   bool is_deleted(LogId partition) const;
+  TopicId topic_id() const;  // of the source; zero if the metadata does not have it
 
   // record_mover.cc: the steps of a move.
   void step();

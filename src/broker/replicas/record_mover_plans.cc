@@ -144,7 +144,7 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
     if (left == 0) break;
   }
   // The sizes of the records show only when they are read. The plan then names those that fit.
-  move.reading.emplace(move.plan, host_.name(), shard_.dating_ms(), target->batch_bytes_max);
+  move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(), target->batch_bytes_max);
 }
 
 // This broker's metadata may be behind. So a missing setting or topic never ends a record: it waits.
@@ -194,6 +194,11 @@ bool RecordMover::has_move_to(LogId target) const {
 // One plan is kept free for due records.
 bool RecordMover::has_room_for_letters() const {
   return moves_.size() + 1 < partition::kOpenPlansMax;
+}
+
+TopicId RecordMover::topic_id() const {
+  const auto partition = shard_.cluster().partition(host_.id());
+  return partition ? partition->topic->id : TopicId{};
 }
 
 // A partition that this broker has not heard of yet has a higher id than all that it knows.

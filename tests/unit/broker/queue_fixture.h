@@ -72,10 +72,12 @@ class QueuesTest : public ShareGroupsTest {
                                      }));
     return all;
   }
-  static std::string letter(const char* original, int offset, int count, const char* message) {
+  std::string letter(const char* original, int offset, int count, const char* message) {
     return fmt::format(
-        "{1} {0}topic=t {0}partition=0 {0}offset={2} {0}group=g {0}delivery.count={3} {0}message={4}",
-        "__dlq.errors.", original, offset, count, message);
+        "{1} {0}topic=t {0}partition=0 {0}offset={2} {0}group=g {0}delivery.count={3} {0}message={4} "
+        "{0}topic.id={5}",
+        "__dlq.errors.", original, offset, count, message,
+        world.broker(leader()).shard(0).cluster().topic("t")->id.text());
   }
   void restart_all() {
     for (std::size_t i = 0; i < world.size(); ++i) world.crash(i);
