@@ -1,4 +1,5 @@
 // `kontiki backup`: saves a running cluster into a folder, through Kafka's protocol.
+#include "client/commands/backup_groups.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/connection/client.h"
@@ -6,21 +7,25 @@
 #include "client/records/backup_folder.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
+#include "client/records/waiting_messages.h"
 #include "client/requests/access.h"
-#include "client/requests/group_admin.h"
 #include "client/requests/offsets.h"
+#include "client/requests/queue_admin.h"
 #include "client/requests/settings.h"
+#include "client/requests/topic_ids.h"
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/table.h"
 #include "metadata/names.h"
+#include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,21 +40,17 @@ struct BackupOptions {
   bool json = false;
 };
 
-// Other defaults in the new cluster would delete or refuse records that the old cluster kept.
-constexpr const char* kInheritedSettings[] = {"cleanup.policy", "retention.ms", "retention.bytes",
-                                              "max.message.bytes", "message.timestamp.type"};
-
-SettingValues own_settings(const SettingsByName& all) {
-  SettingValues own;
-  for (const auto& [name, setting] : all)
-    if (setting.is_own) own[name] = setting.value;
-  return own;
-}
+// Other defaults in the new cluster would delete or refuse records that the old cluster kept, or move keys.
+constexpr const char* kInheritedSettings[] = {"cleanup.policy",         "retention.ms",
+                                              "retention.bytes",        "max.message.bytes",
+                                              "message.timestamp.type", "key.partitioner"};
 
 Outcome<void> save_topics(Routes& routes, const BackupOptions& options, Manifest& manifest) {
   for (const std::string& name : options.topics)
     if (auto exists = routes.load(name); !exists) return exists;
   if (auto loaded = routes.load(); !loaded) return loaded;
+  const auto ids = read_topic_ids(routes);
+  if (!ids) return unexpected(ids.error());
   for (const TopicInfo& topic : routes.cluster().topics) {
     const bool is_internal =
         metadata::is_internal_topic(topic.name) || topic.name == "__share_group_state";  // Kafka has it
@@ -66,6 +67,7 @@ Outcome<void> save_topics(Routes& routes, const BackupOptions& options, Manifest
                      own_settings(*settings),
                      {},
                      {}};
+    if (const auto id = ids->find(topic.name); id != ids->end()) saved.id = id->second;
     for (const char* name : kInheritedSettings)
       if (const auto found = settings->find(name); found != settings->end() && !found->second.is_own)
         saved.inherited[name] = found->second.value;
@@ -74,22 +76,15 @@ Outcome<void> save_topics(Routes& routes, const BackupOptions& options, Manifest
   return {};
 }
 
-Outcome<void> save_groups(Routes& routes, Manifest& manifest) {
-  GroupAdmin admin(routes);
-  const auto groups = admin.list();
-  if (!groups) return unexpected(groups.error());
-  for (const GroupInfo& group : *groups) {
-    auto offsets = admin.offsets(group);
-    if (!offsets) return unexpected(offsets.error());
-    std::erase_if(*offsets, [&](const GroupOffset& one) {
-      return one.offset < 0 || !std::ranges::binary_search(manifest.topics, one.topic, {}, &SavedTopic::name);
-    });
-    if (offsets->empty()) continue;
-    const auto settings =
-        group.is_share() ? read_settings(routes, SettingsOf::kGroup, group.name) : SettingsByName{};
-    if (!settings) return unexpected(settings.error());
-    manifest.groups.push_back({group.name, group.is_share(), own_settings(*settings), std::move(*offsets)});
-  }
+// Offsets mean nothing in a topic that was deleted and created again meanwhile.
+Outcome<void> check_same_topics(Routes& routes, const Manifest& manifest) {
+  auto ids = read_topic_ids(routes);
+  if (!ids) return unexpected(ids.error());
+  for (const SavedTopic& topic : manifest.topics)
+    if (topic.id && (*ids)[topic.name] != *topic.id)
+      return failed(ExitCode::kRefused,
+                    fmt::format("topic '{}' was deleted during the backup; make a new one in an empty folder",
+                                topic.name));
   return {};
 }
 
@@ -117,8 +112,9 @@ void warn_of_open_transactions(Io& io, const std::string& topic, const OffsetRan
         count_of(held, "message"), topic);
 }
 
+// `waiting`: null saves all records.
 Outcome<void> save_records(Io& io, Routes& inspector, Routes& reader, const std::string& folder,
-                           SavedTopic& topic) {
+                           SavedTopic& topic, WaitingMessages* waiting) {
   const auto written = log_ranges(inspector, topic.name);
   const auto ranges = written ? log_ranges(reader, topic.name) : written;
   if (!ranges) return unexpected(ranges.error());
@@ -127,15 +123,39 @@ Outcome<void> save_records(Io& io, Routes& inspector, Routes& reader, const std:
   auto file = NewFile::create(records_path(folder, topic.name));
   if (!file) return unexpected(file.error());
   Progress progress(io.err, "saved");
-  auto read =
-      read_ranges(reader.client(), topic.name, *ranges, [&](const RecordView& record) -> Outcome<bool> {
-        const std::string line = to_json_line(record);
-        topic.records.add(std::string_view(line).substr(0, line.size() - 1));
-        progress.show(static_cast<std::uint64_t>(topic.records.count));
-        if (const auto saved = file->write(line); !saved) return unexpected(saved.error());
-        return true;
-      });
+  auto read = read_ranges(reader.client(), topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
+    if (waiting != nullptr && !waiting->select(record)) return true;
+    const std::string line = to_json_line(record);
+    topic.records.add(std::string_view(line).substr(0, line.size() - 1));
+    progress.show(static_cast<std::uint64_t>(topic.records.count));
+    if (const auto saved = file->write(line); !saved) return unexpected(saved.error());
+    return true;
+  });
   return read ? file->finish() : read;
+}
+
+Outcome<void> save_all_records(Io& io, Routes& routes, const std::string& folder, Manifest& manifest) {
+  const auto lists_waiting = has_queue_requests(routes);
+  if (!lists_waiting) return unexpected(lists_waiting.error());
+  // These lists are older than the records of the targets. So a message that becomes due meanwhile is in one or both.
+  std::map<std::string, WaitingMessages> waiting;
+  for (SavedTopic& topic : manifest.topics) {
+    const auto target = topic.settings.find(std::string(metadata::kDeliveryTopic));
+    topic.has_only_waiting = *lists_waiting && target != topic.settings.end() && !target->second.empty();
+    if (!topic.has_only_waiting) continue;
+    auto listed = WaitingMessages::list(routes, topic.name);
+    if (!listed) return unexpected(listed.error());
+    waiting[topic.name] = std::move(*listed);
+  }
+  const auto client = connect_reader("");
+  if (!client) return unexpected(client.error());
+  Routes reader(**client, io.err);
+  for (SavedTopic& topic : manifest.topics)
+    if (auto saved = save_records(io, routes, reader, folder, topic,
+                                  topic.has_only_waiting ? &waiting[topic.name] : nullptr);
+        !saved)
+      return saved;
+  return {};
 }
 
 Outcome<void> run_backup(Io& io, Routes& routes, const BackupOptions& options) {
@@ -148,14 +168,11 @@ Outcome<void> run_backup(Io& io, Routes& routes, const BackupOptions& options) {
   if (options.topics.empty())
     if (auto saved = save_access(routes.client(), manifest); !saved) return saved;
   // Offsets are saved before records. A restored group may then read a record again, but it never skips one.
-  if (auto saved = save_groups(routes, manifest); !saved) return saved;
-  if (options.with_records) {
-    const auto client = connect_reader("");
-    if (!client) return unexpected(client.error());
-    Routes reader(**client, io.err);
-    for (SavedTopic& topic : manifest.topics)
-      if (auto saved = save_records(io, routes, reader, options.folder, topic); !saved) return saved;
-  }
+  if (auto saved = save_groups(io, routes, manifest); !saved) return saved;
+  if (!options.topics.empty()) manifest.keep_only(options.topics);
+  if (options.with_records)
+    if (auto saved = save_all_records(io, routes, options.folder, manifest); !saved) return saved;
+  if (auto checked = check_same_topics(routes, manifest); !checked) return checked;
   if (auto written = write_manifest(options.folder, manifest); !written) return written;
   if (options.json) {
     print_json(io.out, {{"topics", manifest.topics.size()},

@@ -51,11 +51,18 @@ int run_connected(Io& io, Connect connect, const std::function<Outcome<void>(Rou
 Outcome<void> confirm(Io& io, const std::string& action) {
   const ClientConfig& config = client_config();
   if (config.profile.empty()) return {};
-  const bool asks = !g_is_confirmed && ::isatty(io.in) == 1 && ::isatty(fileno(io.err)) == 1;
+  const bool asks = may_ask(io);
   fmt::print(io.err, "kontiki: profile {} ({}): {}{}",
              cli::coloured(io.err, cli::Colour::kYellow, config.profile), config.brokers, action,
              asks ? "? [y/N] " : "\n");
-  if (!asks) return {};
+  return asks ? await_yes(io) : Outcome<void>{};
+}
+
+bool may_ask(Io& io) {
+  return !g_is_confirmed && ::isatty(io.in) == 1 && ::isatty(fileno(io.err)) == 1;
+}
+
+Outcome<void> await_yes(Io& io) {
   LineReader lines(io.in);
   const auto answer = lines.next();
   if (answer == "y" || answer == "Y" || answer == "yes") return {};
@@ -63,7 +70,7 @@ Outcome<void> confirm(Io& io, const std::string& action) {
 }
 
 void add_yes_flag(Syntax command) {
-  command.boolean("-y,--yes", g_is_confirmed, "do not ask for confirmation when a profile is in use");
+  command.boolean("-y,--yes", g_is_confirmed, "do not ask for confirmation");
 }
 
 std::string without_user_prefix(const std::string& name) {

@@ -46,6 +46,9 @@ Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Routes&, const
 // unless the flag of add_yes_flag() was given. `action`: "delete topic orders".
 Outcome<void> confirm(Io& io, const std::string& action);
 void add_yes_flag(Syntax command);
+// The parts of confirm(): whether there is a terminal and no --yes, and the reading of the answer.
+bool may_ask(Io& io);
+Outcome<void> await_yes(Io& io);
 
 // The name of a user, required. "User:bob", as Kafka's tools write it, is bob.
 void add_user_argument(Syntax command, std::string& user, std::string_view help);

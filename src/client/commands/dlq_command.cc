@@ -10,6 +10,7 @@
 #include "client/requests/offsets.h"
 #include "client/requests/queue_admin.h"
 #include "client/requests/share_admin.h"
+#include "client/requests/topic_ids.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
@@ -52,18 +53,15 @@ Outcome<void> skip_done_letters(Routes& routes, const std::string& topic, Offset
   const std::string name = kafka::redrive_group(topic);
   const auto asks_leaders = has_queue_requests(routes);
   if (!asks_leaders) return unexpected(asks_leaders.error());
-  if (*asks_leaders)
-    return routes.insist(fmt::format("read the offsets of group '{}'", name), [&]() -> Answered {
-      if (!routes.load(topic)) return std::nullopt;
-      for (const auto& [at, one] :
-           describe_share_records(routes, name, all_partitions(*routes.topic(topic)), 0)) {
-        const auto range = ranges.find(at.partition);
-        if (range == ranges.end()) continue;
-        if (one.error_code != kafka::ErrorCode::kNone) return one.error_code;
-        range->second.begin = std::max(range->second.begin, one.start_offset);
-      }
-      return kafka::ErrorCode::kNone;
-    });
+  if (*asks_leaders) {
+    std::set<TopicPartition> partitions;
+    for (const auto& [partition, range] : ranges) partitions.insert({topic, partition});
+    const auto starts = share_starts(routes, name, std::move(partitions));
+    if (!starts) return unexpected(starts.error());
+    for (const auto& [at, start] : *starts)
+      ranges[at.partition].begin = std::max(ranges[at.partition].begin, start);
+    return {};
+  }
   GroupAdmin admin(routes);
   const auto group = admin.describe(name);
   if (!group && group.error().code != ExitCode::kNotFound) return unexpected(group.error());
@@ -120,14 +118,20 @@ Outcome<void> list_letters(Io& io, Routes& routes, const DlqOptions& options) {
 
 Outcome<void> show_letters(Io& io, Routes& routes, const DlqOptions& options) {
   MessageWriter writer(io, "", true);
+  const auto ids = read_topic_ids(routes);
+  if (!ids) return unexpected(ids.error());
   return visit_letters(routes, options, [&](const RecordView& record, const DeadLetter& letter) {
     if (options.json) return writer.write(record);
     fmt::print(io.out, "partition {} offset {}, from {} [{}] offset {}: {}\n", record.partition,
                record.offset, or_dash(letter.topic), number_text(letter.partition),
                number_text(letter.offset), printable(or_dash(letter.reason)));
     if (record.key) fmt::print(io.out, "  key: {}\n", printable(std::string(*record.key)));
-    fmt::print(io.out, "  value: {}\n",
-               printable(std::string(record.value.value_or(letter.is_pointer ? "(not copied)" : "(null)"))));
+    const auto id = ids->find(letter.topic);
+    const bool is_earlier = letter.topic_id && id != ids->end() && id->second != *letter.topic_id;
+    const char* missing = !letter.is_pointer ? "(null)"
+                          : is_earlier ? "(not copied; the original was in an earlier topic of that name)"
+                                       : "(not copied)";
+    fmt::print(io.out, "  value: {}\n", printable(std::string(record.value.value_or(missing))));
     return Outcome<void>{};
   });
 }

@@ -8,6 +8,7 @@
 #include "client/requests/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "kafka/dead_letter.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -221,7 +222,25 @@ Outcome<void> describe_groups(Io& io, Routes& routes, const GroupOptions& option
   return {};
 }
 
+// The group of a redrive is the only record of which letters are done.
+Outcome<void> warn_of_returning_letters(Io& io, Routes& routes, const std::string& group) {
+  const std::string topic = group.substr(kafka::kRedriveGroupPrefix.size());
+  if (const auto exists = routes.load(topic); !exists && exists.error().code == ExitCode::kNotFound)
+    return {};
+  fmt::print(
+      io.err,
+      "kontiki: warning: without the group {}, all dead letters of topic '{}' that were sent back or dropped wait again, "
+      "and the next `kontiki dlq redrive` sends them a second time\n",
+      printable(group), printable(topic));
+  if (!may_ask(io)) return {};
+  fmt::print(io.err, "delete it? [y/N] ");
+  return await_yes(io);
+}
+
 Outcome<void> delete_groups(Io& io, Routes& routes, const GroupOptions& options) {
+  for (const std::string& name : options.names)
+    if (name.starts_with(kafka::kRedriveGroupPrefix))
+      if (auto warned = warn_of_returning_letters(io, routes, name); !warned) return warned;
   Outcome<void> outcome = confirm(io, fmt::format("delete group {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {

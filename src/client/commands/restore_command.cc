@@ -1,11 +1,7 @@
 // `kontiki restore`: recreates the contents of a backup in a cluster that does not have its topics.
 #include "base/limits.h"
-#include "cli/units.h"
 #include "client/commands/client_commands.h"
-#include "client/commands/common_flags.h"
-#include "client/connection/routes.h"
-#include "client/records/backup_folder.h"
-#include "client/records/record_format.h"
+#include "client/commands/restore_plan.h"
 #include "client/records/sender.h"
 #include "client/requests/access.h"
 #include "client/requests/admin.h"
@@ -15,80 +11,42 @@
 #include "client/requests/share_admin.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "client/terminal/times.h"
+#include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace kontiki::client {
 namespace {
 
-struct RestoreOptions {
-  std::string folder;
-  std::int32_t replication_factor = 0;  // 0: as saved
-  bool keeps_expired = false;
-  bool json = false;
-};
-
-// While the records are loaded, a topic accepts every one of them unchanged and deletes none.
-NamedValues loading_settings() {
-  return {{"cleanup.policy", "delete"},
-          {"retention.ms", "-1"},
-          {"retention.bytes", "-1"},
-          {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
-          {"message.timestamp.type", "CreateTime"},
-          {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
-}
-
-// A restored partition has no gaps and begins at 0. So the new value of an offset is the number of records before it.
-struct RestoredPartition {
-  std::int64_t records = 0;
-  std::map<std::int64_t, std::int64_t>
-      records_below;  // by committed offset; counted from the previous key on
-
-  void count(std::int64_t offset) {
-    ++records;
-    if (const auto above = records_below.upper_bound(offset); above != records_below.end()) ++above->second;
-  }
-  std::int64_t translate(std::int64_t committed) const {
-    std::int64_t sum = 0;
-    for (const auto& [offset, below] : records_below) sum += offset <= committed ? below : 0;
-    return sum;
-  }
-};
-
-// -1 if the topic never deletes records by age.
-std::int64_t saved_retention_ms(const SavedTopic& topic) {
-  SettingValues all = topic.settings;
-  all.insert(topic.inherited.begin(), topic.inherited.end());
-  return all["cleanup.policy"].contains("delete") ? cli::parse_duration_ms(all["retention.ms"]).value_or(-1)
-                                                  : -1;
-}
-
 class Restore {
  public:
-  Restore(Io& io, Routes& routes, const RestoreOptions& options, Manifest manifest)
-      : io_(io), routes_(routes), options_(options), manifest_(std::move(manifest)) {}
+  Restore(Io& io, Routes& routes, const RestoreOptions& options, RestorePlan& plan)
+      : io_(io), routes_(routes), options_(options), plan_(plan), manifest_(plan.manifest) {}
 
   Outcome<void> run() {
-    if (auto checked = check_cluster(); !checked) return checked;
-    if (auto checked = check_records(); !checked) return checked;
-    if (auto loaded = load_topics(); !loaded)
-      return failed(loaded.error().code,
-                    loaded.error().message +
-                        "; the restore is incomplete: delete the topics that it created, and run it again");
-    for (const SavedGroup& group : manifest_.groups) restore_offsets(group);
-    // Retention starts here, when everything that depends on the records is done.
-    for (const SavedTopic& topic : manifest_.topics)
-      apply(SettingsOf::kTopic, topic.name, final_settings(topic));
+    if (!plan_.begun.empty()) fmt::print(io_.err, "kontiki: an interrupted restore is continued\n");
+    if (plan_.finished.empty()) {
+      if (const auto loaded = load_topics(); !loaded)
+        return incomplete(interrupted() ? interruption() : loaded.error());
+      for (const SavedGroup& group : manifest_.groups)
+        if (goes_on()) restore_offsets(group);
+    }
+    // Retention starts here, when everything that depends on the records is done. A group can name only a topic that takes dead
+    // letters. The other topics come last, because a second run goes on only while one has the loading settings.
+    finish_topics(true);
     for (const SavedGroup& group : manifest_.groups)
-      apply(SettingsOf::kGroup, group.name, {group.settings.begin(), group.settings.end()});
+      if (goes_on()) restore_settings(group);
+    finish_topics(false);
+    if (stop_) return incomplete(*stop_);
     if (!manifest_.rules.empty() && succeeded(create_rules(routes_.client(), manifest_.rules)))
       rules_ = manifest_.rules.size();
     print_result(users_without_password());
@@ -98,133 +56,161 @@ class Restore {
   }
 
  private:
-  Outcome<void> check_cluster() {
-    if (auto loaded = routes_.load(); !loaded) return loaded;
-    const auto brokers = std::ssize(routes_.cluster().brokers);
-    for (SavedTopic& topic : manifest_.topics) {
-      if (routes_.topic(topic.name) != nullptr)
-        return failed(
-            ExitCode::kRefused,
-            fmt::format("topic '{}' exists already, so nothing was restored; restore into an empty cluster",
-                        topic.name));
-      if (options_.replication_factor > 0) topic.replication_factor = options_.replication_factor;
-      if (topic.replication_factor > brokers)
-        return failed(
-            ExitCode::kRefused,
-            fmt::format(
-                "topic '{}' needs {} brokers and the cluster has {}; start more, or add --replication-factor {}",
-                topic.name, topic.replication_factor, brokers, brokers));
-    }
-    if (manifest_.topics.empty()) return {};
-    auto defaults = default_topic_settings(routes_, manifest_.topics.front().name);
-    if (!defaults) return unexpected(defaults.error());
-    defaults_ = std::move(*defaults);
-    return {};
+  static unexpected<Failure> incomplete(const Failure& cause) {
+    return failed(cause.code,
+                  cause.message + "; the restore is incomplete: run the same command again to continue it");
   }
 
-  // Reads all files before the cluster is changed.
-  Outcome<void> check_records() {
-    for (const SavedGroup& group : manifest_.groups)
-      for (const GroupOffset& one : group.offsets)
-        partitions_[{one.topic, one.partition}].records_below[one.offset] = 0;
-    for (SavedTopic& topic : manifest_.topics) {
-      const std::int64_t retention_ms = saved_retention_ms(topic), now_ms = wall_clock_ms();
-      std::size_t expired = 0;
-      auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
-        partitions_[{topic.name, record.partition}].count(record.offset);
-        if (retention_ms >= 0 && record.timestamp_ms > 0 && now_ms - record.timestamp_ms > retention_ms)
-          ++expired;
-        return true;
-      });
-      if (!read) return read;
-      if (expired == 0) continue;
-      if (options_.keeps_expired) topic.settings["retention.ms"] = "-1";
-      fmt::print(io_.err, "kontiki: topic '{}' has {} older than its retention of {}; {}\n", topic.name,
-                 count_of(expired, "message"), cli::duration_text(retention_ms),
-                 options_.keeps_expired
-                     ? "it gets retention.ms=-1"
-                     : "retention applies again after the restore, unless you add --keep-expired");
-    }
-    return {};
+  bool goes_on() {
+    if (interrupted()) stop_ = interruption();
+    return !stop_;
   }
 
   Outcome<void> load_topics() {
-    for (const SavedTopic& topic : manifest_.topics)
+    for (const SavedTopic& topic : manifest_.topics) {
+      if (!goes_on()) return unexpected(*stop_);
+      if (plan_.begun.contains(topic.name)) continue;
       if (auto created = create_topic(
               routes_.client(), {topic.name, topic.partitions, topic.replication_factor, loading_settings()});
           !created)
         return created;
+    }
+    for (const SavedTopic& topic : manifest_.topics)
+      if (auto known = await_setting(routes_, SettingsOf::kTopic, topic.name, "retention.ms", "-1"); !known)
+        return known;
+    const auto ids = read_topic_ids(routes_);
+    if (!ids) return unexpected(ids.error());
     const auto sender =
         Sender::connect("", {{"compression.type", "lz4"}, {"message.timeout.ms", "300000"}}, io_.err);
     if (!sender) return unexpected(sender.error());
     for (const SavedTopic& topic : manifest_.topics)
-      if (auto loaded = load_records(**sender, topic); !loaded) return loaded;
+      if (auto loaded = load_records(**sender, topic, *ids); !loaded) return loaded;
     return {};
   }
 
-  Outcome<void> load_records(Sender& sender, const SavedTopic& topic) {
-    if (auto known = await_setting(routes_, SettingsOf::kTopic, topic.name, "retention.ms", "-1"); !known)
-      return known;
+  Outcome<void> load_records(Sender& sender, const SavedTopic& topic, const TopicIds& ids) {
     if (topic.records.count == 0) return {};
     if (const auto known = sender.client().topic(topic.name); !known) return unexpected(known.error());
-    auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
-      sender.send(record);
+    OffsetRanges present = plan_.begun[topic.name];
+    std::size_t lost_letters = 0;
+    auto read = read_saved_records(options_.folder, topic, [&](RecordView record) {
+      if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
+      if (present[record.partition].end-- <= 0) sender.send(record);
       return sender.failures() == 0;
     });
     if (auto flushed = sender.flush(); !flushed) return flushed;
     if (!read) return read;
+    if (lost_letters > 0)
+      fmt::print(
+          io_.err,
+          "kontiki: topic '{}' has {} without content whose original is not restored; a redrive refuses those\n",
+          topic.name, count_of(lost_letters, "dead letter"));
     const auto ranges = log_ranges(routes_, topic.name);
     if (!ranges) return unexpected(ranges.error());
     for (const auto& [partition, range] : *ranges)
-      if (range.end != partitions_[{topic.name, partition}].records)
+      if (range.end != plan_.offsets.count({topic.name, partition}))
         return failed(ExitCode::kRefused,
-                      fmt::format("another producer has written to topic '{}'; stop it", topic.name));
+                      fmt::format("another producer has written to topic '{}'; stop it, and delete the topic",
+                                  topic.name));
     return {};
   }
 
+  std::vector<GroupOffset> translated_offsets(const SavedGroup& group) const {
+    std::map<TopicPartition, GroupOffset> by_partition;
+    for (GroupOffset one : group.offsets) {
+      // A share group would begin at the end of a partition that it had not read yet, such as an added one, and skip its backlog.
+      if (group.is_share && !by_partition.contains({one.topic, 0}))
+        if (const auto topic = std::ranges::find(manifest_.topics, one.topic, &SavedTopic::name);
+            topic != manifest_.topics.end())
+          for (std::int32_t number = 0; number < topic->partitions; ++number)
+            by_partition[{one.topic, number}] = {one.topic, number, 0, ""};
+      one.offset = plan_.offsets.translate({one.topic, one.partition}, one.offset);
+      by_partition[{one.topic, one.partition}] = one;
+    }
+    std::vector<GroupOffset> offsets;
+    for (auto& [partition, one] : by_partition) offsets.push_back(std::move(one));
+    return offsets;
+  }
+
   void restore_offsets(const SavedGroup& group) {
-    std::vector<GroupOffset> offsets = group.offsets;
-    for (GroupOffset& one : offsets)
-      one.offset = partitions_[{one.topic, one.partition}].translate(one.offset);
+    if (group.offsets.empty()) return;
     GroupInfo info;
     info.name = group.name;
     if (group.is_share) info.protocol_type = kShareType;
-    if (const auto offered = group.is_share ? require_share_groups(routes_) : Outcome<void>{}; !offered)
-      return problems_.push_back(fmt::format("group '{}': {}", group.name, offered.error().message));
-    if (succeeded(GroupAdmin(routes_).commit(info, offsets))) ++groups_;
+    auto restored = group.is_share ? require_share_groups(routes_) : Outcome<void>{};
+    if (!restored)
+      restored.error().message = fmt::format("group '{}': {}", group.name, restored.error().message);
+    if (restored) restored = GroupAdmin(routes_).commit(info, translated_offsets(group));
+    if (!succeeded(restored)) failed_groups_.insert(group.name);
+  }
+
+  void restore_settings(const SavedGroup& group) {
+    SettingChanges changes(group.settings.begin(), group.settings.end());
+    // The group may be at work on other topics of this cluster.
+    if (!options_.topics.empty() && !changes.empty()) {
+      const auto present = read_settings(routes_, SettingsOf::kGroup, group.name);
+      if (!present) {
+        succeeded(unexpected(present.error()));
+        return;
+      }
+      for (const auto& [name, value] : own_settings(*present)) changes.erase(name);
+    }
+    if (!apply(SettingsOf::kGroup, group.name, changes) && group.offsets.empty())
+      failed_groups_.insert(group.name);
+  }
+
+  void finish_topics(bool of_dead_letters) {
+    for (const SavedTopic& topic : manifest_.topics)
+      if (topic.settings.contains(std::string(metadata::kTakesDeadLetters)) == of_dead_letters &&
+          !plan_.finished.contains(topic.name) && goes_on())
+        apply(SettingsOf::kTopic, topic.name, final_settings(topic));
   }
 
   SettingChanges final_settings(const SavedTopic& topic) {
     SettingChanges changes;
     for (const auto& [name, value] : loading_settings()) changes[name] = std::nullopt;
-    for (const auto& [name, value] : topic.inherited)
-      if (defaults_[name] != value) changes[name] = value;
+    SettingValues inherited = topic.inherited;
+    // A topic of a cluster without this setting left the choice to each writer. No key may move to another partition.
+    inherited.emplace("key.partitioner", "per-writer");
+    if (!plan_.defaults.contains("key.partitioner")) inherited.erase("key.partitioner");
+    for (const auto& [name, value] : inherited)
+      if (plan_.defaults[name] != value) changes[name] = value;
     for (const auto& [name, value] : topic.settings) changes[name] = value;
-    // A backup does not record which delayed messages were already delivered.
-    if (topic.records.count > 0 && changes.erase("delivery.topic") > 0) {
+    if (topic.records.count > 0 && !topic.has_only_waiting &&
+        changes.erase(std::string(metadata::kDeliveryTopic)) > 0) {
       changes["retention.ms"] = changes["retention.bytes"] = "-1";
       problems_.push_back(fmt::format(
-          "delivery.topic and the retention of topic '{}', because all its messages would be delivered again; "
-          "trim the delivered ones, then set them with `kontiki topic alter`",
+          "delivery.topic and the retention of topic '{}', because this backup does not say which messages still wait: with "
+          "that setting, delivered and cancelled ones would be delivered again; make a new backup, or copy those that you "
+          "need to a topic that has the setting",
           topic.name));
     }
     return changes;
   }
 
-  // A backup of Kafka may have settings that Kontiki refuses. Then the others are set one by one.
-  void apply(SettingsOf kind, const std::string& name, const SettingChanges& changes) {
-    if (changes.empty() || change_settings(routes_.client(), kind, name, changes)) return;
+  // A backup of Kafka may have settings that Kontiki refuses. Then the others are set one by one. False if one is not set.
+  bool apply(SettingsOf kind, const std::string& name, const SettingChanges& changes) {
+    if (changes.empty()) return true;
+    const auto all = change_settings(routes_.client(), kind, name, changes);
+    if (all || all.error().code == ExitCode::kUnreachable) return succeeded(all);
+    bool is_whole = true;
     for (const auto& change : changes) {
-      const bool is_set = succeeded(change_settings(routes_.client(), kind, name, {change}));
-      if (is_set || change.first != "cleanup.policy") continue;
-      // Retention would delete records of a topic that should be compacted.
-      return problems_.push_back(fmt::format("the other settings of topic '{}'", name));
+      if (succeeded(change_settings(routes_.client(), kind, name, {change}))) continue;
+      is_whole = false;
+      if (change.first != "cleanup.policy" && change.first != metadata::kDeliveryTopic) continue;
+      // Retention would delete records that should be compacted, or that still wait.
+      problems_.push_back(fmt::format("the other settings of topic '{}'", name));
+      break;
     }
+    return is_whole;
   }
 
+  // A refusal leaves out one part. Without an answer the restore stops, and can be continued.
   bool succeeded(const Outcome<void>& step) {
-    if (!step) problems_.push_back(step.error().message);
-    return step.has_value();
+    if (step) return true;
+    problems_.push_back(step.error().message);
+    if (step.error().code == ExitCode::kUnreachable) stop_ = step.error();
+    return false;
   }
 
   std::vector<std::string> users_without_password() {
@@ -237,15 +223,16 @@ class Restore {
   }
 
   void print_result(const std::vector<std::string>& users) const {
+    const std::size_t groups = manifest_.groups.size() - failed_groups_.size();
     if (options_.json)
       return print_json(io_.out, {{"topics", manifest_.topics.size()},
                                   {"messages", manifest_.messages()},
-                                  {"groups", groups_},
+                                  {"groups", groups},
                                   {"rules", rules_},
                                   {"users_without_password", json::array(users.begin(), users.end())},
                                   {"problems", json::array(problems_.begin(), problems_.end())}});
     fmt::print(io_.out, "restored {}, {}, {} and {}\n", count_of(manifest_.topics.size(), "topic"),
-               count_of(manifest_.messages(), "message"), count_of(groups_, "group"),
+               count_of(manifest_.messages(), "message"), count_of(groups, "group"),
                count_of(rules_, "rule"));
     if (!users.empty())
       fmt::print(io_.out, "these users need a password; set it with `kontiki user add USER`:\n");
@@ -255,19 +242,22 @@ class Restore {
   Io& io_;
   Routes& routes_;
   const RestoreOptions& options_;
-  Manifest manifest_;
-  SettingValues defaults_;  // of topics in this cluster
-  std::map<TopicPartition, RestoredPartition> partitions_;
-  std::size_t groups_ = 0;  // restored so far
-  std::size_t rules_ = 0;
+  RestorePlan& plan_;
+  const Manifest& manifest_;
+  std::set<std::string> failed_groups_;
+  std::size_t rules_ = 0;        // that are restored
+  std::optional<Failure> stop_;  // why no further step is taken
   std::vector<std::string> problems_;
 };
 
 int run_restore(Io& io, const RestoreOptions& options) {
   auto manifest = read_manifest(options.folder);
   if (!manifest) return fail(io, manifest.error());
-  return run_connected(io, connect_inspector, [&](Routes& routes) {
-    return Restore(io, routes, options, std::move(*manifest)).run();
+  return run_connected(io, connect_inspector, [&](Routes& routes) -> Outcome<void> {
+    auto plan = plan_restore(io, routes, options, std::move(*manifest));
+    if (!plan) return unexpected(plan.error());
+    catch_interrupts();
+    return Restore(io, routes, options, *plan).run();
   });
 }
 
@@ -275,10 +265,13 @@ int run_restore(Io& io, const RestoreOptions& options) {
 
 void add_restore_command(Syntax kontiki) {
   const Syntax command = kontiki.command(
-      "restore", "Load a backup into an empty cluster",
-      "kontiki restore monday -b new1:9092\nkontiki restore monday --replication-factor 1 --keep-expired");
+      "restore", "Load a backup into a cluster that lacks its topics, or continue an interrupted restore",
+      "kontiki restore monday -b new1:9092\nkontiki restore monday --replication-factor 1 --keep-expired\n"
+      "kontiki restore monday --topic jobs --topic dlq.jobs");
   auto& options = runs_on_cluster(command, run_restore);
   command.path("FOLDER", options.folder, "a folder that `kontiki backup` wrote").required();
+  command.texts("-t,--topic TOPIC", options.topics,
+                "restore only this topic and its groups, without rules and users; may be repeated");
   command.number("-r,--replication-factor N", options.replication_factor, 1, limits::kReplicasMax,
                  "replicas of each partition (default: as saved)");
   command.boolean("--keep-expired", options.keeps_expired,

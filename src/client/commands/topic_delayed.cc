@@ -4,6 +4,7 @@
 #include "client/commands/common_flags.h"
 #include "client/requests/offsets.h"
 #include "client/requests/queue_admin.h"
+#include "client/requests/topic_ids.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
@@ -31,6 +32,7 @@ struct DelayedOptions {
   std::size_t count = 100;
   std::string cancel_id;
   std::int64_t cancel_offset = -1;
+  std::string topic_id;  // empty: any
   bool json = false;
 };
 
@@ -53,20 +55,10 @@ Outcome<void> list_partition(Routes& routes, const DelayedOptions& options, std:
   std::size_t left = options.count;
   do {
     request.records_max = static_cast<std::int32_t>(std::min<std::size_t>(left, kDelayedPerRequest));
-    auto asked = at_leader(routes, {options.topic, partition},
-                           fmt::format("list the waiting messages of topic '{}'", options.topic),
-                           [&](const BrokerInfo& leader) -> Answered {
-                             auto answer = routes.to(leader).call(request, 0);
-                             if (!answer) return std::nullopt;
-                             page = std::move(*answer);
-                             return page.error_code;
-                           });
-    if (!asked) return asked;
-    for (const auto& record : page.records) {
-      list.first.push_back({partition, record});
-      request.after_due_ms = record.due_ms;
-      request.after_offset = record.offset;
-    }
+    auto asked = next_delayed_page(routes, request);
+    if (!asked) return unexpected(asked.error());
+    page = std::move(*asked);
+    for (const auto& record : page.records) list.first.push_back({partition, record});
     left -= std::min(left, page.records.size());
   } while (page.has_more && left > 0);
   list.waiting += page.waiting;
@@ -84,7 +76,7 @@ std::string id_text(const Slice& id) {
 }
 
 Outcome<void> list_delayed(Io& io, Routes& routes, const DelayedOptions& options,
-                           const OffsetRanges& partitions) {
+                           const OffsetRanges& partitions, const std::string& topic_id) {
   DelayedList list;
   for (const auto& [partition, range] : partitions)
     if (auto listed = list_partition(routes, options, partition, list); !listed) return listed;
@@ -102,6 +94,7 @@ Outcome<void> list_delayed(Io& io, Routes& routes, const DelayedOptions& options
   }
   if (options.json) {
     print_json(io.out, {{"topic", options.topic},
+                        {"topic_id", topic_id},
                         {"waiting", list.waiting},
                         {"unread", list.unread},
                         {"messages", messages}});
@@ -174,8 +167,18 @@ Outcome<void> run_delayed(Io& io, Routes& routes, const DelayedOptions& options)
   if (auto offered = require_queue_requests(routes); !offered) return offered;
   const auto partitions = log_ranges(routes, options.topic, options.partitions);
   if (!partitions) return unexpected(partitions.error());
+  auto ids = read_topic_ids(routes);
+  if (!ids) return unexpected(ids.error());
+  const std::string id = (*ids)[options.topic].text();
+  if (!options.topic_id.empty() && options.topic_id != id)
+    return failed(
+        ExitCode::kNotFound,
+        fmt::format(
+            "topic '{}' has the id {}, not {}; it may have been deleted and created again, so list its messages anew",
+            options.topic, id, printable(options.topic_id)));
   const bool cancels = !options.cancel_id.empty() || options.cancel_offset >= 0;
-  return (cancels ? cancel_delayed : list_delayed)(io, routes, options, *partitions);
+  return cancels ? cancel_delayed(io, routes, options, *partitions)
+                 : list_delayed(io, routes, options, *partitions, id);
 }
 
 }  // namespace
@@ -197,6 +200,8 @@ void add_delayed_command(Syntax topic) {
       .number("--cancel-offset N", options.cancel_offset, 0, Syntax::kLongMax,
               "cancel the message at this offset of one partition")
       .excludes(count);
+  command.name("--topic-id ID", options.topic_id,
+               "do nothing unless the topic still has this id, which --json shows");
   add_yes_flag(command);
   command.json(options.json);
 }

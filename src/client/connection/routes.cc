@@ -4,6 +4,7 @@
 #include "client/terminal/progress.h"
 #include "client/terminal/times.h"
 #include "env/network.h"
+#include "kafka/messages/api_versions.h"
 #include "kafka/messages/find_coordinator.h"
 
 #include <fmt/format.h>
@@ -38,7 +39,7 @@ std::string reason_of(ErrorCode error) {
     case ErrorCode::kGroupAuthorizationFailed:
     case ErrorCode::kClusterAuthorizationFailed:
     case ErrorCode::kTransactionalIdAuthorizationFailed:
-      return "this user lacks the permission; see `kontiki acl list`";
+      return kLacksPermission;
     default:
       return "the cluster answered with an error";
   }
@@ -163,6 +164,20 @@ Outcome<void> Routes::at_every_broker(const std::string& what, const BrokerAttem
       if (const Answered error = attempt(broker); error != ErrorCode::kNone) return error;
     return ErrorCode::kNone;
   });
+}
+
+Outcome<std::int16_t> Routes::version_max(kafka::ApiKey key) {
+  std::int16_t version = -1;
+  const auto asked =
+      at_any_broker("list the features of the cluster", [&](const BrokerInfo& broker) -> Answered {
+        const auto answer = to(broker).call(kafka::ApiVersionsRequest{}, 0);
+        if (!answer) return std::nullopt;
+        for (const auto& api : answer->api_keys)
+          if (static_cast<kafka::ApiKey>(api.api_key) == key) version = api.max_version;
+        return answer->error_code;
+      });
+  if (!asked) return unexpected(asked.error());
+  return version;
 }
 
 }  // namespace kontiki::client

@@ -56,6 +56,9 @@ class Routes {
   Outcome<void> at_every_broker(const std::string& what, const BrokerAttempt& attempt);
   Outcome<void> at_any_broker(const std::string& what, const BrokerAttempt& attempt);
 
+  // The highest version of a request that the brokers serve; -1 if they serve none.
+  Outcome<std::int16_t> version_max(kafka::ApiKey key);
+
  private:
   Answered first_answer(const BrokerAttempt& attempt);
 

@@ -5,16 +5,19 @@
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
 #include "client/terminal/line_reader.h"
+#include "metadata/group_configs.h"
 #include "metadata/names.h"
 #include "records/json_record.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
+#include <set>
+
 namespace kontiki::client {
 namespace {
 
-constexpr std::int64_t kBackupVersion = 1;
+constexpr std::int64_t kBackupVersion = 2;
 constexpr const char* kManifestFile = "/cluster.json";
 
 json::object settings_json(const SettingValues& settings) {
@@ -30,13 +33,17 @@ std::int32_t count_field(const JsonFields& fields, std::string_view name, std::i
 SavedTopic saved_topic(const JsonFields& fields) {
   // The name becomes part of a path.
   if (!metadata::is_valid_topic_name(fields.text("topic"))) fields.reject("topic", "a valid topic name");
+  const auto id = fields.has("topic_id") ? Uuid::parse(fields.text("topic_id")) : std::nullopt;
+  if (fields.has("topic_id") && !id) fields.reject("topic_id", "the id of a topic");
   return {std::string(fields.text("topic")),
           count_field(fields, "partitions", 1),
           count_field(fields, "replication_factor", 1),
           fields.texts("settings"),
           fields.texts("inherited"),
           {fields.number("records", 0, Syntax::kLongMax),
-           static_cast<std::uint32_t>(fields.number("crc32c", 0, 0xffffffff))}};
+           static_cast<std::uint32_t>(fields.number("crc32c", 0, 0xffffffff))},
+          id,
+          fields.flag("only_waiting")};
 }
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
@@ -77,6 +84,19 @@ std::size_t Manifest::messages() const {
   return sum;
 }
 
+void Manifest::keep_only(const std::vector<std::string>& names) {
+  const std::set<std::string> kept(names.begin(), names.end());
+  std::erase_if(topics, [&](const SavedTopic& topic) { return !kept.contains(topic.name); });
+  for (SavedGroup& group : groups)
+    std::erase_if(group.offsets, [&](const GroupOffset& one) { return !kept.contains(one.topic); });
+  std::erase_if(groups, [&](const SavedGroup& group) {
+    const auto letters = group.settings.find(std::string(metadata::kDeadLetterTopic));
+    return group.offsets.empty() && (letters == group.settings.end() || !kept.contains(letters->second));
+  });
+  rules.clear();
+  users.clear();
+}
+
 Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest) {
   json::array topics, groups, rules, users;
   for (const SavedTopic& topic : manifest.topics)
@@ -86,7 +106,9 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                       {"settings", settings_json(topic.settings)},
                       {"inherited", settings_json(topic.inherited)},
                       {"records", topic.records.count},
-                      {"crc32c", topic.records.crc}});
+                      {"crc32c", topic.records.crc},
+                      {"topic_id", topic.id ? json::value(topic.id->text()) : json::value()},
+                      {"only_waiting", topic.has_only_waiting}});
   for (const SavedGroup& group : manifest.groups) {
     json::array offsets;
     for (const GroupOffset& one : group.offsets)
@@ -140,6 +162,10 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
   return manifest;
 }
 
+Failure interruption() {
+  return {ExitCode::kNotDelivered, "the command was interrupted"};
+}
+
 std::string records_path(const std::string& folder, const std::string& topic) {
   return fmt::format("{}/records/{}.jsonl", folder, topic);
 }
@@ -165,7 +191,9 @@ Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& to
     const auto goes_on = visit(*record);
     if (!goes_on) return unexpected(goes_on.error());
     if (!*goes_on) return {};
+    if (interrupted()) break;
   }
+  if (interrupted()) return unexpected(interruption());  // it cuts the lines short
   if (lines.error()) return failed(ExitCode::kInputOutput, fmt::format("{}: {}", path, *lines.error()));
   if (tally == topic.records) return {};
   return failed(ExitCode::kDamaged,

@@ -1,6 +1,7 @@
 // The folder that `kontiki backup` writes and `kontiki restore` reads (docs/format/backup.md).
 #pragma once
 
+#include "base/uuid.h"
 #include "client/records/range_reader.h"
 #include "client/requests/access.h"
 #include "client/requests/group_admin.h"
@@ -8,6 +9,7 @@
 #include "client/terminal/shared.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +32,8 @@ struct SavedTopic {
   SettingValues settings;
   SettingValues inherited;  // defaults of the old cluster that decide which records are kept
   RecordTally records;
+  std::optional<Uuid> id = {};    // none in format 1, and for an old Kafka
+  bool has_only_waiting = false;  // it has a delivery.topic, and no delivered or cancelled message was saved
 };
 
 struct SavedGroup {
@@ -46,14 +50,18 @@ struct Manifest {
   std::vector<std::string> users;
 
   std::size_t messages() const;
+  // Keeps these topics, and the groups that have offsets or their dead letters in them. Drops rules and users.
+  void keep_only(const std::vector<std::string>& names);
 };
 
 // The manifest is written last. A folder without one is an unfinished backup.
 Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest);
 Outcome<Manifest> read_manifest(const std::string& folder);
 
+Failure interruption();  // by SIGINT or SIGTERM
+
 std::string records_path(const std::string& folder, const std::string& topic);
-// Visits the saved records of a topic. kDamaged if they are not what the manifest describes.
+// Visits the saved records of a topic. kDamaged if they are not what the manifest describes. It fails once interrupted().
 Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
                                  const RecordVisitor& visit);
 

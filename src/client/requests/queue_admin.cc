@@ -2,6 +2,8 @@
 
 #include "kafka/messages/api_versions.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -64,6 +66,50 @@ ShareRecords describe_share_records(Routes& routes, const std::string& group,
       for (auto& one : topic.partitions) all[{topic.name, one.partition_index}] = std::move(one);
   }
   return all;
+}
+
+Outcome<std::map<TopicPartition, std::int64_t>> share_starts(Routes& routes, const std::string& group,
+                                                             std::set<TopicPartition> partitions) {
+  constexpr std::size_t kPartitionsAtOnce = 2000;
+  std::map<TopicPartition, std::int64_t> starts;
+  while (!partitions.empty()) {
+    std::set<TopicPartition> open;
+    while (!partitions.empty() && open.size() < kPartitionsAtOnce)
+      open.insert(partitions.extract(partitions.begin()));
+    bool is_stale = false;
+    const auto asked = routes.insist(fmt::format("read the offsets of group '{}'", group), [&]() -> Answered {
+      if (std::exchange(is_stale, true) && !routes.load()) return std::nullopt;
+      kafka::ErrorCode error = kafka::ErrorCode::kNone;
+      for (const auto& [at, one] : describe_share_records(routes, group, open, 0)) {
+        if (one.error_code != kafka::ErrorCode::kNone) {
+          error = one.error_code;
+          continue;
+        }
+        open.erase(at);
+        if (one.start_offset >= 0) starts[at] = one.start_offset;
+      }
+      return error;
+    });
+    if (!asked) return unexpected(asked.error());
+  }
+  return starts;
+}
+
+Outcome<kafka::ListDelayedResponse> next_delayed_page(Routes& routes, kafka::ListDelayedRequest& request) {
+  kafka::ListDelayedResponse page;
+  const auto asked = at_leader(routes, {request.topic, request.partition},
+                               fmt::format("list the waiting messages of topic '{}'", request.topic),
+                               [&](const BrokerInfo& leader) -> Answered {
+                                 auto answer = routes.to(leader).call(request, 0);
+                                 if (!answer) return std::nullopt;
+                                 page = std::move(*answer);
+                                 return page.error_code;
+                               });
+  if (!asked) return unexpected(asked.error());
+  if (page.records.empty()) return page;
+  request.after_due_ms = page.records.back().due_ms;
+  request.after_offset = page.records.back().offset;
+  return page;
 }
 
 }  // namespace kontiki::client

@@ -4,6 +4,7 @@
 #include "client/connection/routes.h"
 #include "client/terminal/shared.h"
 #include "kafka/messages/describe_share_records.h"
+#include "kafka/messages/list_delayed.h"
 
 #include <functional>
 #include <map>
@@ -26,5 +27,13 @@ Outcome<void> at_leader(Routes& routes, const TopicPartition& partition, const s
 using ShareRecords = std::map<TopicPartition, kafka::DescribeShareRecordsResponse::Partition>;
 ShareRecords describe_share_records(Routes& routes, const std::string& group,
                                     const std::set<TopicPartition>& partitions, std::int32_t ranges_max);
+
+// The first unfinished offset of the group in those of `partitions` where it has begun. It waits for the answer of each leader.
+// `routes` has loaded the topics, and has all topics after an election.
+Outcome<std::map<TopicPartition, std::int64_t>> share_starts(Routes& routes, const std::string& group,
+                                                             std::set<TopicPartition> partitions);
+
+// Asks for one page, and moves `request` behind it.
+Outcome<kafka::ListDelayedResponse> next_delayed_page(Routes& routes, kafka::ListDelayedRequest& request);
 
 }  // namespace kontiki::client

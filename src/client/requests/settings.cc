@@ -6,6 +6,7 @@
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/incremental_alter_configs.h"
+#include "kafka/messages/list_config_resources.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -46,6 +47,30 @@ Outcome<SettingsByName> read_settings(Routes& routes, SettingsOf kind, const std
   const auto done = routes.at_any_broker("read the settings of " + owner_text(kind, name), attempt);
   if (!done) return unexpected(done.error());
   return all;
+}
+
+SettingValues own_settings(const SettingsByName& all) {
+  SettingValues own;
+  for (const auto& [name, setting] : all)
+    if (setting.is_own) own[name] = setting.value;
+  return own;
+}
+
+Outcome<std::set<std::string>> groups_with_settings(Routes& routes) {
+  const auto version = routes.version_max(kafka::ApiKey::kListConfigResources);
+  if (!version) return unexpected(version.error());
+  std::set<std::string> groups;
+  if (*version < 1) return groups;
+  const kafka::ListConfigResourcesRequest request{{static_cast<std::int8_t>(SettingsOf::kGroup)}};
+  const auto asked =
+      routes.at_any_broker("list the groups that have settings", [&](const BrokerInfo& broker) -> Answered {
+        const auto answer = routes.to(broker).call(request, 1);
+        if (!answer) return std::nullopt;
+        for (const auto& one : answer->config_resources) groups.insert(one.resource_name);
+        return answer->error_code;
+      });
+  if (!asked) return unexpected(asked.error());
+  return groups;
 }
 
 Outcome<void> change_settings(Client& client, SettingsOf kind, const std::string& name,

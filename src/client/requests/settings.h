@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace kontiki::client {
@@ -23,6 +24,10 @@ using SettingsByName = std::map<std::string, Setting>;
 using SettingValues = std::map<std::string, std::string>;
 
 Outcome<SettingsByName> read_settings(Routes& routes, SettingsOf kind, const std::string& name);
+
+SettingValues own_settings(const SettingsByName& all);
+// The groups that have settings of their own, whether they exist or not. Empty for Kafka before 4.1, which cannot tell.
+Outcome<std::set<std::string>> groups_with_settings(Routes& routes);
 
 // A change without a value puts the setting back to its default.
 using SettingChanges = std::map<std::string, std::optional<std::string>>;

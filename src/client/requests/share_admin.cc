@@ -2,7 +2,6 @@
 
 #include "client/connection/client.h"
 #include "kafka/messages/alter_share_group_offsets.h"
-#include "kafka/messages/api_versions.h"
 #include "kafka/messages/describe_share_group_offsets.h"
 #include "kafka/messages/share_group_describe.h"
 
@@ -13,17 +12,9 @@
 namespace kontiki::client {
 
 Outcome<void> require_share_groups(Routes& routes) {
-  bool is_offered = false;
-  const auto attempt = [&](const BrokerInfo& broker) -> Answered {
-    const auto answer = routes.to(broker).call(kafka::ApiVersionsRequest{}, 0);
-    if (!answer) return std::nullopt;
-    for (const auto& api : answer->api_keys)
-      is_offered |=
-          static_cast<kafka::ApiKey>(api.api_key) == kafka::ApiKey::kShareFetch && api.max_version >= 2;
-    return answer->error_code;
-  };
-  if (auto asked = routes.at_any_broker("list the features of the cluster", attempt); !asked || is_offered)
-    return asked;
+  const auto version = routes.version_max(kafka::ApiKey::kShareFetch);
+  if (!version) return unexpected(version.error());
+  if (*version >= 2) return {};
   return failed(ExitCode::kRefused,
                 "this cluster does not offer share groups; run every broker with --share-groups true");
 }

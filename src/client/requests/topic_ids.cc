@@ -27,4 +27,22 @@ std::vector<std::optional<Uuid>> query_topic_ids(const env::Address& broker,
   return ids;
 }
 
+Outcome<TopicIds> read_topic_ids(Routes& routes) {
+  const auto version = routes.version_max(kafka::ApiKey::kMetadata);
+  if (!version) return unexpected(version.error());
+  TopicIds ids;
+  if (*version < kMetadataVersion) return ids;
+  kafka::MetadataRequest request;
+  request.topics.reset();
+  const auto asked = routes.at_any_broker("list the topics", [&](const BrokerInfo& broker) -> Answered {
+    const auto answer = routes.to(broker).call(request, kMetadataVersion);
+    if (!answer) return std::nullopt;
+    for (const auto& topic : answer->topics)
+      if (topic.name && !topic.topic_id.is_zero()) ids[*topic.name] = topic.topic_id;
+    return kafka::ErrorCode::kNone;
+  });
+  if (!asked) return unexpected(asked.error());
+  return ids;
+}
+
 }  // namespace kontiki::client

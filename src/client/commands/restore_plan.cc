@@ -1,0 +1,237 @@
+#include "client/commands/restore_plan.h"
+
+#include "base/limits.h"
+#include "cli/units.h"
+#include "client/terminal/table.h"
+#include "client/terminal/times.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace kontiki::client {
+namespace {
+
+// -1 if the topic never deletes its saved records by age.
+std::int64_t saved_retention_ms(const SavedTopic& topic) {
+  SettingValues all = topic.settings;
+  all.insert(topic.inherited.begin(), topic.inherited.end());
+  const bool deletes = all["cleanup.policy"].contains("delete") && !topic.has_only_waiting;
+  return deletes ? cli::parse_duration_ms(all["retention.ms"]).value_or(-1) : -1;
+}
+
+unexpected<Failure> exists_already(const std::string& topic) {
+  return failed(
+      ExitCode::kRefused,
+      fmt::format(
+          "topic '{}' exists already, so nothing was restored; restore into an empty cluster, or choose "
+          "other topics with --topic",
+          topic));
+}
+
+unexpected<Failure> holds_other_messages(const std::string& topic) {
+  return failed(
+      ExitCode::kRefused,
+      fmt::format(
+          "topic '{0}' is left from an incomplete restore, but differs from this backup; delete it with "
+          "`kontiki topic delete {0}`, and run the restore again",
+          topic));
+}
+
+// A restore changes headers, and gives a record without a timestamp the current time.
+struct RecordPrint {
+  std::int64_t timestamp_ms = 0;
+  std::optional<std::size_t> key;
+  std::optional<std::size_t> value;
+
+  static RecordPrint of(const RecordView& record) {
+    const std::hash<std::string_view> hash;
+    return {record.timestamp_ms, record.key.transform(hash), record.value.transform(hash)};
+  }
+  bool is_copy_of(const RecordPrint& saved) const {
+    return key == saved.key && value == saved.value &&
+           (saved.timestamp_ms <= 0 || timestamp_ms == saved.timestamp_ms);
+  }
+};
+
+class RestorePlanner {
+ public:
+  RestorePlanner(Io& io, Routes& routes, const RestoreOptions& options, RestorePlan& plan)
+      : io_(io), routes_(routes), options_(options), plan_(plan), topics_(plan.manifest.topics) {}
+
+  Outcome<void> run() {
+    if (auto checked = check_cluster(); !checked) return checked;
+    if (auto looked = look_at_existing(); !looked) return looked;
+    for (SavedTopic& topic : topics_)
+      if (auto checked = check_records(topic); !checked) return checked;
+    for (const SavedTopic& topic : topics_) {
+      if (auto checked = check_begun(topic); !checked) return checked;
+      if (!plan_.offsets.needs_dates(topic.name)) continue;
+      auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+        plan_.offsets.date(record);
+        return true;
+      });
+      if (!read) return read;
+    }
+    return {};
+  }
+
+ private:
+  Outcome<void> check_cluster() {
+    if (auto loaded = routes_.load(); !loaded) return loaded;
+    const auto brokers = std::ssize(routes_.cluster().brokers);
+    for (SavedTopic& topic : topics_) {
+      if (routes_.topic(topic.name) != nullptr) plan_.begun[topic.name];
+      if (options_.replication_factor > 0) topic.replication_factor = options_.replication_factor;
+      if (topic.replication_factor > brokers && !plan_.begun.contains(topic.name))
+        return failed(
+            ExitCode::kRefused,
+            fmt::format(
+                "topic '{}' needs {} brokers and the cluster has {}; start more, or add --replication-factor {}",
+                topic.name, topic.replication_factor, brokers, brokers));
+      if (!topic.has_only_waiting || options_.topics.empty()) continue;
+      const std::string& target = topic.settings[std::string(metadata::kDeliveryTopic)];
+      if (routes_.topic(target) == nullptr && std::ranges::count(options_.topics, target) == 0)
+        return failed(
+            ExitCode::kUsage,
+            fmt::format("topic '{0}' delivers to '{1}', which does not exist; add --topic {1}, or create it",
+                        topic.name, target));
+    }
+    if (topics_.empty()) return {};
+    // The question takes the name of a topic that does not exist, and that the user may create.
+    const auto absent = std::ranges::find_if(
+        topics_, [&](const SavedTopic& topic) { return !plan_.begun.contains(topic.name); });
+    if (absent != topics_.end()) return learn_defaults(absent->name);
+    return {};
+  }
+
+  Outcome<void> learn_defaults(const std::string& name) {
+    auto defaults = default_topic_settings(routes_, name);
+    if (!defaults) return unexpected(defaults.error());
+    plan_.defaults = std::move(*defaults);
+    return {};
+  }
+
+  Outcome<void> look_at_existing() {
+    for (auto& [name, ranges] : plan_.begun) {
+      auto settings = read_settings(routes_, SettingsOf::kTopic, name);
+      if (!settings) return unexpected(settings.error());
+      if (!std::ranges::all_of(loading_settings(),
+                               [&](const auto& one) { return (*settings)[one.first].value == one.second; }))
+        plan_.finished.insert(name);
+    }
+    // A restore creates all its topics before it finishes one.
+    const bool is_last_step = plan_.begun.size() == topics_.size() && plan_.finished.size() < topics_.size();
+    if (!plan_.finished.empty() && !is_last_step) return exists_already(*plan_.finished.begin());
+    if (plan_.begun.empty()) return {};
+    // If this user may not create such a topic, the defaults stay unknown, and the saved ones are set on each topic.
+    if (plan_.begun.size() == topics_.size())
+      if (auto learnt = learn_defaults(topics_.front().name.substr(0, 200) + "-defaults");
+          !learnt && learnt.error().code != ExitCode::kRefused)
+        return learnt;
+    const auto reader = connect_reader("");
+    if (!reader) return unexpected(reader.error());
+    for (auto& [name, ranges] : plan_.begun) {
+      auto found = log_ranges(routes_, name);
+      if (!found) return unexpected(found.error());
+      ranges = std::move(*found);
+      if (!plan_.finished.contains(name))
+        if (auto read = read_last_records(**reader, name, ranges); !read) return read;
+    }
+    return {};
+  }
+
+  Outcome<void> read_last_records(Client& reader, const std::string& topic, OffsetRanges ranges) {
+    for (auto& [partition, range] : ranges) {
+      if (range.begin != 0) return holds_other_messages(topic);
+      range.begin = std::max<std::int64_t>(range.end - 1, 0);
+    }
+    return read_ranges(reader, topic, ranges, [&](const RecordView& record) {
+      last_[{topic, record.partition}] = RecordPrint::of(record);
+      return true;
+    });
+  }
+
+  Outcome<void> check_records(SavedTopic& topic) {
+    const std::int64_t retention_ms = saved_retention_ms(topic), now_ms = wall_clock_ms();
+    const bool is_begun = plan_.begun.contains(topic.name) && !plan_.finished.contains(topic.name);
+    std::size_t expired = 0;
+    auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+      plan_.offsets.add(record);
+      if (is_begun) compare(topic.name, record);
+      if (retention_ms >= 0 && record.timestamp_ms > 0 && now_ms - record.timestamp_ms > retention_ms)
+        ++expired;
+      return true;
+    });
+    if (!read || expired == 0) return read;
+    if (options_.keeps_expired) topic.settings["retention.ms"] = "-1";
+    fmt::print(io_.err, "kontiki: topic '{}' has {} older than its retention of {}; {}\n", topic.name,
+               count_of(expired, "message"), cli::duration_text(retention_ms),
+               options_.keeps_expired
+                   ? "it gets retention.ms=-1"
+                   : "retention applies again after the restore, unless you add --keep-expired");
+    return {};
+  }
+
+  // A record that is missing or foreign shifts all later ones. So the last one shows whether a partition begins as the backup does.
+  void compare(const std::string& topic, const RecordView& record) {
+    const TopicPartition partition{topic, record.partition};
+    const auto last = last_.find(partition);
+    if (last != last_.end() && plan_.offsets.count(partition) == plan_.begun[topic][record.partition].end &&
+        last->second.is_copy_of(RecordPrint::of(record)))
+      matching_.insert(partition);
+  }
+
+  Outcome<void> check_begun(const SavedTopic& topic) const {
+    const auto begun = plan_.begun.find(topic.name);
+    if (begun == plan_.begun.end()) return {};
+    const bool is_finished = plan_.finished.contains(topic.name);
+    if (std::ssize(begun->second) != topic.partitions)
+      return is_finished ? exists_already(topic.name) : holds_other_messages(topic.name);
+    for (const auto& [number, range] : begun->second) {
+      if (!plan_.finished.empty() && range.end < plan_.offsets.count({topic.name, number}))
+        return exists_already(*plan_.finished.begin());
+      if (!is_finished && range.end > 0 && !matching_.contains({topic.name, number}))
+        return holds_other_messages(topic.name);
+    }
+    return {};
+  }
+
+  Io& io_;
+  Routes& routes_;
+  const RestoreOptions& options_;
+  RestorePlan& plan_;
+  std::vector<SavedTopic>& topics_;
+  std::map<TopicPartition, RecordPrint>
+      last_;                           // of the partitions that an interrupted restore has written to
+  std::set<TopicPartition> matching_;  // those that end with the record that the backup has there
+};
+
+}  // namespace
+
+NamedValues loading_settings() {
+  return {{"cleanup.policy", "delete"},
+          {"retention.ms", "-1"},
+          {"retention.bytes", "-1"},
+          {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
+          {"message.timestamp.type", "CreateTime"},
+          {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
+}
+
+Outcome<RestorePlan> plan_restore(Io& io, Routes& routes, const RestoreOptions& options, Manifest manifest) {
+  for (const std::string& name : options.topics)
+    if (std::ranges::count(manifest.topics, name, &SavedTopic::name) == 0)
+      return failed(ExitCode::kNotFound,
+                    fmt::format("the backup {} has no topic '{}'", options.folder, name));
+  if (!options.topics.empty()) manifest.keep_only(options.topics);
+  RestoredOffsets offsets(manifest.topics);
+  RestorePlan plan{std::move(manifest), std::move(offsets)};
+  if (const auto checked = RestorePlanner(io, routes, options, plan).run(); !checked)
+    return unexpected(checked.error());
+  return plan;
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,43 @@
+// RestorePlan: what `kontiki restore` finds in the backup and in the cluster before it changes anything. Making it blocks
+// the command's thread.
+//
+// A topic has the loading settings from its creation until its last step. A later run knows an interrupted restore by them.
+#pragma once
+
+#include "client/commands/common_flags.h"
+#include "client/records/backup_folder.h"
+#include "client/records/restored_offsets.h"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace kontiki::client {
+
+struct RestoreOptions {
+  std::string folder;
+  std::vector<std::string> topics;      // empty: all
+  std::int32_t replication_factor = 0;  // 0: as saved
+  bool keeps_expired = false;
+  bool json = false;
+};
+
+// While the records are loaded, a topic accepts every one of them unchanged and deletes none.
+NamedValues loading_settings();
+
+struct RestorePlan {
+  Manifest manifest;  // with the options applied
+  RestoredOffsets offsets;
+  SettingValues defaults = {};  // of topics in this cluster
+  // The work of an interrupted restore.
+  std::map<std::string, OffsetRanges> begun = {};  // topics that exist, and their records
+  std::set<std::string> finished =
+      {};  // those with their own settings; then all records and offsets are restored
+};
+
+// Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.
+Outcome<RestorePlan> plan_restore(Io& io, Routes& routes, const RestoreOptions& options, Manifest manifest);
+
+}  // namespace kontiki::client

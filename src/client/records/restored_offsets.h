@@ -1,0 +1,61 @@
+// RestoredOffsets: where the records of a backup lie after a restore, and what becomes of the dead letters that name them.
+// A restored partition begins at 0 and has no gaps. Pure; owned by one `kontiki restore`.
+//
+// It takes 16 bytes for each gap in the saved offsets, and a map entry for each letter that has no topic id.
+#pragma once
+
+#include "client/records/backup_folder.h"
+#include "client/requests/topic_ids.h"
+#include "kafka/dead_letter.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::client {
+
+class RestoredOffsets {
+ public:
+  explicit RestoredOffsets(const std::vector<SavedTopic>& topics);
+
+  // Takes every saved record once, each partition in order.
+  void add(const RecordView& record);
+  // Whether letters point into the topic that only timestamps can tie to it. Then date() takes all its records after add().
+  bool needs_dates(const std::string& topic) const;
+  void date(const RecordView& record);
+
+  std::int64_t count(const TopicPartition& partition) const;
+  // The number of saved records before the offset.
+  std::int64_t translate(const TopicPartition& partition, std::int64_t offset) const;
+
+  // Makes a letter of a share group name the restored record, and leaves other records alone. A letter that only points to a
+  // record that is not restored gets no id of a restored topic, so no redrive takes another record for it; the result is
+  // false then. `ids` are those of the new cluster. The record is valid until the next call.
+  bool translate_letter(RecordView& record, const TopicIds& ids);
+
+ private:
+  struct Run {  // of records in a row
+    std::int64_t saved;
+    std::int64_t restored;
+  };
+  struct Partition {
+    std::vector<Run> runs;
+    std::int64_t count = 0;
+    std::map<std::int64_t, std::int64_t> timestamps;  // by offset
+  };
+  struct Topic {
+    std::optional<Uuid> id;
+    std::map<std::int32_t, Partition> partitions;
+    bool needs_dates = false;
+  };
+  const Partition& partition_at(const TopicPartition& partition) const;
+  bool has_original(const kafka::DeadLetter& letter, std::int64_t letter_ms) const;
+
+  std::map<std::string, Topic, std::less<>> topics_;
+  std::string offset_text_;
+  std::string id_text_;
+};
+
+}  // namespace kontiki::client

@@ -1,0 +1,74 @@
+#include "client/records/waiting_messages.h"
+
+#include "client/requests/offsets.h"
+#include "client/requests/queue_admin.h"
+
+#include <algorithm>
+#include <string_view>
+
+namespace kontiki::client {
+namespace {
+
+constexpr std::string_view kDueTimeHeader = "x-opt-delivery-time";
+constexpr std::string_view kDelayHeader = "x-opt-delivery-delay";
+
+}  // namespace
+
+Outcome<WaitingMessages> WaitingMessages::list(Routes& inspector, const std::string& topic) {
+  const auto ranges = log_ranges(inspector, topic);
+  if (!ranges) return unexpected(ranges.error());
+  WaitingMessages all;
+  for (const auto& [number, range] : *ranges) {
+    auto listed = list_partition(inspector, {topic, number}, range.end);
+    if (!listed) return unexpected(listed.error());
+    all.partitions_[number] = std::move(*listed);
+  }
+  return all;
+}
+
+// A page says how far the schedule is behind the end of the log, but not where that end is. So a producer at work makes
+// the schedule look shorter, and a message that is cancelled would look new. The question is repeated until the end has not
+// moved, or the schedule covers what was there at first.
+Outcome<WaitingMessages::Partition> WaitingMessages::list_partition(Routes& inspector,
+                                                                    const TopicPartition& partition,
+                                                                    std::int64_t end) {
+  constexpr int kAttemptsMax = 100;
+  Partition found;
+  kafka::ListDelayedRequest request{
+      .topic = partition.topic, .partition = partition.partition, .records_max = 0};
+  const std::int64_t first_end = end;
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    const auto page = next_delayed_page(inspector, request);
+    if (!page) return unexpected(page.error());
+    found.scheduled_end = std::max(found.scheduled_end, end - page->unread);
+    if (found.scheduled_end >= first_end) break;
+    const auto now = log_ranges(inspector, partition.topic, {partition.partition});
+    if (!now) return unexpected(now.error());
+    if (std::exchange(end, now->begin()->second.end) == now->begin()->second.end) break;
+  }
+  request.records_max = 1000;
+  for (bool has_more = true; has_more;) {
+    const auto page = next_delayed_page(inspector, request);
+    if (!page) return unexpected(page.error());
+    for (const auto& record : page->records) found.due.emplace_back(record.offset, record.due_ms);
+    has_more = page->has_more;
+  }
+  std::ranges::sort(found.due);
+  return found;
+}
+
+bool WaitingMessages::select(RecordView& record) {
+  const Partition& partition = partitions_[record.partition];
+  const auto listed =
+      std::ranges::lower_bound(partition.due, record.offset, {}, [](const auto& one) { return one.first; });
+  if (listed == partition.due.end() || listed->first != record.offset)
+    return record.offset >= partition.scheduled_end;
+  if (std::erase_if(record.headers, [](const auto& header) { return header.first == kDelayHeader; }) == 0)
+    return true;
+  std::erase_if(record.headers, [](const auto& header) { return header.first == kDueTimeHeader; });
+  due_text_ = std::to_string(listed->second);
+  record.headers.emplace_back(kDueTimeHeader, due_text_);
+  return true;
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,38 @@
+// WaitingMessages: the messages of a topic with delivery.topic that are neither delivered nor cancelled, at one moment.
+// Owned by one `kontiki backup`. It takes 16 bytes for each, and a partition has a million at most.
+#pragma once
+
+#include "client/connection/routes.h"
+#include "client/records/record_format.h"
+#include "client/terminal/shared.h"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kontiki::client {
+
+class WaitingMessages {
+ public:
+  // The cluster must have Kontiki's own requests. `inspector` is a client of connect_inspector().
+  static Outcome<WaitingMessages> list(Routes& inspector, const std::string& topic);
+
+  // Whether the record waits. A relative delay would begin again after a restore, so the due time replaces it. The record
+  // is valid until the next call.
+  bool select(RecordView& record);
+
+ private:
+  struct Partition {
+    std::int64_t scheduled_end = 0;                          // all messages from here on wait
+    std::vector<std::pair<std::int64_t, std::int64_t>> due;  // offset and time, by offset
+  };
+  static Outcome<Partition> list_partition(Routes& inspector, const TopicPartition& partition,
+                                           std::int64_t end);
+
+  std::map<std::int32_t, Partition> partitions_;
+  std::string due_text_;
+};
+
+}  // namespace kontiki::client
