@@ -210,8 +210,7 @@ std::optional<env::Address> Broker::external_address() const {
 }
 
 bool Broker::ready() const {
-  return !stopping_ && controller_->registered() && controller_->leader() != kNoNode && shards_open() &&
-         !shards_[0]->cluster().cluster_id().is_zero();  // clients keep the id that they are told first
+  return !stopping_ && controller_->registered() && controller_->leader() != kNoNode && shards_open();
 }
 
 void Broker::set_users(const GivenUsers& users) {

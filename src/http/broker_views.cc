@@ -20,6 +20,13 @@ std::string list_of(const std::vector<env::Address>& addresses) {
 }
 
 Readiness readiness_of(broker::Broker& broker) {
+  // A load balancer must not send clients to two clusters.
+  if (const Uuid former = broker.node().founding().former_cluster();
+      !former.is_zero() && broker.ready() && broker.shard(0).cluster().nodes().size() == 1)
+    return {false, fmt::format("Not ready: this broker has founded a new cluster, but brokers of cluster {} "
+                               "have it as their seed. If it has lost its data, start it with --join and an "
+                               "empty folder. Otherwise stop those brokers.",
+                               former.text())};
   if (broker.ready() && broker.has_caught_up()) return {true, "Ready: this broker serves clients."};
   if (broker.ready())
     return {
@@ -40,7 +47,7 @@ Readiness readiness_of(broker::Broker& broker) {
     return {false, fmt::format("Not ready: broker {} is not registered in the cluster yet.",
                                broker.options().node_id.value)};
   if (broker.shard(0).cluster().cluster_id().is_zero())
-    return {false, "Not ready: the cluster has no id yet; its first leader gives it one."};
+    return {false, "Not ready: the brokers of this new cluster are still registering."};
   if (!broker.shards_open()) return {false, "Not ready: this broker is starting its partitions."};
   return {false, "Not ready: this broker is stopping."};
 }

@@ -21,6 +21,7 @@ constexpr std::uint32_t kTicksBetweenWarnings = 100;
 // back to it within this time, which is longer than they take between two attempts. But they may be down, or
 // look for its name in vain: who wants to be sure starts it with --join.
 constexpr std::uint32_t kTicksAlone = 30;
+constexpr std::uint32_t kTicksOfFormerCluster = 100;        // several attempts of its brokers to connect
 constexpr std::uint64_t kNameBit = std::uint64_t{1} << 63;  // not in the token of another doubt
 
 // Of all seeds' folders, the same on every seed. Neither "none" nor "unnamed".
@@ -68,6 +69,12 @@ void Founding::met_cluster(const Uuid& id) {
   // a restarted seed that hears nobody could take itself for the founder of what it has received.
   Shard& shard = node_.shard(node_.shard_of(log_id_));
   shard.parts().loop.step(*replica(), raft::Founding{shard.parts().repairs.new_token(log_id_)});
+}
+
+void Founding::met_former_cluster(const Uuid& id) {
+  if (!seeds_.empty()) return;
+  former_cluster_ = id;
+  former_ticks_left_ = kTicksOfFormerCluster;
 }
 
 void Founding::told(NodeId slot, std::uint64_t token) {
@@ -140,6 +147,7 @@ void Founding::advance() {
 }
 
 void Founding::tick() {
+  if (former_ticks_left_ > 0) --former_ticks_left_;
   advance();
   if (!is_open()) {
     ticks_ = 0;

@@ -31,6 +31,10 @@ class Founding {
   void met(NodeId slot, const Uuid& incarnation);
   // Another broker belongs to a cluster. So that is there, and a seed without data has lost it.
   void met_cluster(const Uuid& id);
+  // A broker that joined another cluster was refused, and has the same seeds as this one.
+  void met_former_cluster(const Uuid& id);
+  // That cluster, while its brokers keep connecting to this only seed, which has lost its data. Else zero.
+  Uuid former_cluster() const { return former_ticks_left_ > 0 ? former_cluster_ : Uuid(); }
   // What a seed calls its founding; 0: nothing yet.
   void told(NodeId slot, std::uint64_t token);
   // The other seeds that have not been heard of, while this one waits for all of them to found a cluster.
@@ -58,6 +62,8 @@ class Founding {
   bool is_whole_ = false;  // and the peer server was told so
   Uuid lost_cluster_;      // zero: none is known
   std::uint32_t ticks_ = 0;
+  Uuid former_cluster_;
+  std::uint32_t former_ticks_left_ = 0;
 };
 
 }  // namespace kontiki::multiraft

@@ -225,6 +225,9 @@ bool PeerServer::greet(Incoming& from, const Hello& hello) {
   if (!reply.accepted) {
     log(LogLevel::kWarning, "peer {} (node {}) refused: {}", from.connection->remote(), hello.node.value,
         reply.reason);
+    if (hello.seeds_hash == node_.options_.seeds_hash && !hello.cluster_id.is_zero() &&
+        hello.cluster_id != places_[from.executor].cluster_id)
+      node_.executors_[0]->post([this, id = hello.cluster_id] { node_.founding_->met_former_cluster(id); });
     // The reply must reach it before the connection goes.
     from.connection->when_unsent_at_most(0, [this, &from] { close(from, "refused"); });
     return false;

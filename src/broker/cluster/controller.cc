@@ -177,7 +177,7 @@ void Controller::apply(std::span<const Entry> entries) {
   knows_brokers_ &= !registers;
   tell_node();
   if (registers) nodes_changed();
-  name_cluster();
+  open_shards();
 }
 
 // It is registered as no seed, and is not about to become one: a new list may name it.
@@ -242,6 +242,7 @@ bool Controller::restore(const Slice& snapshot) {
   for (const auto& [token, waiting] : waiting_)
     if (const auto outcome = broker_.shard(0).cluster().outcome(token)) done.emplace_back(token, *outcome);
   for (const auto& [token, outcome] : done) complete(token, outcome);
+  open_shards();
   return true;
 }
 
@@ -354,27 +355,16 @@ void Controller::node_registered(const SubmitResult& result) {
   // The registration was appended after everything committed before this process started. Partitions take
   // part only with a folder that has forgotten nothing.
   broker_.folder_age().check([this] {
-    for (std::size_t i = 0; i < broker_.shard_count(); ++i)
-      broker_.shard(0).to_shard(i, [](ClusterShard& shard) { shard.metadata_caught_up(); });
+    may_open_ = true;
+    open_shards();
   });
 }
 
-void Controller::name_cluster() {
-  // Only who has applied the whole log knows that there is no id yet: a registration stands after all that
-  // was committed before.
-  if (naming_ || stopped_ || !registered_ || !replica_->is_leader() ||
-      !broker_.shard(0).cluster().cluster_id().is_zero())
-    return;
-  naming_ = true;
-  submit({Uuid::random(prng_), metadata::SetClusterId{Uuid::random(prng_)}}, kRegisterTimeoutUs,
-         [this](const SubmitResult&) {
-           if (stopped_) return;
-           // Later, if need be: while too many commands are under way this is called before submit() returns.
-           broker_.shard(0).deadlines().after(kRetryUs, [this] {
-             naming_ = false;
-             name_cluster();
-           });
-         });
+// Not before the cluster has its id: clients keep the id and the features that they are told first.
+void Controller::open_shards() {
+  if (broker_.shard(0).cluster().cluster_id().is_zero() || !std::exchange(may_open_, false)) return;
+  for (std::size_t i = 0; i < broker_.shard_count(); ++i)
+    broker_.shard(0).to_shard(i, [](ClusterShard& shard) { shard.metadata_caught_up(); });
 }
 
 }  // namespace kontiki::broker

@@ -1,6 +1,5 @@
 // Controller: this broker's replica of the metadata (log 0), on shard 0. It applies the log to
-// every shard's copy of the metadata, carries commands to the leader, registers this node, and, when it
-// leads, gives the cluster its id.
+// every shard's copy of the metadata, carries commands to the leader, and registers this node.
 //
 // A command is done when this broker has applied an entry with the command's token, wherever it was proposed.
 // So a lost answer, a change of leader or a retry need no care: the token makes it happen once.
@@ -77,7 +76,7 @@ class Controller final : public multiraft::StateMachine {
   void arm_retry();
   void register_node();
   void node_registered(const SubmitResult& result);
-  void name_cluster();
+  void open_shards();
   void take_in(std::int64_t delay_us = 0);
   bool is_joined(const metadata::Node& node) const;
   void tell_node();
@@ -91,7 +90,7 @@ class Controller final : public multiraft::StateMachine {
   env::TimerId retry_timer_ = env::TimerId::kNone;
   std::optional<metadata::RegisterNode> registration_;
   bool registered_ = false;
-  bool naming_ = false;         // a cluster id has been submitted, or will be soon
+  bool may_open_ = false;       // the shards wait for nothing but the cluster's id
   bool taking_in_ = false;      // a task will look who has joined
   bool knows_brokers_ = false;  // this node: all that are registered
   MetadataQuorum published_;

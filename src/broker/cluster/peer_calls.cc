@@ -414,11 +414,13 @@ void ask_report(ClusterNode& broker, NodeId node, const std::string& question,
                      });
 }
 
-void ask_level(ClusterNode& broker, NodeId node, std::move_only_function<void(std::uint32_t)> done) {
+void ask_level(ClusterNode& broker, NodeId node,
+               std::move_only_function<void(std::optional<std::uint32_t>)> done) {
   ByteWriter out;
   begin(out, static_cast<std::uint8_t>(PeerCall::kLevel));
   broker.node().call(node, out.take(), kPeerCallTimeoutUs,
                      [done = std::move(done)](const std::optional<Slice>& answer) mutable {
+                       if (!answer) return done(std::nullopt);
                        auto in = taken(answer);
                        done(in ? in->fixed<std::uint32_t>() : 0);
                      });

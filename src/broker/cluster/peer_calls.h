@@ -114,8 +114,9 @@ struct Report {
 void ask_report(ClusterNode& broker, NodeId node, const std::string& question,
                 std::move_only_function<void(Report)> done);
 
-// `done` on shard 0: the level that `node` knows; 0 if it does not answer. On shard 0.
-void ask_level(ClusterNode& broker, NodeId node, std::move_only_function<void(std::uint32_t)> done);
+// `done` on shard 0: the level that `node` knows; none if it does not answer. On shard 0.
+void ask_level(ClusterNode& broker, NodeId node,
+               std::move_only_function<void(std::optional<std::uint32_t>)> done);
 
 // What `leader` says of share groups; if it does not answer, that it cannot be reached. On shard 0.
 void ask_share_offsets(ClusterNode& broker, NodeId leader, const ShareOffsetsCall& call,
