@@ -1,4 +1,4 @@
-// `kontiki cluster health` and `kontiki cluster drain`: checks whose result is the exit code.
+// `kontiki cluster health`, `drain` and `restart`: checks whose result is the exit code, and a restart between them.
 #include "cli/colour.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/cluster_command.h"
@@ -6,8 +6,10 @@
 #include "client/connection/routes.h"
 #include "client/requests/health.h"
 #include "client/requests/offsets.h"
+#include "client/requests/restart_lock.h"
 #include "client/terminal/json.h"
 #include "client/terminal/progress.h"
+#include "client/terminal/shell_command.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
 
@@ -29,7 +31,11 @@ struct HealthOptions {
   bool waits = false;
   std::int64_t timeout_ms = 300'000;
   bool json = false;
+  std::string command;  // that restarts the broker
 };
+
+constexpr std::chrono::milliseconds kLookPause{300};
+constexpr std::chrono::minutes kLockWait{15};  // for the restarts of all other brokers
 
 using Judge = std::function<Finding(const Survey&)>;
 
@@ -42,8 +48,7 @@ Finding look_once(const Judge& judge) {
   return survey ? judge(*survey) : Finding{survey.error().code, {survey.error().message}};
 }
 
-Finding look_until_ok(Io& io, std::int64_t timeout_ms, const Judge& judge) {
-  constexpr std::chrono::milliseconds kPause{300};
+Finding look_until_ok(Io& io, std::int64_t timeout_ms, const Judge& judge, RestartLock* lock = nullptr) {
   const auto deadline = SteadyClock::now() + std::chrono::milliseconds(timeout_ms);
   Progress progress(io.err, "waiting:");
   while (true) {
@@ -52,7 +57,8 @@ Finding look_until_ok(Io& io, std::int64_t timeout_ms, const Judge& judge) {
                           finding.code == ExitCode::kUnreachable;
     if (!may_pass || SteadyClock::now() >= deadline) return finding;
     progress.say(finding.problems.front().substr(0, 70));
-    std::this_thread::sleep_for(kPause);
+    if (lock != nullptr) lock->keep();
+    std::this_thread::sleep_for(kLookPause);
   }
 }
 
@@ -83,16 +89,84 @@ int run_health(Io& io, const HealthOptions& options) {
   return static_cast<int>(code);
 }
 
+unexpected<Failure> must_not_stop(const HealthOptions& options, const Finding& finding) {
+  return failed(finding.code,
+                fmt::format("do not stop broker {}: {}", options.broker, fmt::join(finding.problems, "; ")));
+}
+
+Outcome<void> wait_until_spared(Io& io, const HealthOptions& options, RestartLock* lock = nullptr) {
+  const Finding finding = look_until_ok(
+      io, options.timeout_ms, [&](const Survey& survey) { return judge_drain(survey, options.broker); },
+      lock);
+  if (finding.code != ExitCode::kOk) return must_not_stop(options, finding);
+  return {};
+}
+
 int run_drain(Io& io, const HealthOptions& options) {
-  const auto [code, problems] = look_until_ok(
-      io, options.timeout_ms, [&](const Survey& survey) { return judge_drain(survey, options.broker); });
-  if (code != ExitCode::kOk)
-    return fail(io,
-                {code, fmt::format("do not stop broker {}: {}", options.broker, fmt::join(problems, "; "))});
+  if (const auto spared = wait_until_spared(io, options); !spared) return fail(io, spared.error());
   fmt::print(io.out,
              "broker {} can be stopped: the metadata and every partition keep a majority without it\n",
              options.broker);
   return 0;
+}
+
+Outcome<void> take_restart_lock(Io& io, const HealthOptions& options, RestartLock& lock) {
+  const auto deadline = SteadyClock::now() + kLockWait;
+  Progress progress(io.err, "waiting:");
+  while (true) {
+    const auto attempt = lock.try_take();
+    if (!attempt) return unexpected(attempt.error());
+    if (*attempt == RestartLock::Attempt::kForbidden)
+      fmt::print(
+          io.err,
+          "kontiki: warning: another broker may restart at the same time, because this user cannot take the "
+          "lock. Run `kontiki acl allow USER read --group {}`.\n",
+          RestartLock::kGroup);
+    if (*attempt != RestartLock::Attempt::kBusy) return {};
+    if (SteadyClock::now() >= deadline)
+      return must_not_stop(options, {ExitCode::kDegraded,
+                                     {fmt::format("other restarts have held the lock for {} minutes; see "
+                                                  "`kontiki group describe {}`",
+                                                  kLockWait.count(), RestartLock::kGroup)}});
+    progress.say("another broker restarts");
+    std::this_thread::sleep_for(kLookPause);
+  }
+}
+
+Outcome<void> restart_under_lock(Io& io, const HealthOptions& options, RestartLock& lock) {
+  if (auto spared = wait_until_spared(io, options, &lock); !spared) return spared;
+  if (auto held = lock.confirm(); !held) return held;
+  fmt::print(io.out, "the other brokers can do without broker {}: restarting it\n", options.broker);
+  std::fflush(io.out);
+  const auto code = run_shell_command(options.command, "", {}, [&] { lock.keep(); });
+  if (!code) return unexpected(code.error());
+  if (*code != 0)
+    return failed(ExitCode::kRefused, fmt::format("`{}` ended with exit code {}", options.command, *code));
+  const Finding back = look_until_ok(
+      io, options.timeout_ms, [&](const Survey& survey) { return judge_return(survey, options.broker); },
+      &lock);
+  if (back.code != ExitCode::kOk)
+    return failed(back.code, fmt::format("broker {} is not back after its restart: {}; see its log",
+                                         options.broker, fmt::join(back.problems, "; ")));
+  fmt::print(io.out, "broker {} is running and has caught up\n", options.broker);
+  return {};
+}
+
+int run_restart(Io& io, const HealthOptions& options) {
+  // The lock needs a working cluster. A broker that is down may be the one whose restart holds the lock.
+  const Finding first = look_until_ok(io, options.timeout_ms, [&](const Survey& survey) {
+    const Finding finding = judge_drain(survey, options.broker);
+    return finding.code == ExitCode::kDegraded && survey.metadata.leader >= 0 ? Finding{} : finding;
+  });
+  if (first.code != ExitCode::kOk) return exit_with(io, must_not_stop(options, first));
+  return run_connected(io, connect_inspector, [&](Routes& routes) -> Outcome<void> {
+    RestartLock lock(routes, options.broker);
+    if (auto taken = take_restart_lock(io, options, lock); !taken) return taken;
+    const auto restarted = restart_under_lock(io, options, lock);
+    if (const auto released = lock.release(); !released)
+      fmt::print(io.err, "kontiki: warning: {}. It expires by itself.\n", released.error().message);
+    return restarted;
+  });
 }
 
 }  // namespace
@@ -113,6 +187,16 @@ void add_health_commands(Syntax cluster) {
   auto& draining = runs_on_cluster(drain, run_drain);
   drain.number("ID", draining.broker, 0, Syntax::kIntMax, "the --node-id of the broker").required();
   drain.duration("--timeout DURATION", draining.timeout_ms, kTimeoutHelp);
+
+  const Syntax restart = cluster.command(
+      "restart",
+      "Restart a broker by a command of yours, when the others can do without it and none of them restarts",
+      "kontiki cluster restart 2 --exec 'systemctl restart kontiki'");
+  auto& restarting = runs_on_cluster(restart, run_restart);
+  restart.number("ID", restarting.broker, 0, Syntax::kIntMax, "the --node-id of the broker").required();
+  restart.name("--exec COMMAND", restarting.command, "stops the broker and starts it again").required();
+  restart.duration("--timeout DURATION", restarting.timeout_ms,
+                   "wait so long for the other brokers, and again for this one (default 5m)");
 }
 
 }  // namespace kontiki::client

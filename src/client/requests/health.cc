@@ -158,4 +158,15 @@ Finding judge_drain(const Survey& survey, std::int32_t broker) {
   return finding;
 }
 
+Finding judge_return(const Survey& survey, std::int32_t broker) {
+  if (survey.down.contains(broker)) return {ExitCode::kDegraded, {"it does not answer"}};
+  Affected behind;
+  for_each_log(survey, [&](const std::string& topic, const PartitionInfo& partition) {
+    if (lists(partition.replicas, broker) && !lists(partition.in_sync, broker)) behind.add(topic, partition);
+  });
+  Finding finding;
+  behind.report(finding, ExitCode::kDegraded, "its replica is behind");
+  return finding;
+}
+
 }  // namespace kontiki::client

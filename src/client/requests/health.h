@@ -29,5 +29,7 @@ Finding judge_health(const Survey& survey);
 // kOk if the metadata and every partition of `broker` keep an in-sync majority without it. kDegraded if waiting may help,
 // kRefused if there are too few replicas, kNotFound for an unknown broker.
 Finding judge_drain(const Survey& survey, std::int32_t broker);
+// kOk if `broker` runs, and its replicas are in sync with their leaders. Else kDegraded.
+Finding judge_return(const Survey& survey, std::int32_t broker);
 
 }  // namespace kontiki::client
