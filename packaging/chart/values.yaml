@@ -3,6 +3,9 @@ replicas: 3
 # The first so many brokers found the cluster. The number never changes, and `replicas` cannot go below it.
 seeds: 3
 
+# An upgrade is refused if it would stop a pod while another one is not ready. The upgrade to this revision is not.
+uncheckedRevision: 0
+
 image:
   repository: localhost/kontiki
   tag: ""  # the chart's appVersion
@@ -10,14 +13,14 @@ image:
   pullSecrets: []
 
 storage:
-  size: 20Gi
+  size: 20Gi  # docs/installing.md says how to enlarge volumes that exist
   className: ""  # the cluster's default
 
 # Keys of docs/settings.md, such as `default-retention: 30d`. A change restarts the brokers one by one.
 settings: {}
 
 # An existing Secret with certificates or users. Its files appear in /etc/kontiki-secret. If clients need TLS or a login,
-# add client.conf for the jobs that scale down.
+# add client.conf for the jobs that scale down, and for an only seed that looks for its cluster.
 secretName: ""
 
 resources:

@@ -48,3 +48,46 @@ volumeMounts:
   - {name: secret, mountPath: /etc/kontiki-secret}
   {{- end }}
 {{- end }}
+
+{{/* The broker's settings as JSON. `--set settings.num.partitions=3` makes nested maps, whose keys are joined again. */}}
+{{- define "kontiki.settings" -}}
+{{- $flat := dict }}
+{{- include "kontiki.flatten" (dict "into" $flat "prefix" "" "map" .Values.settings) }}
+{{- toJson $flat }}
+{{- end }}
+
+{{- define "kontiki.flatten" -}}
+{{- range $key, $value := .map }}
+{{- $name := print $.prefix $key }}
+{{- if kindIs "map" $value }}
+{{- include "kontiki.flatten" (dict "into" $.into "prefix" (print $name ".") "map" $value) }}
+{{- else if and (hasKey $.into $name) (ne (toJson (get $.into $name)) (toJson $value)) }}
+{{- fail (printf "The setting %s has two values: one under that key, and one in nested maps. Change the first with --set 'settings.%s=VALUE', and remove the second." $name (replace "." "\\." $name)) }}
+{{- else if not (kindIs "invalid" $value) }}
+{{- $_ := set $.into $name $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Kubernetes replaces the pod with the highest number first, even while another pod is not ready. So an upgrade needs all
+other pods ready, unless no pod is.
+*/}}
+{{- define "kontiki.check-pods" -}}
+{{- $name := include "kontiki.name" . }}
+{{- $before := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
+{{- $last := sub (min $before (int .Values.replicas)) 1 }}
+{{- $serves := false }}
+{{- $unready := list }}
+{{- range $number := until $before }}
+{{- $pod := printf "%s-%d" $name $number }}
+{{- $ready := false }}
+{{- range dig "status" "conditions" list (lookup "v1" "Pod" $.Release.Namespace $pod) }}
+{{- if and (eq .type "Ready") (eq .status "True") }}{{ $ready = true }}{{ end }}
+{{- end }}
+{{- if $ready }}{{ $serves = true }}{{ else if lt $number $last }}{{ $unready = append $unready $pod }}{{ end }}
+{{- end }}
+{{- if and $serves $unready (ne (int .Values.uncheckedRevision) .Release.Revision) }}
+{{- fail (printf "Not ready: %s. An upgrade would stop %s-%d as well, and partitions could lose their majority. Wait, or add --set uncheckedRevision=%d to upgrade now." (join ", " $unready) $name $last .Release.Revision) }}
+{{- end }}
+{{- end }}

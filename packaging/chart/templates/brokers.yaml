@@ -11,6 +11,7 @@
 {{- if ne (int $founded) $count }}
 {{- fail (printf "The cluster was founded with seeds=%v. That number cannot change." $founded) }}
 {{- end }}
+{{- include "kontiki.check-pods" . }}
 {{- $seeds := list }}
 {{- range until $count }}
 {{- $seeds = append $seeds (printf "%s-%d.%s:9093" $name . $domain) }}
@@ -32,7 +33,7 @@ spec:
   template:
     metadata:
       labels: {{- include "kontiki.labels" . | nindent 8 }}
-      annotations: {{ merge (dict "kontiki/settings" (toJson .Values.settings | sha256sum)) .Values.podAnnotations | toJson }}
+      annotations: {{ merge (dict "kontiki/settings" (include "kontiki.settings" . | sha256sum)) .Values.podAnnotations | toJson }}
     spec:
       {{- include "kontiki.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
@@ -57,6 +58,13 @@ spec:
             - |
               number=${POD##*-} role=join
               [ "$number" -ge {{ $count }} ] || role=seeds
+              {{- if eq $count 1 }}
+              # An only seed with a new volume would found a second cluster. It joins if the Service has one.
+              if [ "$role" = seeds ] && [ ! -e /var/lib/kontiki/identity ] && (
+                [ ! -r /etc/kontiki-secret/client.conf ] || export KONTIKI_CLIENT_CONFIG=/etc/kontiki-secret/client.conf
+                kontiki cluster --brokers {{ $name }}:9092 >/dev/null 2>&1
+              ); then role=join; fi
+              {{- end }}
               exec kontiki server --config /etc/kontiki/kontiki.yaml --node-id "$number" "--$role" "$SEEDS" \
                 --kafka 0.0.0.0:9092 --advertised "$POD.$DOMAIN:9092" --peer "$POD.$DOMAIN:9093" --http 0.0.0.0:9094
           ports:

@@ -4,4 +4,4 @@ metadata:
   name: {{ include "kontiki.name" . }}
   labels: {{- include "kontiki.labels" . | nindent 4 }}
 data:
-  kontiki.yaml: {{ toJson .Values.settings | quote }}
+  kontiki.yaml: {{ include "kontiki.settings" . | quote }}
