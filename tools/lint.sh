@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Lints Python with flake8, and with mypy what is no test; and the console with prettier, tsc and eslint.
+# Lints Python with flake8, and with mypy what is no test; shell with shellcheck; the console with prettier, tsc and eslint.
 # Any finding fails.
 #   tools/lint.sh              all files but those in tools/lint_exempt.txt, which are older than this check
-#   tools/lint.sh <file>...    just these Python files
+#   tools/lint.sh <file>...    just these Python files and shell scripts
 #   tools/lint.sh console      just the console and its tests; a further --write formats them
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -19,23 +19,34 @@ lint_console() {
         $programs/eslint --max-warnings 0 -c tests/console/eslint.config.js "${scripts[@]}"
 }
 
+# Some scripts have no suffix, such as those of the Debian package.
+is_shell() {
+    [[ $1 == *.sh ]] || { [[ -f $1 && ${1##*/} != *.* ]] && head -n 1 "$1" | grep -qE '^#!.*\b(ba)?sh\b'; }
+}
+
 if [[ ${1:-} == console ]]; then
     lint_console "${2:-}"
     exit
 fi
 
 code=0
-files=("$@")
+wanted=("$@")
 if [[ $# -eq 0 ]]; then
     lint_console || code=1
-    mapfile -t files < <(git ls-files --cached --others --exclude-standard -- '*.py' |
-        grep -vxFf tools/lint_exempt.txt || true)
+    mapfile -t wanted < <(git ls-files --cached --others --exclude-standard | grep -vxFf tools/lint_exempt.txt || true)
 fi
-if [[ ${#files[@]} -eq 0 ]]; then
-    echo "lint: no files to look at"
-    exit "$code"
-fi
+files=()
+scripts=()
+for file in "${wanted[@]}"; do
+    if is_shell "$file"; then
+        scripts+=("$file")
+    elif [[ $file == *.py || $# -gt 0 ]]; then
+        files+=("$file")
+    fi
+done
 
+[[ ${#scripts[@]} -eq 0 ]] || shellcheck --external-sources "${scripts[@]}" || code=1
+[[ ${#files[@]} -gt 0 ]] || exit "$code"
 flake8 --max-line-length 120 "${files[@]}" || code=1
 mapfile -t typed < <(printf '%s\n' "${files[@]}" | grep -vE '^tests/|_test\.py$' || true)
 if [[ ${#typed[@]} -gt 0 ]]; then
