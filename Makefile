@@ -5,7 +5,7 @@ DATA ?= ./kontiki-data
 SEED ?= 1
 SECONDS ?= 60
 MINUTES ?= 10
-VERSION ?= b2995b6
+VERSION ?= b2995b6 1b495fe
 PREFIX ?= /usr/local
 DESTDIR ?=
 STATES ?= 60000000
@@ -38,7 +38,7 @@ help:
 	@echo 'make sim-soak MINUTES=m run fresh seeds on all cores for that long'
 	@echo 'make explore             explore every state of small raft groups (STATES=n of each, ARGS="--scenario NAME")'
 	@echo 'make mutants             break the code on purpose, see that a test notices (ONLY=name)'
-	@echo 'make released            build a released version once, and replace it broker by broker under load (VERSION=b2995b6)'
+	@echo 'make released            build each released version once, and replace it broker by broker under load (VERSION=1b495fe: one)'
 	@echo 'make fuzz SECONDS=n      run each fuzzer (FUZZ=name: one) for that long'
 	@echo 'make chaos SECONDS=n     cut links, break disks and kill brokers of a real cluster, at random for that long'
 	@echo 'make clients             real Kafka clients against three brokers: every client, every scenario (ONLY="kafkajs ...")'
@@ -81,7 +81,7 @@ image: setup-build setup-package
 deploy-test: setup-build setup-test setup-clients
 	@./setup.sh deploy
 	@$(call build,release,kontiki)
-	@for test in $(or $(ONLY),image chart monitoring kafka_tools mirror_maker first_steps systems arm64); do \
+	@for test in $(or $(ONLY),image chart chart_upgrades monitoring kafka_tools mirror_maker first_steps systems arm64); do \
 	  KONTIKI=build/release/kontiki SYSTEMS=$(SYSTEMS) JOBS=$(JOBS) /usr/bin/python3 -B tests/deploy/$$test.py || exit; done
 
 settings-page: setup-build
@@ -114,8 +114,10 @@ mutants: setup-build setup-test
 
 released: setup-build setup-test
 	@$(call build,release,kontiki kontiki_verifier)
-	@tests/released/build.sh $(VERSION)
-	@RELEASED=build/released/$(VERSION)/kontiki KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/released/upgrade.py
+	@for version in $(VERSION); do \
+	    tests/released/build.sh $$version && RELEASED=build/released/$$version/kontiki KONTIKI=build/release/kontiki \
+	        /usr/bin/python3 -B tests/released/upgrade.py || exit; \
+	done
 
 fuzz: setup-build setup-test
 	@$(call build,fuzz,kontiki_tests)

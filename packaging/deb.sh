@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Makes a Debian package of a binary that was built: packaging/deb.sh BINARY FOLDER. Prints the package's path.
+# $DEBEMAIL is the address of its maintainer. The default is one that takes no mail.
 set -euo pipefail
 binary=$(realpath "${1:?say which binary}")
 mkdir -p "${2:?say where to write the package}"
@@ -28,18 +29,27 @@ commit=$(TZ=UTC git log -1 --abbrev=10 --date=format-local:%Y%m%d%H%M%S --format
 # shellcheck disable=SC1091
 version=$version$commit~$(. /etc/os-release && echo "$ID$VERSION_ID")
 architecture=$(dpkg --print-architecture)
+maintainer="The Kontiki developers <${DEBEMAIL:-maintainer@kontiki.example}>"
+gzip -9n >"$root/usr/share/doc/kontiki/changelog.gz" <<END
+kontiki ($version) unstable; urgency=medium
+
+  * Built from the source of this version. Its git history lists the changes.
+
+ -- $maintainer  $(git log -1 --format=%cD 2>/dev/null || date -R)
+END
+chmod 644 "$root/usr/share/doc/kontiki/changelog.gz"
 cat >"$root/DEBIAN/control" <<END
 Package: kontiki
 Version: $version
 Architecture: $architecture
-Maintainer: The Kontiki developers
+Maintainer: $maintainer
 Section: net
 Priority: optional
 Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f 1)
 Depends: $libraries, systemd | systemd-standalone-sysusers | systemd-sysusers
 Description: durable, distributed message queue
- Kafka clients connect to it as they are. An acknowledged message is on the disks of
- a majority of its replicas. One program, without a JVM or ZooKeeper.
+ Kafka clients connect to it as they are. An acknowledged message is on the
+ disks of a majority of its replicas. One program, without a JVM or ZooKeeper.
 END
 package=$folder/kontiki_${version}_$architecture.deb
 dpkg-deb --root-owner-group -Zxz --build "$root" "$package" >/dev/null

@@ -2,7 +2,10 @@
 """Writes the man page and the completions of shells from what `kontiki --help` and the help of each command say.
 
     packaging/help_pages.py KONTIKI man|bash|zsh
+
+$EMULATOR, if it is set, runs a binary for another processor.
 """
+import os
 import re
 import subprocess
 import sys
@@ -44,9 +47,14 @@ def entry(line: str, following: str) -> tuple[str, str]:
     return line[:COLUMN].strip(), line[COLUMN:].strip()
 
 
+def output(*words: str) -> str:
+    emulator = os.environ.get("EMULATOR", "").split()
+    return subprocess.run([*emulator, *words], check=True, capture_output=True, text=True).stdout
+
+
 def help_lines(kontiki: str, words: list[str]) -> list[str]:
     """What the binary answers to --help. Groups of options are indented there, and are not here."""
-    text = subprocess.run([kontiki, *words, "--help"], check=True, capture_output=True, text=True).stdout
+    text = output(kontiki, *words, "--help")
     lines, indent = [], 0
     for line in text.splitlines():
         if line.startswith("[Option Group"):
@@ -213,7 +221,7 @@ def main() -> None:
     kontiki, kind = sys.argv[1:]
     top = read(kontiki, [])
     if kind == "man":
-        version = subprocess.run([kontiki, "--version"], check=True, capture_output=True, text=True).stdout.strip()
+        version = output(kontiki, "--version").strip()
         sys.stdout.write(man(top, version))
     else:
         sys.stdout.write(completion(top, kind))

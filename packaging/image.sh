@@ -21,7 +21,7 @@ version=$("$binary" --version | cut -d ' ' -f 2)
 
 mkdir -p "$root"/{bin,dev,proc,etc/kontiki,opt/kontiki,var/lib} "$work/data"
 packed=$(XZ_OPT=-0 ./tar.sh "$binary" "$work")
-tar -C "$root/opt/kontiki" --strip-components=1 --exclude=kontiki.yaml -xf "$packed"
+tar -C "$root/opt/kontiki" --strip-components=1 -xf "$packed" --wildcards '*/kontiki' '*/lib' '*/licenses'
 ln -s /opt/kontiki/kontiki "$root/bin/kontiki"
 
 busybox=$(command -v busybox)

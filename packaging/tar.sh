@@ -18,7 +18,10 @@ name=kontiki-$("${emulator[@]}" "$binary" --version | cut -d ' ' -f 2)-linux-$pr
 root=$work/$name
 STRIP=$processor-linux-gnu-strip ./strip.sh "$binary" "$root/lib/kontiki"
 install -D -m 644 ../LICENSE "$root/licenses/kontiki"
-install -m 644 kontiki.yaml "$root/"
+install -m 644 README.txt kontiki.yaml kontiki.service sysusers.conf "$root/"
+sed -i 's|@bin@|/opt/kontiki|; s|@etc@|/etc/kontiki|' "$root/kontiki.service"
+EMULATOR=${emulator[*]} python3 -B help_pages.py "$binary" man >"$root/kontiki.1"
+chmod 644 "$root/kontiki.1"
 
 # Each library under the name by which it is looked for, and the licence of its package.
 needed=$("${emulator[@]}" "$loader" --list "$binary")

@@ -1,33 +1,14 @@
-"""What `make package`, `make tar` and `make install` give works without the checkout. See docs/installing.md.
-
-The Debian package is installed into a root of the test's own: the machine's files, with all changes kept in a folder.
-"""
+"""What `make package`, `make tar` and `make install` give works without the checkout. See docs/installing.md."""
 import gzip
 import json
 import os
 import shutil
-import subprocess
-import sys
 import tarfile
+import unittest
 from pathlib import Path
 
-TESTS = Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(TESTS / "process"))
-
-from _cluster import KONTIKI, ProcessTest, unittest  # noqa: E402  (its folder has to be known first)
-
-PACKAGING = TESTS.parent / "packaging"
-FAKE_SYSTEMCTL = """#!/bin/sh
-echo "$*" >> /systemctl.log
-"""
-
-
-def run(*words, **more):
-    """Standard output and errors of a command that has to succeed."""
-    done = subprocess.run([str(word) for word in words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          check=False, **more)
-    assert done.returncode == 0, f"{words}: exit code {done.returncode}: {done.stdout}"
-    return done.stdout
+from _packages import PACKAGING, TESTS, PackageTest, run
+from _cluster import KONTIKI, ProcessTest
 
 
 class Installed(ProcessTest):
@@ -82,32 +63,7 @@ class Installed(ProcessTest):
         self.assertEqual(settings.read_text(), "node-id: 7\n")
 
 
-class Package(ProcessTest):
-    def setUp(self):
-        super().setUp()
-        if os.geteuid() != 0 or shutil.which("systemd-sysusers") is None:
-            self.skipTest("installing a package needs root, and systemd-sysusers")
-        folders = {name: Path(self.folder) / name for name in ("upper", "work")}
-        for folder in folders.values():
-            folder.mkdir()
-        self.root = Path(self.folder) / "root"
-        self.mount(self.root, "-t", "overlay", "overlay", "-o",
-                   f"lowerdir=/,upperdir={folders['upper']},workdir={folders['work']}")
-        run("mount", "-t", "proc", "proc", self.root / "proc")
-        self.addCleanup(run, "umount", "-l", self.root / "proc")
-        self.package = Path(run(PACKAGING / "deb.sh", KONTIKI, self.root / "packages").strip())
-
-    def inside(self, *words):
-        return run("chroot", self.root, *words, env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
-
-    def install(self):
-        return self.inside("dpkg", "--no-triggers", "--install", f"/packages/{self.package.name}")
-
-    def set(self, **settings):
-        """As an editor on Windows saves them."""
-        lines = "\ufeff" + "".join(f"{name.replace('_', '-')}: {value}\r\n" for name, value in settings.items())
-        (self.root / "etc/kontiki/kontiki.yaml").write_text(lines)
-
+class Package(PackageTest):
     def values(self, broker):
         return sorted(self.kontiki("consume", "plain", "-e", "-b", broker.kafka).splitlines())
 
@@ -138,18 +94,13 @@ class Package(ProcessTest):
 
     def test_an_upgrade_restarts_the_broker_only_when_the_others_can_do_without_it(self):
         self.install()
-        systemctl = self.root / "usr/bin/systemctl"
-        systemctl.unlink(missing_ok=True)
-        systemctl.write_text(FAKE_SYSTEMCTL)
-        systemctl.chmod(0o755)
-        (self.root / "run/systemd/system").mkdir(parents=True, exist_ok=True)
-        brokers = self.cluster(5, 6, 7)  # 5 looks at once
+        log = self.pretend_systemd()
+        brokers = self.cluster(5, 6, 7)
         self.set(node_id=5, kafka=brokers[0].kafka)
         self.create_topic(brokers, "safe", replication_factor=3)
         self.wait_in_step(brokers, "safe", 3)
         self.assertIn("restarting it", self.install())
-        log = self.root / "systemctl.log"
-        self.assertIn("restart kontiki\n", log.read_text())
+        self.assertIn("restart kontiki.service\n", log.read_text())
         log.unlink()
 
         look = ("/usr/lib/kontiki/restart-when-spared", "0")
