@@ -1,4 +1,7 @@
-"""Runs the workers of docs/start/workers.md as they are printed there, with the addresses replaced."""
+"""Runs the workers of docs/start/workers.md as they are printed there, with the addresses replaced.
+
+Each job also takes time. A worker that ends its jobs at once hides acknowledgements that arrive late or get lost.
+"""
 import re
 import shutil
 import subprocess
@@ -13,7 +16,11 @@ import _npm  # noqa: E402
 from _cluster import ProcessTest, die_with_parent, wait_until  # noqa: E402
 
 PAGE = (ROOT / "docs/start/workers.md").read_text()
-JOBS = [f"job-{number}" for number in range(5)]
+JOBS = [f"job-{number:02}" for number in range(20)]
+# The printed work, and the same after 200 ms.
+SLOW_WORK = {"javascript": ("console.log(job.value)",
+                            "(await new Promise((go) => setTimeout(go, 200)), console.log(job.value))"),
+             "c": ("printf(", "usleep(200000) == 0 && printf(")}
 
 
 class Recipes(ProcessTest):
@@ -21,6 +28,8 @@ class Recipes(ProcessTest):
         """Starts the broker, and writes the recipe for it into a file."""
         broker = self.one_broker()
         text = re.search(f"```{language}\n(.*?)```", PAGE, re.S).group(1)
+        self.assertEqual(text.count(SLOW_WORK[language][0]), 1)
+        text = ("#include <unistd.h>\n" if language == "c" else "") + text.replace(*SLOW_WORK[language])
         path = Path(self.folder) / name
         path.write_text(text.replace("localhost:9092", broker.kafka).replace("localhost:9094", broker.http))
         return path
