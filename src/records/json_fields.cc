@@ -1,5 +1,7 @@
 #include "records/json_fields.h"
 
+#include "records/json_escapes.h"
+
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
@@ -11,6 +13,7 @@ Result<json::value, std::string> parse_json(std::string_view text) {
   lenient.allow_invalid_utf8 = true;
   lenient.max_depth = 256;  // messages are JSON, too
   json::value parsed = json::parse(text, error, {}, lenient);
+  if (error && text.contains("\\u")) parsed = json::parse(without_half_surrogates(text), error, {}, lenient);
   if (error) return unexpected("it is not JSON: " + error.message());
   return parsed;
 }

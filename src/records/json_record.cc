@@ -27,6 +27,10 @@ void put(json::object& into, std::string_view name, const std::optional<std::str
   }
 }
 
+bool has_data_but_no_value(const json::object& header) {
+  return header.size() > 1 && !header.contains("value") && !header.contains("value_base64");
+}
+
 }  // namespace
 
 json::object to_json(const RecordView& record) {
@@ -102,6 +106,8 @@ Result<RecordView, std::string> JsonRecord::parse(std::string_view line) {
       const std::string_view name =
           parts.has("name_base64") ? decoded(parts, "name_base64") : parts.text("name");
       record.headers.emplace_back(name, bytes_of(header, "value", error));
+      if (error.empty() && has_data_but_no_value(header.get_object()))
+        error = "a header has an unknown field, and no \"value\"";
     }
   if (!error.empty()) return unexpected(error);
   return record;
