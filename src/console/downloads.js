@@ -40,11 +40,15 @@ function csv(messages) {
   return ["\ufeff", ...[names, ...rows].map((row) => `${row.map(csvCell).join(",")}\r\n`)];
 }
 
-/** The lines of `kontiki consume --json`. @param {Message[]} messages */
+/**
+ * The lines of `kontiki consume --json`, in the order of their offsets.
+ * So `kontiki produce` writes the newest value of a key last.
+ * @param {Message[]} messages
+ */
 function jsonLines(messages) {
-  return messages.map(
-    (one) => `${escapeHidden(JSON.stringify({ ...one, size_bytes: undefined, is_cut: undefined }))}\n`,
-  );
+  return [...messages]
+    .sort((one, other) => one.partition - other.partition || one.offset - other.offset)
+    .map((one) => `${escapeHidden(JSON.stringify({ ...one, size_bytes: undefined, is_cut: undefined }))}\n`);
 }
 
 /** @param {string} name @param {BlobPart[]} parts */

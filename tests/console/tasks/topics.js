@@ -12,6 +12,14 @@ await task("a message is found by text, key, time and offset", async (tab) => {
   await tab.sees('{"id":299,', tab.rows.first());
   await tab.press("Read further");
   await tab.sees("Found 100 messages.");
+  /** @type {{partition: number, offset: number}[]} */
+  const saved = JSON.parse(
+    `[${String(await tab.download("Save JSON"))
+      .trim()
+      .replaceAll("\n", ",")}]`,
+  );
+  const offsets = saved.filter((one) => one.partition === 1).map((one) => one.offset);
+  assert.ok(offsets.length > 1 && offsets.every((offset, i) => offset === Math.min(...offsets) + i), String(offsets));
 
   await tab.fill({ From: "beginning", "Value contains": "refunded" });
   await tab.press("Search");
