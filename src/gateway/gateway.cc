@@ -5,6 +5,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
 #include "gateway/calls/access.h"
+#include "gateway/calls/names.h"
 #include "gateway/console_files.h"
 #include "gateway/messages/handlers.h"
 
@@ -17,6 +18,7 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr std::size_t kLoggedBytesMax = 2000;
+constexpr std::int64_t kStopUs = 3 * kSecondUs;
 
 Answer answer_to(const Call& call, const Problem& problem) {
   Answer answer(problem_json(problem), static_cast<http::Status>(problem.status()));
@@ -47,6 +49,12 @@ Slice last_line(const Call& call, const Problem& problem) {
                                                           : text + "\n");
 }
 
+// An EventSource connects again when a stream ends, but never after another status than 200.
+bool is_outage_of_events(const Call& call, const Route* route, const Outcome<Answer>& outcome) {
+  return !outcome && outcome.error().code == Code::kUnavailable && route != nullptr &&
+         route->path == kStreamPath && call.accepts("text/event-stream");
+}
+
 }  // namespace
 
 class Gateway::Parts {
@@ -58,7 +66,7 @@ class Gateway::Parts {
     add_produce_routes(routes_);
     add_v3_produce_route(routes_);
     add_proxy_topic_routes(routes_);
-    add_consumer_routes(routes_, services_);
+    stop_consumers_ = add_consumer_routes(routes_, services_);
     add_stream_route(routes_, services_);
     add_search_route(routes_);
     add_queue_routes(routes_, services_);
@@ -73,6 +81,13 @@ class Gateway::Parts {
     services_.loop.executor.post([this, &broker] {
       services_.broker.open(broker);
       history_.begin();
+    });
+  }
+
+  void stop(env::Task done) {
+    services_.loop.executor.post([this, done = std::move(done)]() mutable {
+      stopping_ = stop_in_time();
+      stopping_.when_done(std::move(done));
     });
   }
 
@@ -98,6 +113,15 @@ class Gateway::Parts {
     Task<> task;
   };
 
+  Task<> stop_in_time() {
+    Signal left(services_.loop);
+    Task<> leaving = stop_consumers_();
+    leaving.when_done([&left] { left.notify(); });
+    if (!leaving.is_done()) co_await left.wait_until(services_.loop.now_us() + kStopUs);
+    if (!leaving.is_done())
+      log(LogLevel::kWarning, "Some HTTP consumers could not leave their groups in time.");
+  }
+
   void end_later(std::uint64_t number) {
     services_.loop.executor.post([this, number] { running_.erase(number); });
   }
@@ -114,10 +138,11 @@ class Gateway::Parts {
                       services_.options.requests_max));
     co_await access_.admit(call, route->effect);
     co_await call.read_query(route->parameters);
-    if (route->ends_with_client) {
+    if (route->ends_with_client && route->parameters)
       co_await call.json_body("");
-      call.exchange.when_gone([this, number] { end_later(number); });
-    }
+    else if (route->ends_with_client || route->method == "DELETE")
+      co_await check_needless_body(call);
+    if (route->ends_with_client) call.exchange.when_gone([this, number] { end_later(number); });
     co_return co_await route->handler(call);
   }
 
@@ -127,6 +152,8 @@ class Gateway::Parts {
     handling = {};
     if (call.client != nullptr && route->effect == Effect::kChanges && !call.is_dry_run)
       log_change(call, outcome);
+    if (!call.is_streaming() && is_outage_of_events(call, route, outcome))
+      call.begin_stream("text/event-stream");
     if (call.is_streaming()) {
       if (!outcome) call.exchange.write(last_line(call, outcome.error()));
       call.exchange.end_stream();
@@ -142,6 +169,8 @@ class Gateway::Parts {
   Routes routes_;
   Access access_{services_, routes_};
   History history_{services_};
+  StopConsumers stop_consumers_;
+  Task<> stopping_;
   std::uint64_t next_call_ = 1;
   std::unordered_map<std::uint64_t, Running> running_;
 };
@@ -154,6 +183,10 @@ Gateway::~Gateway() = default;
 
 void Gateway::open(broker::Broker& broker) {
   parts_->open(broker);
+}
+
+void Gateway::stop(env::Task done) {
+  parts_->stop(std::move(done));
 }
 
 void Gateway::serve(const http::Request& request, http::Exchange exchange) {

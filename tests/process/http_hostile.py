@@ -8,7 +8,8 @@ from _cluster import ProcessTest, wait_until
 from _http import Http, v2_type
 
 INSTANCE = "/consumers/g/instances/c"
-PLACE = {"topic": "t", "partition": 0, "offset": 0}
+PARTITION = {"topic": "t", "partition": 0}
+PLACE = {**PARTITION, "offset": 0}
 DATA = {"type": "JSON", "data": 1}
 RULE = {"user": "u", "host": "*", "operation": "read", "resource": "topic", "name": "t", "allow": True}
 # Method, path, right parameters, right body.
@@ -23,8 +24,9 @@ ROUTES = [
     ("POST", INSTANCE + "/subscription", {}, {"topics": ["t"]}),
     ("POST", INSTANCE + "/subscription", {}, {"topic_pattern": "t"}),
     ("DELETE", INSTANCE + "/subscription", {}, None),
-    ("POST", INSTANCE + "/assignments", {}, {"partitions": [PLACE]}),
-    ("POST", INSTANCE + "/positions", {}, {"offsets": [PLACE], "timestamps": [{**PLACE, "timestamp": "now"}]}),
+    ("POST", INSTANCE + "/assignments", {}, {"partitions": [PARTITION]}),
+    ("POST", INSTANCE + "/positions", {}, {"offsets": [PLACE]}),
+    ("POST", INSTANCE + "/positions", {}, {"timestamps": [{**PARTITION, "timestamp": "now"}]}),
     ("POST", INSTANCE + "/positions/end", {}, {"partitions": [PLACE]}),
     ("POST", INSTANCE + "/offsets", {}, {"offsets": [{**PLACE, "metadata": "m"}]}),
     ("GET", INSTANCE + "/offsets", {}, {"partitions": [PLACE]}),
@@ -75,6 +77,7 @@ class Hostile(ProcessTest):
         http.produce("t", ["one"])
         wait_until("share groups are on", lambda: http.ask("POST", "/queues/t/w/take")[0] == 200)
         http.post("/consumers/g", {"name": "c", "consumer.request.timeout.ms": 1})
+        cluster = http.get("/v3/clusters")["data"][0]["cluster_id"]
         chance = random.Random(1)
         for _ in range(1500):
             method, path, query, body = chance.choice(ROUTES)
@@ -88,6 +91,7 @@ class Hostile(ProcessTest):
                 query = {**query, chance.choice(list(query)): chance.choice(TEXTS)}
             else:
                 body = spoiled(body, chance)
+            path = path.replace("/clusters/x/", f"/clusters/{cluster}/")
             path += "?" + "&".join(f"{name}={quote(str(value), safe='')}" for name, value in query.items())
             with http.open(method, path, None if body is None else json.dumps(body),
                            Content_Type=v2_type("json")) as answer:

@@ -49,13 +49,15 @@ class Producing(OneBrokerTest):
         self.assertEqual(len(ours), len(keys))
         self.assertEqual(ours, theirs)
 
-    def test_a_body_of_many_batches_keeps_its_order_and_only_the_oversized_message_fails(self):
+    def test_a_body_of_many_batches_keeps_its_order_and_an_oversized_message_stops_all(self):
         self.topic("t", **{"max.message.bytes": "100KB"})
         values = [f"{i:01000}" for i in range(3000)]
         status, report = self.http.ask("POST", "/topics/t", {"records": [{"value": value} for value in (
             values[:1500] + ["x" * 200_000] + values[1500:])]}, Content_Type=v2_type("text"))
         self.assertEqual((status, report["error_code"]), (413, 41301))
-        self.assertEqual([one["offset"] for one in report["offsets"]], [*range(1500), None, *range(1500, 3000)])
+        self.assertEqual([one["offset"] for one in report["offsets"]], [None] * 3001)
+        self.assertIn("Record 1500 ", report["message"])
+        self.assertEqual([one["offset"] for one in self.http.produce("t", values)], [*range(3000)])
         self.assertEqual(self.http.values("t"), values)
 
     def test_a_wrong_request_writes_nothing_and_says_why(self):

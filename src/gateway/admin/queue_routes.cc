@@ -21,6 +21,8 @@ using ShareRecords = kafka::DescribeShareRecordsResponse;
 constexpr std::int64_t kLettersUs = 2 * kSecondUs;  // for which one request reads or moves dead letters
 constexpr std::size_t kReasonsMax = 50;
 constexpr std::size_t kExamplesMax = 3;
+constexpr std::size_t kExamplesBytesMax = 4u << 20;  // of all; further letters are only counted
+constexpr std::size_t kReasonBytesMax = 4096;
 constexpr std::int32_t kLettersAtOnce = 500;
 
 // Repeats the request until the partition's leader answers it without an error.
@@ -107,10 +109,13 @@ class Reasons {
  public:
   void add(const records::RecordView& record) {
     const kafka::DeadLetter letter = kafka::read_dead_letter(record.headers, record.key || record.value);
-    Key key{letter.reason, letter.topic};
+    Key key{letter.reason.substr(0, kReasonBytesMax), letter.topic.substr(0, kReasonBytesMax)};
     if (all_.size() >= kReasonsMax && !all_.contains(key)) key = {"(further reasons)", ""};
     Reason& reason = all_[key];
-    if (++reason.count <= kExamplesMax) reason.examples.push_back(shown_message(record, false));
+    if (++reason.count <= kExamplesMax && examples_bytes_ < kExamplesBytesMax) {
+      examples_bytes_ += shown_bytes(record, false);
+      reason.examples.push_back(shown_message(record, false));
+    }
     ++messages_;
     bytes_ += size_of(record);
   }
@@ -138,12 +143,14 @@ class Reasons {
     json::array examples;
   };
   std::map<Key, Reason> all_;
+  std::size_t examples_bytes_ = 0;
   std::size_t messages_ = 0;
   std::size_t bytes_ = 0;
 };
 
 Task<Answer> show_dead_letters(Call& call) {
   const auto all = co_await letters_of(call);
+  co_await call.hold_for_answer(kExamplesBytesMax);
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
   Reasons reasons;
   for (const Letters& letters : all)

@@ -68,9 +68,9 @@ Services::Services(env::Executor& executor, const env::Clock& clock, env::Networ
     : options(std::move(its_options)),
       loop{executor, clock},
       broker(loop, peers),
-      clients(loop, broker, kLinksPerRequest * options.requests_max),
       bodies(loop, options.memory_bytes),
-      answers(loop, options.memory_bytes) {}
+      answers(loop, options.memory_bytes),
+      clients(loop, broker, answers, kLinksPerRequest * options.requests_max) {}
 
 // ---- answers --------------------------------------------------------------------------------------------
 
@@ -153,6 +153,8 @@ Outcome<> Call::read_query(std::optional<std::string_view> known) {
                        fmt::format("'{}' in the query has a wrong escape. Write % as %25.", part));
     } else if (outcome) {
       outcome = check_name("parameter", *name, known);
+      if (known && parameter(*name).value_or(*value) != *value)
+        outcome = refuse(Code::kBadRequest, fmt::format("The query has \"{}\" twice. Give it once.", *name));
       parameters_[*name] = *value;
     }
   });

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,9 +31,10 @@ struct Services {
   const Options options;
   const Loop loop;
   LocalBroker broker;
-  Clients clients;
   Budget bodies;
   Budget answers;
+  Clients clients;
+  std::set<std::string, std::less<>> unknown_names;  // that the log has named; see names.h
 };
 
 struct Answer {
@@ -67,6 +69,7 @@ class Call {
   // `known`: the names that the route takes, with blanks between them; none: any.
   Outcome<> read_query(std::optional<std::string_view> known);
   std::optional<std::string> parameter(std::string_view name) const;
+  const std::map<std::string, std::string, std::less<>>& parameters() const { return parameters_; }
   Outcome<std::string> required(std::string_view name) const;
   Outcome<std::int64_t> number(std::string_view name, std::int64_t usual, std::int64_t low,
                                std::int64_t high) const;

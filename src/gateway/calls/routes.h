@@ -28,7 +28,7 @@ struct Route {
   bool ends_with_client = false;  // it waits, and is cancelled when its client closes the connection
 };
 
-// The REST Proxy ignores parameters and fields that it does not know.
+// The handler checks the names itself (names.h), or none has an effect.
 inline constexpr std::optional<std::string_view> kAnyNames = std::nullopt;
 
 class Routes {

@@ -1,5 +1,6 @@
 #include "gateway/cluster/client.h"
 
+#include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/find_coordinator.h"
 
 #include <fmt/format.h>
@@ -24,6 +25,14 @@ const Loop& Client::loop() const {
 
 std::int32_t Client::home() const {
   return clients_.broker_.id();
+}
+
+LocalBroker& Client::local_broker() const {
+  return clients_.broker_;
+}
+
+Budget& Client::answers() const {
+  return clients_.answers_;
 }
 
 // ---- connections ----------------------------------------------------------------------------------------
@@ -158,6 +167,17 @@ Task<std::int32_t> Client::coordinator_of(const std::string& group) {
   const auto response = co_await call(home(), request, 3);
   co_await check(response.error_code, fmt::format("use the group '{}'", group));
   co_return response.node_id;
+}
+
+Task<std::string> Client::cluster_id() {
+  if (clients_.cluster_id_.empty()) {
+    const kafka::DescribeClusterRequest request;
+    const auto response = co_await call(home(), request, 0);
+    if (response.cluster_id.empty())
+      co_await refuse(Code::kUnavailable, "The cluster has no id yet. Try again.");
+    clients_.cluster_id_ = response.cluster_id;
+  }
+  co_return clients_.cluster_id_;
 }
 
 std::vector<TopicPartition> partitions_of(const kafka::MetadataResponse::Topic& topic) {

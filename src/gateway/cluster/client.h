@@ -4,6 +4,7 @@
 
 #include "gateway/cluster/link.h"
 #include "gateway/cluster/local_broker.h"
+#include "gateway/tasks/budget.h"
 #include "kafka/messages/metadata.h"
 
 #include <cstdint>
@@ -39,6 +40,8 @@ class Client {
   const Identity& identity() const { return identity_; }
   const Loop& loop() const;
   std::int32_t home() const;  // this broker's id
+  LocalBroker& local_broker() const;
+  Budget& answers() const;
 
   // One request on a connection that serves nothing else meanwhile. `request` outlives the Task.
   template <class Request>
@@ -84,6 +87,7 @@ class Client {
   // Leaves out partitions that have no leader or do not exist.
   Task<std::map<std::int32_t, std::vector<TopicPartition>>> by_leader(std::vector<TopicPartition> partitions);
   Task<std::int32_t> coordinator_of(const std::string& group);
+  Task<std::string> cluster_id();
   void forget_topics() { topics_.clear(); }
 
   std::vector<ProducerState>& idle_producers() { return idle_producers_; }
@@ -110,8 +114,8 @@ Outcome<TopicPartition> partition_in(const kafka::MetadataResponse::Topic& topic
 // All clients of a gateway. A client that is not used for a minute goes, with its connections.
 class Clients {
  public:
-  Clients(const Loop& loop, LocalBroker& broker, std::size_t links_max)
-      : loop_(loop), broker_(broker), links_max_(links_max) {}
+  Clients(const Loop& loop, LocalBroker& broker, Budget& answers, std::size_t links_max)
+      : loop_(loop), broker_(broker), answers_(answers), links_max_(links_max) {}
   ~Clients() { loop_.executor.cancel(timer_); }
 
   ClientRef of(const Identity& identity);
@@ -122,8 +126,10 @@ class Clients {
 
   const Loop& loop_;
   LocalBroker& broker_;
+  Budget& answers_;
   const std::size_t links_max_;
   std::size_t links_ = 0;
+  std::string cluster_id_;  // empty until it is known
   std::map<Identity, ClientRef> all_;
   env::TimerId timer_ = env::TimerId::kNone;  // set while there are clients
 };

@@ -11,16 +11,17 @@ namespace {
 constexpr std::int16_t kFetchVersion = 12;
 constexpr std::int32_t kFetchBytes = 256 << 10;
 constexpr std::size_t kUnpackedBytes = 4u << 20;
+constexpr std::size_t kUncountedBytes = 16u << 10;
 constexpr std::int32_t kFetchWaitMs = 10'000;
 constexpr std::int64_t kTroubleUs = 100 * kMillisecondUs;
 
 kafka::FetchRequest fetch_request(const std::vector<std::pair<TopicPartition, std::int64_t>>& offsets,
-                                  std::int32_t wait_ms) {
+                                  std::int32_t wait_ms, Isolation isolation) {
   kafka::FetchRequest request;
   request.max_wait_ms = wait_ms;
   request.min_bytes = 1;
   request.max_bytes = kFetchBytes;
-  request.isolation_level = 1;
+  request.isolation_level = static_cast<std::int8_t>(isolation);
   for (const auto& [one, offset] : offsets)
     entry_for(request.topics, &kafka::FetchRequest::Topic::topic, one.topic)
         .partitions.push_back(
@@ -32,28 +33,48 @@ std::string reading(const TopicPartition& from) {
   return fmt::format("read partition {} of the topic '{}'", from.partition, from.topic);
 }
 
-Outcome<records::FetchedRecords> records_in(const kafka::FetchResponse::Partition& answer,
+// A few plain records do not wait for the memory that slow clients hold.
+Task<> wait_for_memory(const Client& client, const kafka::FetchResponse& response) {
+  std::size_t bytes = 0;
+  for (const auto& topic : response.responses)
+    for (const auto& answer : topic.partitions) {
+      const Slice batches = answer.records ? answer.records->whole() : Slice();
+      bytes += batches.size();
+      if (bytes > kUncountedBytes || records::has_compressed(batches))
+        co_return co_await client.answers().wait_while_overdrawn();
+    }
+}
+
+Outcome<records::FetchedRecords> records_in(const Client& client,
+                                            const kafka::FetchResponse::Partition& answer,
                                             std::string_view topic, std::int64_t offset) {
   records::Selection selection{.wanted = [offset](std::int64_t one) { return one >= offset; },
-                               .bytes_max = kUnpackedBytes};
+                               .bytes_max = kUnpackedBytes,
+                               .memory_bytes = client.answers().bytes_max()};
   if (answer.aborted_transactions)
     for (const auto& one : *answer.aborted_transactions)
       selection.aborted.push_back({one.producer_id, one.first_offset});
   auto fetched = records::unpack(topic, answer.partition_index,
                                  answer.records ? answer.records->whole() : Slice(), selection);
-  if (!fetched)
-    return refuse(
-        Code::kKafka,
-        fmt::format("Partition {} of the topic '{}' has a batch at offset {} that cannot be decoded.",
-                    answer.partition_index, topic, offset));
+  if (!fetched) return unexpected(problem_of(fetched.error(), {std::string(topic), answer.partition_index}));
   fetched->next_offset = std::max(fetched->next_offset, offset);
   return std::move(*fetched);
 }
 
 }  // namespace
 
+Problem problem_of(const records::Unreadable& unreadable, const TopicPartition& in) {
+  return {
+      Code::kKafka,
+      fmt::format("Partition {} of the topic '{}' has a batch at offset {} that {}.", in.partition, in.topic,
+                  unreadable.first_offset,
+                  unreadable.is_too_large
+                      ? "needs more memory than this broker has for HTTP answers. Read it with a Kafka client"
+                      : "cannot be decoded")};
+}
+
 Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& from, std::int64_t offset) {
-  const kafka::FetchRequest request = fetch_request({{from, offset}}, 0);
+  const kafka::FetchRequest request = fetch_request({{from, offset}}, 0, Isolation::kCommitted);
   const std::vector<TopicPartition> partitions{from};
   auto step = [&]() -> Task<records::FetchedRecords> {
     const std::int32_t leader = co_await client.leader_of(from);
@@ -66,7 +87,8 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
       co_return records::FetchedRecords{{}, {}, starts[from] > offset ? starts[from] : INT64_MAX};
     }
     co_await check(answer.error_code, reading(from));
-    auto fetched = co_await records_in(answer, from.topic, offset);
+    co_await wait_for_memory(client, response);
+    auto fetched = co_await records_in(client, answer, from.topic, offset);
     // A broker that has no memory for the answer sends no records.
     if (fetched.next_offset == offset && offset < answer.last_stable_offset)
       co_await check(kafka::ErrorCode::kRequestTimedOut, reading(from));
@@ -75,8 +97,8 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
   co_return co_await client.insist(step);
 }
 
-Reader::Reader(ClientRef client, std::int64_t reset)
-    : client_(std::move(client)), reset_(reset), answered_(client_->loop()) {}
+Reader::Reader(ClientRef client, std::int64_t reset, Isolation isolation)
+    : client_(std::move(client)), reset_(reset), isolation_(isolation), answered_(client_->loop()) {}
 
 // A fetch that asks for other offsets than the current ones is cancelled.
 Task<> Reader::start_fetches() {
@@ -101,7 +123,7 @@ Task<> Reader::start_fetches() {
                                                                                std::ssize(in_turn)));
     Fetch& fetch = fetches_[leader];
     fetch.asked = std::move(asked);
-    fetch.request = fetch_request(in_turn, kFetchWaitMs);
+    fetch.request = fetch_request(in_turn, kFetchWaitMs, isolation_);
     fetch.answer = client_->call(leader, fetch.request, kFetchVersion, kFetchWaitMs);
     fetch.answer.when_done([this] { answered_.notify(); });
   }
@@ -120,6 +142,7 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
         outside.push_back({topic.topic, answer.partition_index});
   Offsets moves;
   if (!outside.empty()) moves = co_await offsets_at(*client_, outside, reset_);
+  co_await wait_for_memory(*client_, response);
 
   const auto is_current = [&](const TopicPartition& one) {
     const auto position = positions_.find(one);
@@ -137,7 +160,11 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
         if (!trouble_->passes()) co_await unexpected(*trouble_);
         continue;
       }
-      auto fetched = co_await records_in(answer, name, positions_[from]);
+      if (all.bytes >= kUnpackedBytes) continue;
+      auto readable = records_in(*client_, answer, name, positions_[from]);
+      if (!readable && !all.records.empty()) continue;  // a later read reports it
+      auto fetched = co_await std::move(readable);
+      all.bytes += fetched.bytes;
       std::ranges::move(fetched.records, std::back_inserter(all.records));
       std::ranges::move(fetched.memory, std::back_inserter(all.memory));
       if (fetched.next_offset != positions_[from]) moves[from] = fetched.next_offset;

@@ -1,6 +1,7 @@
-// Reader: reads the committed records of some partitions, from all their leaders at once. Owned by a stream or a consumer.
+// Reader: reads the records of some partitions, from all their leaders at once. Owned by a stream or a consumer.
 //
-// Bounded: one fetch for each leader, whose answer has 256 KiB or one batch.
+// Bounded: one fetch for each leader, whose answer has 256 KiB or one batch. A read unpacks 4 MiB of that, or one
+// batch, and only while the budget of answers is not overdrawn. The caller counts the result before it waits again.
 #pragma once
 
 #include "gateway/cluster/client.h"
@@ -18,10 +19,14 @@ namespace kontiki::gateway {
 // removed gives no records, and the start of the partition as next_offset.
 Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& from, std::int64_t offset);
 
+Problem problem_of(const records::Unreadable& unreadable, const TopicPartition& in);
+
+enum class Isolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };
+
 class Reader {
  public:
   // `reset`: kBeginning or kEnd, for a position outside its partition.
-  Reader(ClientRef client, std::int64_t reset);
+  Reader(ClientRef client, std::int64_t reset, Isolation isolation = Isolation::kCommitted);
 
   // The next offset of each partition. The owner may change it at any time, also during a read.
   Offsets& positions() { return positions_; }
@@ -41,6 +46,7 @@ class Reader {
 
   const ClientRef client_;
   const std::int64_t reset_;
+  const Isolation isolation_;
   Offsets positions_;
   std::optional<Problem> trouble_;
   Signal answered_;

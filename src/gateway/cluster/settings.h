@@ -3,6 +3,7 @@
 
 #include "gateway/cluster/client.h"
 #include "kafka/messages/describe_configs.h"
+#include "metadata/topic_configs.h"
 
 #include <cstdint>
 #include <map>
@@ -21,6 +22,8 @@ bool is_own(const Setting& setting);
 // As the broker `node` knows them.
 Task<std::vector<Setting>> read_settings(Client& client, std::int32_t node, SettingsOf kind,
                                          const std::string& name);
+// As this broker applies them, whatever the user may describe. None if it does not know the topic yet.
+Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic);
 Task<> change_settings(Client& client, SettingsOf kind, const std::string& name,
                        const SettingChanges& changes, bool only_checks = false);
 

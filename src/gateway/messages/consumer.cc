@@ -14,7 +14,6 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr std::int64_t kHeartbeatUs = 500 * kMillisecondUs;
-constexpr std::int64_t kCommitUs = 5 * kSecondUs;
 constexpr std::int64_t kPollSliceUs =
     100 * kMillisecondUs;  // a poll reads newly assigned partitions after it
 constexpr std::int32_t kRebalanceMs = 60'000;
@@ -34,7 +33,7 @@ Task<std::shared_ptr<void>> lock(std::size_t& users, Signal& freed) {
 Consumer::Consumer(ClientRef client, Settings settings, env::Task expired)
     : client_(std::move(client)),
       settings_(std::move(settings)),
-      reader_(client_, settings_.reset.value_or(kBeginning)),
+      reader_(client_, settings_.reset.value_or(kBeginning), settings_.isolation),
       freed_(client_->loop()),
       used_us_(client_->loop().now_us()),
       upkeep_(keep_up(std::move(expired))) {}
@@ -53,7 +52,8 @@ Task<> Consumer::keep_up(env::Task expired) {
     co_await loop.pause(kHeartbeatUs);
     Task<> step = heartbeat();
     Outcome<> outcome = co_await attempt(step);
-    if (outcome && settings_.commits_by_itself && loop.now_us() - committed_us >= kCommitUs) {
+    if (outcome && settings_.commits_by_itself &&
+        loop.now_us() - committed_us >= settings_.commit_ms * kMillisecondUs) {
       committed_us = loop.now_us();
       step = commit_positions();
       outcome = co_await attempt(step);
@@ -77,7 +77,8 @@ Task<> Consumer::heartbeat() {
     request.member_epoch = member_.epoch;
     request.rebalance_timeout_ms = kRebalanceMs;
     request.subscribed_topic_names = subscription_.topics;
-    if (!subscription_.pattern.empty()) request.subscribed_topic_regex = subscription_.pattern;
+    if (!subscription_.pattern.empty())
+      request.subscribed_topic_names = co_await pattern_.topics(*client_, subscription_.pattern);
     request.topic_partitions.emplace();
     for (const auto& [topic, partitions] : owned_) request.topic_partitions->push_back({topic, partitions});
     const std::int32_t coordinator = co_await client_->coordinator_of(settings_.group);
@@ -129,13 +130,13 @@ Task<> Consumer::subscribe(const Subscription& subscription) {
   if (subscription_.empty() && !assigned_.empty())
     co_await refuse(Code::kConflict,
                     "The consumer has partitions by assignment. Delete its subscription first.");
-  if (subscription.pattern.empty() != subscription_.pattern.empty()) co_await unsubscribe();
   if (subscription_.empty()) member_ = {"http-" + random_token(), 0};
   const Subscription before = std::exchange(subscription_, subscription);
   auto step = [this] { return heartbeat(); };
   const Task<> joining = client_->insist(step);
   Outcome<> joined = co_await attempt(joining);
   if (!joined) subscription_ = before;
+  if (subscription_.empty() && member_.epoch > 0) co_await unsubscribe();  // it has joined before it failed
   if (subscription_.empty()) member_ = {};
   co_await std::move(joined);
 }
@@ -154,9 +155,11 @@ Task<> Consumer::assign(const std::vector<TopicPartition>& partitions) {
 // The consumer is without partitions afterwards, also if this fails.
 Task<> Consumer::unsubscribe() {
   const auto held = co_await lock(heartbeats_, freed_);
+  const GroupOffsets moved = moved_positions();
+  set_assigned({});  // a poll under way hands out nothing behind the commit
   Outcome<> committed;
   if (settings_.commits_by_itself) {
-    const Task<> committing = commit_positions();
+    const Task<> committing = commit_offsets(moved);
     committed = co_await attempt(committing);
   }
   kafka::ConsumerGroupHeartbeatRequest request;
@@ -166,7 +169,6 @@ Task<> Consumer::unsubscribe() {
   subscription_ = {};
   owned_.clear();
   trouble_.reset();
-  set_assigned({});
   if (!request.member_id.empty()) {
     // Any answer will do: a member that the coordinator does not know has left.
     const std::int32_t coordinator = co_await client_->coordinator_of(settings_.group);
@@ -181,11 +183,16 @@ Task<> Consumer::commit_offsets(const GroupOffsets& offsets) {
   return commit(*client_, settings_.group, member_, offsets);
 }
 
-Task<> Consumer::commit_positions() {
+GroupOffsets Consumer::moved_positions() {
   GroupOffsets moved;
   for (const auto& [partition, offset] : reader_.positions())
     if (const auto known = committed_.find(partition); known == committed_.end() || known->second != offset)
       moved[partition].offset = offset;
+  return moved;
+}
+
+Task<> Consumer::commit_positions() {
+  const GroupOffsets moved = moved_positions();
   co_await commit_offsets(moved);
   for (const auto& [partition, one] : moved)
     if (assigned_.contains(partition)) committed_[partition] = one.offset;
@@ -227,7 +234,7 @@ Outcome<std::string> Consumer::hand_out(const records::FetchedRecords& fetched, 
   std::string text;
   std::size_t bytes = 0;
   auto next = fetched.records.begin();
-  for (; next != fetched.records.end(); ++next) {
+  for (; next != fetched.records.end() && next - fetched.records.begin() < settings_.records_max; ++next) {
     bytes += next->key.value_or("").size() + next->value.value_or("").size();
     const auto key = embed(settings_.format, next->key);
     const auto value = embed(settings_.format, next->value);
@@ -261,7 +268,7 @@ Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max) {
         co_await reader_.read(std::min(kPollSliceUs, deadline_us - client_->loop().now_us()));
     text = co_await hand_out(fetched, bytes_max);
   } while (text.empty() && client_->loop().now_us() < deadline_us);
-  co_return "[" + text + "]";
+  co_return "[" + std::move(text) + "]";
 }
 
 }  // namespace kontiki::gateway

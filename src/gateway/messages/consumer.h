@@ -5,6 +5,7 @@
 #pragma once
 
 #include "gateway/cluster/reader.h"
+#include "gateway/cluster/topic_pattern.h"
 #include "gateway/messages/embedded.h"
 
 #include <cstdint>
@@ -24,7 +25,10 @@ class Consumer {
     std::optional<std::int64_t> reset =
         kEnd;  // where it begins without a committed offset; none: that is an error
     bool commits_by_itself = true;
+    std::int64_t commit_ms = 5000;  // between two such commits
     std::int64_t wait_ms = 1000;
+    std::int64_t records_max = INT32_MAX;  // of a poll
+    Isolation isolation = Isolation::kCommitted;
   };
   struct Subscription {
     std::vector<std::string> topics;
@@ -46,7 +50,7 @@ class Consumer {
   Task<> assign(const std::vector<TopicPartition>& partitions);
   Task<> unsubscribe();
   Outcome<> seek(const Offsets& offsets);
-  // A JSON array of records. It has `bytes_max` of keys and values, or one record.
+  // A JSON array of records. It has `bytes_max` of keys and values, or one record. A poll that is cancelled takes none.
   Task<std::string> poll(std::int64_t wait_us, std::size_t bytes_max);
   Task<> commit_positions();
   Task<> commit_offsets(const GroupOffsets& offsets);
@@ -56,12 +60,14 @@ class Consumer {
   Task<> heartbeat();
   Task<> take_assignment(const std::map<Uuid, std::vector<std::int32_t>>& assignment);
   void set_assigned(std::set<TopicPartition> partitions);
+  GroupOffsets moved_positions();
   Task<> find_positions();
   Outcome<std::string> hand_out(const records::FetchedRecords& fetched, std::size_t bytes_max);
 
   const ClientRef client_;
   const Settings settings_;
   Subscription subscription_;
+  TopicPattern pattern_;
   Member member_;
   std::map<Uuid, std::vector<std::int32_t>> owned_;  // the assignment as the coordinator names it
   std::set<TopicPartition> assigned_;

@@ -1,7 +1,10 @@
 // The REST Proxy's v2 requests under /consumers.
+#include "base/log.h"
+#include "base/printable.h"
 #include "cli/times.h"
-#include "gateway/messages/consumer.h"
+#include "gateway/messages/consumer_settings.h"
 #include "gateway/messages/handlers.h"
+#include "gateway/messages/proxy_routes.h"
 
 #include <fmt/format.h>
 
@@ -15,48 +18,17 @@ constexpr std::size_t kConsumersMax = 1000;
 constexpr std::int64_t kPollMsMax = 30'000;
 constexpr std::size_t kPollBytes = 1u << 20;
 
-// Scripts give settings as strings, numbers and booleans alike.
-std::string setting_text(const JsonFields& fields, std::string_view name, std::string_view usual) {
-  const json::value& value = fields.field(name);
-  return value.is_null()     ? std::string(usual)
-         : value.is_string() ? std::string(value.get_string())
-                             : json_text(value);
-}
-
-Outcome<Consumer::Settings> consumer_settings(const std::string& group, const json::value& body) {
-  std::string error;
-  const JsonFields fields(body, error);
-  Consumer::Settings settings{group};
-  const auto format = embedded_named(setting_text(fields, "format", "binary"));
-  if (!format) fields.reject("format", "binary, json or text; a schema registry is not supported");
-  settings.format = format.value_or(Embedded::kBinary);
-  const std::string reset = setting_text(fields, "auto.offset.reset", "latest");
-  if (reset != "earliest" && reset != "latest" && reset != "none")
-    fields.reject("auto.offset.reset", "earliest, latest or none");
-  settings.reset = reset == "earliest" ? kBeginning : kEnd;
-  if (reset == "none") settings.reset.reset();
-  const std::string commits = setting_text(fields, "auto.commit.enable", "true");
-  if (commits != "true" && commits != "false") fields.reject("auto.commit.enable", "true or false");
-  settings.commits_by_itself = commits == "true";
-  const auto wait = records::parse_json(setting_text(fields, "consumer.request.timeout.ms", "1000"));
-  if (!wait || !wait->is_int64() || wait->get_int64() < 0)
-    fields.reject("consumer.request.timeout.ms", "a number");
-  if (!error.empty()) return unexpected(check_body(error, Code::kBadConsumerSetting).error());
-  settings.wait_ms = wait->get_int64();
-  return settings;
-}
-
 TopicPartition partition_from(const JsonFields& fields) {
   return {std::string(fields.text("topic")),
           static_cast<std::int32_t>(fields.number("partition", 0, INT32_MAX))};
 }
 
-Task<std::vector<TopicPartition>> partitions_in_body(Call& call) {
+Task<std::vector<TopicPartition>> partitions_in_body(Call& call, const Names& of_each) {
   const json::value body = co_await call.json_body(kAnyNames);
   std::string error;
   std::vector<TopicPartition> partitions;
-  for (const json::value& one : JsonFields(body, error).array("partitions"))
-    partitions.push_back(partition_from(JsonFields(one, error)));
+  for (const json::value& one : fields_named(call, body, kPartitionsNames, error).array("partitions"))
+    partitions.push_back(partition_from(fields_named(call, one, of_each, error)));
   co_await check_body(error, Code::kBadRecords);
   co_return partitions;
 }
@@ -64,7 +36,7 @@ Task<std::vector<TopicPartition>> partitions_in_body(Call& call) {
 Task<Answer> subscribe(Call& call, Consumer& consumer) {
   const json::value body = co_await call.json_body(kAnyNames);
   std::string error;
-  const JsonFields fields(body, error);
+  const JsonFields fields = fields_named(call, body, kSubscriptionNames, error);
   Consumer::Subscription subscription;
   if (fields.has("topic_pattern")) subscription.pattern = fields.text("topic_pattern");
   if (fields.has("topics") || subscription.pattern.empty())
@@ -92,7 +64,7 @@ Task<Answer> unsubscribe(Call&, Consumer& consumer) {
 }
 
 Task<Answer> assign(Call& call, Consumer& consumer) {
-  const auto partitions = co_await partitions_in_body(call);
+  const auto partitions = co_await partitions_in_body(call, kPartitionNames);
   co_await consumer.assign(partitions);
   co_return Answer::no_content();
 }
@@ -108,14 +80,15 @@ Task<Answer> show_assignment(Call&, Consumer& consumer) {
 Task<Answer> commit_given(Call& call, Consumer& consumer) {
   const json::value body = co_await call.json_body(kAnyNames);
   std::string error;
-  const JsonFields fields(body, error);
+  const JsonFields fields = fields_named(call, body, kCommitNames, error);
+  co_await check_body(error, Code::kBadRecords);
   if (!fields.has("offsets")) {
     co_await consumer.commit_positions();
     co_return v2_answer(json::array());
   }
   GroupOffsets offsets;
   for (const json::value& one : fields.array("offsets")) {
-    const JsonFields given(one, error);
+    const JsonFields given = fields_named(call, one, kOffsetNames, error);
     offsets[partition_from(given)] = {given.number("offset", -1, INT64_MAX - 1) + 1,
                                       std::string(given.has("metadata") ? given.text("metadata") : "")};
   }
@@ -125,7 +98,7 @@ Task<Answer> commit_given(Call& call, Consumer& consumer) {
 }
 
 Task<Answer> show_committed(Call& call, Consumer& consumer) {
-  const auto partitions = co_await partitions_in_body(call);
+  const auto partitions = co_await partitions_in_body(call, kAnyOffsetPartitionNames);
   const GroupOffsets committed = co_await offsets_of_group(*call.client, consumer.settings().group, false);
   json::array offsets;
   for (const TopicPartition& one : partitions)
@@ -140,18 +113,22 @@ Task<Answer> show_committed(Call& call, Consumer& consumer) {
 Task<Answer> seek(Call& call, Consumer& consumer) {
   const json::value body = co_await call.json_body(kAnyNames);
   std::string error;
-  const JsonFields fields(body, error);
+  const JsonFields fields = fields_named(call, body, kSeekNames, error);
   Offsets offsets;
   Offsets times;
   if (fields.has("offsets") || !fields.has("timestamps"))
-    for (const json::value& one : fields.array("offsets"))
-      offsets[partition_from(JsonFields(one, error))] = JsonFields(one, error).number("offset", 0, INT64_MAX);
+    for (const json::value& one : fields.array("offsets")) {
+      const JsonFields given = fields_named(call, one, kOffsetNames, error);
+      offsets[partition_from(given)] = given.number("offset", 0, INT64_MAX);
+    }
   if (fields.has("timestamps"))
     for (const json::value& one : fields.array("timestamps")) {
-      const auto time_ms =
-          cli::parse_time(JsonFields(one, error).text("timestamp"), call.services.loop.clock.wall_ms());
+      const JsonFields given = fields_named(call, one, kTimeNames, error);
+      const auto time_ms = cli::parse_time(given.text("timestamp"), call.services.loop.clock.wall_ms());
       if (!time_ms) fields.reject("timestamp", "a time such as 2026-11-22T18:30:00Z");
-      times[partition_from(JsonFields(one, error))] = time_ms.value_or(0);
+      if (offsets.contains(partition_from(given)))
+        fields.reject("timestamps", "of partitions that have no offset");
+      times[partition_from(given)] = time_ms.value_or(0);
     }
   co_await check_body(error, Code::kBadRecords);
   for (const auto& time : times) {
@@ -165,7 +142,7 @@ Task<Answer> seek(Call& call, Consumer& consumer) {
 
 template <std::int64_t kWhere>
 Task<Answer> seek_to(Call& call, Consumer& consumer) {
-  auto partitions = co_await partitions_in_body(call);
+  auto partitions = co_await partitions_in_body(call, kAnyOffsetPartitionNames);
   if (partitions.empty()) partitions.assign(consumer.assigned().begin(), consumer.assigned().end());
   const Offsets offsets = co_await offsets_at(*call.client, partitions, kWhere);
   co_await consumer.seek(offsets);
@@ -198,11 +175,9 @@ class Consumers {
 
   Task<Answer> create(Call& call) {
     const json::value body = co_await call.json_body(kAnyNames);
-    Consumer::Settings settings = co_await consumer_settings(call.arguments[0], body);
-    std::string error;
-    const JsonFields fields(body, error);
-    const std::string name =
-        setting_text(fields, "id", setting_text(fields, "name", "rest-consumer-" + random_token()));
+    Consumer::Settings settings = co_await consumer_settings(call, body);
+    if (is_stopped_) co_await refuse(Code::kUnavailable, "This broker is stopping. Use another broker.");
+    const std::string name = consumer_name(body);
     const Key key{call.client->identity().user, call.arguments[0], name};
     if (all_.contains(key))
       co_await refuse(Code::kConsumerExists, fmt::format("The consumer '{}' exists.", name));
@@ -234,25 +209,45 @@ class Consumers {
     co_return co_await handler(call, *consumer);
   }
 
+  // The consumers commit and leave their groups, all at once.
+  Task<> stop() {
+    is_stopped_ = true;
+    const auto all = std::exchange(all_, {});
+    std::vector<Task<>> leaving;
+    for (const auto& one : all) leaving.push_back(one.second->unsubscribe());
+    for (const Task<>& one : leaving) {
+      const Outcome<> left = co_await attempt(one);
+      if (!left)
+        log(LogLevel::kWarning, "An HTTP consumer ends without its last commit, or stays in its group: {}",
+            printable(left.error().message));
+    }
+  }
+
  private:
   using Key = std::tuple<std::string, std::string, std::string>;  // user, group, name
 
   Services& services_;
   std::map<Key, std::shared_ptr<Consumer>> all_;
+  bool is_stopped_ = false;
 };
 
 }  // namespace
 
-void add_consumer_routes(Routes& routes, Services& services) {
+StopConsumers add_consumer_routes(Routes& routes, Services& services) {
   const auto consumers = std::make_shared<Consumers>(services);
   const auto add = [&](std::string_view method, std::string_view path, Consumers::Handler handler,
                        bool deletes = false) {
-    routes.add({method, path, Effect::kMessages, kAnyNames, [consumers, handler, deletes](Call& call) {
-                  return consumers->serve(call, handler, deletes);
-                }});
+    const auto serve = [consumers, handler, deletes](Call& call) {
+      return consumers->serve(call, handler, deletes);
+    };
+    const bool is_poll = path.ends_with("/records");
+    add_proxy_route(routes, {method, path, Effect::kMessages, kAnyNames, serve, is_poll},
+                    is_poll ? kPollParameters : kPositionParameters);
   };
-  routes.add({"POST", "/consumers/{}", Effect::kMessages, kAnyNames,
-              [consumers](Call& call) { return consumers->create(call); }});
+  add_proxy_route(routes,
+                  {"POST", "/consumers/{}", Effect::kMessages, kAnyNames,
+                   [consumers](Call& call) { return consumers->create(call); }},
+                  kConsumerParameters);
   add("DELETE", "/consumers/{}/instances/{}", unsubscribe, true);
   add("POST", "/consumers/{}/instances/{}/subscription", subscribe);
   add("GET", "/consumers/{}/instances/{}/subscription", show_subscription);
@@ -265,6 +260,7 @@ void add_consumer_routes(Routes& routes, Services& services) {
   add("POST", "/consumers/{}/instances/{}/positions/beginning", seek_to<kBeginning>);
   add("POST", "/consumers/{}/instances/{}/positions/end", seek_to<kEnd>);
   add("GET", "/consumers/{}/instances/{}/records", poll);
+  return [consumers] { return consumers->stop(); };
 }
 
 }  // namespace kontiki::gateway

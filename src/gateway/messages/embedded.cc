@@ -1,6 +1,7 @@
 #include "gateway/messages/embedded.h"
 
 #include "base/utf8.h"
+#include "cli/times.h"
 #include "gateway/calls/json_spans.h"
 #include "sasl/crypto.h"
 
@@ -47,6 +48,34 @@ std::optional<std::string> embed(Embedded format, std::optional<std::string_view
   if (format == Embedded::kText) return json_text(json::string(*bytes));
   if (!is_utf8(*bytes) || !records::parse_json(*bytes)) return std::nullopt;
   return std::string(*bytes);
+}
+
+Headers headers_in(Call& call, const JsonFields& record, const Names& names, std::string& error) {
+  Headers headers;
+  if (!record.has("headers")) return headers;
+  for (const json::value& one : record.array("headers")) {
+    const JsonFields header = fields_named(call, one, names, error);
+    auto bytes = bytes_from(Embedded::kBinary, header.field("value"), "");
+    if (!bytes) record.reject("headers", "a list of names with values in base64");
+    headers.emplace_back(header.text(names.obeyed.substr(0, names.obeyed.find(' '))),
+                         std::move(bytes).value_or(std::nullopt));
+  }
+  return headers;
+}
+
+void add_headers(NewRecord& record, const Headers& headers) {
+  for (const auto& [name, bytes] : headers)
+    record.add({name, bytes ? std::optional(as_bytes(*bytes)) : std::nullopt});
+}
+
+std::int64_t timestamp_in(const Call& call, const JsonFields& record) {
+  constexpr std::int64_t kYear10000Ms = 253'402'300'800'000;
+  const std::int64_t now_ms = call.services.loop.clock.wall_ms();
+  if (!record.has("timestamp")) return now_ms;
+  if (record.field("timestamp").is_number()) return record.number("timestamp", 0, kYear10000Ms - 1);
+  const auto time_ms = cli::parse_time(record.text("timestamp"), now_ms);
+  if (!time_ms || *time_ms >= kYear10000Ms) record.reject("timestamp", "a time such as 2026-11-22T18:30:00Z");
+  return time_ms.value_or(now_ms);
 }
 
 Answer v2_answer(const json::value& value) {

@@ -6,10 +6,13 @@
 
 namespace kontiki::gateway {
 
+inline constexpr std::string_view kStreamPath = "/topics/{}/messages";
+using StopConsumers = std::function<Task<>()>;  // they commit and leave their groups
+
 void add_produce_routes(Routes& routes);
 void add_v3_produce_route(Routes& routes);
 void add_proxy_topic_routes(Routes& routes);
-void add_consumer_routes(Routes& routes, Services& services);
+StopConsumers add_consumer_routes(Routes& routes, Services& services);
 void add_stream_route(Routes& routes, Services& services);
 void add_search_route(Routes& routes);
 void add_queue_routes(Routes& routes, Services& services);

@@ -1,8 +1,10 @@
 // Writes messages: the REST Proxy's v2 requests, and one message as `kontiki consume --json` writes it.
 #include "gateway/calls/json_spans.h"
 #include "gateway/cluster/producer.h"
+#include "gateway/cluster/settings.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
+#include "gateway/messages/proxy_routes.h"
 #include "records/json_record.h"
 
 #include <fmt/format.h>
@@ -25,18 +27,57 @@ Outcome<Embedded> format_of(const Call& call) {
           v2_type(Embedded::kJson), type));
 }
 
-Outcome<> add_records(Outbox& outbox, const std::string& body, Embedded format,
-                      std::optional<std::int64_t> partition, std::int64_t now_ms) {
+// Many clients send a whole request again after any status but 200. So a record that the topic can never take keeps the
+// others from being written.
+class Screening {
+ public:
+  explicit Screening(std::optional<metadata::TopicSettings> settings) : settings_(std::move(settings)) {}
+
+  void add(const NewRecord& record, bool has_key) {
+    constexpr std::size_t kFrameBytesMax = 200;  // of a batch and one record
+    const std::size_t place = count_++;
+    if (!settings_) return;
+    const auto bytes_max = static_cast<std::size_t>(settings_->max_message_bytes);
+    if (record.size() + kFrameBytesMax > bytes_max && batch_from({&record, 1}).size() > bytes_max)
+      refused_.try_emplace(
+          place, Code::kTooLarge,
+          fmt::format("Record {} exceeds max.message.bytes of the topic, which is {}. No record of "
+                      "the request is written.",
+                      place, bytes_max));
+    if (settings_->is_compacted && !has_key)
+      refused_.try_emplace(
+          place, Code::kBadRequest,
+          fmt::format("Record {} needs a key, because the topic is compacted. No record of the "
+                      "request is written.",
+                      place));
+  }
+
+  // One for each record; none if all may be sent.
+  std::vector<Outcome<Outbox::Written>> refusals() const {
+    if (refused_.empty()) return {};
+    std::vector<Outcome<Outbox::Written>> all(count_, unexpected(refused_.begin()->second));
+    for (const auto& [place, problem] : refused_) all[place] = unexpected(problem);
+    return all;
+  }
+
+ private:
+  const std::optional<metadata::TopicSettings> settings_;
+  std::size_t count_ = 0;
+  std::map<std::size_t, Problem> refused_;
+};
+
+Outcome<> add_records(Call& call, const std::string& body, Embedded format,
+                      std::optional<std::int64_t> partition, Outbox& outbox, Screening& screening) {
   const auto parsed = records::parse_json(body);
   if (!parsed) return check_body(parsed.error());
   std::string error;
-  const json::array& all = JsonFields(*parsed, error).array("records");
+  const json::array& all = fields_named(call, *parsed, kV2BodyNames, error).array("records");
   if (error.empty() && all.empty()) error = "\"records\" is empty";
   if (!error.empty()) return check_body(error, Code::kBadRecords);
   const auto texts =
       format == Embedded::kJson ? items_of(member_of(body, "records")) : std::vector<std::string_view>();
   for (std::size_t i = 0; i < all.size(); ++i) {
-    const JsonFields fields(all[i], error);
+    const JsonFields fields = fields_named(call, all[i], kV2RecordNames, error);
     const auto bytes_of = [&](std::string_view name) -> std::optional<std::string> {
       if (!fields.has(name)) return std::nullopt;
       auto bytes = bytes_from(format, fields.field(name), texts.empty() ? "" : member_of(texts[i], name));
@@ -46,9 +87,15 @@ Outcome<> add_records(Outbox& outbox, const std::string& body, Embedded format,
     const auto key = bytes_of("key");
     const auto value = bytes_of("value");
     auto own = partition;
-    if (!own && fields.has("partition")) own = fields.number("partition", 0, INT32_MAX);
+    if (fields.has("partition")) own = fields.number("partition", 0, INT32_MAX);
+    if (partition && own != partition) fields.reject("partition", "that of the path, or left out");
+    const std::int64_t time_ms = timestamp_in(call, fields);
+    const Headers headers = headers_in(call, fields, kV2HeaderNames, error);
     if (!error.empty()) return check_body(fmt::format("in record {}, {}", i, error), Code::kBadRecords);
-    if (const auto added = outbox.add(own, now_ms, key, value); !added) return unexpected(added.error());
+    const auto record = outbox.add(own, time_ms, key, value);
+    if (!record) return unexpected(record.error());
+    add_headers(**record, headers);
+    screening.add(**record, key.has_value());
   }
   return {};
 }
@@ -92,9 +139,12 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   std::string body = co_await call.body();
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[0]);
   Outbox outbox(topic, turn);
-  co_await add_records(outbox, body, format, partition, call.services.loop.clock.wall_ms());
+  auto settings = co_await applied_settings(*call.client, call.arguments[0]);
+  Screening screening(std::move(settings));
+  co_await add_records(call, body, format, partition, outbox, screening);
   std::string().swap(body);
-  const auto outcomes = co_await outbox.send(*call.client);
+  auto outcomes = screening.refusals();
+  if (outcomes.empty()) outcomes = co_await outbox.send(*call.client);
   co_return v2_report(outcomes);
 }
 
@@ -121,8 +171,9 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
 
 void add_produce_routes(Routes& routes) {
   const auto v2 = [turn = std::size_t{0}](Call& call) mutable { return produce_v2(call, turn++); };
-  routes.add({"POST", "/topics/{}", Effect::kMessages, kAnyNames, v2});
-  routes.add({"POST", "/topics/{}/partitions/{}", Effect::kMessages, kAnyNames, v2});
+  add_proxy_route(routes, {"POST", "/topics/{}", Effect::kMessages, kAnyNames, v2}, kProduceParameters);
+  add_proxy_route(routes, {"POST", "/topics/{}/partitions/{}", Effect::kMessages, kAnyNames, v2},
+                  kProduceParameters);
   routes.add({"POST", "/api/topics/{}/messages", Effect::kChanges, "",
               [turn = std::size_t{0}](Call& call) mutable { return produce_one(call, turn++); }});
 }

@@ -5,6 +5,7 @@
 #include "gateway/cluster/producer.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
+#include "gateway/messages/proxy_routes.h"
 
 #include <fmt/format.h>
 
@@ -21,9 +22,10 @@ struct V3Data {
   json::value report;  // null if the record has no such part
 };
 
-V3Data data_of(const JsonFields& record, std::string_view text, std::string_view name, std::string& error) {
+V3Data data_of(Call& call, const JsonFields& record, std::string_view text, std::string_view name,
+               std::string& error) {
   if (!record.has(name)) return {};
-  const JsonFields fields(record.field(name), error);
+  const JsonFields fields = fields_named(call, record.field(name), kV3DataNames, error);
   const std::string type(fields.has("type") ? fields.text("type") : "");
   const auto format = embedded_named(type);
   if (!format) record.reject(name, "of the type BINARY, JSON or STRING; a schema registry is not supported");
@@ -36,32 +38,22 @@ V3Data data_of(const JsonFields& record, std::string_view text, std::string_view
 }
 
 // Returns the part of the report that is known before the record is written.
-Outcome<json::object> add_v3_record(Outbox& outbox, std::string_view text, std::int64_t now_ms) {
+Outcome<json::object> add_v3_record(Call& call, Outbox& outbox, std::string_view text) {
   const auto parsed = records::parse_json(text);
   std::string error = parsed ? "" : parsed.error();
   if (!parsed) return unexpected(check_body(error).error());
-  const JsonFields fields(*parsed, error);
-  V3Data key = data_of(fields, text, "key", error);
-  V3Data value = data_of(fields, text, "value", error);
+  const JsonFields fields = fields_named(call, *parsed, kV3RecordNames, error);
+  V3Data key = data_of(call, fields, text, "key", error);
+  V3Data value = data_of(call, fields, text, "value", error);
   std::optional<std::int64_t> partition;
   if (fields.has("partition_id")) partition = fields.number("partition_id", 0, INT32_MAX);
-  const auto time_ms = fields.has("timestamp") ? cli::parse_time(fields.text("timestamp"), now_ms) : now_ms;
-  constexpr std::int64_t kYear10000Ms = 253'402'300'800'000;
-  if (!time_ms || *time_ms >= kYear10000Ms) fields.reject("timestamp", "a time such as 2026-11-22T18:30:00Z");
-  std::vector<std::pair<std::string_view, std::optional<std::string>>> headers;
-  if (fields.has("headers"))
-    for (const json::value& one : fields.array("headers")) {
-      const JsonFields header(one, error);
-      auto bytes = bytes_from(Embedded::kBinary, header.field("value"), "");
-      if (!bytes) fields.reject("headers", "a list of names with values in base64");
-      headers.emplace_back(header.text("name"), std::move(bytes).value_or(std::nullopt));
-    }
+  const std::int64_t time_ms = timestamp_in(call, fields);
+  const Headers headers = headers_in(call, fields, kV3NameAndValueNames, error);
   if (!error.empty()) return unexpected(check_body(error).error());
 
-  const auto record = outbox.add(partition, *time_ms, key.bytes, value.bytes);
+  const auto record = outbox.add(partition, time_ms, key.bytes, value.bytes);
   if (!record) return unexpected(record.error());
-  for (const auto& [name, bytes] : headers)
-    (*record)->add({name, bytes ? std::optional(as_bytes(*bytes)) : std::nullopt});
+  add_headers(**record, headers);
   json::object report;
   if (!key.report.is_null()) report["key"] = std::move(key.report);
   if (!value.report.is_null()) report["value"] = std::move(value.report);
@@ -76,8 +68,7 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[1]);
   Outbox outbox(topic, turn);
   std::vector<Outcome<json::object>> added;
-  for (const std::string& text : texts)
-    added.push_back(add_v3_record(outbox, text, call.services.loop.clock.wall_ms()));
+  for (const std::string& text : texts) added.push_back(add_v3_record(call, outbox, text));
   const auto outcomes = co_await outbox.send(*call.client);
   std::string lines;
   auto next = outcomes.begin();
@@ -99,18 +90,23 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   co_return lines;
 }
 
-Task<Answer> produce_v3(Call& call, std::size_t& turn) {
-  co_await call.client->topic_or_new(call.arguments[1]);
+Task<> send_reports(Call& call, std::string& reports) {
+  if (!call.is_streaming()) call.begin_stream("application/json");
+  return call.write(Slice::copy_of(std::exchange(reports, {})), kUnreadReportsBytes);
+}
+
+// Leaves the reports that it has not sent in `reports`. Those of a body with a known length wait for its end, because
+// nginx sends no more of a request once the answer has begun.
+Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
   ValueEnd ends;
   std::string unfinished;
-  for (bool is_last = false; !is_last;) {
+  for (bool is_first = true, is_last = false; !is_last; is_first = false) {
     const http::BodyPiece piece = co_await call.body_piece();
     is_last = piece.is_last;
     co_await call.hold_for_body((unfinished.size() + piece.bytes.size()) * kWeightOfRecords);
     std::vector<std::string> texts;
     std::string_view rest = piece.bytes;
-    if (unfinished.empty() && !call.is_streaming() && rest.starts_with(kByteOrderMark))
-      rest.remove_prefix(kByteOrderMark.size());
+    if (is_first && rest.starts_with(kByteOrderMark)) rest.remove_prefix(kByteOrderMark.size());
     bool is_garbage = false;  // no later record can be told from it
     while (const auto size = is_garbage ? std::nullopt : ends.find(rest)) {
       texts.push_back(std::exchange(unfinished, {}).append(rest.substr(0, *size)));
@@ -122,11 +118,22 @@ Task<Answer> produce_v3(Call& call, std::size_t& turn) {
     if (is_last && !is_garbage && !unfinished.empty()) texts.push_back(unfinished);
     if (texts.empty()) continue;
     const std::string lines = co_await write_v3_records(call, texts, turn++);
-    if (!call.is_streaming()) call.begin_stream("application/json");
-    const Task<> writing = call.write(Slice::copy_of(lines), kUnreadReportsBytes);
-    co_await writing;
+    reports += lines;
     if (is_garbage) break;
+    if (call.request.body_bytes && !call.is_streaming() && reports.size() < kUnreadReportsBytes)
+      call.count_answer(reports.size());
+    else
+      co_await send_reports(call, reports);
   }
+}
+
+Task<Answer> produce_v3(Call& call, std::size_t& turn) {
+  co_await call.client->topic_or_new(call.arguments[1]);
+  std::string reports;
+  const Task<> writing = write_v3_body(call, turn, reports);
+  Outcome<> written = co_await attempt(writing);
+  if (!reports.empty()) co_await send_reports(call, reports);
+  co_await std::move(written);
   if (!call.is_streaming()) co_await refuse(Code::kBadRecords, "The body has no record.");
   co_return Answer::no_content();
 }
@@ -134,8 +141,10 @@ Task<Answer> produce_v3(Call& call, std::size_t& turn) {
 }  // namespace
 
 void add_v3_produce_route(Routes& routes) {
-  routes.add({"POST", "/v3/clusters/{}/topics/{}/records", Effect::kMessages, kAnyNames,
-              [turn = std::size_t{0}](Call& call) mutable { return produce_v3(call, turn); }});
+  add_proxy_route(routes,
+                  {"POST", "/v3/clusters/{}/topics/{}/records", Effect::kMessages, kAnyNames,
+                   [turn = std::size_t{0}](Call& call) mutable { return produce_v3(call, turn); }},
+                  kProduceParameters);
 }
 
 }  // namespace kontiki::gateway

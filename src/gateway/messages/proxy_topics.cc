@@ -3,7 +3,7 @@
 #include "gateway/cluster/settings.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
-#include "kafka/messages/describe_cluster.h"
+#include "gateway/messages/proxy_routes.h"
 
 #include <fmt/format.h>
 
@@ -79,17 +79,13 @@ json::object v3_list(const Call& call, std::string_view kind, json::array data) 
 }
 
 Task<Answer> v3_clusters(Call& call) {
-  const kafka::DescribeClusterRequest request;
-  const auto response = co_await call.client->call(call.client->home(), request, 0);
-  const std::string& id = response.cluster_id;
+  const std::string id = co_await call.client->cluster_id();
   const std::string self = fmt::format("{}/v3/clusters/{}", call.base_url(), id);
   json::object cluster{{"kind", "KafkaCluster"},
                        {"metadata", json::object{{"self", self}, {"resource_name", "crn:///kafka=" + id}}},
                        {"cluster_id", id},
                        {"topics", json::object{{"related", self + "/topics"}}}};
   if (call.arguments.empty()) co_return Answer(v3_list(call, "KafkaClusterList", json::array(1, cluster)));
-  if (call.arguments[0] != id)
-    co_await refuse(Code::kNotFound, fmt::format("The id of this cluster is {}.", id));
   co_return Answer(cluster);
 }
 
@@ -129,7 +125,7 @@ Task<Answer> v3_show_topic(Call& call) {
 Task<Answer> v3_create_topic(Call& call) {
   const json::value body = co_await call.json_body(kAnyNames);
   std::string error;
-  const JsonFields fields(body, error);
+  const JsonFields fields = fields_named(call, body, kV3TopicNames, error);
   NewTopic topic;
   topic.name = call.change = fields.text("topic_name");
   if (fields.has("partitions_count"))
@@ -140,7 +136,7 @@ Task<Answer> v3_create_topic(Call& call) {
     fields.reject("replicas_assignments", "left out; `kontiki topic reassign` places replicas");
   if (fields.has("configs"))
     for (const json::value& one : fields.array("configs")) {
-      const JsonFields config(one, error);
+      const JsonFields config = fields_named(call, one, kV3NameAndValueNames, error);
       if (config.has("value")) topic.settings[std::string(config.text("name"))] = config.text("value");
     }
   topic.only_checks = call.is_dry_run = fields.flag("validate_only");
@@ -158,18 +154,20 @@ Task<Answer> v3_delete_topic(Call& call) {
 }  // namespace
 
 void add_proxy_topic_routes(Routes& routes) {
-  routes.add({"GET", "/brokers", Effect::kReads, kAnyNames, v2_brokers});
-  routes.add({"GET", "/topics", Effect::kReads, kAnyNames, v2_topics});
-  routes.add({"GET", "/topics/{}", Effect::kReads, kAnyNames, v2_topic});
-  routes.add({"GET", "/topics/{}/partitions", Effect::kReads, kAnyNames, v2_show_partitions});
-  routes.add({"GET", "/topics/{}/partitions/{}", Effect::kReads, kAnyNames, v2_show_partitions});
-  routes.add({"GET", "/topics/{}/partitions/{}/offsets", Effect::kReads, kAnyNames, v2_offsets});
-  routes.add({"GET", "/v3/clusters", Effect::kReads, kAnyNames, v3_clusters});
-  routes.add({"GET", "/v3/clusters/{}", Effect::kReads, kAnyNames, v3_clusters});
-  routes.add({"GET", "/v3/clusters/{}/topics", Effect::kReads, kAnyNames, v3_topics});
-  routes.add({"POST", "/v3/clusters/{}/topics", Effect::kChanges, kAnyNames, v3_create_topic});
-  routes.add({"GET", "/v3/clusters/{}/topics/{}", Effect::kReads, kAnyNames, v3_show_topic});
-  routes.add({"DELETE", "/v3/clusters/{}/topics/{}", Effect::kChanges, kAnyNames, v3_delete_topic});
+  add_proxy_route(routes, {"GET", "/brokers", Effect::kReads, kAnyNames, v2_brokers});
+  add_proxy_route(routes, {"GET", "/topics", Effect::kReads, kAnyNames, v2_topics});
+  add_proxy_route(routes, {"GET", "/topics/{}", Effect::kReads, kAnyNames, v2_topic});
+  add_proxy_route(routes, {"GET", "/topics/{}/partitions", Effect::kReads, kAnyNames, v2_show_partitions});
+  add_proxy_route(routes, {"GET", "/topics/{}/partitions/{}", Effect::kReads, kAnyNames, v2_show_partitions});
+  add_proxy_route(routes, {"GET", "/topics/{}/partitions/{}/offsets", Effect::kReads, kAnyNames, v2_offsets});
+  add_proxy_route(routes, {"GET", "/v3/clusters", Effect::kReads, kAnyNames, v3_clusters});
+  add_proxy_route(routes, {"GET", "/v3/clusters/{}", Effect::kReads, kAnyNames, v3_clusters});
+  add_proxy_route(routes, {"GET", "/v3/clusters/{}/topics", Effect::kReads, kAnyNames, v3_topics});
+  add_proxy_route(routes, {"POST", "/v3/clusters/{}/topics", Effect::kChanges, kAnyNames, v3_create_topic},
+                  kV3TopicParameters);
+  add_proxy_route(routes, {"GET", "/v3/clusters/{}/topics/{}", Effect::kReads, kAnyNames, v3_show_topic});
+  add_proxy_route(routes,
+                  {"DELETE", "/v3/clusters/{}/topics/{}", Effect::kChanges, kAnyNames, v3_delete_topic});
 }
 
 }  // namespace kontiki::gateway

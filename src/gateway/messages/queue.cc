@@ -3,18 +3,18 @@
 // The gateway keeps nothing about a message that is taken. Each take acquires records under a member id of its own, and
 // ends its share session without releasing them. The receipt names member, partition and offset. So any broker takes the
 // acknowledgement, the lock survives this broker, and a late worker cannot acknowledge another worker's delivery.
+#include "base/log.h"
+#include "base/printable.h"
 #include "cli/units.h"
 #include "gateway/cluster/offsets.h"
 #include "gateway/cluster/settings.h"
 #include "gateway/messages/handlers.h"
+#include "gateway/messages/taken.h"
 #include "kafka/messages/share_fetch.h"
-#include "records/fetched_records.h"
-#include "records/json_record.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <set>
 
@@ -28,35 +28,20 @@ constexpr std::int64_t kTakeWaitMsMax = 30'000;
 constexpr std::int64_t kLeaderTurnMs =
     50;  // a take waits at one leader at a time, so that it never gets too much
 constexpr std::int64_t kOnlyLeaderTurnMs = 2000;
-constexpr std::int32_t kTakeBytes = 4 << 20;
+constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
+constexpr std::size_t kTakeBytes = 4u << 20;      // as they are stored
+constexpr std::size_t kTakesInMemory = 32;        // in a smaller budget, a take gets less
+constexpr std::size_t kTakePieceBytes = 128u << 10;
 constexpr std::size_t kReceiptsMax = 1000;
 constexpr std::size_t kPreparedMax = 10'000;
-constexpr std::string_view kMemberPrefix = "http-";
 
 enum class Verdict : std::int8_t {
+  kGap = 0,
   kAccept = 1,
   kRelease = 2,
   kReject = 3,
   kExtend = 4
 };  // acknowledge types
-
-struct Receipt {
-  std::string member;
-  std::int32_t partition = -1;
-  std::int64_t offset = -1;
-
-  std::string text() const { return fmt::format("{}.{}.{}", member, partition, offset); }
-  static std::optional<Receipt> parse(std::string_view text) {
-    const std::size_t dot = text.find('.');
-    if (dot == text.npos || !text.starts_with(kMemberPrefix)) return std::nullopt;
-    Receipt receipt{std::string(text.substr(0, dot))};
-    const char* end = text.data() + text.size();
-    const char* at = std::from_chars(text.data() + dot + 1, end, receipt.partition).ptr;
-    if (at < end) std::from_chars(at + 1, end, receipt.offset);
-    return receipt.offset >= 0 && receipt.text() == text ? std::optional(receipt) : std::nullopt;
-  }
-  friend auto operator<=>(const Receipt&, const Receipt&) = default;
-};
 
 kafka::ShareFetchRequest share_fetch(const std::string& group, const std::string& member,
                                      std::int32_t epoch) {
@@ -66,6 +51,36 @@ kafka::ShareFetchRequest share_fetch(const std::string& group, const std::string
   request.share_session_epoch = epoch;
   request.max_bytes = 0;
   return request;
+}
+
+// The receipts are of one member and partition, in the order of their offsets.
+Task<> acknowledge_at_leader(Call& call, const std::vector<Receipt>& receipts, Verdict verdict) {
+  const Receipt& first = receipts.front();
+  const TopicPartition partition{call.arguments[0], first.partition};
+  const std::string action = "acknowledge the message";
+  const TopicRef topic = co_await call.client->topic(partition.topic);
+  const std::int32_t leader = co_await call.client->leader_of(partition);
+  auto link = co_await call.client->take_link(leader);
+  // A session without partitions releases nothing when it ends.
+  const kafka::ShareFetchRequest opening = share_fetch(call.arguments[1], first.member, kFirstEpoch);
+  const auto opened = co_await link->call(opening, kShareVersion);
+  co_await check(opened.error_code, action, opened.error_message);
+
+  kafka::ShareAcknowledgeRequest request;
+  request.group_id = call.arguments[1];
+  request.member_id = first.member;
+  request.share_session_epoch = kFinalEpoch;
+  request.is_renew_ack = verdict == Verdict::kExtend;
+  request.topics.push_back({topic->topic_id, {{first.partition, {}}}});
+  for (const Receipt& receipt : receipts)
+    request.topics[0].partitions[0].acknowledgement_batches.push_back(
+        {receipt.offset, receipt.offset, {static_cast<std::int8_t>(verdict)}});
+  const auto response = co_await link->call(request, kShareVersion);
+  co_await check(response.error_code, action, response.error_message);
+  call.client->give_back(std::move(link));
+  const auto* of_topic = co_await only_entry(response.responses);
+  const auto& answer = *co_await only_entry(of_topic->partitions);
+  co_await check(answer.error_code, action, answer.error_message);
 }
 
 // ---- taking ---------------------------------------------------------------------------------------------
@@ -109,37 +124,18 @@ Task<> prepare_group(Client& client, const std::string& group) {
   if (!started && started.error().code != Code::kForbidden) co_await unexpected(started.error());
 }
 
-Outcome<> add_taken(json::array& messages, const std::string& topic, const std::string& member,
-                    const kafka::ShareFetchResponse::Partition& answer) {
-  const auto deliveries = [&](std::int64_t offset) -> int {
-    for (const auto& range : answer.acquired_records)
-      if (offset >= range.first_offset && offset <= range.last_offset) return range.delivery_count;
-    return 0;
-  };
-  const auto fetched =
-      records::unpack(topic, answer.partition_index, answer.records ? answer.records->whole() : Slice(),
-                      {.wanted = [&](std::int64_t offset) { return deliveries(offset) > 0; }});
-  if (!fetched) return refuse(Code::kKafka, "A batch of the topic cannot be decoded.");
-  for (const records::RecordView& record : fetched->records) {
-    json::object message = records::to_json(record);
-    message["delivery_count"] = deliveries(record.offset);
-    message["receipt"] = Receipt{member, record.partition, record.offset}.text();
-    messages.push_back(std::move(message));
-  }
-  return {};
-}
-
 // A failure or a cancellation closes the connection, and that releases the records.
-Task<json::object> take_at(Call& call, std::int32_t leader, const Uuid& topic_id,
-                           const std::vector<TopicPartition>& partitions, std::int32_t count_max,
-                           std::int32_t wait_ms) {
+Task<Taken> take_at(Call& call, std::int32_t leader, const Uuid& topic_id,
+                    const std::vector<TopicPartition>& partitions, std::int32_t count_max,
+                    std::int32_t wait_ms) {
   const std::string& topic = call.arguments[0];
-  const std::string member = std::string(kMemberPrefix) + random_token();
+  const std::string member = std::string(Receipt::kMemberPrefix) + random_token();
   const std::string action = fmt::format("take messages of the topic '{}'", topic);
   kafka::ShareFetchRequest request = share_fetch(call.arguments[1], member, kFirstEpoch);
   request.max_wait_ms = wait_ms;
   request.min_bytes = 1;
-  request.max_bytes = kTakeBytes;
+  request.max_bytes =
+      static_cast<std::int32_t>(std::min(kTakeBytes, call.services.answers.bytes_max() / kTakesInMemory));
   request.max_records = request.batch_size = count_max;
   request.topics.push_back({topic_id, {}});
   for (const TopicPartition& one : partitions) request.topics[0].partitions.push_back({one.partition, {}});
@@ -147,7 +143,6 @@ Task<json::object> take_at(Call& call, std::int32_t leader, const Uuid& topic_id
   const auto response = co_await link->call(request, kShareVersion, wait_ms);
   co_await check(response.error_code, action, response.error_message);
 
-  json::array messages;
   Outcome<> refusal;
   kafka::ShareFetchRequest last = share_fetch(call.arguments[1], member, kFinalEpoch);
   last.forgotten_topics_data.push_back({topic_id, {}});
@@ -156,14 +151,47 @@ Task<json::object> take_at(Call& call, std::int32_t leader, const Uuid& topic_id
       if (refusal) refusal = check(one.error_code, action, one.error_message);
       if (one.acquired_records.empty()) continue;
       last.forgotten_topics_data[0].partitions.push_back(one.partition_index);
-      co_await add_taken(messages, topic, member, one);
     }
   const auto ended = co_await link->call(last, kShareVersion);
   co_await check(ended.error_code, action, ended.error_message);
   call.client->give_back(std::move(link));
-  if (messages.empty()) co_await std::move(refusal);
-  co_return json::object{{"messages", std::move(messages)},
-                         {"lock_ms", response.acquisition_lock_timeout_ms}};
+  Taken taken(topic, member, response);
+  if (!taken.has_more()) co_await std::move(refusal);
+  co_return taken;
+}
+
+// A failure costs the worker none of its messages: the locks of these offsets end by themselves.
+Task<> settle(Call& call, const Taken::Receipts& all, Verdict verdict) {
+  for (const auto& part : all) {
+    const Task<> telling = acknowledge_at_leader(call, part.second, verdict);
+    const Outcome<> told = co_await attempt(telling);
+    if (!told)
+      log(LogLevel::kWarning, "An HTTP take leaves offsets locked that it did not hand out: {}",
+          printable(told.error().message));
+  }
+}
+
+// Sends a long list of messages piece by piece, and returns the rest of the answer.
+Task<std::string> hand_out(Call& call, Taken& taken) {
+  // A take that gives up costs its messages a delivery.
+  const std::int64_t patience_us = std::min<std::int64_t>(taken.lock_ms(), kTakeWaitMsMax) * kMillisecondUs;
+  std::string text = R"({"messages":[)";
+  while (taken.has_more()) {
+    if (text.size() >= kTakePieceBytes) {
+      if (!call.is_streaming()) call.begin_stream("application/json");
+      const Task<> writing = call.write(Slice::copy_of(std::exchange(text, {})), 0);
+      co_await writing;
+      co_await call.services.loop.pause(0);  // other requests have their turn
+    }
+    if (taken.is_compressed()) co_await call.services.answers.wait_while_overdrawn(patience_us);
+    taken.append_next(text, call.services.answers.bytes_max());
+  }
+  call.count_answer(text.size());
+  co_await settle(call, taken.gaps(), Verdict::kGap);
+  co_await settle(call, taken.unreadable(), Verdict::kRelease);
+  if (taken.count() == 0 && taken.problem()) co_await unexpected(*taken.problem());
+  text += fmt::format(R"(],"lock_ms":{}}})", taken.lock_ms());
+  co_return text;
 }
 
 class Queues {
@@ -185,11 +213,19 @@ class Queues {
     auto round = [&] {
       return take_round(call, count_max, std::exchange(has_looked, true) ? deadline_us : 0);
     };
-    json::object taken;
-    do {
-      taken = co_await call.client->insist(round);
-    } while (taken["messages"].get_array().empty() && loop_.now_us() < deadline_us);
-    co_return Answer(taken);
+    const std::int64_t gaps_deadline_us = std::max(deadline_us, loop_.now_us() + kGapsUs);
+    std::string text;
+    for (bool goes_on = true; goes_on;) {
+      co_await call.services.answers.wait_while_overdrawn();
+      Taken taken = co_await call.client->insist(round);
+      text = co_await hand_out(call, taken);
+      goes_on =
+          taken.count() == 0 && loop_.now_us() < (taken.gaps().empty() ? deadline_us : gaps_deadline_us);
+    }
+    if (!call.is_streaming()) co_return Answer::of_text(std::move(text));
+    const Task<> writing = call.write(Slice::copy_of(std::exchange(text, {}) + '\n'), 0);
+    co_await writing;
+    co_return Answer::no_content();
   }
 
  private:
@@ -205,13 +241,12 @@ class Queues {
   }
 
   // Asks each leader once, until one has messages. Fails only if none answers.
-  Task<json::object> take_round(Call& call, std::int32_t count_max, std::int64_t deadline_us) {
+  Task<Taken> take_round(Call& call, std::int32_t count_max, std::int64_t deadline_us) {
     const TopicRef topic = co_await call.client->topic(call.arguments[0]);
     std::vector<TopicPartition> partitions = partitions_of(*topic);
     const std::size_t turn = turn_++;
     const auto led = co_await call.client->by_leader(partitions);
-    Outcome<json::object> best =
-        unexpected(check(kafka::ErrorCode::kLeaderNotAvailable, "take messages").error());
+    Outcome<Taken> best = unexpected(check(kafka::ErrorCode::kLeaderNotAvailable, "take messages").error());
     for (std::size_t i = 0; i < led.size(); ++i) {
       const auto at = std::next(led.begin(), static_cast<std::ptrdiff_t>((turn + i) % led.size()));
       partitions = at->second;
@@ -223,7 +258,7 @@ class Queues {
       const auto taking = take_at(call, at->first, topic->topic_id, partitions, count_max, wait_ms);
       auto taken = co_await attempt(taking);
       if (!taken) call.client->forget_topics();
-      const bool is_final = taken ? !taken->at("messages").get_array().empty() : !taken.error().passes();
+      const bool is_final = taken ? taken->has_more() : !taken.error().passes();
       if (taken || is_final || !best) best = std::move(taken);
       if (is_final) break;
     }
@@ -237,36 +272,6 @@ class Queues {
 };
 
 // ---- acknowledging --------------------------------------------------------------------------------------
-
-// The receipts are of one member and partition, in the order of their offsets.
-Task<> acknowledge_at_leader(Call& call, const std::vector<Receipt>& receipts, Verdict verdict) {
-  const Receipt& first = receipts.front();
-  const TopicPartition partition{call.arguments[0], first.partition};
-  const std::string action = "acknowledge the message";
-  const TopicRef topic = co_await call.client->topic(partition.topic);
-  const std::int32_t leader = co_await call.client->leader_of(partition);
-  auto link = co_await call.client->take_link(leader);
-  // A session without partitions releases nothing when it ends.
-  const kafka::ShareFetchRequest opening = share_fetch(call.arguments[1], first.member, kFirstEpoch);
-  const auto opened = co_await link->call(opening, kShareVersion);
-  co_await check(opened.error_code, action, opened.error_message);
-
-  kafka::ShareAcknowledgeRequest request;
-  request.group_id = call.arguments[1];
-  request.member_id = first.member;
-  request.share_session_epoch = kFinalEpoch;
-  request.is_renew_ack = verdict == Verdict::kExtend;
-  request.topics.push_back({topic->topic_id, {{first.partition, {}}}});
-  for (const Receipt& receipt : receipts)
-    request.topics[0].partitions[0].acknowledgement_batches.push_back(
-        {receipt.offset, receipt.offset, {static_cast<std::int8_t>(verdict)}});
-  const auto response = co_await link->call(request, kShareVersion);
-  co_await check(response.error_code, action, response.error_message);
-  call.client->give_back(std::move(link));
-  const auto* of_topic = co_await only_entry(response.responses);
-  const auto& answer = *co_await only_entry(of_topic->partitions);
-  co_await check(answer.error_code, action, answer.error_message);
-}
 
 Task<std::set<Receipt>> receipts_of(Call& call) {
   const json::value body = co_await call.json_body("receipts");

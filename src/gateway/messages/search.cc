@@ -5,6 +5,7 @@
 #include "gateway/cluster/reader.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
+#include "records/json_escapes.h"
 #include "records/json_record.h"
 
 #include <algorithm>
@@ -39,10 +40,38 @@ struct Lane {
   std::list<Match> matches = {};                // in the order of the answer
 };
 
+// A cursor holds offsets and no rights: the user of each request needs its own.
+struct Cursor {
+  std::string name;
+  bool goes_back = false;
+  Times times;
+  std::vector<Lane> lanes;
+};
+
+// JSON may spell any character as an escape.
+bool has_text(std::optional<std::string_view> bytes, std::string_view text) {
+  if (bytes.value_or("").contains(text)) return true;
+  return bytes && bytes->contains('\\') && records::unescaped(*bytes).contains(text);
+}
+
+// Text stays text: it is cut between two characters.
+bool cut_short(std::optional<std::string_view>& bytes) {
+  if (!bytes || bytes->size() <= kShownBytesMax) return false;
+  std::size_t size = kShownBytesMax;
+  while (size > kShownBytesMax - 3 && ((*bytes)[size] & 0xC0) == 0x80) --size;
+  bytes = bytes->substr(0, size);
+  return true;
+}
+
 class Search {
  public:
-  Search(Call& call, std::vector<Lane> lanes, bool goes_back, std::size_t limit, bool is_whole)
-      : call_(call), lanes_(std::move(lanes)), goes_back_(goes_back), limit_(limit), is_whole_(is_whole) {}
+  Search(Call& call, Cursor& cursor, std::size_t limit, bool is_whole)
+      : call_(call),
+        lanes_(std::move(cursor.lanes)),
+        goes_back_(cursor.goes_back),
+        times_(cursor.times),
+        limit_(limit),
+        is_whole_(is_whole) {}
 
   // A merge of the lanes: the one whose next message comes first gives it, or reads on if it has none yet.
   Task<json::object> run() {
@@ -90,12 +119,12 @@ class Search {
   }
 
   bool is_wanted(const records::RecordView& record) const {
-    return record.key.value_or("").contains(key_) && record.value.value_or("").contains(text_);
+    return times_.contain(record.timestamp_ms) && has_text(record.key, key_) && has_text(record.value, text_);
   }
 
   // Keeps the matches that come first in the answer, and leaves the others unread.
   void keep(Lane& lane, const records::RecordView& record) {
-    const std::size_t bytes = std::min(size_of(record), is_whole_ ? SIZE_MAX : 2 * kShownBytesMax);
+    const std::size_t bytes = shown_bytes(record, is_whole_);
     lane.matches.insert(goes_back_ ? lane.matches.begin() : lane.matches.end(),
                         Match{record.offset, record.timestamp_ms, bytes, shown_message(record, is_whole_)});
     found_bytes_ += bytes;
@@ -119,7 +148,7 @@ class Search {
       next = fetched.next_offset > next ? fetched.next_offset : end;
       for (const records::RecordView& record : fetched.records) {
         if (record.offset >= end) break;
-        if (!goes_back_ && lane.matches.size() >= limit_) {
+        if (!goes_back_ && (lane.matches.size() >= limit_ || found_bytes_ >= kFoundBytesMax)) {
           next = record.offset;
           break;
         }
@@ -138,6 +167,7 @@ class Search {
   Call& call_;
   std::vector<Lane> lanes_;
   const bool goes_back_;
+  const Times times_;
   const std::size_t limit_;
   const bool is_whole_;
   const std::string key_ = call_.parameter("key").value_or("");
@@ -145,13 +175,6 @@ class Search {
   std::size_t found_bytes_ = 0;
   std::size_t read_messages_ = 0;
   std::size_t read_bytes_ = 0;
-};
-
-// A cursor holds offsets and no rights: the user of each request needs its own.
-struct Cursor {
-  std::string name;
-  bool goes_back = false;
-  std::vector<Lane> lanes;
 };
 
 Task<Answer> search(Call& call, std::deque<Cursor>& cursors) {
@@ -168,12 +191,13 @@ Task<Answer> search(Call& call, std::deque<Cursor>& cursors) {
     cursor.goes_back = from == "newest";
     if (cursor.goes_back) from = "beginning";
     const Span span = co_await span_of(call, from);
+    cursor.times = span.times;
     for (const auto& [partition, start] : span.starts)
       if (start < span.ends.at(partition))
         cursor.lanes.push_back({partition, start, span.ends.at(partition)});
   }
   co_await call.hold_for_answer(2 * kFoundBytesMax);
-  Search running(call, std::move(cursor.lanes), cursor.goes_back, static_cast<std::size_t>(limit), is_whole);
+  Search running(call, cursor, static_cast<std::size_t>(limit), is_whole);
   json::object page = co_await running.run();
   cursor.lanes = running.rest();
   if (cursor.lanes.empty()) co_return Answer(page);
@@ -188,21 +212,20 @@ Task<Answer> search(Call& call, std::deque<Cursor>& cursors) {
   co_return Answer(page);
 }
 
-// Text stays text: it is cut between two characters.
-bool cut_short(std::optional<std::string_view>& bytes) {
-  if (!bytes || bytes->size() <= kShownBytesMax) return false;
-  std::size_t size = kShownBytesMax;
-  while (size > kShownBytesMax - 3 && ((*bytes)[size] & 0xC0) == 0x80) --size;
-  bytes = bytes->substr(0, size);
-  return true;
-}
-
 }  // namespace
 
 std::size_t size_of(const records::RecordView& record) {
   std::size_t bytes = record.key.value_or("").size() + record.value.value_or("").size();
   for (const auto& [name, value] : record.headers) bytes += name.size() + value.value_or("").size();
   return bytes;
+}
+
+std::size_t shown_bytes(records::RecordView record, bool is_whole) {
+  if (!is_whole) {
+    cut_short(record.key);
+    cut_short(record.value);
+  }
+  return records::json_bytes_max(record);
 }
 
 json::object shown_message(records::RecordView record, bool is_whole) {

@@ -12,5 +12,7 @@ namespace kontiki::gateway {
 std::size_t size_of(const records::RecordView& record);
 // Adds "size_bytes" and "is_cut" to the message. A key or value is cut at 64 KiB unless `is_whole`.
 json::object shown_message(records::RecordView record, bool is_whole);
+// The most bytes that this has as text.
+std::size_t shown_bytes(records::RecordView record, bool is_whole);
 
 }  // namespace kontiki::gateway

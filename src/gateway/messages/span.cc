@@ -41,7 +41,9 @@ Task<Span> span_of(Call& call, std::string from) {
   }
   Span span;
   span.starts = co_await offsets_at(*call.client, partitions, first_moment);
-  span.ends = co_await offsets_at(*call.client, partitions, last_moment);
+  if (last_moment >= 0) span.times = {first_moment >= 0 ? first_moment : INT64_MIN, last_moment};
+  const std::int64_t end = last_moment >= 0 ? kEnd : last_moment;
+  span.ends = co_await offsets_at(*call.client, partitions, end);
   for (auto& [partition, start] : span.starts)
     start = std::min(std::max(start, first_offset), span.ends[partition]);
   co_return span;

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <iterator>
 #include <memory>
@@ -23,7 +24,6 @@ constexpr std::int64_t kStepUs = 5 * kSecondUs;  // then a silent stream gets an
 constexpr std::size_t kStreamsAtOnce = 8;
 constexpr std::int64_t kBetweenStreamsUs = 2 * kMillisecondUs;
 constexpr std::size_t kStreamUnsentBytes = 16u << 10;
-constexpr std::size_t kStepBytes = 512u << 10;
 constexpr std::size_t kIdPartitionsMax = 500;  // the id comes back in a header
 
 // All that decides the next text of a stream.
@@ -34,13 +34,22 @@ struct Place {
   bool takes_new_partitions = false;
   Offsets positions;
   std::optional<Offsets> ends;  // none: it follows
+  Times times;
   std::string key = {};
 
   bool is_finished() const { return ends && positions.empty(); }
   void settle() {
     if (ends) std::erase_if(positions, [this](const auto& one) { return one.second >= ends->at(one.first); });
-    key = fmt::format("{} {} {} {} {} {}", fmt::ptr(client.get()), topic, is_events, takes_new_partitions,
-                      id_of(positions), ends ? id_of(*ends) : "follow");
+    key = fmt::format("{} {} {} {} {} {} {} {}", fmt::ptr(client.get()), topic, is_events,
+                      takes_new_partitions, id_of(positions), ends ? id_of(*ends) : "follow", times.from_ms,
+                      times.until_ms.value_or(-1));
+  }
+  // The line of an event that says where the stream goes on.
+  std::string id_line() const {
+    Offsets all = positions;
+    if (ends)
+      for (const auto& [one, end] : *ends) all[one] = std::min(end, all.contains(one) ? all[one] : end);
+    return is_events && all.size() <= kIdPartitionsMax ? fmt::format("id: {}\n", id_of(all)) : "";
   }
   static std::string id_of(const Offsets& offsets) {
     std::string id;
@@ -50,8 +59,11 @@ struct Place {
   }
 };
 
-// Reads the id of the last event that a client got before it connected again.
+// Reads the id of the last event that a client got before it connected again. A partition that it does not name was
+// added since.
 Outcome<> resume(std::string_view id, Place& place) {
+  if (!id.empty())
+    for (auto& position : place.positions) position.second = 0;
   for (const char *at = id.data(), *end = at + id.size(); at < end;) {
     TopicPartition one{place.topic};
     std::int64_t offset = -1;
@@ -65,11 +77,12 @@ Outcome<> resume(std::string_view id, Place& place) {
 }
 
 struct Step {
-  explicit Step(const Loop& loop) : done(loop), served(loop) {}
+  explicit Step(Services& services) : unsent(services.answers), done(services.loop), served(services.loop) {}
 
   Place place;                     // after the step, once it is done
   std::unique_ptr<Reader> reader;  // the first stream that goes on takes it along
   Slice text;
+  Budget::Hold unsent;  // the text, until the streams count it
   std::optional<Outcome<>> outcome;
   Signal done;
   bool is_serving = false;  // some of its streams have yet to be woken
@@ -94,13 +107,14 @@ Task<> read_step(Step& step) {
   std::string text;
   for (const records::RecordView& record : fetched.records) {
     if (place.ends && record.offset >= place.ends->at({place.topic, record.partition})) continue;
-    const std::string line = json_text(records::to_json(record));
-    text += place.is_events ? (text.empty() ? "data: " : "\ndata: ") + line + '\n' : line + '\n';
+    if (!place.times.contain(record.timestamp_ms)) continue;
+    if (place.is_events) text += text.empty() ? "data: " : "\ndata: ";
+    text.append(json_text(records::to_json(record))).append("\n");
   }
-  if (place.is_events && !place.ends && place.positions.size() <= kIdPartitionsMax)
-    text += fmt::format("id: {}\n", Place::id_of(place.positions));
+  text += place.id_line();
   if (place.is_events || (text.empty() && !place.ends)) text += '\n';
   step.text = Slice::copy_of(text);
+  step.unsent.resize(text.size());
   place.settle();
 }
 
@@ -119,22 +133,25 @@ class Streams {
                 call.accepts("text/event-stream"),
                 follows && !call.parameter("partition"),
                 std::move(span.starts),
-                std::move(span.ends)};
+                std::move(span.ends),
+                span.times};
     if (follows) first.ends.reset();
-    if (const auto id = call.request.field("last-event-id"); id && follows) co_await resume(*id, first);
+    if (const auto id = call.request.field("last-event-id"); id && (follows || first.is_events))
+      co_await resume(*id, first);
     // A user who may not read learns that from the status.
     const auto probe = *first.positions.begin();
     co_await fetch_once(*call.client, probe.first, probe.second);
     first.settle();
 
     call.begin_stream(first.is_events ? "text/event-stream" : "application/x-ndjson");
-    auto step = std::make_shared<Step>(services_.loop);
+    if (const std::string id = first.id_line(); !id.empty()) call.exchange.write(Slice::copy_of(id + '\n'));
+    auto step = std::make_shared<Step>(services_);
     step->place = std::move(first);
     while (!step->place.is_finished() && !call.request.is_head()) {
-      if (step->text.size() > kStreamUnsentBytes) co_await call.hold_for_answer(kStepBytes);
       step = step_after(step);
       while (!step->outcome) co_await step->done.wait();
       if (!*step->outcome) co_await unexpected(step->outcome->error());
+      step->unsent.resize(0);
       co_await call.write(step->text, kStreamUnsentBytes);
     }
     co_return Answer::no_content();
@@ -150,7 +167,7 @@ class Streams {
       if (found != running_.end() && (found->second.expired() || found->second.lock().get() == step))
         running_.erase(found);
     };
-    const std::shared_ptr<Step> step(new Step(services_.loop), [leave](Step* gone) {
+    const std::shared_ptr<Step> step(new Step(services_), [leave](Step* gone) {
       leave(gone);
       delete gone;
     });
@@ -183,7 +200,7 @@ class Streams {
 }  // namespace
 
 void add_stream_route(Routes& routes, Services& services) {
-  routes.add({"GET", "/topics/{}/messages", Effect::kReads, "from until follow partition",
+  routes.add({"GET", kStreamPath, Effect::kReads, "from until follow partition",
               [streams = std::make_shared<Streams>(services)](Call& call) { return streams->serve(call); },
               true});
 }

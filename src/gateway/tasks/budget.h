@@ -31,7 +31,14 @@ class Budget {
 
   Budget(const Loop& loop, std::size_t bytes_max) : loop_(loop), bytes_max_(bytes_max), freed_(loop) {}
 
+  std::size_t bytes_max() const { return bytes_max_; }
+  // For work whose size shows only when it is done: it begins after this, and is counted before its next wait. So the
+  // budget is overdrawn by one such work at most.
+  Task<> wait_while_overdrawn(std::int64_t patience_us = 10 * kSecondUs);
+
  private:
+  Task<> wait_for_room(std::int64_t deadline_us);
+
   const Loop& loop_;
   const std::size_t bytes_max_;
   std::size_t held_bytes_ = 0;
