@@ -60,15 +60,16 @@ class OneBroker(ProcessTest):
         path = "/topics/t/messages?follow=true"
         with self.http.open("GET", path, Accept=EVENTS) as stream:
             self.http.produce("t", ["first"])
-            self.assertEqual(event(stream), {"id": "0:1"})
+            self.assertRegex(event(stream)["id"], r"^0:\d+,0:1$")
         self.kontiki("topic", "alter", "t", "--partitions", "2", "-b", self.broker.kafka)
         wait_until("the partition is known", lambda: len(self.http.get("/topics/t/partitions")) == 2)
         self.http.produce("t", ["added"], partition=1)
         with self.http.open("GET", path, Accept=EVENTS, Last_Event_ID="0:1") as stream:
-            self.assertEqual(event(stream), {"id": "0:1,1:0"})
+            self.assertRegex(event(stream)["id"], r"^0:\d+,0:1,1:0$")
             self.assertCountEqual([json.loads(event(stream)["data"])["value"] for _ in range(2)], ["first", "added"])
         rest = self.http.get("/topics/t/messages", Accept=EVENTS, Last_Event_ID="0:2,1:0")
-        self.assertEqual((rest.count("data: "), rest.splitlines()[-2]), (1, "id: 0:2,1:1"))
+        self.assertEqual(rest.count("data: "), 1)
+        self.assertRegex(rest.splitlines()[-2], r"^id: 0:\d+,0:2,1:1$")
 
     def test_until_leaves_out_no_message_that_came_late(self) -> None:
         for time_ms in (2000, 9000, 1000, 3000):

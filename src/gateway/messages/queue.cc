@@ -10,11 +10,13 @@
 #include "gateway/cluster/settings.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/taken.h"
+#include "gateway/messages/topic_mark.h"
 #include "kafka/messages/share_fetch.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <memory>
 #include <set>
 
@@ -43,6 +45,18 @@ enum class Verdict : std::int8_t {
   kExtend = 4
 };  // acknowledge types
 
+// A member id has 36 characters at most. It ends with the mark of the topic, except in receipts of older brokers.
+std::string new_member(const Uuid& topic_id) {
+  return fmt::format("{}{}-{:012x}", Receipt::kMemberPrefix, random_token().substr(0, 18), mark_of(topic_id));
+}
+std::optional<std::int64_t> mark_in(std::string_view member) {
+  const std::size_t dash = member.find('-', Receipt::kMemberPrefix.size());
+  if (dash == member.npos) return std::nullopt;
+  std::int64_t mark = -1;
+  std::from_chars(member.data() + dash + 1, member.data() + member.size(), mark, 16);
+  return mark;
+}
+
 kafka::ShareFetchRequest share_fetch(const std::string& group, const std::string& member,
                                      std::int32_t epoch) {
   kafka::ShareFetchRequest request;
@@ -58,6 +72,8 @@ Task<> acknowledge_at_leader(Call& call, const std::vector<Receipt>& receipts, V
   const Receipt& first = receipts.front();
   const TopicPartition partition{call.arguments[0], first.partition};
   const std::string action = "acknowledge the message";
+  const std::optional<std::int64_t> mark = mark_in(first.member);
+  if (mark) co_await require_mark(*call.client, partition.topic, *mark, "The receipt");
   const TopicRef topic = co_await call.client->topic(partition.topic);
   const std::int32_t leader = co_await call.client->leader_of(partition);
   auto link = co_await call.client->take_link(leader);
@@ -129,7 +145,7 @@ Task<Taken> take_at(Call& call, std::int32_t leader, const Uuid& topic_id,
                     const std::vector<TopicPartition>& partitions, std::int32_t count_max,
                     std::int32_t wait_ms) {
   const std::string& topic = call.arguments[0];
-  const std::string member = std::string(Receipt::kMemberPrefix) + random_token();
+  const std::string member = new_member(topic_id);
   const std::string action = fmt::format("take messages of the topic '{}'", topic);
   kafka::ShareFetchRequest request = share_fetch(call.arguments[1], member, kFirstEpoch);
   request.max_wait_ms = wait_ms;

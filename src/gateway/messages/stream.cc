@@ -5,6 +5,7 @@
 #include "gateway/cluster/reader.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
+#include "gateway/messages/topic_mark.h"
 #include "records/json_record.h"
 
 #include <fmt/format.h>
@@ -35,21 +36,24 @@ struct Place {
   Offsets positions;
   std::optional<Offsets> ends;  // none: it follows
   Times times;
+  std::int64_t mark = 0;  // of the topic
   std::string key = {};
 
   bool is_finished() const { return ends && positions.empty(); }
   void settle() {
     if (ends) std::erase_if(positions, [this](const auto& one) { return one.second >= ends->at(one.first); });
-    key = fmt::format("{} {} {} {} {} {} {} {}", fmt::ptr(client.get()), topic, is_events,
+    key = fmt::format("{} {} {} {} {} {} {} {} {}", fmt::ptr(client.get()), topic, mark, is_events,
                       takes_new_partitions, id_of(positions), ends ? id_of(*ends) : "follow", times.from_ms,
                       times.until_ms.value_or(-1));
   }
-  // The line of an event that says where the stream goes on.
+  // The line of an event that says where the stream goes on. The id names its first partition twice, at first with the mark of the
+  // topic in place of an offset. An older broker takes the later number.
   std::string id_line() const {
     Offsets all = positions;
     if (ends)
       for (const auto& [one, end] : *ends) all[one] = std::min(end, all.contains(one) ? all[one] : end);
-    return is_events && all.size() <= kIdPartitionsMax ? fmt::format("id: {}\n", id_of(all)) : "";
+    if (!is_events || all.empty() || all.size() > kIdPartitionsMax) return "";
+    return fmt::format("id: {}:{},{}\n", all.begin()->first.partition, mark, id_of(all));
   }
   static std::string id_of(const Offsets& offsets) {
     std::string id;
@@ -64,6 +68,7 @@ struct Place {
 Outcome<> resume(std::string_view id, Place& place) {
   if (!id.empty())
     for (auto& position : place.positions) position.second = 0;
+  std::optional<std::pair<std::int32_t, std::int64_t>> first;
   for (const char *at = id.data(), *end = at + id.size(); at < end;) {
     TopicPartition one{place.topic};
     std::int64_t offset = -1;
@@ -72,6 +77,10 @@ Outcome<> resume(std::string_view id, Place& place) {
     if (offset < 0 || !place.positions.contains(one) || (at < end && *at++ != ','))
       return refuse(Code::kBadRequest, "The Last-Event-ID is not one of this stream.");
     place.positions[one] = offset;
+    if (!first)
+      first.emplace(one.partition, offset);
+    else if (first->first == one.partition)
+      place.mark = first->second;
   }
   return {};
 }
@@ -103,6 +112,7 @@ Task<> read_step(Step& step) {
   if (place.ends && step.reader->trouble() && step.reader->positions() == place.positions)
     co_await unexpected(*step.reader->trouble());
   place.positions = step.reader->positions();
+  co_await require_mark(*place.client, place.topic, place.mark, "The position of the stream");
 
   std::string text;
   for (const records::RecordView& record : fetched.records) {
@@ -127,6 +137,8 @@ class Streams {
     if (follows && call.parameter("until"))
       co_await refuse(Code::kBadRequest, "A stream that follows has no \"until\".");
     const std::string from = call.parameter("from").value_or(follows ? "end" : "beginning");
+    call.client->forget_topics();  // the mark must be that of the topic as it is now
+    const TopicRef topic = co_await call.client->topic(call.arguments[0]);
     Span span = co_await span_of(call, from);
     Place first{call.client,
                 call.arguments[0],
@@ -135,9 +147,11 @@ class Streams {
                 std::move(span.starts),
                 std::move(span.ends),
                 span.times};
+    first.mark = mark_of(topic->topic_id);
     if (follows) first.ends.reset();
     if (const auto id = call.request.field("last-event-id"); id && (follows || first.is_events))
       co_await resume(*id, first);
+    co_await require_mark(*call.client, first.topic, first.mark, "The Last-Event-ID");
     // A user who may not read learns that from the status.
     const auto probe = *first.positions.begin();
     co_await fetch_once(*call.client, probe.first, probe.second);
