@@ -4,8 +4,6 @@
 #include "model/record_headers.h"
 #include "model/topic_name.h"
 
-#include <zlib.h>
-
 #include <algorithm>
 #include <charconv>
 #include <limits>
@@ -99,8 +97,8 @@ std::string redrive_group(std::string_view topic) {
   return std::string(kRedriveGroupPrefix).append(topic);
 }
 
-std::size_t partition_of_key(Bytes key, std::size_t partitions) {
-  return crc32_z(0, reinterpret_cast<const Bytef*>(key.data()), key.size()) % partitions;
+std::string_view topic_of_redrive_group(std::string_view group) {
+  return group.starts_with(kRedriveGroupPrefix) ? group.substr(kRedriveGroupPrefix.size()) : "";
 }
 
 }  // namespace kontiki::kafka

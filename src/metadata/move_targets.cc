@@ -1,5 +1,6 @@
 #include "metadata/move_targets.h"
 
+#include "metadata/key_partitioner.h"
 #include "metadata/names.h"
 #include "metadata/topic_configs.h"
 
@@ -34,6 +35,8 @@ bool is_made_on_demand(const Cluster& cluster, const std::string& name, const Gr
 std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,
                                                const Configs& set) {
   for (const auto& [name, value] : set) {
+    if (name == kKeyPartitioner && cluster.level() < kLevelOfKeyPartitioner)
+      return fmt::format("{} can be set once all brokers of the cluster run a version that has it", name);
     if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
     if (cluster.level() < kLevelOfShareGroups)
       return fmt::format("{} can be set once all brokers of the cluster run a version that has share groups",

@@ -1,6 +1,7 @@
 #include "metadata/topic_configs.h"
 
 #include "base/check.h"
+#include "metadata/key_partitioner.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -119,6 +120,16 @@ std::vector<TopicConfig> settings() {
        .allowed = {"false"},
        .why = "acknowledged records would be lost"},
   };
+}
+
+TopicConfig partitioner_setting() {
+  return {.name = kKeyPartitioner,
+          .type = ConfigType::kString,
+          .default_value = kPartitionerOfNewTopics,
+          .documentation =
+              "How Kontiki's own writers choose the partition of a key: murmur2 as Java's producer, "
+              "crc32 as librdkafka. With per-writer, HTTP uses murmur2 and the commands use crc32.",
+          .allowed = {"crc32", kPartitionerOfNewTopics, kPerWriter}};
 }
 
 const std::vector<TopicConfig>& settings_of_queues() {
@@ -286,6 +297,7 @@ std::vector<TopicConfig> settings_of_missing_features() {
 const std::vector<TopicConfig>& table() {
   static const std::vector<TopicConfig> kTable = [] {
     std::vector<TopicConfig> all = settings();
+    all.push_back(partitioner_setting());
     for (const TopicConfig& config : settings_of_queues()) all.push_back(config);
     for (TopicConfig& config : settings_without_effect()) all.push_back(std::move(config));
     for (TopicConfig& config : settings_of_missing_features()) all.push_back(std::move(config));

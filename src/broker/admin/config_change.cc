@@ -2,6 +2,7 @@
 
 #include "broker/shard/live_settings.h"
 #include "metadata/group_configs.h"
+#include "metadata/key_partitioner.h"
 #include "metadata/move_targets.h"
 #include "metadata/topic_configs.h"
 
@@ -65,11 +66,29 @@ AdminResult<void> check_form(std::span<const ConfigChange> changes) {
   return {};
 }
 
+// Tools delete every setting that is reported as a default. That moves no key here.
+AdminResult<std::optional<std::string>> partitioner_after(const metadata::Topic& topic,
+                                                          const ConfigChange& change) {
+  std::string value(metadata::key_partitioner_of(topic.configs));
+  if (change.is_deletion() && !metadata::is_default_partitioner(value))
+    return refused(
+        ErrorCode::kInvalidConfig,
+        fmt::format("{0} cannot be reset, because keys would move to other partitions; to move them, "
+                    "set {0}={1}",
+                    change.name, metadata::kPartitionerOfNewTopics));
+  if (!change.is_deletion() && change.operation != static_cast<std::int8_t>(ConfigOperation::kSet))
+    return no_list(change);
+  if (!change.is_deletion()) value = metadata::tidy_topic_config(change.name, *change.value);
+  if (value == metadata::kPerWriter) return std::nullopt;
+  return value;
+}
+
 // The value that the change leads to; none: the default.
 AdminResult<std::optional<std::string>> value_after(const metadata::Topic& topic,
                                                     const ConfigChange& change) {
   const metadata::TopicConfig* config = metadata::find_topic_config(change.name);
   const auto operation = static_cast<ConfigOperation>(change.operation);
+  if (change.name == metadata::kKeyPartitioner) return partitioner_after(topic, change);
   if (change.is_deletion()) return std::nullopt;
   const std::string value = metadata::tidy_topic_config(change.name, *change.value);
   if (operation == ConfigOperation::kSet || config == nullptr) return value;
@@ -136,7 +155,7 @@ AdminResult<metadata::SetTopicConfigs> plan_replacement(const metadata::Topic& t
   auto command = plan_change(topic, configs);
   if (!command) return command;
   for (const auto& [name, value] : topic.configs)
-    if (!command->set.contains(name)) command->remove.push_back(name);
+    if (!command->set.contains(name) && name != metadata::kKeyPartitioner) command->remove.push_back(name);
   return command;
 }
 

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "broker/shard/live_settings.h"
 #include "metadata/group_configs.h"
+#include "metadata/key_partitioner.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
@@ -200,8 +201,13 @@ ConfigEntries entries_of(std::span<const metadata::TopicConfig> table, const met
   ConfigEntries entries;
   for (const auto& config : table) {
     if (!is_asked(query, config.name)) continue;
-    const auto set = configs.find(std::string(config.name));
-    const BrokerSetting inherited = default_of(config, options);
+    auto set = configs.find(std::string(config.name));
+    BrokerSetting inherited = default_of(config, options);
+    if (config.name == metadata::kKeyPartitioner &&
+        metadata::is_default_partitioner(metadata::key_partitioner_of(configs))) {
+      inherited.value = metadata::key_partitioner_of(configs);
+      set = configs.end();
+    }
     const auto source = set == configs.end() ? inherited.source : own;
     kafka::DescribeConfigsResponse::Config entry;
     entry.name = config.name;
@@ -255,7 +261,8 @@ ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Add
                                     std::size_t brokers, const ConfigQuery& query) {
   auto settings = own_settings(options, kafka, brokers);
   for (const auto& config : metadata::topic_configs())
-    if (!metadata::is_queue_config(config.name)) settings.push_back(default_of(config, options));
+    if (!metadata::is_queue_config(config.name) && config.name != metadata::kKeyPartitioner)
+      settings.push_back(default_of(config, options));
   return entries_of(std::move(settings), query);
 }
 

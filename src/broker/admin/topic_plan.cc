@@ -1,6 +1,7 @@
 #include "broker/admin/topic_plan.h"
 
 #include "base/limits.h"
+#include "metadata/key_partitioner.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
 #include "metadata/topic_configs.h"
@@ -201,6 +202,10 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (view_.cluster.topic(wanted.name) != nullptr) return unexpected(explain(metadata::Error::kTopicExists));
   auto configs = plan_configs(wanted.configs);
   if (!configs) return unexpected(configs.error());
+  if (view_.cluster.level() >= metadata::kLevelOfKeyPartitioner && !metadata::is_internal_topic(wanted.name))
+    configs->emplace(metadata::kKeyPartitioner, metadata::kPartitionerOfNewTopics);
+  if (metadata::key_partitioner_of(*configs) == metadata::kPerWriter)
+    configs->erase(std::string(metadata::kKeyPartitioner));
   if (auto message = metadata::check_queue_configs(view_.cluster, wanted.name, *configs))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());

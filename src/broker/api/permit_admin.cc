@@ -24,6 +24,7 @@
 #include "kafka/messages/unregister_broker.h"
 #include "kafka/messages/write_txn_markers.h"
 #include "metadata/cluster.h"
+#include "metadata/key_partitioner.h"
 #include "metadata/topic_configs.h"
 
 #include <limits>
@@ -61,6 +62,16 @@ bool may_deliver(const CallerRef& caller, const Topic& topic) {
   return true;
 }
 
+// Every writer needs key.partitioner. The right to write includes the right to describe.
+template <class Resource>
+bool may_know_partitioner(const CallerRef& caller, const Resource& topic) {
+  if constexpr (requires { topic.configuration_keys; })
+    return topic.configuration_keys && topic.configuration_keys->size() == 1 &&
+           topic.configuration_keys->front() == metadata::kKeyPartitioner &&
+           caller->may(AclOperation::kDescribe, AclResource::kTopic, topic.resource_name);
+  return false;
+}
+
 // Of each topic or group, or of the cluster.
 template <class Response, class Result, class Request>
 Permit<Response> need_for_settings(const CallerRef& caller, Request& request, AclOperation operation,
@@ -68,6 +79,7 @@ Permit<Response> need_for_settings(const CallerRef& caller, Request& request, Ac
   return take_out(
       request.resources, results,
       [&](const auto& resource) {
+        if (resource.resource_type == kTopicResource && may_know_partitioner(caller, resource)) return true;
         if (resource.resource_type == kTopicResource)
           return caller->may(operation, AclResource::kTopic, resource.resource_name) &&
                  may_deliver(caller, resource);

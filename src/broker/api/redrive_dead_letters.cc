@@ -12,6 +12,8 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"
 #include "kafka/dead_letter.h"
+#include "kafka/partitioner.h"
+#include "metadata/key_partitioner.h"
 #include "model/record_headers.h"
 
 #include <fmt/format.h>
@@ -214,10 +216,12 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     const auto& partitions = (*topic)->partitions;
     const bool goes_home =
         name == letter.topic && letter.partition >= 0 && letter.partition < std::ssize(partitions);
-    const std::size_t number = goes_home ? static_cast<std::size_t>(letter.partition)
-                               : content.key
-                                   ? kafka::partition_of_key(*content.key, partitions.size())
-                                   : static_cast<std::size_t>(request_.partition) % partitions.size();
+    const auto partitioner = kafka::partitioner_named(metadata::key_partitioner_of((*topic)->configs));
+    std::size_t number =
+        static_cast<std::size_t>(goes_home ? letter.partition : request_.partition) % partitions.size();
+    if (!goes_home && content.key)
+      number = static_cast<std::size_t>(kafka::partition_of_key(
+          partitioner.value_or(kafka::Partitioner::kCrc32), *content.key, partitions.size()));
     return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes)};
   }
 

@@ -3,6 +3,7 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/connection/client.h"
+#include "client/records/key_router.h"
 #include "client/records/record_format.h"
 #include "client/records/sender.h"
 #include "client/terminal/files.h"
@@ -95,11 +96,16 @@ class LineParser {
   bool has_only_returns_ = false;  // as line ends
 };
 
-// Fails only if the input does.
-Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser) {
+// Fails if the input does, or if the rule for keys cannot be read.
+Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser, KeyRouter& router) {
   while (const auto line = lines.next()) {
-    const auto record = parser.parse(*line);
+    auto record = parser.parse(*line);
     if (!record) return unexpected(record.error());
+    if (*record && (*record)->key && (*record)->partition < 0) {
+      const auto partition = router.partition_of(*(*record)->key);
+      if (!partition) return unexpected(partition.error());
+      (*record)->partition = *partition;
+    }
     if (*record) sender.send(**record);
     if (sender.is_broken()) break;
   }
@@ -134,7 +140,8 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
                    options.keeps_cr ? LineReader::Bytes::kAll : LineReader::Bytes::kText,
                    options.json || options.input == "json" ? kJsonLineBytesMax : LineReader::kLineBytesMax);
   LineParser parser(io, options, static_cast<std::int32_t>(topic->partitions.size()));
-  const auto read = send_lines(sender, lines, parser);
+  KeyRouter router(sender.client(), *topic, io.err);
+  const auto read = send_lines(sender, lines, parser, router);
   auto flushed = sender.flush();
   parser.print_warnings();
   if (options.json) {

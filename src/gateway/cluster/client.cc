@@ -1,7 +1,9 @@
 #include "gateway/cluster/client.h"
 
 #include "kafka/messages/describe_cluster.h"
+#include "kafka/messages/describe_configs.h"
 #include "kafka/messages/find_coordinator.h"
+#include "metadata/key_partitioner.h"
 
 #include <fmt/format.h>
 
@@ -75,6 +77,26 @@ bool Client::sweep() {
 
 // ---- topics and leaders ---------------------------------------------------------------------------------
 
+void Client::forget_topics() {
+  topics_.clear();
+  partitioners_.clear();
+}
+
+// A broker that is cut off closes the connection instead of answering this request.
+Task<kafka::MetadataResponse> Client::ask_metadata(const kafka::MetadataRequest& request) {
+  const auto asking = call(home(), request, kMetadataVersion);
+  auto response = co_await attempt(asking);
+  if (response) co_return std::move(*response);
+  Problem problem = response.error();
+  const bool is_cut_off = co_await clients_.broker_.is_cut_off();
+  if (is_cut_off)
+    problem.message = fmt::format(
+        "Broker {} reaches no majority of the brokers. Start the stopped brokers, or repair the network.",
+        home());
+  co_await unexpected(problem);
+  co_return kafka::MetadataResponse();
+}
+
 Task<> Client::load_topics(std::set<std::string> names, bool may_create) {
   if (loop().now_us() - topics_since_us_ > kSecondUs) {
     forget_topics();
@@ -91,7 +113,7 @@ Task<> Client::load_topics(std::set<std::string> names, bool may_create) {
       request.topics->emplace_back().name = name;
   }
   if (request.topics->empty()) co_return;
-  auto response = co_await call(home(), request, kMetadataVersion);
+  auto response = co_await ask_metadata(request);
   for (auto& topic : response.topics)
     known.push_back(std::make_shared<const kafka::MetadataResponse::Topic>(std::move(topic)));
   for (const TopicRef& topic : known) topics_[topic->name.value_or("")] = topic;
@@ -120,7 +142,7 @@ Task<TopicRef> Client::topic_or_new(const std::string& name) {
 Task<std::vector<TopicRef>> Client::all_topics() {
   kafka::MetadataRequest request;
   request.topics.reset();
-  auto response = co_await call(home(), request, kMetadataVersion);
+  auto response = co_await ask_metadata(request);
   std::vector<TopicRef> all;
   for (auto& topic : response.topics)
     all.push_back(std::make_shared<const kafka::MetadataResponse::Topic>(std::move(topic)));
@@ -129,7 +151,7 @@ Task<std::vector<TopicRef>> Client::all_topics() {
 
 Task<std::vector<std::int32_t>> Client::running_brokers() {
   const kafka::MetadataRequest request;
-  const auto response = co_await call(home(), request, kMetadataVersion);
+  const auto response = co_await ask_metadata(request);
   std::vector<std::int32_t> ids;
   for (const auto& broker : response.brokers) ids.push_back(broker.node_id);
   co_return ids;
@@ -159,6 +181,22 @@ Task<std::map<std::int32_t, std::vector<TopicPartition>>> Client::by_leader(
       led[leader].push_back(std::move(one));
   }
   co_return led;
+}
+
+Task<kafka::Partitioner> Client::partitioner_of(const kafka::MetadataResponse::Topic& topic) {
+  constexpr std::int8_t kOfTopic = 2;
+  if (const auto known = partitioners_.find(topic.topic_id); known != partitioners_.end())
+    co_return known->second;
+  kafka::DescribeConfigsRequest request;
+  request.resources.push_back({kOfTopic, *topic.name, std::vector{std::string(metadata::kKeyPartitioner)}});
+  const auto response = co_await call(home(), request, 4);
+  const auto& result = *co_await only_entry(response.results);
+  co_await check(result.error_code, fmt::format("use the topic '{}'", *topic.name), result.error_message);
+  const auto& setting = *co_await only_entry(result.configs);
+  const auto partitioner =
+      kafka::partitioner_named(setting.value.value_or("")).value_or(kafka::Partitioner::kMurmur2);
+  partitioners_[topic.topic_id] = partitioner;
+  co_return partitioner;
 }
 
 Task<std::int32_t> Client::coordinator_of(const std::string& group) {

@@ -6,6 +6,7 @@
 #include "gateway/cluster/local_broker.h"
 #include "gateway/tasks/budget.h"
 #include "kafka/messages/metadata.h"
+#include "kafka/partitioner.h"
 
 #include <cstdint>
 #include <map>
@@ -88,13 +89,16 @@ class Client {
   Task<std::map<std::int32_t, std::vector<TopicPartition>>> by_leader(std::vector<TopicPartition> partitions);
   Task<std::int32_t> coordinator_of(const std::string& group);
   Task<std::string> cluster_id();
-  void forget_topics() { topics_.clear(); }
+  // The rule for the keys of a topic that topic() has given.
+  Task<kafka::Partitioner> partitioner_of(const kafka::MetadataResponse::Topic& topic);
+  void forget_topics();
 
   std::vector<ProducerState>& idle_producers() { return idle_producers_; }
   // Closes the connections that were not used since the last call. False if none is left.
   bool sweep();
 
  private:
+  Task<kafka::MetadataResponse> ask_metadata(const kafka::MetadataRequest& request);
   Task<> load_topics(std::set<std::string> names, bool may_create);
   Task<TopicRef> find_topic(const std::string& name, bool may_create);
 
@@ -103,6 +107,7 @@ class Client {
   std::multimap<std::int32_t, std::unique_ptr<Link>> idle_links_;   // by broker
   std::multimap<std::int32_t, std::unique_ptr<Link>> stale_links_;  // idle since before the last sweep
   std::map<std::string, TopicRef, std::less<>> topics_;
+  std::map<Uuid, kafka::Partitioner> partitioners_;  // by topic id; forgotten with topics_
   std::int64_t topics_since_us_ = 0;
   std::vector<ProducerState> idle_producers_;  // bounded by the requests that ran at once
 };

@@ -1,6 +1,7 @@
 #include "gateway/cluster/local_broker.h"
 
 #include "broker/broker.h"
+#include "broker/cluster/cluster_view.h"
 #include "env/pipe.h"
 
 #include <algorithm>
@@ -14,6 +15,12 @@ std::int32_t LocalBroker::id() const {
 
 void LocalBroker::post(std::move_only_function<void(broker::Broker&)> work) {
   broker_->shard(0).executor().post([&broker = *broker_, work = std::move(work)]() mutable { work(broker); });
+}
+
+Task<bool> LocalBroker::is_cut_off() {
+  return ask<bool>([](broker::Broker& broker, const Setter<bool>& set) {
+    set(broker::view_of(broker.shard(0)).is_cut_off());
+  });
 }
 
 Task<ScramCredentials> LocalBroker::credentials_of(const std::string& user) {

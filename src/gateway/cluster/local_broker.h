@@ -45,6 +45,7 @@ class LocalBroker {
   }
   void post(std::move_only_function<void(broker::Broker&)> work);
 
+  Task<bool> is_cut_off();  // it reaches no majority of the brokers
   // Empty if no user has this name.
   Task<ScramCredentials> credentials_of(const std::string& user);
   // A Kafka connection to any broker, on which `client` is logged in. Null if the broker cannot be reached.

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include <cstring>
 #include <deque>
 #include <span>
 #include <utility>
@@ -47,24 +46,6 @@ std::size_t count_that_fits(std::span<const NewRecord> records, std::size_t coun
 
 }  // namespace
 
-std::uint32_t hash_of_key(std::string_view key) {
-  constexpr std::uint32_t kSeed = 0x9747b28c;
-  constexpr std::uint32_t kMix = 0x5bd1e995;
-  std::uint32_t hash = kSeed ^ static_cast<std::uint32_t>(key.size());
-  for (std::uint32_t word = 0; key.size() >= 4; key.remove_prefix(4)) {
-    std::memcpy(&word, key.data(), 4);
-    word *= kMix;
-    hash = hash * kMix ^ (word ^ word >> 24) * kMix;
-  }
-  if (!key.empty()) {
-    std::uint32_t rest = 0;
-    std::memcpy(&rest, key.data(), key.size());
-    hash = (hash ^ rest) * kMix;
-  }
-  hash = (hash ^ hash >> 13) * kMix;
-  return (hash ^ hash >> 15) & INT32_MAX;
-}
-
 Outbox::Outbox(TopicRef topic, std::size_t turn) : topic_(std::move(topic)) {
   const auto& partitions = topic_->partitions;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
@@ -80,13 +61,25 @@ Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int6
     const auto named = partition_in(*topic_, *partition);
     if (!named) return unexpected(named.error());
     number = named->partition;
-  } else if (key) {
-    number = static_cast<std::int32_t>(hash_of_key(*key) % topic_->partitions.size());
   }
-  Part& part = parts_[number];
-  part.places.push_back(outcomes_.size());
-  outcomes_.emplace_back();
-  return &part.records.emplace_back(timestamp_ms, key.transform(as_bytes), value.transform(as_bytes));
+  added_.push_back(
+      {NewRecord(timestamp_ms, key.transform(as_bytes), value.transform(as_bytes)), number, std::nullopt});
+  if (key && !partition && topic_->partitions.size() > 1) added_.back().key = *key;
+  return &added_.back().record;
+}
+
+Task<> Outbox::divide(Client& client) {
+  std::optional<kafka::Partitioner> partitioner;
+  for (Added& one : added_) {
+    if (one.key && !partitioner) partitioner = co_await client.partitioner_of(*topic_);
+    if (one.key)
+      one.partition = kafka::partition_of_key(*partitioner, as_bytes(*one.key), topic_->partitions.size());
+    Part& part = parts_[one.partition];
+    part.records.push_back(std::move(one.record));
+    part.places.push_back(outcomes_.size());
+    outcomes_.emplace_back();
+  }
+  std::vector<Added>().swap(added_);
 }
 
 Task<Outbox::Written> Outbox::send_batch(Client& client, std::int32_t partition, const Slice& batch,
@@ -147,6 +140,7 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
 }
 
 Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
+  co_await divide(client);
   if (parts_.empty()) co_return std::move(outcomes_);
   ProducerState producer = co_await take_producer(client);
   bool is_usable = true;

@@ -23,7 +23,7 @@ class Outbox {
   // Records without a key and a partition all go to one partition; `turn` chooses it.
   Outbox(TopicRef topic, std::size_t turn);
 
-  // A key chooses the partition as in Java's producer. The record stays valid until the next call.
+  // A key chooses the partition by the topic's key.partitioner. The record stays valid until the next call.
   Outcome<NewRecord*> add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
                           std::optional<std::string_view> key, std::optional<std::string_view> value);
   // One outcome for each record. A record with the Problem kUnavailable may have been written.
@@ -34,16 +34,20 @@ class Outbox {
     std::vector<NewRecord> records;
     std::vector<std::size_t> places;  // of each record, among all
   };
+  struct Added {
+    NewRecord record;
+    std::int32_t partition = 0;
+    std::optional<std::string> key;  // if it has yet to choose the partition
+  };
+  Task<> divide(Client& client);
   Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, const Part& part);
   Task<Written> send_batch(Client& client, std::int32_t partition, const Slice& batch, bool& may_be_written);
 
   const TopicRef topic_;
   std::int32_t unkeyed_partition_ = 0;
+  std::vector<Added> added_;  // until send() divides them into parts
   std::map<std::int32_t, Part> parts_;
   std::vector<Outcome<Written>> outcomes_;
 };
-
-// Kafka's murmur2, without its sign bit.
-std::uint32_t hash_of_key(std::string_view key);
 
 }  // namespace kontiki::gateway
