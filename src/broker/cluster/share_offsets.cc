@@ -58,11 +58,9 @@ void serve_one(ClusterShard& at, const ShareOffsetsCall& call, const ShareOffset
 // Those of the shard in which the group has begun.
 std::vector<ShareOffsetsCall::Partition> begun_on(ClusterShard& at, const std::string& group) {
   std::vector<ShareOffsetsCall::Partition> begun;
-  for (const LogId id : at.leads()) {
-    const PartitionHost* host = at.host(id);
-    if (host != nullptr && host->partition().share_groups().find(group) != nullptr)
+  for (const LogId id : at.share_index().partitions_of(group))
+    if (const PartitionHost* host = at.host(id); host != nullptr && host->leads())
       begun.push_back({.partition = id});
-  }
   return begun;
 }
 

@@ -56,6 +56,7 @@ void PartitionHost::gone(kafka::ErrorCode why) {
   partition_.step_down();
   fail_all(why);
   wake();
+  shard_.share_index().remove(id_);
   replica_ = nullptr;
 }
 
@@ -85,7 +86,9 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   const bool could_produce = partition_.can_produce();
   bool has_released = false;
   for (const Entry& entry : entries) {
+    const std::size_t groups = partition_.share_groups().windows().size();
     partition_.apply(entry);
+    if (partition_.share_groups().windows().size() != groups) shard_.share_index().mark(id_);
     if (ShareHost* share = share_if_any()) has_released |= share->applied(entry.header);
     settle(entry.header);
     settle_repeats();
@@ -133,6 +136,7 @@ bool PartitionHost::can_restore(const Slice& snapshot) const {
 
 bool PartitionHost::restore(const Slice& snapshot) {
   if (!is_usable(partition_.restore(snapshot.bytes()), state_name())) return false;
+  shard_.share_index().mark(id_);
   led_term_.reset();  // restoring steps down
   stop_sharing();
   fail_all(kafka::ErrorCode::kNotLeaderOrFollower);

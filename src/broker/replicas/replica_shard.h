@@ -9,6 +9,7 @@
 #include "broker/replicas/move_answer.h"
 #include "broker/replicas/participant_notice.h"
 #include "broker/replicas/replica_host.h"
+#include "broker/replicas/share_index.h"
 #include "broker/shard/shard_context.h"
 #include "model/ids.h"
 
@@ -46,6 +47,7 @@ class ReplicaShard : public ShardContext {
   EarlyExpiry& early_expiry() { return early_expiry_; }
   DueClock& due_clock() { return due_clock_; }
   HoldRequests& hold_requests() { return hold_requests_; }
+  ShareIndex& share_index() { return share_index_; }
 
   // These fetches of shard `number` have more to read now. Always a task of its own: a partition calls this
   // while its group applies, and a fetch reads from groups.
@@ -71,6 +73,7 @@ class ReplicaShard : public ShardContext {
   EarlyExpiry early_expiry_{*this};
   DueClock due_clock_{*this};
   HoldRequests hold_requests_{*this};
+  ShareIndex share_index_{*this};
   std::size_t queued_bytes_ = 0;  // Invariant: the sum of the partitions'
 };
 
