@@ -142,8 +142,8 @@ const userList = (refresh) => async (slice, signal) => {
             title: "",
             cell: ({ name }) =>
               actions(
-                changeButton("Set password", () => setPassword(name, refresh), "small"),
-                changeButton("Delete", () => deleteUser(name, refresh), "small danger"),
+                changeButton("change-access", "Set password", () => setPassword(name, refresh), "small"),
+                changeButton("change-access", "Delete", () => deleteUser(name, refresh), "small danger"),
               ),
           },
         ],
@@ -175,7 +175,10 @@ const ruleList = (refresh) => async (slice, signal) => {
           { title: "Operation", cell: ({ operation }) => operation },
           { title: "Resource", kind: "grow prose", cell: resourceOf },
           { title: "From host", cell: ({ host }) => h("code", {}, host) },
-          { title: "", cell: (rule) => changeButton("Delete", () => deleteRule(rule, refresh), "small danger") },
+          {
+            title: "",
+            cell: (rule) => changeButton("change-access", "Delete", () => deleteRule(rule, refresh), "small danger"),
+          },
         ],
         slice.filter ? "No rule has this text in its user or its name." : "The cluster has no rules.",
       ),
@@ -196,8 +199,8 @@ export function show(page) {
       "Access",
       null,
       isRules
-        ? changeButton("Add rule", () => addRule(refresh), "primary")
-        : changeButton("Add user", () => setPassword(null, refresh), "primary"),
+        ? changeButton("change-access", "Add rule", () => addRule(refresh), "primary")
+        : changeButton("change-access", "Add user", () => setPassword(null, refresh), "primary"),
     ),
     tabs(
       "Parts of access",

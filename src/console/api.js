@@ -1,6 +1,6 @@
 // Requests to the broker that served the page. openapi.json describes them, and gives the types of "#api".
 
-/** @import {Message, Session} from "#api" */
+/** @import {Message, Rights, Session} from "#api" */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query */
 
 const ANSWER_MS_MAX = 40_000;
@@ -8,6 +8,9 @@ const LINE_CHARACTERS_MAX = 32 << 20;
 
 /** The broker's last answer about this browser. @type {Session} */
 export const session = { user: null, needs_login: false, token: null, read_only: false, broker: 0, version: "" };
+
+/** The changes that the rules allow this user on the open page. Null: all. @type {{may: Rights["may"] | null}} */
+export const rights = { may: null };
 
 /** A request that has failed. The status is 0 if there was no answer. */
 export class ApiError extends Error {

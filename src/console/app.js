@@ -1,5 +1,5 @@
 // The start of the console: the session, the menu, and the choice of a page by the address.
-import { ApiError, get, send, session } from "./api.js";
+import { ApiError, get, rights, send, session } from "./api.js";
 import { byId, h, replace, update } from "./dom.js";
 import { Page, explain, isAborted, showFailure } from "./page.js";
 import { badge, button, heading, muted, named } from "./widgets.js";
@@ -66,6 +66,19 @@ function moduleOf({ path }) {
   return ((path[1] && section?.item) || section?.list)?.();
 }
 
+/**
+ * Without an answer the page shows all buttons. Its own requests then report the failure.
+ * @param {Page} page @returns {Promise<typeof rights.may>}
+ */
+async function rightsOn({ path, query, signal }) {
+  if (session.user === null || session.read_only || path[0] === "") return null;
+  const about = path[0] === "consumers" ? { group: query.get("name") } : { topic: path[1] };
+  return get("api/rights", about, signal).then(
+    ({ may }) => may,
+    () => null,
+  );
+}
+
 async function route() {
   current?.end();
   for (const dialog of document.querySelectorAll("dialog")) dialog.close();
@@ -80,8 +93,9 @@ async function route() {
       ),
   );
 
-  const module = await (mustLogIn() ? import("./login.js") : moduleOf(page));
+  const [module, may] = await Promise.all([mustLogIn() ? import("./login.js") : moduleOf(page), rightsOn(page)]);
   if (page.signal.aborted) return;
+  rights.may = may;
   replace(byId("content"), page.root);
   if (module) module.show(page);
   else replace(page.root, heading("This page does not exist", null));

@@ -86,8 +86,8 @@ export function show(page) {
       topic,
       ["#/dead-letters", "Dead letters"],
       button("Refresh", load),
-      changeButton("Put back all", () => handleAll(topic, "redrive", load)),
-      changeButton("Drop all", () => handleAll(topic, "drop", load), "danger"),
+      changeButton("finish-letters", "Put back all", () => handleAll(topic, "redrive", load)),
+      changeButton("finish-letters", "Drop all", () => handleAll(topic, "drop", load), "danger"),
     ),
     body,
   );

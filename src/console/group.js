@@ -8,13 +8,26 @@ import { GROUP_TYPES, stateBadge } from "./groups.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { rewind } from "./rewind.js";
-import { badge, button, changeButton, figures, heading, link, muted, named, section, table } from "./widgets.js";
+import {
+  badge,
+  button,
+  changeButton,
+  figures,
+  heading,
+  link,
+  muted,
+  named,
+  notice,
+  section,
+  table,
+} from "./widgets.js";
 
 /** @import {Group, LagSample, Locks, Member, Position} from "#api" */
 
 const GAP_MS = 150_000; // the broker takes a sample each minute
 const POLLS_KEPT = 720; // an hour
 const MEMBERS_SHOWN_MAX = 200;
+const REDRIVE_PREFIX = "kontiki-dlq.";
 
 /** The charts of the broker's samples and of this page's polls. */
 class Lag {
@@ -141,7 +154,15 @@ function memberSection(members) {
 function deleteGroup(name) {
   ask({
     title: ["Delete ", named(name)],
-    fields: [h("p", {}, "This deletes the positions of the group. The messages stay in their topics.")],
+    fields: [
+      h("p", {}, "This deletes the positions of the group. The messages stay in their topics."),
+      name.startsWith(REDRIVE_PREFIX) &&
+        notice(
+          "warn",
+          h("strong", {}, "All dead letters of ", named(name.slice(REDRIVE_PREFIX.length)), " will be open again. "),
+          "This group records which letters were put back or dropped. Putting them back a second time repeats their jobs.",
+        ),
+    ],
     action: "Delete",
     destroys: true,
     change: () => send("DELETE", withQuery("api/group", { name })).then(() => "The group is deleted."),
@@ -176,8 +197,8 @@ export function show(page) {
     heading(
       name,
       ["#/consumers", "Consumers"],
-      changeButton("Rewind", () => latest && rewind(latest, list.refresh)),
-      changeButton("Delete group", () => deleteGroup(name), "danger"),
+      changeButton("rewind", "Rewind", () => latest && rewind(latest, list.refresh)),
+      changeButton("delete-group", "Delete group", () => deleteGroup(name), "danger"),
     ),
     summary,
     lag.element,

@@ -146,7 +146,7 @@ class Messages {
         download("Save JSON", "jsonl"),
         download("Save CSV", "csv"),
         this.#isLive ? button("Stop following", () => this.#stop()) : button("Follow live", () => this.#follow()),
-        changeButton("Send message", () => sendMessage(this.topic, () => this.#isLive || this.search())),
+        changeButton("send", "Send message", () => sendMessage(this.topic, () => this.#isLive || this.search())),
       ),
     );
     update(this.#list, messageTable(this.#held, empty), below && actions(below));

@@ -84,6 +84,11 @@ function problems(cluster) {
   );
 }
 
+/** The brokers' own topics store groups and transactions. @param {number} all @param {number} internal */
+function withInternal(all, internal) {
+  return [h("span", {}, count(all)), internal > 0 && h("small", { class: "muted" }, ` (${count(internal)} internal)`)];
+}
+
 /** @param {Broker} broker */
 function disk({ is_up, version, disk_total_bytes: total, disk_free_bytes: free }) {
   if (total === null || free === null) return muted(is_up && version === null ? "not told" : UNKNOWN);
@@ -189,8 +194,8 @@ export function show(page) {
       summary,
       figures([
         ["Brokers up", `${cluster.brokers.filter(({ is_up }) => is_up).length} of ${cluster.brokers.length}`],
-        ["Topics", count(cluster.topics)],
-        ["Partitions", count(cluster.partitions)],
+        ["Topics", withInternal(cluster.topics, cluster.internal_topics)],
+        ["Partitions", withInternal(cluster.partitions, cluster.internal_partitions)],
         ["Replicas behind", count(cluster.brokers.reduce((sum, { behind }) => sum + behind, 0))],
       ]),
     );

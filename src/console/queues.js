@@ -11,6 +11,7 @@ import { heading, link, table } from "./widgets.js";
 const KINDS = {
   "dead-letters": {
     title: "Dead letters",
+    counted: "Open letters",
     purpose:
       "A share group writes a dead letter for each message that is rejected, expired or delivered too often. " +
       "A letter stays stored after it is put back or dropped.",
@@ -18,6 +19,7 @@ const KINDS = {
   },
   waiting: {
     title: "Waiting",
+    counted: "Waiting messages",
     purpose: "A topic with delivery.topic holds each message until it is due, and then copies it to that topic.",
     command: "kontiki topic create orders-later -c delivery.topic=orders",
   },
@@ -26,7 +28,7 @@ const KINDS = {
 /** @param {import("./page.js").Page} page */
 export function show(page) {
   const kind = page.path[0] === "waiting" ? "waiting" : "dead-letters";
-  const { title, purpose, command } = KINDS[kind];
+  const { title, counted, purpose, command } = KINDS[kind];
   const target = {
     title: "Delivers to",
     kind: "wide",
@@ -42,7 +44,8 @@ export function show(page) {
         [
           { title: "Topic", kind: "grow", cell: ({ name }) => link(routes.queue(kind, name), name) },
           ...(kind === "waiting" ? [target] : []),
-          { title: "Stored messages", kind: "number", cell: ({ messages }) => count(messages) },
+          { title: counted, kind: "number", cell: ({ open }) => count(open) },
+          { title: "Stored messages", kind: "number wide", cell: ({ messages }) => count(messages) },
           { title: "Size", kind: "number wide", cell: ({ size_bytes }) => bytes(size_bytes) },
         ],
         slice.filter

@@ -59,6 +59,19 @@ function valueOf({ amount, size }) {
   return size && amount !== "-1" ? String(BigInt(amount) * BigInt(size)) : amount;
 }
 
+/** @param {string} name @param {SettingsEffect} effect */
+function warningsOf(name, { affects_retention, removes_messages: removed, compacts_messages: compacted }) {
+  return [
+    name === "key.partitioner" && "New messages of a key can then go to another partition than its old ones.",
+    affects_retention &&
+      removed === null &&
+      "This may delete messages. They cannot be counted, because a partition has no leader or you may not describe the cluster.",
+    removed && `Retention can then delete ${plural(removed, "message")} at once.`,
+    compacted &&
+      `Compaction then checks ${plural(compacted, "message")}, and deletes each one whose key has a newer message.`,
+  ].filter(Boolean);
+}
+
 /** @param {string} topic @param {Setting} setting @param {boolean} toDefault @param {() => void} done */
 function changeSetting(topic, setting, toDefault, done) {
   const { name } = setting;
@@ -70,12 +83,14 @@ function changeSetting(topic, setting, toDefault, done) {
     fields: [h("p", {}, setting.meaning), !toDefault && valueFields(setting)],
     action: "Apply",
     preview: async (values) => {
-      const { removes_messages: removed } = await patch(values, true);
+      const effect = await patch(values, true);
+      const warnings = warningsOf(name, effect);
       return notice(
-        removed ? "warn" : "plain",
+        warnings.length > 0 ? "warn" : "plain",
         `The value changes from ${readable(name, setting.value)} to ${toDefault ? "the default" : readable(name, valueOf(values))}. `,
-        removed === 0 && "No message is older than that.",
-        removed ? h("strong", {}, `Retention can then delete ${plural(removed, "message")} at once.`) : null,
+        warnings.length > 0
+          ? h("strong", {}, warnings.join(" "))
+          : effect.affects_retention && "This deletes no message now.",
       );
     },
     change: async (values) => {
@@ -132,8 +147,9 @@ export function settingsTab(page, topic) {
             cell: (setting) =>
               actions(
                 !setting.is_default &&
-                  changeButton("Reset", () => changeSetting(topic, setting, true, refresh), "small"),
-                changeButton("Change", () => changeSetting(topic, setting, false, refresh), "small"),
+                  setting.name !== "key.partitioner" &&
+                  changeButton("change-settings", "Reset", () => changeSetting(topic, setting, true, refresh), "small"),
+                changeButton("change-settings", "Change", () => changeSetting(topic, setting, false, refresh), "small"),
               ),
           },
         ],
@@ -159,5 +175,10 @@ export function settingsTab(page, topic) {
       group("Kept for Kafka's tools", defaults.filter(isIdle)),
     );
   });
-  return h("div", { class: "page" }, body, actions(changeButton("Delete topic", () => deleteTopic(topic), "danger")));
+  return h(
+    "div",
+    { class: "page" },
+    body,
+    actions(changeButton("delete-topic", "Delete topic", () => deleteTopic(topic), "danger")),
+  );
 }

@@ -76,7 +76,7 @@ export function show(page) {
     heading(
       "Topics",
       null,
-      changeButton("Create topic", () => createTopic(list.refresh), "primary"),
+      changeButton("create-topic", "Create topic", () => createTopic(list.refresh), "primary"),
     ),
     list.element,
   );

@@ -59,7 +59,8 @@ export function show(page) {
             title: "",
             cell: ({ partition, offset, id }) =>
               actions(
-                id !== null && changeButton("Cancel", () => cancel(topic, id, refresh), "small danger"),
+                id !== null &&
+                  changeButton("cancel-waiting", "Cancel", () => cancel(topic, id, refresh), "small danger"),
                 button("Show", () => fetchMessage({ topic, partition, offset }).then(showMessage), "small"),
               ),
           },

@@ -1,5 +1,5 @@
 // The parts that pages are made of: headings, tables, figures, badges and buttons.
-import { session } from "./api.js";
+import { rights, session } from "./api.js";
 import { h } from "./dom.js";
 import { toast } from "./page.js";
 
@@ -41,10 +41,11 @@ export function button(text, onclick, kind = "") {
 }
 
 /**
- * A button that changes the cluster. A read-only console has none.
- * @type {(...words: Parameters<typeof button>) => HTMLElement | null}
+ * A button that changes the cluster. A read-only console has none, and neither has a user without that right.
+ * @type {(change: import("#api").Rights["may"][number], ...words: Parameters<typeof button>) => HTMLElement | null}
  */
-export const changeButton = (...words) => (session.read_only ? null : button(...words));
+export const changeButton = (change, ...words) =>
+  session.read_only || rights.may?.includes(change) === false ? null : button(...words);
 
 /** @param {string} text */
 export function copyButton(text) {

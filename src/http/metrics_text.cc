@@ -122,12 +122,12 @@ void show_consumers(Page& page, const broker::Usage& usage) {
                     static_cast<double>(lag.*field) / per_unit);
   };
   show("kontiki_consumer_lag_messages",
-       "Messages after the committed offsets of a group that this broker coordinates.",
+       "Messages that a consumer group or share group of this coordinator has not finished.",
        &broker::GroupLag::messages, 1);
   show("kontiki_consumer_lag_seconds", "Age of the oldest message that the group has to read next.",
        &broker::GroupLag::age_ms, 1000);
   page.gauge("kontiki_consumer_lag_unknown_partitions",
-             "Committed offsets whose lag could not be found in time.", usage.unknown_lags);
+             "Partitions in which a group's lag could not be found in time.", usage.unknown_lags);
   page.gauge("kontiki_oldest_open_transaction_seconds",
              "Age of the oldest open transaction that this broker coordinates, or 0.",
              seconds(usage.oldest_transaction_ms * 1000));

@@ -97,8 +97,4 @@ std::string redrive_group(std::string_view topic) {
   return std::string(kRedriveGroupPrefix).append(topic);
 }
 
-std::string_view topic_of_redrive_group(std::string_view group) {
-  return group.starts_with(kRedriveGroupPrefix) ? group.substr(kRedriveGroupPrefix.size()) : "";
-}
-
 }  // namespace kontiki::kafka

@@ -38,7 +38,4 @@ bool is_dead_letter_header(std::string_view name);
 std::string redrive_group(std::string_view topic);
 inline constexpr std::string_view kRedriveGroupPrefix = "kontiki-dlq.";
 
-// The topic of such a group. Empty for any other group.
-std::string_view topic_of_redrive_group(std::string_view group);
-
 }  // namespace kontiki::kafka

@@ -70,6 +70,15 @@ std::optional<AclResource> acl_resource_named(std::string_view name) {
   return value_of(kResources, name);
 }
 
+std::string without_user_prefix(std::string_view name) {
+  const std::string prefix = principal_of("");
+  return std::string(name.starts_with(prefix) ? name.substr(prefix.size()) : name);
+}
+
+std::string principal_of(std::string_view user) {
+  return std::string("User:").append(user);
+}
+
 bool applies(AclOperation operation, AclResource resource) {
   using enum AclOperation;
   const auto is_one_of = [&](std::initializer_list<AclOperation> all) {

@@ -21,6 +21,10 @@ std::vector<std::string> acl_operation_names();
 std::optional<AclOperation> acl_operation_named(std::string_view name);
 std::optional<AclResource> acl_resource_named(std::string_view name);
 
+// "User:bob", as Kafka's tools write it, is bob.
+std::string without_user_prefix(std::string_view name);
+std::string principal_of(std::string_view user);  // the reverse
+
 // Whether brokers ever ask for this right. A rule about any other has no effect.
 bool applies(AclOperation operation, AclResource resource);
 // "*" or an IP address, as brokers spell it. None for any other text.

@@ -36,7 +36,7 @@ constexpr AlertRule kAlertRules[] = {
     {"KontikiCertificateExpires", "warning", "1h", "kontiki_certificate_days < 14",
      "A certificate of {{ $labels.instance }} expires in {{ $value }} days. Replace its file."},
     {"KontikiConsumerBehind", "warning", "10m",
-     "max by (job, group, topic) (kontiki_consumer_lag_seconds) > 900",
+     "max by (job, group, topic) (kontiki_consumer_lag_seconds{group!~\"kontiki-dlq[.].+\"}) > 900",
      "The group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}."},
     {"KontikiMessagesRefused", "warning", "1m",
      "sum by (job, topic) (increase(kontiki_topic_refused_messages_total[5m])) > 0",

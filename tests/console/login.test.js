@@ -78,9 +78,7 @@ describe("the console with a login", () => {
         await other.sees("need the right to describe the cluster");
         await other.go("topics/orders");
         await other.sees("open", other.rows);
-        await other.press("Send message");
-        await other.press("Send", other.dialog);
-        await other.dialog.locator(".notice.bad").waitFor();
+        assert.equal(await other.page.getByRole("button", { name: "Send message" }).count(), 0);
         await other.go("topics/salaries");
         await other.page.locator("#failure .notice").waitFor();
         assert.equal(await other.rows.count(), 0);

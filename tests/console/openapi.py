@@ -106,6 +106,7 @@ class OpenApi(ConsoleTest):
         self.call("POST /api/rules", rule)
         self.assertEqual(self.filled("rules", "GET /api/rules"), [rule])
         self.call("POST /api/rules/delete", rule)
+        self.filled("may", "GET /api/rights", topic="jobs", group="workers")
 
     def topics(self):
         wait_until("all brokers are up",

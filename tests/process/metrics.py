@@ -88,7 +88,7 @@ class Metrics(ProcessTest):
         self.assertEqual(set(re.findall(r"(?:kontiki|process)_\w+", asked)) - shown, {"kontiki_certificate_days"})
 
         self.kontiki("topic", "delete", "t", "-b", broker.kafka)
-        self.expect("kontiki_topic_produced_messages_total", {'topic="a"': 3, others: 3})
+        self.expect("kontiki_topic_produced_messages_total", {'topic="a"': 0, others: 6})
         self.expect(LAG, {})
 
 

@@ -60,9 +60,9 @@ class PositionTest(ProcessTest):
         self.assertEqual(self.read("-g", "readers"), ["1", "2"])
         self.assertEqual(self.group("readers")["total_lag"], 0)
         self.transact("never", commit=False)
-        self.assertEqual(self.group("readers")["total_lag"], 2)
-        self.assertEqual(self.read("-g", "readers"), [])
         self.assertEqual(self.group("readers")["total_lag"], 0)
+        self.assertEqual(self.read("-g", "readers"), [])
+        self.assertEqual(self.group("readers")["partitions"][0]["committed"], 5)
         self.transact("3")
         self.assertEqual(self.read("-g", "readers"), ["3"])
 

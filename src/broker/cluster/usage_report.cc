@@ -1,9 +1,12 @@
 #include "broker/cluster/usage_report.h"
 
-#include "broker/cluster/backlog.h"
 #include "broker/cluster/cluster_shard.h"
+#include "broker/cluster/group_lags.h"
+#include "broker/cluster/share_offsets.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/transaction_host.h"
+#include "kafka/codec.h"
+#include "kafka/messages/consumer_protocol.h"
 #include "metadata/names.h"
 
 #include <algorithm>
@@ -14,14 +17,17 @@
 namespace kontiki::broker {
 namespace {
 
-constexpr std::size_t kReportedOffsetsMax = 100'000;  // further committed offsets count as unknown
+constexpr std::size_t kReportedOffsetsMax = 100'000;  // further partitions count as unknown
 constexpr const char* kOthersLabel = "(others)";      // no topic can have this name
 
 // Goes from shard to shard, and belongs to one at a time.
 struct UsageReport {
   Usage usage;
-  std::vector<Backlog> backlogs;  // the tag is a position in usage.lags
   std::move_only_function<void(Usage)> done;
+  std::vector<std::string> groups = {};
+  std::vector<Readings> readings = {};         // of each of `groups`
+  std::vector<std::size_t> share_groups = {};  // places in `groups`
+  std::size_t offsets = 0;  // in `readings`; a share group counts as one before it is asked
 };
 
 // The oldest topics have series of their own. So all brokers choose the same ones, and a new topic displaces none.
@@ -34,38 +40,54 @@ void choose_topics(const ClusterShard& at, Usage& usage) {
   for (std::size_t i = 0; i < count; ++i) usage.topics[*by_age[i].second];
 }
 
+// The counts of a topic without a series of its own move into the shard's sum. So that sum does not fall when the topic is
+// deleted or gets a series.
 void add_topics(ClusterShard& at, Usage& usage) {
-  const auto series_of = [&](const std::string& name) -> TopicMetrics& {
-    const auto own = usage.topics.find(name);
-    return own != usage.topics.end() ? own->second : usage.topics[kOthersLabel];
-  };
   for (const auto& [name, topic] : at.cluster().topics()) {
     if (metadata::is_internal_topic(name)) continue;
-    TopicMetrics& series = series_of(name);
-    if (const auto counted = at.topic_metrics().find(topic.id); counted != at.topic_metrics().end())
+    const auto own = usage.topics.find(name);
+    TopicMetrics& series = own != usage.topics.end() ? own->second : usage.topics[kOthersLabel];
+    const auto counted = at.topic_metrics().find(topic.id);
+    if (counted != at.topic_metrics().end() && own != usage.topics.end())
       series.add(counted->second);
+    else if (counted != at.topic_metrics().end())
+      at.other_topics_metrics().add(std::exchange(counted->second, {}));
     for (const metadata::PartitionInfo& partition : topic.partitions)
       if (ReplicaHost* host = at.replica(partition.log_id))
         series.size_bytes += host->replica()->size_bytes();
   }
+  const TopicMetrics& others = at.other_topics_metrics();
+  if (others.produced_bytes + others.refused_messages + others.fetched_bytes > 0)
+    usage.topics[kOthersLabel].add(others);
 }
 
-void add_offsets(const ClusterShard& at, const std::string& name, const group::Group& group,
-                 UsageReport& report) {
-  std::vector<GroupLag>& lags = report.usage.lags;
-  for (const auto& [partition, committed] : group.offsets) {
-    const metadata::PartitionInfo* info = at.cluster().partition(partition.topic, partition.partition);
-    if (info == nullptr || committed.offset.value < 0) continue;
-    if (report.backlogs.size() == kReportedOffsetsMax) {
-      ++report.usage.unknown_lags;
-      continue;
-    }
-    if (lags.empty() || lags.back().topic != partition.topic || lags.back().group != name)
-      lags.push_back({.group = name, .topic = partition.topic});
-    report.backlogs.push_back({.tag = static_cast<std::uint32_t>(lags.size() - 1),
-                               .partition = info->log_id,
-                               .offset = committed.offset});
+void add_assigned_topics(const metadata::Cluster& cluster, const group::Group& group, Readings& readings) {
+  for (const auto& [id, consumer] : group.consumers)
+    for (const auto& [topic_id, partitions] : consumer.assigned)
+      if (const metadata::Topic* topic = cluster.topic(topic_id)) readings[topic->name];
+  if (group.protocol_type != group::kConsumerProtocolType) return;
+  for (const auto& [id, member] : group.members)
+    if (const auto assignment = kafka::decode_embedded<kafka::ConsumerProtocolAssignment>(member.assignment))
+      for (const auto& one : assignment->assigned_partitions)
+        if (!one.partitions.empty() && cluster.topic(one.topic) != nullptr) readings[one.topic];
+}
+
+void add_group(const ClusterShard& at, const std::string& name, const group::Group& group,
+               UsageReport& report) {
+  const bool is_share = group.protocol_type == group::kShareProtocolType;
+  const std::size_t offsets = is_share ? 1 : group.offsets.size();
+  if (report.offsets + offsets > kReportedOffsetsMax) {
+    report.usage.unknown_lags += offsets;
+    return;
   }
+  report.offsets += offsets;
+  if (is_share) report.share_groups.push_back(report.groups.size());
+  report.groups.push_back(name);
+  Readings& readings = report.readings.emplace_back();
+  add_assigned_topics(at.cluster(), group, readings);
+  for (const auto& [partition, committed] : group.offsets)
+    if (committed.offset.value >= 0)
+      readings[partition.topic].positions[partition.partition].offset = committed.offset.value;
 }
 
 std::span<const metadata::PartitionInfo> coordinators_in(const ClusterShard& at, std::string_view name) {
@@ -76,7 +98,7 @@ std::span<const metadata::PartitionInfo> coordinators_in(const ClusterShard& at,
 void add_coordinators(ClusterShard& at, UsageReport& report) {
   for (const auto& partition : coordinators_in(at, metadata::kGroupsTopic))
     if (const CoordinatorHost* host = at.coordinator(partition.log_id); host != nullptr && host->serves())
-      for (const auto& [name, group] : host->groups().all()) add_offsets(at, name, group, report);
+      for (const auto& [name, group] : host->groups().all()) add_group(at, name, group, report);
   std::int64_t& oldest_ms = report.usage.oldest_transaction_ms;
   for (const auto& partition : coordinators_in(at, metadata::kTransactionsTopic))
     if (const TransactionHost* host = at.transaction_host(partition.log_id);
@@ -86,12 +108,15 @@ void add_coordinators(ClusterShard& at, UsageReport& report) {
           oldest_ms = std::max(oldest_ms, at.clock().wall_ms() - one.begin_ms);
 }
 
-void add_backlogs(const std::vector<Backlog>& backlogs, std::size_t series_max, Usage& usage) {
+void add_lags(const std::vector<std::string>& groups, const std::vector<Readings>& found,
+              std::size_t series_max, Usage& usage) {
   std::vector<GroupLag>& lags = usage.lags;
-  for (const Backlog& one : backlogs) {
-    if (one.age_ms < 0) ++usage.unknown_lags;
-    if (one.messages >= 0 && one.tag < lags.size()) lags[one.tag].add(one.messages, one.age_ms);
-  }
+  for (std::size_t i = 0; i < groups.size(); ++i)
+    for (const auto& [topic, reading] : found[i]) {
+      usage.unknown_lags += reading.unknown;
+      if (reading.unknown > 0 || !reading.messages.empty())
+        lags.push_back({groups[i], topic, reading.lag.messages_at_least(), reading.lag.age_ms_at_least()});
+    }
   std::ranges::sort(lags, {}, [](const GroupLag& lag) { return std::tie(lag.group, lag.topic); });
   if (lags.size() <= series_max) return;
   GroupLag others{.group = kOthersLabel, .topic = kOthersLabel};
@@ -102,12 +127,46 @@ void add_backlogs(const std::vector<Backlog>& backlogs, std::size_t series_max, 
 }
 
 void finish_report(ClusterShard& home, UsageReport report) {
-  const std::vector<Backlog> questions = std::move(report.backlogs);
-  find_backlogs(home, questions,
-                [&home, report = std::move(report)](const std::vector<Backlog>& found) mutable {
-                  add_backlogs(found, home.options().metrics_groups_max, report.usage);
-                  report.done(std::move(report.usage));
-                });
+  std::vector<Readings> readings = std::move(report.readings);
+  find_lags(home, std::move(readings), kReportedOffsetsMax,
+            [&home, report = std::move(report)](const std::vector<Readings>& found) mutable {
+              add_lags(report.groups, found, home.options().metrics_groups_max, report.usage);
+              report.done(std::move(report.usage));
+            });
+}
+
+// The positions of share groups stand in the partitions, so their leaders are asked first.
+void add_share_positions(ClusterShard& home, UsageReport unfinished) {
+  const auto report = std::make_shared<UsageReport>(std::move(unfinished));
+  const auto open = std::make_shared<std::size_t>(report->share_groups.size() + 1);
+  const auto one_done = [&home, report, open] {
+    if (--*open == 0) finish_report(home, std::move(*report));
+  };
+  for (const std::size_t place : report->share_groups) {
+    const ShareOffsetsCall call{
+        .kind = ShareOffsetsCall::Kind::kDescribe, .group = report->groups[place], .partitions = {}};
+    ask_share_offsets(home, call, [&home, report, place, one_done](const std::vector<ShareOffset>& offsets) {
+      for (const ShareOffset& one : offsets) {
+        const auto ref = home.cluster().partition(one.partition);
+        if (!ref) continue;
+        Readings& readings = report->readings[place];
+        if (one.error == kafka::ErrorCode::kNone && one.start != kNoOffset)
+          readings[ref->topic->name].positions[ref->partition] = {one.start.value, one.lag};
+      }
+      // A partition that did not answer has an unknown position, if the group reads its topic.
+      for (const ShareOffset& one : offsets) {
+        const auto ref = home.cluster().partition(one.partition);
+        if (!ref || one.error == kafka::ErrorCode::kNone) continue;
+        if (const auto reading = report->readings[place].find(ref->topic->name);
+            reading != report->readings[place].end())
+          reading->second.positions.try_emplace(ref->partition);
+        else
+          ++report->usage.unknown_lags;
+      }
+      one_done();
+    });
+  }
+  one_done();
 }
 
 void continue_report(ClusterShard& at, UsageReport report) {
@@ -117,14 +176,14 @@ void continue_report(ClusterShard& at, UsageReport report) {
   }
   at.post_to_shard((at.number() + 1) % at.shard_count(),
                    [report = std::move(report)](ClusterShard& next) mutable {
-                     (next.number() == 0 ? finish_report : continue_report)(next, std::move(report));
+                     (next.number() == 0 ? add_share_positions : continue_report)(next, std::move(report));
                    });
 }
 
 }  // namespace
 
 void report_usage(ClusterShard& home, std::move_only_function<void(Usage)> done) {
-  UsageReport report{.usage = {}, .backlogs = {}, .done = std::move(done)};
+  UsageReport report{.usage = {}, .done = std::move(done)};
   choose_topics(home, report.usage);
   continue_report(home, std::move(report));
 }

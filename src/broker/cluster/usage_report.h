@@ -10,7 +10,7 @@ namespace kontiki::broker {
 
 class ClusterShard;
 
-// `done` runs on shard 0, after two seconds at most.
+// `done` runs on shard 0, after four seconds at most.
 void report_usage(ClusterShard& home, std::move_only_function<void(Usage)> done);
 
 }  // namespace kontiki::broker

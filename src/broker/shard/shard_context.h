@@ -59,6 +59,8 @@ class ShardContext {
   Metrics& metrics() { return metrics_; }
   // Invariant: only topics of cluster() are entered, and deleted ones are removed.
   std::unordered_map<TopicId, TopicMetrics>& topic_metrics() { return topic_metrics_; }
+  // The counts that report_usage() has taken from topics without a series of their own.
+  TopicMetrics& other_topics_metrics() { return other_topics_metrics_; }
   void count_fetched(const metadata::Topic* topic, std::size_t bytes) {
     if (topic != nullptr) topic_metrics_[topic->id].fetched_bytes += bytes;
   }
@@ -135,6 +137,7 @@ class ShardContext {
 
  private:
   GivenUsers given_users_;
+  TopicMetrics other_topics_metrics_;
   Allowance decompression_;
   Allowance unpacking_;
 };

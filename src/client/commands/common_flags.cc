@@ -6,6 +6,7 @@
 #include "client/connection/profiles.h"
 #include "client/requests/settings.h"
 #include "client/terminal/line_reader.h"
+#include "metadata/acl_words.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -73,14 +74,9 @@ void add_yes_flag(Syntax command) {
   command.boolean("-y,--yes", g_is_confirmed, "do not ask for confirmation");
 }
 
-std::string without_user_prefix(const std::string& name) {
-  constexpr std::string_view kKind = "User:";
-  return name.starts_with(kKind) ? name.substr(kKind.size()) : name;
-}
-
 void add_user_argument(Syntax command, std::string& user, std::string_view help) {
   const auto take = [&user](const std::string& text) -> Syntax::Taken {
-    user = without_user_prefix(text);
+    user = metadata::without_user_prefix(text);
     return {};
   };
   command.on_value("USER", take, help).required();

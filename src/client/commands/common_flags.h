@@ -52,7 +52,6 @@ Outcome<void> await_yes(Io& io);
 
 // The name of a user, required. "User:bob", as Kafka's tools write it, is bob.
 void add_user_argument(Syntax command, std::string& user, std::string_view help);
-std::string without_user_prefix(const std::string& name);
 
 using NamedValues = std::vector<std::pair<std::string, std::string>>;
 // Appends each NAME=VALUE of a flag.

@@ -5,9 +5,11 @@
 #include "client/commands/group_records.h"
 #include "client/commands/reset_offsets.h"
 #include "client/connection/client.h"
+#include "client/records/batch_reader.h"
 #include "client/requests/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "client/terminal/times.h"
 #include "kafka/dead_letter.h"
 
 #include <fmt/format.h>
@@ -105,6 +107,19 @@ json::value to_json(const DescribedGroup& group) {
   return all;
 }
 
+// A user who may not read the topic gets the lag in offsets, without an age.
+void find_first_unread(Routes& routes, GroupPosition& position) {
+  if (position.lag() == 0) position.age_ms = 0;
+  if (position.lag() <= 0 || position.end < 0) return;
+  const TopicPartition from{position.topic, position.partition};
+  const auto first =
+      fetch_first(routes, from, {std::max(position.committed, position.earliest), position.end});
+  if (!first) return;
+  position.first_unread = first->records.empty() ? position.end : first->records.front().offset;
+  const std::int64_t timestamp_ms = first->records.empty() ? -1 : first->records.front().timestamp_ms;
+  position.age_ms = timestamp_ms < 0 ? 0 : std::max<std::int64_t>(wall_clock_ms() - timestamp_ms, 0);
+}
+
 }  // namespace
 
 std::vector<GroupPosition> positions_of(const GroupInfo& group, const std::vector<GroupOffset>& offsets) {
@@ -131,12 +146,9 @@ std::vector<GroupPosition> positions_of(const GroupInfo& group, const std::vecto
 }
 
 std::optional<std::int64_t> total_lag(const std::vector<GroupPosition>& positions) {
-  std::int64_t total = 0;
-  for (const GroupPosition& position : positions) {
-    if (position.lag() < 0) return std::nullopt;
-    total += position.lag();
-  }
-  return positions.empty() ? std::nullopt : std::optional(total);
+  LagSum total;
+  for (const GroupPosition& position : positions) total.add(position.lag(), position.age_ms);
+  return total.messages() < 0 ? std::nullopt : std::optional(total.messages());
 }
 
 std::string text_of(const std::map<std::string, std::vector<std::int32_t>>& partitions) {
@@ -152,15 +164,13 @@ json::object partitions_json(const std::map<std::string, std::vector<std::int32_
   return all;
 }
 
-Outcome<std::vector<GroupPosition>> look_up_positions(Routes& routes, const GroupInfo& group,
-                                                      UnreadPartitions unread) {
+Outcome<std::vector<GroupPosition>> look_up_positions(Routes& routes, const GroupInfo& group) {
   const auto committed = GroupAdmin(routes).offsets(group);
   if (!committed) return unexpected(committed.error());
   std::vector<GroupOffset> offsets;
   std::set<std::string> topics;
-  for (const GroupOffset& one : *committed)
-    if (unread == UnreadPartitions::kAdded && topics.insert(one.topic).second &&
-        routes.topic(one.topic) != nullptr)
+  for (const GroupPosition& one : positions_of(group, *committed))
+    if (topics.insert(one.topic).second && routes.topic(one.topic) != nullptr)
       for (const PartitionInfo& partition : routes.topic(one.topic)->partitions)
         offsets.push_back({one.topic, partition.id, -1, ""});
   offsets.insert(offsets.end(), committed->begin(), committed->end());
@@ -172,6 +182,7 @@ Outcome<std::vector<GroupPosition>> look_up_positions(Routes& routes, const Grou
   for (GroupPosition& position : positions) {
     position.earliest = begins[{position.topic, position.partition}].offset;
     position.end = ends[{position.topic, position.partition}].offset;
+    find_first_unread(routes, position);
   }
   return positions;
 }
@@ -204,8 +215,14 @@ Outcome<void> describe_groups(Io& io, Routes& routes, const GroupOptions& option
     auto info = GroupAdmin(routes).describe(name);
     if (!info) return unexpected(info.error());
     if (auto loaded = routes.load(); !loaded) return loaded;
-    auto positions = look_up_positions(routes, *info, UnreadPartitions::kLeftOut);
+    auto positions = look_up_positions(routes, *info);
     if (!positions) return unexpected(positions.error());
+    // An unread partition gets a row if a member has it, or if it adds to the lag.
+    std::set<TopicPartition> assigned;
+    for (const GroupPosition& one : positions_of(*info, {})) assigned.insert({one.topic, one.partition});
+    std::erase_if(*positions, [&](const GroupPosition& one) {
+      return one.committed < 0 && one.lag() == 0 && !assigned.contains({one.topic, one.partition});
+    });
     DescribedGroup described{std::move(*info), std::move(*positions)};
     const auto has_records = described.info.is_share() ? has_queue_requests(routes) : false;
     if (!has_records) return unexpected(has_records.error());

@@ -4,6 +4,7 @@
 #include "client/connection/routes.h"
 #include "client/requests/group_admin.h"
 #include "client/terminal/shared.h"
+#include "model/lag.h"
 
 #include <boost/json/value.hpp>
 
@@ -26,22 +27,21 @@ struct GroupPosition {
   std::string metadata;
   std::string member;            // that reads it; empty: none
   std::int64_t unfinished = -1;  // the lag that a share group reports itself
+  // From the first unread message; -1 if it could not be read.
+  std::int64_t first_unread = -1;
+  std::int64_t age_ms = -1;
 
-  // What waits for the group: all that there is where it has committed nothing. -1 if it cannot be told.
+  // -1 if it is not known.
   std::int64_t lag() const {
-    if (unfinished >= 0) return unfinished;
-    const std::int64_t next = std::max(committed, earliest);
-    return next < 0 || end < 0 ? -1 : std::max<std::int64_t>(0, end - next);
+    return lag_of({std::max({committed, earliest, first_unread}), end, unfinished});
   }
 };
 
 // What was committed and what is assigned, each partition once, by topic and partition; without what the log has.
 std::vector<GroupPosition> positions_of(const GroupInfo& group, const std::vector<GroupOffset>& offsets);
-// The positions with the ends of their logs. `routes` has loaded all topics.
-// Unread partitions belong to a topic of the group, but have neither a committed offset nor a member.
-enum class UnreadPartitions : std::uint8_t { kLeftOut, kAdded };
-Outcome<std::vector<GroupPosition>> look_up_positions(Routes& routes, const GroupInfo& group,
-                                                      UnreadPartitions unread);
+// The positions in all partitions of the topics that the group reads (model/lag.h), with their lag. `routes` has loaded all
+// topics.
+Outcome<std::vector<GroupPosition>> look_up_positions(Routes& routes, const GroupInfo& group);
 // None if the lag of a partition is not known, or there is no partition.
 std::optional<std::int64_t> total_lag(const std::vector<GroupPosition>& positions);
 

@@ -3,11 +3,9 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/group_command.h"
 #include "client/connection/routes.h"
-#include "client/records/batch_reader.h"
 #include "client/requests/group_admin.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "client/terminal/times.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -28,24 +26,11 @@ struct Lag {
   std::string group;
   std::string topic;
   std::size_t members = 0;
-  std::int64_t messages = 0;  // -1: not known
-  std::int64_t age_ms = 0;    // of the oldest first unread message of a partition; -1: not known
+  LagSum sum = {};
 
   // An unknown lag sorts as the worst, because its partition has no leader.
-  auto severity() const { return std::tuple(messages < 0, age_ms, messages); }
+  auto severity() const { return std::tuple(sum.messages() < 0, sum.age_ms(), sum.messages()); }
 };
-
-void add_partition_lag(Routes& routes, const GroupPosition& position, Lag& lag) {
-  if (position.lag() < 0) lag.messages = lag.age_ms = -1;
-  if (lag.messages < 0 || position.lag() == 0) return;
-  const TopicPartition from{position.topic, position.partition};
-  const auto first =
-      fetch_first(routes, from, {std::max(position.committed, position.earliest), position.end});
-  if (first && first->records.empty()) return;  // only transaction markers are left
-  lag.messages += position.lag();
-  const std::int64_t timestamp_ms = first ? first->records.front().timestamp_ms : -1;
-  lag.age_ms = timestamp_ms < 0 || lag.age_ms < 0 ? -1 : std::max(lag.age_ms, wall_clock_ms() - timestamp_ms);
-}
 
 Outcome<std::vector<Lag>> measure_lags(Routes& routes, const LagOptions& options) {
   GroupAdmin admin(routes);
@@ -59,13 +44,13 @@ Outcome<std::vector<Lag>> measure_lags(Routes& routes, const LagOptions& options
   if (const auto loaded = routes.load(); !loaded) return unexpected(loaded.error());
   std::vector<Lag> lags;
   for (const GroupInfo& group : *groups) {
-    const auto positions = look_up_positions(routes, group, UnreadPartitions::kAdded);
+    const auto positions = look_up_positions(routes, group);
     if (!positions) return unexpected(positions.error());
     for (const GroupPosition& position : *positions) {
       if (routes.topic(position.topic) == nullptr) continue;  // deleted
       if (lags.empty() || lags.back().group != group.name || lags.back().topic != position.topic)
         lags.push_back({group.name, position.topic, group.members.size()});
-      add_partition_lag(routes, position, lags.back());
+      lags.back().sum.add(position.lag(), position.age_ms);
     }
   }
   std::sort(lags.begin(), lags.end(), [](const Lag& a, const Lag& b) {
@@ -81,13 +66,13 @@ Outcome<void> run_lag(Io& io, Routes& routes, const LagOptions& options) {
   Table table({"group", "topic", "members", "messages", "seconds"});
   json::array all;
   for (const Lag& lag : *lags) {
-    const std::int64_t seconds = lag.age_ms < 0 ? -1 : lag.age_ms / 1000;
-    table.add(
-        {lag.group, lag.topic, std::to_string(lag.members), number_text(lag.messages), number_text(seconds)});
+    const std::int64_t seconds = lag.sum.age_ms() < 0 ? -1 : lag.sum.age_ms() / 1000;
+    table.add({lag.group, lag.topic, std::to_string(lag.members), number_text(lag.sum.messages()),
+               number_text(seconds)});
     all.push_back({{"group", lag.group},
                    {"topic", lag.topic},
                    {"members", lag.members},
-                   {"messages", number_json(lag.messages)},
+                   {"messages", number_json(lag.sum.messages())},
                    {"seconds", number_json(seconds)}});
   }
   print_rows(io.out, options.json, all, table, "no group reads a topic");

@@ -4,10 +4,12 @@
 #include "client/connection/ask.h"
 #include "client/connection/client.h"
 #include "client/connection/routes.h"
+#include "client/requests/removal.h"
 #include "client/requests/settings.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "kafka/messages/create_partitions.h"
+#include "metadata/key_partitioner.h"
 
 #include <fmt/format.h>
 
@@ -19,10 +21,46 @@ namespace {
 constexpr std::int16_t kPartitionsVersion = 3;
 constexpr int kTopicChangeSeconds = 15;  // a majority of the metadata's brokers has to agree
 
-Outcome<void> alter_configs(Client& client, const AlterOptions& options) {
+SettingChanges changes_in(const AlterOptions& options) {
   SettingChanges changes(options.set.begin(), options.set.end());
   for (const std::string& name : options.unset) changes[name] = std::nullopt;
-  const auto changed = change_settings(client, SettingsOf::kTopic, options.topic, changes);
+  return changes;
+}
+
+// Says on standard error what the change can cost. A count that fails stops no change.
+metadata::Removal warn_of_effects(Io& io, Client& client, const AlterOptions& options) {
+  const SettingChanges changes = changes_in(options);
+  if (const auto rule = changes.find(std::string(metadata::kKeyPartitioner));
+      rule != changes.end() && rule->second)
+    fmt::print(
+        io.err,
+        "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
+        rule->first);
+  if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};
+  Routes routes(client, io.err);
+  const auto counted = preview_removal(routes, options.topic, changes);
+  const metadata::Removal removal = counted.value_or(metadata::Removal{-1, -1});
+  const auto messages = [](std::int64_t count) {
+    return count_of(static_cast<std::size_t>(count), "message");
+  };
+  if (removal.removed > 0)
+    fmt::print(io.err, "kontiki: with these settings, retention can delete up to {} at once\n",
+               messages(removal.removed));
+  if (removal.compacted > 0)
+    fmt::print(
+        io.err,
+        "kontiki: with these settings, compaction checks {}, and deletes each one whose key has a newer message\n",
+        messages(removal.compacted));
+  if (removal.removed < 0 && (counted || counted.error().code != ExitCode::kNotFound))
+    fmt::print(io.err, "kontiki: these settings may delete messages, which cannot be counted: {}\n",
+               counted ? "a partition has no leader, or this user may not describe the cluster"
+                       : counted.error().message);
+  return removal;
+}
+
+Outcome<void> alter_configs(Client& client, const AlterOptions& options) {
+  const auto changed =
+      change_settings(client, SettingsOf::kTopic, options.topic, changes_in(options), options.dry_run);
   if (!changed) return unexpected(with_setting_hint(changed.error(), options.set));
   return {};
 }
@@ -50,22 +88,26 @@ Outcome<void> alter(Client& client, const AlterOptions& options) {
     if (auto checked = add_partitions(client, options, true); !checked) return checked;
   if (configs)
     if (auto altered = alter_configs(client, options); !altered) return altered;
-  return options.partitions ? add_partitions(client, options, false) : Outcome<void>{};
+  return options.partitions ? add_partitions(client, options, options.dry_run) : Outcome<void>{};
 }
 
-void print(Io& io, const AlterOptions& options) {
+void print(Io& io, const AlterOptions& options, const metadata::Removal& removal) {
   if (options.json) {
     json::object set;
     for (const auto& [name, value] : options.set) set[name] = value;
-    const json::value told{
+    json::object told{
         {"topic", options.topic},
         {"set", std::move(set)},
         {"unset", json::array(options.unset.begin(), options.unset.end())},
         {"partitions", options.partitions ? json::value(*options.partitions) : json::value(nullptr)}};
+    if (options.dry_run) {
+      told["removes_messages"] = number_json(removal.removed);
+      told["compacts_messages"] = number_json(removal.compacted);
+    }
     print_json(io.out, told);
     return;
   }
-  fmt::print(io.out, "altered topic {}\n", options.topic);
+  fmt::print(io.out, "{} topic {}\n", options.dry_run ? "would alter" : "altered", options.topic);
   for (const auto& [name, value] : options.set) fmt::print(io.out, "  {}={}\n", name, value);
   for (const std::string& name : options.unset) fmt::print(io.out, "  {} as by default\n", name);
   if (options.partitions)
@@ -93,11 +135,12 @@ int run_topic_alter(Io& io, const AlterOptions& options) {
   if (auto checked = check(options); !checked) return fail(io, checked.error());
   auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
   if (!client) return fail(io, client.error());
-  // A shorter retention deletes messages.
-  if (const auto confirmed = confirm(io, "alter topic " + options.topic); !confirmed)
+  const metadata::Removal removal = warn_of_effects(io, **client, options);
+  if (const auto confirmed = options.dry_run ? Outcome<void>{} : confirm(io, "alter topic " + options.topic);
+      !confirmed)
     return fail(io, confirmed.error());
   if (auto altered = alter(**client, options); !altered) return fail(io, altered.error());
-  print(io, options);
+  print(io, options, removal);
   return 0;
 }
 
@@ -111,6 +154,8 @@ void add_alter_command(Syntax topic) {
   command.texts("-u,--unset NAME", options.unset, "reset this setting to its default; may be repeated");
   command.number("-p,--partitions N", options.partitions, 1, Syntax::kIntMax,
                  "new number of partitions; it can only grow");
+  command.boolean("--dry-run", options.dry_run,
+                  "check the change and count the messages that it can delete; change nothing");
   add_yes_flag(command);
   command.json(options.json);
 }

@@ -14,6 +14,7 @@ namespace kontiki::client {
 struct AlterOptions {
   std::string brokers;
   bool json = false;
+  bool dry_run = false;
   std::string topic;
   std::vector<std::pair<std::string, std::string>> set;
   std::vector<std::string> unset;          // back to the default

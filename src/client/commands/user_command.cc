@@ -9,6 +9,7 @@
 #include "client/terminal/line_reader.h"
 #include "client/terminal/table.h"
 #include "kafka/messages/alter_user_scram_credentials.h"
+#include "metadata/acl_words.h"
 #include "sasl/scram.h"
 
 #include <fmt/format.h>
@@ -123,7 +124,7 @@ int run_delete(Io& io, const UserOptions& options) {
   // The exact name wins, because a user may really be called "User:bob".
   auto user = std::ranges::find(*users, options.name, &ScramUser::user);
   if (user == users->end())
-    user = std::ranges::find(*users, without_user_prefix(options.name), &ScramUser::user);
+    user = std::ranges::find(*users, metadata::without_user_prefix(options.name), &ScramUser::user);
   if (user == users->end())
     return fail(io, {ExitCode::kNotFound,
                      fmt::format("user {} does not exist; see `kontiki user list`", options.name)});

@@ -87,8 +87,8 @@ Outcome<std::vector<kafka::CreateAclsRequest::Creation>> acl_rules(const AclOpti
   std::vector<kafka::CreateAclsRequest::Creation> rules;
   for (const Resource& resource : resources)
     for (const std::string& name : options.operations)
-      rules.push_back({resource.type, resource.name, resource.pattern, "User:" + options.user, *host,
-                       static_cast<std::int8_t>(operation_of(name)), permission});
+      rules.push_back({resource.type, resource.name, resource.pattern, metadata::principal_of(options.user),
+                       *host, static_cast<std::int8_t>(operation_of(name)), permission});
   return rules;
 }
 

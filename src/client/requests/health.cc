@@ -28,7 +28,8 @@ bool lists(const std::vector<std::int32_t>& ids, std::int32_t id) {
 // A leader notices a follower that is behind before the other brokers learn of it. False: the broker does not answer.
 bool add_view_of(RawConnection& broker, ClusterInfo& cluster) {
   const auto view = broker.call(kafka::MetadataRequest{std::nullopt}, 7);
-  if (!view) return false;
+  // A broker without a majority closes the connection instead, but it still describes the cluster.
+  if (!view) return broker.call(kafka::DescribeClusterRequest{}, 0).has_value();
   for (const auto& seen : view->topics) {
     const auto topic = std::ranges::lower_bound(cluster.topics, seen.name.value_or(""), {}, &TopicInfo::name);
     if (topic == cluster.topics.end() || topic->name != seen.name) continue;

@@ -28,12 +28,17 @@ Answered read_settings_at(RawConnection& broker, SettingsOf kind, const std::str
   kafka::DescribeConfigsRequest request;
   request.resources.push_back({static_cast<std::int8_t>(kind), name, std::nullopt});
   request.include_documentation = true;
+  request.include_synonyms = true;
   const auto answer = broker.call(request, 3);
   if (!answer || answer->results.empty()) return std::nullopt;
-  for (const auto& config : answer->results.front().configs)
-    into[config.name] = {config.value.value_or(""),
-                         config.config_source == kSetOnTopic || config.config_source == kSetOnGroup,
-                         config.documentation.value_or("")};
+  for (const auto& config : answer->results.front().configs) {
+    Setting& setting = into[config.name] = {
+        config.value.value_or(""), config.config_source == kSetOnTopic || config.config_source == kSetOnGroup,
+        config.documentation.value_or("")};
+    // Synonyms stand in the order of their precedence, and a value that is set here comes first.
+    const std::size_t inherited = setting.is_own ? 1 : 0;
+    if (inherited < config.synonyms.size()) setting.default_value = config.synonyms[inherited].value;
+  }
   return answer->results.front().error_code;
 }
 
@@ -74,10 +79,11 @@ Outcome<std::set<std::string>> groups_with_settings(Routes& routes) {
 }
 
 Outcome<void> change_settings(Client& client, SettingsOf kind, const std::string& name,
-                              const SettingChanges& changes) {
+                              const SettingChanges& changes, bool only_checks) {
   constexpr std::int8_t kSet = 0, kDelete = 1;
   constexpr int kSeconds = 15;  // a majority of the metadata's voters has to agree
   kafka::IncrementalAlterConfigsRequest request;
+  request.validate_only = only_checks;
   request.resources.push_back({static_cast<std::int8_t>(kind), name, {}});
   for (const auto& [setting, value] : changes)
     request.resources.front().configs.push_back({setting, value ? kSet : kDelete, value});

@@ -19,6 +19,7 @@ struct Setting {
   std::string value;
   bool is_own = false;  // set on this topic or group; else a default
   std::string documentation;
+  std::optional<std::string> default_value = {};  // on this cluster
 };
 using SettingsByName = std::map<std::string, Setting>;
 using SettingValues = std::map<std::string, std::string>;
@@ -32,7 +33,7 @@ Outcome<std::set<std::string>> groups_with_settings(Routes& routes);
 // A change without a value puts the setting back to its default.
 using SettingChanges = std::map<std::string, std::optional<std::string>>;
 Outcome<void> change_settings(Client& client, SettingsOf kind, const std::string& name,
-                              const SettingChanges& changes);
+                              const SettingChanges& changes, bool only_checks = false);
 
 // Waits until every broker knows that the setting has this value.
 Outcome<void> await_setting(Routes& routes, SettingsOf kind, const std::string& name,

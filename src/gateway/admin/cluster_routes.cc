@@ -105,6 +105,8 @@ Task<Answer> show_cluster(Call& call, History& history) {
       {"controller", number_json(survey.controller)},
       {"topics", survey.topics},
       {"partitions", survey.partitions},
+      {"internal_topics", survey.internal_topics},
+      {"internal_partitions", survey.internal_partitions},
       {"problems", problems_of(survey, reports, call.client->home())},
       {"brokers", std::move(brokers)},
       {"clients", json::object{{"tls", options.clients_have_tls}, {"login", options.clients_log_in}}}});

@@ -9,46 +9,40 @@
 
 #include <algorithm>
 #include <numeric>
-#include <tuple>
+#include <utility>
 
 namespace kontiki::gateway {
 namespace {
 
-// A share group's lag leaves out the records that it has finished beyond its start.
-Task<Lags> lags_of(Call& call, const std::vector<Group>& groups) {
-  std::vector<Offsets> starts(groups.size());
-  for (std::size_t i = 0; i < groups.size(); ++i)
-    for (const auto& [partition, committed] : groups[i].offsets) starts[i][partition] = committed.offset;
-  const Task<Lags> asking = survey_lags(call, std::move(starts));
-  Lags lags = co_await asking;
-  for (std::size_t i = 0; i < groups.size(); ++i)
-    for (auto& [partition, messages] : lags.of_partitions[i])
-      if (const std::int64_t unfinished = groups[i].offsets.at(partition).lag; unfinished >= 0)
-        lags.of_groups[i].messages += unfinished - std::exchange(messages, unfinished);
-  co_return lags;
+LagSum sum_of(const broker::Readings& readings) {
+  LagSum sum;
+  for (const auto& [topic, reading] : readings) sum.add(reading.lag);
+  return sum;
 }
 
 json::object group_json(const Group& group, const LagSum& lag) {
   return {{"name", group.name},
           {"type", group.type},
           {"state", group.state},
-          {"lag_messages", number_json(lag.messages)},
-          {"lag_ms", number_json(lag.age_ms)}};
+          {"lag_messages", number_json(lag.messages())},
+          {"lag_ms", number_json(lag.age_ms())}};
 }
 
 Task<Answer> show_groups(Call& call) {
   Page page = co_await Page::of(call);
   const std::vector<Group> groups = co_await list_groups(*call.client, page.filter);
-  const Lags lags = co_await lags_of(call, groups);
+  const auto found = co_await survey_lags(call, groups);
+  std::vector<LagSum> lags;
+  for (const broker::Readings& readings : found) lags.push_back(sum_of(readings));
   std::vector<std::size_t> order(groups.size());
   std::iota(order.begin(), order.end(), 0);
   std::ranges::sort(order, [&](std::size_t a, std::size_t b) {
-    return std::tie(lags.of_groups[b].messages, groups[a].name) <
-           std::tie(lags.of_groups[a].messages, groups[b].name);
+    return std::pair(lags[b].messages_at_least(), std::string_view(groups[a].name)) <
+           std::pair(lags[a].messages_at_least(), std::string_view(groups[b].name));
   });
   json::array shown;
   for (const std::size_t i : order)
-    if (page.takes_next()) shown.push_back(group_json(groups[i], lags.of_groups[i]));
+    if (page.takes_next()) shown.push_back(group_json(groups[i], lags[i]));
   co_return Answer(json::object{{"total", page.total}, {"groups", std::move(shown)}});
 }
 
@@ -58,9 +52,16 @@ Task<Answer> show_group(Call& call, History& history) {
   std::vector<Group> groups(1);
   groups[0] = co_await describe_group(*call.client, name);
   const Group& group = groups[0];
-  const Lags lags = co_await lags_of(call, groups);
+  const auto found = co_await survey_lags(call, groups);
 
+  Offsets lags;
   std::map<TopicPartition, json::value> holders;
+  for (const auto& [topic, reading] : found[0])
+    for (std::size_t number = 0; number < reading.messages.size(); ++number) {
+      const TopicPartition one{topic, static_cast<std::int32_t>(number)};
+      lags[one] = reading.messages[number];
+      if (reading.messages[number] != 0) holders[one];
+    }
   for (const auto& one : group.offsets) holders[one.first];
   json::array members;
   for (const Group::Member& member : group.members) {
@@ -85,11 +86,11 @@ Task<Answer> show_group(Call& call, History& history) {
                      {"partition", one.partition},
                      {"offset", number_json(group.offsets.contains(one) ? group.offsets.at(one).offset : -1)},
                      {"end", number_json(offset_in(ends, one))},
-                     {"lag_messages", number_json(offset_in(lags.of_partitions[0], one))},
+                     {"lag_messages", number_json(offset_in(lags, one))},
                      {"member", holders[one]}});
   const auto asking = history.ask(group.coordinator, json::object{{"group", name}});
   auto past = co_await asking;
-  json::object shown = group_json(group, lags.of_groups[0]);
+  json::object shown = group_json(group, sum_of(found[0]));
   shown["members"] = std::move(members);
   shown["total"] = page.total;
   shown["partitions"] = std::move(partitions);

@@ -17,6 +17,10 @@ void add_group_routes(Routes& routes, History& history);
 void add_security_routes(Routes& routes);
 void add_queue_admin_routes(Routes& routes);
 
+// The messages of a topic that still wait, or its dead letters that are neither put back nor dropped. It asks once.
+Task<std::int64_t> count_open(Client& client, bool is_delayed, const std::string& topic,
+                              const Offsets& starts, const Offsets& ends);
+
 inline json::array ids_json(const std::vector<std::int32_t>& ids) {
   return json::array(ids.begin(), ids.end());
 }

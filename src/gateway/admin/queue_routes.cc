@@ -38,21 +38,24 @@ Task<ResponseTo<Request>> ask_leader(Client& client, const TopicPartition& parti
   co_return co_await client.insist(step);
 }
 
-Task<ShareRecords::Partition> share_records(Client& client, const std::string& group,
-                                            const TopicPartition& partition, std::int32_t ranges_max) {
+Task<ShareRecords::Partition> share_records_once(Client& client, const std::string& group,
+                                                 const TopicPartition& partition, std::int32_t ranges_max) {
   kafka::DescribeShareRecordsRequest request;
   request.group_id = group;
   request.topics.push_back({partition.topic, {partition.partition}});
   request.ranges_max = ranges_max;
   const std::string action = fmt::format("describe the records of the group '{}'", group);
-  auto step = [&]() -> Task<ShareRecords::Partition> {
-    auto response = co_await client.call_leader(partition, request, 0);
-    co_await check(response.error_code, action);
-    const auto* of_topic = co_await only_entry(response.topics);
-    const auto& answer = *co_await only_entry(of_topic->partitions);
-    co_await check(answer.error_code, action);
-    co_return answer;
-  };
+  auto response = co_await client.call_leader(partition, request, 0);
+  co_await check(response.error_code, action);
+  const auto* of_topic = co_await only_entry(response.topics);
+  const auto& answer = *co_await only_entry(of_topic->partitions);
+  co_await check(answer.error_code, action);
+  co_return answer;
+}
+
+Task<ShareRecords::Partition> share_records(Client& client, const std::string& group,
+                                            const TopicPartition& partition, std::int32_t ranges_max) {
+  auto step = [&] { return share_records_once(client, group, partition, ranges_max); };
   co_return co_await client.insist(step);
 }
 
@@ -259,6 +262,27 @@ Task<Answer> cancel_waiting(Call& call) {
 }
 
 }  // namespace
+
+Task<std::int64_t> count_open(Client& client, bool is_delayed, const std::string& topic,
+                              const Offsets& starts, const Offsets& ends) {
+  std::int64_t open = 0;
+  for (auto end = ends.lower_bound({topic, 0}); end != ends.end() && end->first.topic == topic; ++end) {
+    const std::int64_t start = offset_in(starts, end->first);
+    if (start >= end->second) continue;
+    if (is_delayed) {
+      const kafka::ListDelayedRequest request{
+          .topic = topic, .partition = end->first.partition, .records_max = 0};
+      const auto response = co_await client.call_leader(end->first, request, 0, request.timeout_ms);
+      co_await check(response.error_code, "count the waiting messages");
+      open += response.waiting;
+    } else {
+      const std::string group = kafka::redrive_group(topic);
+      const auto done = co_await share_records_once(client, group, end->first, 0);
+      open += std::max<std::int64_t>(end->second - std::max(start, done.start_offset), 0);
+    }
+  }
+  co_return open;
+}
 
 void add_queue_admin_routes(Routes& routes) {
   routes.add({"GET", "/api/group/locks", Effect::kReads, "name topic partition", show_locks});

@@ -17,7 +17,6 @@ namespace {
 
 using Rule = kafka::CreateAclsRequest::Creation;
 
-constexpr std::string_view kUserPrefix = "User:";
 constexpr std::int32_t kMetadataChangeMs = 30'000;
 
 Task<kafka::DescribeUserScramCredentialsResponse> read_users(Call& call, std::optional<std::string> name) {
@@ -52,8 +51,17 @@ Task<Answer> alter_user(Call& call, const kafka::AlterUserScramCredentialsReques
   co_return Answer(json::object());
 }
 
-Task<Answer> set_password(Call& call) {
+// The exact name wins, because a user may really be called "User:bob".
+Task<std::string> user_in_query(Call& call) {
   const std::string name = co_await call.required("name");
+  const std::string bare = metadata::without_user_prefix(name);
+  if (bare == name) co_return name;
+  const ScramCredentials stored = co_await call.services.broker.credentials_of(name);
+  co_return stored.empty() ? bare : name;
+}
+
+Task<Answer> set_password(Call& call) {
+  const std::string name = co_await user_in_query(call);
   const json::value body = co_await call.json_body("password");
   std::string error;
   const JsonFields fields(body, error);
@@ -71,7 +79,7 @@ Task<Answer> set_password(Call& call) {
 }
 
 Task<Answer> remove_user(Call& call) {
-  const std::string name = co_await call.required("name");
+  const std::string name = co_await user_in_query(call);
   const auto reading = read_users(call, name);
   const auto known = co_await reading;
   const auto& user = *co_await only_entry(known.results);
@@ -84,7 +92,7 @@ Task<Answer> remove_user(Call& call) {
 // ---- rules ----------------------------------------------------------------------------------------------
 
 json::object rule_json(const Rule& rule) {
-  return {{"user", rule.principal.substr(rule.principal.starts_with(kUserPrefix) ? kUserPrefix.size() : 0)},
+  return {{"user", metadata::without_user_prefix(rule.principal)},
           {"host", rule.host},
           {"operation", metadata::acl_operation_name(rule.operation)},
           {"resource", metadata::acl_resource_name(rule.resource_type)},
@@ -102,7 +110,8 @@ Task<Rule> rule_in_body(Call& call, bool is_new) {
   const auto resource = metadata::acl_resource_named(fields.text("resource"));
   const std::string written_host(fields.has("host") ? fields.text("host") : metadata::kAnyName);
   const auto host = is_new ? metadata::acl_host(written_host) : written_host;
-  const std::string principal = fmt::format("{}{}", kUserPrefix, fields.text("user"));
+  const std::string user(fields.text("user"));
+  const std::string principal = metadata::principal_of(is_new ? metadata::without_user_prefix(user) : user);
   const std::string name(resource == metadata::AclResource::kCluster && is_new ? metadata::kClusterName
                                                                                : fields.text("name"));
   const bool is_prefix = fields.flag("is_prefix");
@@ -155,18 +164,37 @@ Task<Answer> add_rule(Call& call) {
   co_return Answer(rule_json(rule));
 }
 
-Task<Answer> remove_rule(Call& call) {
-  const Rule rule = co_await rule_in_body(call, false);
+// False: the cluster has no such rule.
+Task<bool> delete_rule(Client& client, const Rule& rule) {
   kafka::DeleteAclsRequest request;
   request.filters.push_back({rule.resource_type, rule.resource_name, rule.resource_pattern_type,
                              rule.principal, rule.host, rule.operation, rule.permission_type});
-  const auto response = co_await call.client->call(call.client->home(), request, 3, kMetadataChangeMs);
+  const auto response = co_await client.call(client.home(), request, 3, kMetadataChangeMs);
   const auto& result = *co_await only_entry(response.filter_results);
   co_await check(result.error_code, "delete the rule", result.error_message);
-  if (result.matching_acls.empty()) co_await refuse(Code::kNotFound, "The cluster has no such rule.");
   for (const auto& one : result.matching_acls)
     co_await check(one.error_code, "delete the rule", one.error_message);
+  co_return !result.matching_acls.empty();
+}
+
+// The exact name wins here too: an older broker stored a rule for "User:bob" under that name.
+Task<Answer> remove_rule(Call& call) {
+  Rule rule = co_await rule_in_body(call, false);
+  bool is_deleted = co_await delete_rule(*call.client, rule);
+  const std::string user = metadata::without_user_prefix(rule.principal);
+  if (!is_deleted && metadata::without_user_prefix(user) != user) {
+    rule.principal = user;
+    is_deleted = co_await delete_rule(*call.client, rule);
+  }
+  if (!is_deleted) co_await refuse(Code::kNotFound, "The cluster has no such rule.");
   co_return Answer(rule_json(rule));
+}
+
+Task<Answer> show_rights(Call& call) {
+  const auto asking =
+      survey_rights(call, call.parameter("topic").value_or(""), call.parameter("group").value_or(""));
+  const std::vector<std::string> allowed = co_await asking;
+  co_return Answer(json::object{{"may", json::array(allowed.begin(), allowed.end())}});
 }
 
 }  // namespace
@@ -175,6 +203,7 @@ void add_security_routes(Routes& routes) {
   routes.add({"GET", "/api/users", Effect::kReads, "", show_users});
   routes.add({"PUT", "/api/user", Effect::kChanges, "name", set_password});
   routes.add({"DELETE", "/api/user", Effect::kChanges, "name", remove_user});
+  routes.add({"GET", "/api/rights", Effect::kReads, "topic group", show_rights});
   routes.add({"GET", "/api/rules", Effect::kReads, "", show_rules});
   routes.add({"POST", "/api/rules", Effect::kChanges, "", add_rule});
   routes.add({"POST", "/api/rules/delete", Effect::kChanges, "", remove_rule});

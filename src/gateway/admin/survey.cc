@@ -2,8 +2,8 @@
 
 #include "broker/api/permissions.h"
 #include "broker/broker.h"
-#include "broker/cluster/backlog.h"
 #include "broker/cluster/cluster_view.h"
+#include "kafka/dead_letter.h"
 #include "metadata/names.h"
 #include "metadata/topic_configs.h"
 
@@ -17,6 +17,7 @@ namespace {
 using metadata::AclOperation;
 
 constexpr std::size_t kNamedTopicsMax = 3;
+constexpr std::size_t kLagPartitionsMax = 1'000'000;  // of one request
 
 bool may_on_topic(const broker::CallerRef& caller, AclOperation operation, const std::string& name) {
   return caller == nullptr || caller->may(operation, metadata::AclResource::kTopic, name);
@@ -38,10 +39,10 @@ ClusterSurvey cluster_survey(broker::ShardBroker& shard, const Identity& identit
     if (node.external) one.external_address = env::Address{node.external->host, node.external->port}.text();
   }
   for (const auto& [name, topic] : view.cluster.topics()) {
-    const std::size_t offline_before = survey.offline;
+    std::size_t offline = 0;
     for (const metadata::PartitionInfo& info : topic.partitions) {
       const auto partition = view.describe(0, info);
-      if (partition.leader_id < 0) ++survey.offline;
+      if (partition.leader_id < 0) ++offline;
       for (const std::int32_t id : partition.replica_nodes) {
         const auto broker = brokers.find(id);
         if (broker == brokers.end()) continue;
@@ -51,11 +52,13 @@ ClusterSurvey cluster_survey(broker::ShardBroker& shard, const Identity& identit
       }
     }
     if (!may_on_topic(caller, AclOperation::kDescribe, name)) continue;
-    if (survey.offline > offline_before && survey.offline_topics.size() < kNamedTopicsMax)
-      survey.offline_topics.push_back(name);
-    if (metadata::is_internal_topic(name)) continue;
+    survey.offline += offline;
+    if (offline > 0 && survey.offline_topics.size() < kNamedTopicsMax) survey.offline_topics.push_back(name);
     ++survey.topics;
     survey.partitions += topic.partitions.size();
+    if (!metadata::is_internal_topic(name)) continue;
+    ++survey.internal_topics;
+    survey.internal_partitions += topic.partitions.size();
   }
   for (auto& [id, one] : brokers) survey.brokers.push_back(std::move(one));
   return survey;
@@ -98,6 +101,31 @@ TopicSurvey topic_survey(broker::ShardBroker& shard, const Identity& identity, P
   return survey;
 }
 
+std::vector<std::string> rights_survey(const broker::CallerRef& caller, const std::string& topic,
+                                       const std::string& group) {
+  using enum AclOperation;
+  const auto on_group = [&](AclOperation operation, const std::string& name) {
+    return caller == nullptr || caller->may(operation, metadata::AclResource::kGroup, name);
+  };
+  const auto on_cluster = [&](AclOperation operation) {
+    return caller == nullptr || caller->may_cluster(operation);
+  };
+  const std::pair<const char*, bool> changes[] = {
+      {"create-topic", on_cluster(kCreate) || caller->may_any(kCreate, metadata::AclResource::kTopic)},
+      {"change-access", on_cluster(kAlter)},
+      {"send", may_on_topic(caller, kWrite, topic)},
+      {"change-settings", may_on_topic(caller, kAlterConfigs, topic)},
+      {"delete-topic", may_on_topic(caller, kDelete, topic)},
+      {"cancel-waiting", may_on_topic(caller, kDelete, topic)},
+      {"finish-letters", may_on_topic(caller, kRead, topic) && on_group(kRead, kafka::redrive_group(topic))},
+      {"rewind", on_group(kRead, group)},
+      {"delete-group", on_group(kDelete, group)}};
+  std::vector<std::string> allowed;
+  for (const auto& [name, may] : changes)
+    if (may) allowed.emplace_back(name);
+  return allowed;
+}
+
 }  // namespace
 
 Task<ClusterSurvey> survey_cluster(Call& call) {
@@ -114,35 +142,35 @@ Task<TopicSurvey> survey_topics(Call& call, const Page& page, TopicKind kind) {
   });
 }
 
-Task<Lags> survey_lags(Call& call, std::vector<Offsets> groups) {
-  return call.services.broker.ask<Lags>([groups = std::move(groups)](broker::Broker& broker,
-                                                                     Setter<Lags> set) {
-    std::vector<broker::Backlog> questions;
-    std::vector<std::pair<std::size_t, TopicPartition>> places;  // by tag
-    for (std::size_t group = 0; group < groups.size(); ++group)
-      for (const auto& [one, offset] : groups[group]) {
-        const metadata::PartitionInfo* info = broker.shard(0).cluster().partition(one.topic, one.partition);
-        if (info == nullptr) continue;
-        questions.push_back({.tag = static_cast<std::uint32_t>(places.size()),
-                             .partition = info->log_id,
-                             .offset = Offset(offset)});
-        places.emplace_back(group, one);
-      }
-    auto done = [set = std::move(set), places = std::move(places),
-                 count = groups.size()](const std::vector<broker::Backlog>& found) {
-      Lags lags{std::vector<LagSum>(count), std::vector<Offsets>(count)};
-      for (const broker::Backlog& backlog : found) {
-        if (backlog.messages < 0 || backlog.tag >= places.size()) continue;
-        const auto& [group, partition] = places[backlog.tag];
-        LagSum& sum = lags.of_groups[group];
-        sum = {std::max<std::int64_t>(sum.messages, 0) + backlog.messages,
-               std::max(sum.age_ms, backlog.age_ms)};
-        lags.of_partitions[group][partition] = backlog.messages;
-      }
-      set(std::move(lags));
-    };
-    broker::find_backlogs(broker.shard(0), questions, std::move(done));
+Task<std::vector<broker::Readings>> survey_lags(Call& call, const std::vector<Group>& groups) {
+  using Lags = std::vector<broker::Readings>;
+  Lags all;
+  for (const Group& group : groups) {
+    broker::Readings& readings = all.emplace_back();
+    for (const auto& [one, committed] : group.offsets)
+      readings[one.topic].positions[one.partition] = {committed.offset, committed.lag};
+    for (const Group::Member& member : group.members)
+      for (const TopicPartition& one : member.partitions) readings[one.topic];
+  }
+  return call.services.broker.ask<Lags>([identity = call.client->identity(), all = std::move(all)](
+                                            broker::Broker& broker, Setter<Lags> set) mutable {
+    const auto caller = broker::caller_of(broker.shard(0), identity.user, identity.remote);
+    for (broker::Readings& readings : all)
+      std::erase_if(readings, [&](const auto& one) {
+        return !may_on_topic(caller, AclOperation::kDescribe, one.first);
+      });
+    broker::find_lags(broker.shard(0), std::move(all), kLagPartitionsMax,
+                      [set = std::move(set)](Lags found) { set(std::move(found)); });
   });
+}
+
+Task<std::vector<std::string>> survey_rights(Call& call, std::string topic, std::string group) {
+  using Names = std::vector<std::string>;
+  return call.services.broker.ask<Names>(
+      [identity = call.client->identity(), topic = std::move(topic), group = std::move(group)](
+          broker::Broker& broker, const Setter<Names>& set) {
+        set(rights_survey(broker::caller_of(broker.shard(0), identity.user, identity.remote), topic, group));
+      });
 }
 
 }  // namespace kontiki::gateway

@@ -2,7 +2,9 @@
 // off refuses them, and the console must be able to say just that. Access rules apply as in those requests.
 #pragma once
 
+#include "broker/cluster/group_lags.h"
 #include "gateway/calls/call.h"
+#include "gateway/cluster/groups.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -25,10 +27,13 @@ struct ClusterSurvey {
   };
   std::string id;
   std::int32_t controller = -1;
+  // The counts cover the topics that the user may describe, as those of `kontiki cluster` do.
   std::size_t topics = 0;
   std::size_t partitions = 0;
+  std::size_t internal_topics = 0;  // among them
+  std::size_t internal_partitions = 0;
   std::size_t offline = 0;                  // partitions without a leader
-  std::vector<std::string> offline_topics;  // the first few that the user may know of
+  std::vector<std::string> offline_topics;  // the first few
   bool is_cut_off = false;
   bool may_describe = false;  // the user may know disks and load
   bool has_rules = false;
@@ -52,15 +57,10 @@ struct TopicSurvey {
 // By name, without the brokers' own topics.
 Task<TopicSurvey> survey_topics(Call& call, const Page& page, TopicKind kind);
 
-struct LagSum {
-  std::int64_t messages = -1;  // -1: no leader has told
-  std::int64_t age_ms = -1;
-};
-struct Lags {
-  std::vector<LagSum> of_groups;
-  std::vector<Offsets> of_partitions;  // messages, by group
-};
-// The records behind the offsets of some groups, which the user has been allowed to read.
-Task<Lags> survey_lags(Call& call, std::vector<Offsets> groups);
+// The lag of each group in the topics that the user may describe.
+Task<std::vector<broker::Readings>> survey_lags(Call& call, const std::vector<Group>& groups);
+
+// The changes of the console that the rules allow this user, by their names in openapi.json.
+Task<std::vector<std::string>> survey_rights(Call& call, std::string topic, std::string group);
 
 }  // namespace kontiki::gateway

@@ -1,6 +1,7 @@
 // Topics: their list, their partitions, their settings; making and deleting them.
 #include "cli/units.h"
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/removal.h"
 #include "gateway/admin/survey.h"
 #include "gateway/cluster/offsets.h"
 #include "gateway/cluster/settings.h"
@@ -61,6 +62,13 @@ Task<Answer> list_topics(Call& call) {
   for (const auto& topic : survey.topics) {
     const std::int64_t start = sum_of(extents.starts, topic);
     const std::int64_t end = sum_of(extents.ends, topic);
+    std::int64_t open = -1;
+    if (kind != TopicKind::kAny && start >= 0 && end >= 0) {
+      const auto counting =
+          count_open(*call.client, kind == TopicKind::kWaiting, topic.name, extents.starts, extents.ends);
+      const auto counted = co_await attempt(counting);
+      open = counted.value_or(-1);
+    }
     topics.push_back(
         json::object{{"name", topic.name},
                      {"partitions", topic.partitions},
@@ -68,6 +76,7 @@ Task<Answer> list_topics(Call& call) {
                      {"behind", topic.behind},
                      {"offline", topic.offline},
                      {"messages", number_json(start < 0 ? -1 : end - start)},
+                     {"open", number_json(open)},
                      {"written", number_json(end)},
                      {"size_bytes", number_json(sum_of(extents.sizes, topic))},
                      {"delivery_topic",
@@ -163,18 +172,6 @@ Task<Answer> show_settings(Call& call) {
   co_return Answer(json::object{{"settings", std::move(shown)}});
 }
 
-// The offsets before the first record that is younger than `age_ms`.
-Task<std::int64_t> count_older(Call& call, std::int64_t age_ms) {
-  const TopicRef topic = co_await call.client->topic(call.arguments[0]);
-  const auto partitions = partitions_of(*topic);
-  const std::int64_t time_ms = std::max<std::int64_t>(0, call.services.loop.clock.wall_ms() - age_ms);
-  Offsets starts = co_await offsets_at(*call.client, partitions, kBeginning);
-  const Offsets kept = co_await offsets_at(*call.client, partitions, time_ms);
-  std::int64_t count = 0;
-  for (const auto& [partition, offset] : kept) count += offset - starts[partition];
-  co_return count;
-}
-
 Task<Answer> alter_settings(Call& call) {
   const json::value body = co_await call.json_body("settings dry_run");
   std::string error;
@@ -183,14 +180,16 @@ Task<Answer> alter_settings(Call& call) {
   call.is_dry_run = fields.flag("dry_run");
   co_await check_body(error);
   call.change = text_of(changes);
-  json::object effect{{"removes_messages", nullptr}};
-  if (const auto age = changes.find("retention.ms"); age != changes.end() && age->second)
-    if (const std::int64_t age_ms = cli::parse_duration_ms(*age->second).value_or(-1); age_ms >= 0) {
-      const Task<std::int64_t> counting = count_older(call, age_ms);
-      const auto count = co_await attempt(counting);
-      effect["removes_messages"] =
-          number_json(count.value_or(-1));  // a partition without a leader stops no change
-    }
+  const bool affects_retention = metadata::RemovalPreview::is_needed(changes);
+  metadata::Removal removal{-1, -1};
+  if (affects_retention) {
+    const auto counting = preview_removal(*call.client, call.arguments[0], changes);
+    const auto counted = co_await attempt(counting);
+    removal = counted.value_or(removal);  // a partition without a leader stops no change
+  }
+  const json::object effect{{"affects_retention", affects_retention},
+                            {"removes_messages", number_json(removal.removed)},
+                            {"compacts_messages", number_json(removal.compacted)}};
   co_await change_settings(*call.client, SettingsOf::kTopic, call.arguments[0], changes, call.is_dry_run);
   co_return Answer(effect);
 }

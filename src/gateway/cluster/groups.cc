@@ -15,6 +15,50 @@
 namespace kontiki::gateway {
 namespace {
 
+template <class Described>
+Group::Member member_from(const Described& member) {
+  return {member.member_id, member.client_id,
+          member.client_host.substr(member.client_host.starts_with('/') ? 1 : 0)};
+}
+
+// Of the two kinds whose coordinator assigns the partitions.
+template <class Described>
+void take_members(const Described& found, Group& group) {
+  for (const auto& member : found.members) {
+    auto& partitions = group.members.emplace_back(member_from(member)).partitions;
+    for (const auto& topic : member.assignment.topic_partitions)
+      for (const std::int32_t number : topic.partitions) partitions.push_back({topic.topic_name, number});
+  }
+}
+
+void take_members(const kafka::DescribeGroupsResponse::Group& found, Group& group) {
+  for (const auto& member : found.members) {
+    auto& partitions = group.members.emplace_back(member_from(member)).partitions;
+    const auto assignment =
+        kafka::decode_embedded<kafka::ConsumerProtocolAssignment>(member.member_assignment);
+    if (found.protocol_type != "consumer" || !assignment) continue;
+    for (const auto& topic : assignment->assigned_partitions)
+      for (const std::int32_t number : topic.partitions) partitions.push_back({topic.topic, number});
+  }
+}
+
+// One request for all groups of this type that have members. They have one coordinator.
+template <class Request>
+Task<> add_members(Client& client, std::vector<std::string> Request::* names, std::int16_t version,
+                   std::string_view type, std::vector<Group>& groups) {
+  Request request;
+  std::map<std::string, Group*> asked;
+  for (Group& group : groups)
+    if (group.type == type && group.state != "Empty") {
+      (request.*names).push_back(group.name);
+      asked[group.name] = &group;
+    }
+  if (asked.empty()) co_return;
+  const auto response = co_await client.call(groups.front().coordinator, request, version);
+  for (const auto& found : response.groups)
+    if (asked.contains(found.group_id)) take_members(found, *asked[found.group_id]);
+}
+
 Task<std::vector<Group>> groups_at(Client& client, std::int32_t node, const std::string& filter) {
   const kafka::ListGroupsRequest request;
   const auto response = co_await client.call(node, request, 5);
@@ -32,13 +76,10 @@ Task<std::vector<Group>> groups_at(Client& client, std::int32_t node, const std:
   auto share_offsets = co_await offsets_of_groups(client, node, share_names, true);
   offsets.merge(share_offsets);
   for (Group& group : groups) group.offsets = std::move(offsets[group.name]);
+  co_await add_members(client, &kafka::DescribeGroupsRequest::groups, 6, "classic", groups);
+  co_await add_members(client, &kafka::ConsumerGroupDescribeRequest::group_ids, 1, "consumer", groups);
+  co_await add_members(client, &kafka::ShareGroupDescribeRequest::group_ids, 1, "share", groups);
   co_return groups;
-}
-
-template <class Described>
-Group::Member member_from(const Described& member) {
-  return {member.member_id, member.client_id,
-          member.client_host.substr(member.client_host.starts_with('/') ? 1 : 0)};
 }
 
 // Of the two kinds whose coordinator assigns the partitions. False: the group is not of this kind.
@@ -54,11 +95,7 @@ Task<bool> describe_as(Client& client, std::string_view type, Group& group) {
   co_await check(found.error_code, "describe the group", found.error_message);
   group.type = type;
   group.state = found.group_state;
-  for (const auto& member : found.members) {
-    auto& partitions = group.members.emplace_back(member_from(member)).partitions;
-    for (const auto& topic : member.assignment.topic_partitions)
-      for (const std::int32_t number : topic.partitions) partitions.push_back({topic.topic_name, number});
-  }
+  take_members(found, group);
   co_return true;
 }
 
@@ -70,14 +107,7 @@ Task<> describe_classic(Client& client, Group& group) {
   co_await check(found.error_code, "describe the group", found.error_message);
   group.type = "classic";
   group.state = found.group_state;
-  for (const auto& member : found.members) {
-    auto& partitions = group.members.emplace_back(member_from(member)).partitions;
-    const auto assignment =
-        kafka::decode_embedded<kafka::ConsumerProtocolAssignment>(member.member_assignment);
-    if (found.protocol_type != "consumer" || !assignment) continue;
-    for (const auto& topic : assignment->assigned_partitions)
-      for (const std::int32_t number : topic.partitions) partitions.push_back({topic.topic, number});
-  }
+  take_members(found, group);
 }
 
 Task<Group> describe_once(Client& client, const std::string& name) {

@@ -26,7 +26,7 @@ struct Group {
   bool is_share() const { return type == "share"; }
 };
 
-// The groups whose names contain `filter`, with their offsets and without their members.
+// The groups whose names contain `filter`, with their offsets and members.
 Task<std::vector<Group>> list_groups(Client& client, const std::string& filter);
 Task<Group> describe_group(Client& client, const std::string& name);
 Task<> delete_group(Client& client, const std::string& name);

@@ -28,6 +28,7 @@ Task<std::vector<Setting>> read_settings(Client& client, std::int32_t node, Sett
   kafka::DescribeConfigsRequest request;
   request.resources.push_back({static_cast<std::int8_t>(kind), name, std::nullopt});
   request.include_documentation = true;
+  request.include_synonyms = true;
   auto response = co_await client.call(node, request, 4);
   const auto& result = *co_await only_entry(response.results);
   co_await check(result.error_code, fmt::format("read the settings of '{}'", name), result.error_message);

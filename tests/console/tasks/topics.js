@@ -121,7 +121,7 @@ await task("a setting changes after its effect is shown, and a topic is deleted"
   await tab.press("Change", row);
   await tab.fill({ Value: "30" }, tab.dialog);
   await tab.press("Preview");
-  await tab.sees("No message is older than that.");
+  await tab.sees("This deletes no message now.");
   assert.equal(await retention(), undefined);
   await tab.confirm("Apply");
   await tab.polls(row.getByText("30 d"));

@@ -1,0 +1,14 @@
+// Asks the cluster for the facts of a metadata::RemovalPreview. Arguments outlive the Task.
+#pragma once
+
+#include "gateway/cluster/settings.h"
+#include "metadata/removal_preview.h"
+
+#include <string>
+
+namespace kontiki::gateway {
+
+Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
+                                        const SettingChanges& changes);
+
+}  // namespace kontiki::gateway
