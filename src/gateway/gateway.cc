@@ -51,8 +51,8 @@ Slice last_line(const Call& call, const Problem& problem) {
 
 // An EventSource connects again when a stream ends, but never after another status than 200.
 bool is_outage_of_events(const Call& call, const Route* route, const Outcome<Answer>& outcome) {
-  return !outcome && outcome.error().code == Code::kUnavailable && route != nullptr &&
-         route->path == kStreamPath && call.accepts("text/event-stream");
+  return !outcome && outcome.error().code == Code::kUnavailable && route != nullptr && route->has_events &&
+         call.accepts("text/event-stream");
 }
 
 }  // namespace

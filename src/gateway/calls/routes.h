@@ -26,6 +26,7 @@ struct Route {
   std::optional<std::string_view> parameters;  // see Call::read_query()
   std::function<Task<Answer>(Call&)> handler;
   bool ends_with_client = false;  // it waits, and is cancelled when its client closes the connection
+  bool has_events = false;        // it sends server-sent events if the client accepts them
 };
 
 // The handler checks the names itself (names.h), or none has an effect.

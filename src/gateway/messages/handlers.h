@@ -6,7 +6,6 @@
 
 namespace kontiki::gateway {
 
-inline constexpr std::string_view kStreamPath = "/topics/{}/messages";
 using StopConsumers = std::function<Task<>()>;  // they commit and leave their groups
 
 void add_produce_routes(Routes& routes);

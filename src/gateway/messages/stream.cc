@@ -214,9 +214,9 @@ class Streams {
 }  // namespace
 
 void add_stream_route(Routes& routes, Services& services) {
-  routes.add({"GET", kStreamPath, Effect::kReads, "from until follow partition",
+  routes.add({"GET", "/topics/{}/messages", Effect::kReads, "from until follow partition",
               [streams = std::make_shared<Streams>(services)](Call& call) { return streams->serve(call); },
-              true});
+              true, true});
 }
 
 }  // namespace kontiki::gateway
