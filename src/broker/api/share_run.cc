@@ -16,7 +16,8 @@ using kafka::ErrorCode;
 
 constexpr std::int64_t kNoRoomRetryUs = 10'000;
 constexpr std::size_t kVisitsAtOnce = 16;  // of a shard, before others have their turn
-constexpr int kLateLoadsMax = 3;  // a request without time to wait still gets the records that are there
+// A request without time to wait still gets the records that are there, if they can be loaded in this time.
+constexpr std::int64_t kLateLoadsUs = 2'000'000;
 
 // A task of its own: it may be called while the partition's group applies, and the run may go on to ask that.
 void answer_home(RequestShard& shard, const SharePass& pass, std::size_t place, ErrorCode error,
@@ -316,7 +317,7 @@ void ShareRun::look_at_answers() {
   const bool had_no_room = granted_ == 0;
   shard_.answer_budget().give_back(std::exchange(granted_, 0));
   if (had_no_room) return serve_in(kNoRoomRetryUs);
-  if (!has_time()) ++late_loads_;
+  if (!has_time() && !late_since_us_) late_since_us_ = shard_.clock().monotonic_us();
   send(must_load() ? SharePass::Kind::kLoad : SharePass::Kind::kWatch);
 }
 
@@ -326,7 +327,8 @@ bool ShareRun::must_load() const {
 
 bool ShareRun::is_enough() const {
   if (options_.request.records_max == 0 || taken_ > 0 || visits_.empty()) return true;
-  if (!has_time() && (!must_load() || late_loads_ >= kLateLoadsMax)) return true;
+  if (!has_time() && !must_load()) return true;
+  if (late_since_us_ && shard_.clock().monotonic_us() - *late_since_us_ >= kLateLoadsUs) return true;
   return std::ranges::any_of(places_, [](const SharePlace& place) {
     return place.error != ErrorCode::kNone || place.answer.acknowledge_error != ErrorCode::kNone;
   });

@@ -122,17 +122,17 @@ class ShareRun {
   Done done_;
 
   std::uint64_t id_ = 0;
-  std::vector<SharePass::Visit> visits_;  // by shard; empty while a pass is under way with them
-  std::size_t open_ = 0;                  // answers that are awaited
-  std::size_t granted_ = 0;               // of the budget for answers
-  std::int64_t taken_ = 0;                // records, in the last round
-  int late_loads_ = 0;                    // that began when the time was up
-  ShareClaim claim_;                      // null unless partitions may have it
-  bool is_handed_ = false;                // a partition has claimed the run, and has answered
-  bool is_under_way_ = false;             // a pass is
-  bool is_watching_ = false;              // some purgatory may know of us
-  bool is_waiting_ = false;               // in the purgatories
-  bool is_woken_ = false;                 // while it was not waiting
+  std::vector<SharePass::Visit> visits_;       // by shard; empty while a pass is under way with them
+  std::size_t open_ = 0;                       // answers that are awaited
+  std::size_t granted_ = 0;                    // of the budget for answers
+  std::int64_t taken_ = 0;                     // records, in the last round
+  std::optional<std::int64_t> late_since_us_;  // it has gone on loading since its time was up
+  ShareClaim claim_;                           // null unless partitions may have it
+  bool is_handed_ = false;                     // a partition has claimed the run, and has answered
+  bool is_under_way_ = false;                  // a pass is
+  bool is_watching_ = false;                   // some purgatory may know of us
+  bool is_waiting_ = false;                    // in the purgatories
+  bool is_woken_ = false;                      // while it was not waiting
   bool is_expired_ = false;
   Deadlines::Id timer_ = Deadlines::Id::kNone;
 };

@@ -93,6 +93,23 @@ TEST_F(ShareSessionsTest, AnAcknowledgementOutlastsAHandOver) {
   }
 }
 
+class ColdShareSessionsTest : public ShareSessionsTest {
+ protected:
+  ColdShareSessionsTest() : ShareSessionsTest({.small_wal = true}) {}
+};
+
+TEST_F(ColdShareSessionsTest, AFetchThatDoesNotWaitGetsRecordsThatOnlyTheDiskHas) {
+  constexpr std::int64_t kRecords = 80;
+  for (int i = 0; i < kRecords; ++i)
+    world.client(0).call(produce_of("t", 0, batch_of({std::string(10'000, 'v')})), kProduceVersion);
+  world.sim().run_for(2 * kSecond);
+  world.node(0).disk().set_cold(1, 2);
+  ShareClient a = member("a");
+  for (std::int64_t offset = 0; offset < kRecords; ++offset)
+    ASSERT_EQ(a.get(a.fetch(1)), delivered(offset, offset));
+  EXPECT_GT(world.node(0).disk().counters().loads, 0u);
+}
+
 class BusyShareSessionsTest : public ShareSessionsTest {
  protected:
   BusyShareSessionsTest() : ShareSessionsTest({.uncommitted_bytes_max = 10'000}) {}
