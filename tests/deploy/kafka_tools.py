@@ -4,7 +4,6 @@ import os
 import unittest
 
 from _deploy import DeployTest, kafka_classes, run
-from _cluster import wait_until
 
 CONFIGS = "kafka.admin.ConfigCommand"
 REASSIGN = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
@@ -14,7 +13,6 @@ class KafkaTools(DeployTest):
     def setUp(self):
         super().setUp()
         self.cluster(1, 2, options=("--share-groups", "true"))
-        wait_until("the level is raised", lambda: any("know level" in one.log_text() for one in self.brokers))
 
     def tool(self, name, *words):
         return run("java", "-XX:TieredStopAtLevel=1", "-cp", kafka_classes(), name,

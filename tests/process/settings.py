@@ -30,7 +30,6 @@ class Settings(ProcessTest):
 
     def store(self, settings, kind="broker", name="1"):
         """Replaces all that is stored for the resource."""
-        wait_until("the level is raised", lambda: any("know level" in one.log_text() for one in self.brokers))
         client = AdminClient({"bootstrap.servers": self.brokers[0].kafka})
         answer, = client.alter_configs([ConfigResource(kind, name, set_config=settings)]).values()
         answer.result(HANG_SECONDS)
