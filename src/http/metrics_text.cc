@@ -107,7 +107,7 @@ void show_topics(Page& page, const broker::Usage& usage) {
        &TopicMetrics::refused_messages);
   show("kontiki_topic_fetched_bytes_total", "Bytes of the batches that this broker has sent to consumers.",
        MetricType::Counter, &TopicMetrics::fetched_bytes);
-  show("kontiki_topic_size_bytes", "Bytes of the batches in this broker's replicas.", MetricType::Gauge,
+  show("kontiki_topic_size_bytes", "Bytes of the logs of this broker's replicas.", MetricType::Gauge,
        &TopicMetrics::size_bytes);
 }
 

@@ -8,8 +8,9 @@ namespace kontiki::multiraft {
 
 enum class DiskRoom : std::uint8_t {  // from more to less; brokers tell it each other: never renumber
   kEnough = 0,
-  kLittle = 1,  // no new messages, but those that are under way
-  kNone = 2,    // no messages
+  kLittle = 1,   // no new messages of producers; the broker takes what a leader sends
+  kReserve = 2,  // only messages that free room, and only while no majority has enough
+  kNone = 3,     // no messages, except uncommitted ones that block a log
 };
 
 }  // namespace kontiki::multiraft

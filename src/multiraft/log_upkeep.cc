@@ -17,6 +17,13 @@ constexpr std::size_t kReplayPerLog = 4;          // less would have busy replic
 constexpr std::size_t kSaveBytesMin = 64u << 10;  // applied since the last snapshot: less is not worth a file
 constexpr std::int64_t kCompactionPauseUs = 300'000'000;  // after one that the disk did not allow
 
+storage::Retention retention_of(const Replica& replica) {
+  storage::Retention retention = replica.retention();
+  retention.below = replica.state.machine.deleted_below();
+  replica.state.machine.adjust(retention);
+  return retention;
+}
+
 }  // namespace
 
 LogUpkeep::LogUpkeep(ShardParts& shard)
@@ -115,9 +122,7 @@ bool LogUpkeep::is_snapshot_due(const Replica& replica) const {
 // Lets old segments go as far as the newest snapshot covers them; makes a newer one when retention wants
 // more. True if that took the disk's time.
 bool LogUpkeep::retain(Replica& replica, bool may_save) {
-  storage::Retention retention = replica.retention();
-  retention.below = replica.state.machine.deleted_below();
-  replica.state.machine.adjust(retention);
+  const storage::Retention retention = retention_of(replica);
   if (!retention.wants_anything()) return false;
   const auto wants_more = [&](Index up_to) {
     return may_save && shard_.store->retention_due(replica.id(), retention, retention_now_ms_, up_to);
@@ -132,9 +137,24 @@ bool LogUpkeep::retain(Replica& replica, bool may_save) {
   if (start.index > replica.core().start_index()) {
     shard_.loop.step(replica, raft::LogStartMoved{start.index, start.term});
     replica.state.machine.log_start_moved(start);
+    shard_.rooms.log_start_moved(replica);
   }
   const bool saves = !replica.state.is_snapshot_found && wants_more(covered) && save_snapshot(replica);
   return saves || syncs;
+}
+
+bool LogUpkeep::would_free_more(const Replica& replica, Offset keep_from, Offset finished_below) const {
+  const storage::Store& store = *shard_.store;
+  const storage::Retention now = retention_of(replica);
+  storage::Retention then = now;
+  then.keep_from = std::max(now.keep_from, keep_from);
+  then.finished_below = std::max(now.finished_below, finished_below);
+  if (store.droppable(replica.id(), then, retention_now_ms_) >
+      store.droppable(replica.id(), now, retention_now_ms_))
+    return true;
+  const auto rule = replica.state.machine.compaction_rule();
+  return rule && store.compaction_share(replica.id(), {.below = keep_from}).dirty_bytes >
+                     store.compaction_share(replica.id(), {.below = rule->below}).dirty_bytes;
 }
 
 // Begins to, if it is due. Each replica does so for itself: what the state depends on stays. True if that

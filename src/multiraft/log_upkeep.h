@@ -27,6 +27,8 @@ class LogUpkeep {
   // A start need not replay the applied entries of this replica any more.
   void forget_applied(Replica& replica);
   void save_anew(Replica& replica, const storage::Error& error);
+  // See Replica::would_free_more().
+  bool would_free_more(const Replica& replica, Offset keep_from, Offset finished_below) const;
 
  private:
   // Returns false if nothing is new, or if the snapshot has to wait.

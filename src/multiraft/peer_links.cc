@@ -43,6 +43,7 @@ void PeerLinks::changed(Peer& peer, bool was_up) {
   if (peer.up() == was_up || shard_.closed) return;
   if (!peer.up()) shard_.early.forget(peer);
   update_replicas(peer);
+  if (!peer.up()) shard_.rooms.serve_held_brokers();
 }
 
 // A connection of the peer is new. What it had sent or been sent on the one before may be lost although the

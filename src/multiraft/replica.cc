@@ -33,8 +33,7 @@ LogStart Replica::log_start() const {
   return shard_.store->start(id_);
 }
 std::uint64_t Replica::size_bytes() const {
-  return shard_.store->size_bytes(
-      id_, state.machine.holds_messages() ? storage::Counted::kWithoutCommands : storage::Counted::kAll);
+  return shard_.store->size_bytes(id_);
 }
 void Replica::set_segment_bytes(std::size_t bytes) {
   shard_.store->set_segment_bytes(id_, bytes);
@@ -150,8 +149,16 @@ bool Replica::transfer_leader(NodeId to) {
   return is_leader() && is_in_step(to) && !has_less_room && shard_.loop.step(*this, raft::TransferLeader{to});
 }
 
-bool Replica::finds_room() {
-  return shard_.rooms.finds_room(*this);
+bool Replica::finds_room(DiskRoom least) {
+  return shard_.rooms.finds_room(*this, least);
+}
+
+bool Replica::is_short_of_room() const {
+  return shard_.rooms.is_any_short(*this);
+}
+
+bool Replica::would_free_more(Offset keep_from, Offset finished_below) const {
+  return shard_.upkeep.would_free_more(*this, keep_from, finished_below);
 }
 
 }  // namespace kontiki::multiraft

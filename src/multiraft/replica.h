@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "model/entry.h"
+#include "multiraft/disk_room.h"
 #include "multiraft/replica_state.h"
 #include "multiraft/state_machine.h"
 #include "raft/core.h"
@@ -70,9 +71,14 @@ class Replica {
   // propose() takes more all the same: who proposes much has to ask.
   bool is_disk_behind() const;
 
-  // Whether the disks of a majority take more messages, this one's among them. If it is the only one that
-  // does not, another replica is asked to lead. propose() takes them all the same.
-  bool finds_room();
+  // Whether the disks of a majority have at least this room, this one's among them. If only this one lacks it,
+  // another replica is asked to lead. propose() takes messages all the same.
+  bool finds_room(DiskRoom least = DiskRoom::kEnough);
+  // Whether the disk of a voter is nearly full.
+  bool is_short_of_room() const;
+  // Whether retention or compaction would take more if the state machine needed only the records from `keep_from`
+  // on, and had finished those below `finished_below`.
+  bool would_free_more(Offset keep_from, Offset finished_below) const;
 
   // Reads committed, applied data: batches from the one holding `from` on, at most `bytes_max` of payload but
   // at least one batch if there is one below the applied index. Wait::kNo: see storage::Store.
@@ -84,7 +90,7 @@ class Replica {
   Result<std::optional<storage::TimestampOffset>, storage::Error> find_timestamp(std::int64_t timestamp_ms,
                                                                                  Offset from);
   Result<std::optional<storage::TimestampOffset>, storage::Error> find_max_timestamp(Offset from);
-  std::uint64_t size_bytes() const;  // of a log of messages, without its commands
+  std::uint64_t size_bytes() const;  // of its log, with the commands
 
   // For reads that must not be stale. done(true): a majority has confirmed since the call that this node
   // leads, and all that was committed at the call is applied. done(false): it does not lead, has not opened

@@ -25,8 +25,8 @@ void Sender::send(Replica& replica, raft::Message message) {
     // meanwhile, again and again, must not take all the room.
     bool has_room = replica.id() == kMetadataLog || shard_.transport.has_room(peer->slot);
     has_room = has_room && shard_.learners.may_fill(replica, out.message.to);
-    if (has_room && shard_.rooms.takes_messages(replica, out.message.to) &&
-        !reader_.may_read(replica, request->prev_index + 1)) {
+    const bool takes_all = shard_.rooms.takes_messages(replica, out.message.to, *request);
+    if (has_room && takes_all && !reader_.may_read(replica, request->prev_index + 1)) {
       has_room = false;
       if (!replica.state.unfed) unfed_.push_back(replica.id());
       replica.state.unfed = true;
@@ -35,7 +35,6 @@ void Sender::send(Replica& replica, raft::Message message) {
       shard_.loop.report({out.message.to, request->prev_index, 0, 0});
       return;
     }
-    const bool takes_all = shard_.rooms.takes_messages(replica, out.message.to);
     if (!takes_all && shard_.may_wait_for_device(replica, request->prev_index + 1)) {
       raft::shorten(*request, 0);  // what stands in segments is hardly anything else
     } else if (!fill(replica, *request, out.entries)) {

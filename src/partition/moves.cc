@@ -10,6 +10,7 @@ namespace {
 constexpr std::int64_t kFirstMoverId = std::int64_t{1} << 62;
 constexpr int kSequenceBits = 31;
 constexpr int kEpochBits = 15;
+constexpr std::int32_t kFreesRoomEpoch = -2;
 
 Offset block_of(Offset offset) {
   constexpr std::int64_t kBlockOffsets = 64;
@@ -30,6 +31,17 @@ std::optional<std::uint64_t> move_number(const RecordBatchView& batch) {
     return std::nullopt;
   return (static_cast<std::uint64_t>(-1 - batch.producer_epoch()) << kSequenceBits) +
          static_cast<std::uint64_t>(batch.base_sequence());
+}
+
+Slice marked_as_freeing_room(const Slice& batch) {
+  Buffer copy(batch.size());
+  std::ranges::copy(batch.bytes(), copy.data());
+  stamp(copy.span(), Offset(0), kFreesRoomEpoch);
+  return copy;
+}
+
+bool frees_room(const RecordBatchView& batch) {
+  return batch.leader_epoch() == kFreesRoomEpoch;
 }
 
 Offset Moves::needed_from() const {

@@ -21,6 +21,10 @@ inline constexpr std::size_t kCancelTokensMax = 256;           // beyond, the ol
 // Partition::admit refuses: no client can write such a batch.
 ProducerStamp move_stamp(LogId source, std::uint64_t number);
 std::optional<std::uint64_t> move_number(const RecordBatchView& batch);  // none: the batch was not moved
+// A copy of a moved batch that asks its target to use the reserve of its disks. The mark stands in place of the
+// leader epoch, which the target overwrites; an older release ignores it.
+Slice marked_as_freeing_room(const Slice& batch);
+bool frees_room(const RecordBatchView& batch);
 
 class Moves {
  public:

@@ -111,9 +111,10 @@ struct Retention {            // of a log; < 0 = unlimited
   Offset below{0};            // records below were deleted: their segments go whatever their age and size
   // Records from here on stay, whatever their age and size.
   Offset keep_from{std::numeric_limits<std::int64_t>::max()};
-  Offset finished_below{0};         // records below also expire
-  std::int64_t finished_ms = -1;    // at this age
-  Counted counted = Counted::kAll;  // towards `bytes`
+  Offset finished_below{0};       // records below also expire
+  std::int64_t finished_ms = -1;  // at this age
+  // Towards `bytes`. While the disk is nearly full, commands count in any case, against finished records only.
+  Counted counted = Counted::kAll;
 
   bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || below > Offset(0); }
 };
@@ -257,6 +258,8 @@ class Store {
   // segment or when they have expired. Returns the (new) start of the log, which is staged; the files go
   // after the flush that makes it durable.
   LogStart retain(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to);
+  // The last entry that retain() would drop if a snapshot covered everything.
+  Index droppable(LogId log_id, const Retention& retention, std::int64_t wall_ms) const;
   // True if retain() with a larger `up_to` would drop more: time for a newer snapshot.
   bool retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
   // A segment is complete when it is full, or by complete_segment(), which moves what is committed to it, and

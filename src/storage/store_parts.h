@@ -80,6 +80,8 @@ struct StoreParts {
   Result<std::int64_t, Error> max_timestamp_in(Log& log, Segment& segment, Span span);
   // store_retain.cc
   Index droppable(const Log& log, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
+  Index droppable_as_counted(const Log& log, const Retention& retention, std::int64_t wall_ms,
+                             Index up_to) const;
 
   env::Disk& disk;
   env::Executor& executor;

@@ -95,6 +95,17 @@ Index surplus_in(const Log& log, Index last, const Retention& retention, std::si
 // The last entry that may go; the one before the log if there is none.
 Index StoreParts::droppable(const Log& log, const Retention& retention, std::int64_t wall_ms,
                             Index up_to) const {
+  const Index end = droppable_as_counted(log, retention, wall_ms, up_to);
+  if (!is_nearly_full || retention.bytes < 0 || retention.counted == Counted::kAll) return end;
+  // The commands of share groups can be many times as large as their records.
+  Retention whole = retention;
+  whole.counted = Counted::kAll;
+  whole.keep_from = std::min(retention.keep_from, retention.finished_below);
+  return std::max(end, droppable_as_counted(log, whole, wall_ms, up_to));
+}
+
+Index StoreParts::droppable_as_counted(const Log& log, const Retention& retention, std::int64_t wall_ms,
+                                       Index up_to) const {
   std::uint64_t bytes = log.size_bytes(retention.counted);
   Index end = log.start.index;
   for (const auto& segment : log.segments) {
@@ -135,6 +146,11 @@ bool Store::is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t stead
   }
   const auto complete = static_cast<std::int64_t>(log.segments.size()) - (log.is_open() ? 1 : 0);
   return steady_ms - log.incomplete_since_ms >= std::max(age_ms, kPerSegmentMs * complete);
+}
+
+Index Store::droppable(LogId log_id, const Retention& retention, std::int64_t wall_ms) const {
+  const Log& log = parts_->find(log_id);
+  return log.damage ? log.start.index : parts_->droppable(log, retention, wall_ms, log.last());
 }
 
 bool Store::retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const {

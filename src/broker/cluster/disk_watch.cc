@@ -19,6 +19,7 @@ constexpr std::size_t kLogBytesMin = 1 << 20;
 constexpr std::int64_t kTellUs = 1'000'000;
 constexpr std::int64_t kToldUs = 4'000'000;
 constexpr std::int64_t kWarnUs = 3'600'000'000;
+constexpr std::uint32_t kLevelOfNoRoom = 3;  // brokers understand DiskRoom::kNone
 
 }  // namespace
 
@@ -28,15 +29,19 @@ DiskFloors DiskFloors::of(std::uint64_t disk_bytes, std::size_t shards,
                           const multiraft::NodeOptions& options) {
   const std::uint64_t log_bytes = options.storage.wal_bytes_max * shards;
   const std::uint64_t segment_bytes = std::min<std::uint64_t>(options.storage.segment_bytes, disk_bytes / 20);
-  const std::uint64_t none_bytes = std::min(log_bytes + segment_bytes, disk_bytes / 8);
+  const std::uint64_t reserve_bytes = std::min(log_bytes + segment_bytes, disk_bytes / 8);
   // Between the two is what was on its way when no more was taken.
-  return {.little_bytes = none_bytes + std::min(log_bytes, none_bytes), .none_bytes = none_bytes};
+  return {.little_bytes = reserve_bytes + std::min(log_bytes, reserve_bytes), .reserve_bytes = reserve_bytes};
 }
 
 DiskRoom DiskFloors::room(std::uint64_t free_bytes, DiskRoom before) const {
-  const std::uint64_t more = none_bytes / 8;
-  if (free_bytes < none_bytes + (before == DiskRoom::kNone ? more : 0)) return DiskRoom::kNone;
-  if (free_bytes < little_bytes + (before == DiskRoom::kEnough ? 0 : more)) return DiskRoom::kLittle;
+  const std::uint64_t more = reserve_bytes / 8;
+  const auto is_below = [&](std::uint64_t floor, DiskRoom room) {
+    return free_bytes < floor + (before >= room ? more : 0);
+  };
+  if (is_below(none_bytes(), DiskRoom::kNone)) return DiskRoom::kNone;
+  if (is_below(reserve_bytes, DiskRoom::kReserve)) return DiskRoom::kReserve;
+  if (is_below(little_bytes, DiskRoom::kLittle)) return DiskRoom::kLittle;
   return DiskRoom::kEnough;
 }
 
@@ -80,7 +85,8 @@ void DiskWatch::change(DiskRoom room, std::uint64_t free_bytes) {
     log(LogLevel::kWarning,
         "the disk of {} is nearly full: {} MiB are free. This broker takes no more messages until there are {}; "
         "everything else goes on. Delete topics, or lower their retention.ms or retention.bytes",
-        broker_.options().data_dir, free_bytes >> 20, (floors_.little_bytes + floors_.none_bytes / 8) >> 20);
+        broker_.options().data_dir, free_bytes >> 20,
+        (floors_.little_bytes + floors_.reserve_bytes / 8) >> 20);
   }
   if (room == DiskRoom::kEnough && is_new)
     log(LogLevel::kInfo, "the disk of {} has room again: this broker takes messages",
@@ -92,8 +98,11 @@ void DiskWatch::change(DiskRoom room, std::uint64_t free_bytes) {
 
 void DiskWatch::tell() {
   told_us_ = broker_.clock().monotonic_us();
+  // An older release sends no messages to a broker with kReserve either.
+  const bool knows_none = broker_.shard(0).cluster().level() >= kLevelOfNoRoom;
+  const DiskRoom room = knows_none ? room_ : std::min(room_, DiskRoom::kReserve);
   for (const NodeId node : broker_.node().alive())
-    if (node != broker_.options().node_id) tell_room(broker_, node, room_);
+    if (node != broker_.options().node_id) tell_room(broker_, node, room);
 }
 
 void DiskWatch::told(NodeId node, DiskRoom room) {

@@ -19,11 +19,12 @@ namespace kontiki::broker {
 
 class ClusterNode;
 
-// Of free bytes: with less there is kLittle, or kNone.
+// Of free bytes: with less there is kLittle, kReserve or kNone.
 struct DiskFloors {
   std::uint64_t little_bytes = 0;
-  std::uint64_t none_bytes = 0;  // Invariant: <= little_bytes
+  std::uint64_t reserve_bytes = 0;  // Invariant: <= little_bytes
 
+  std::uint64_t none_bytes() const { return reserve_bytes / 2; }
   static DiskFloors of(std::uint64_t disk_bytes, std::size_t shards, const multiraft::NodeOptions& options);
   // `before`: there has to be an eighth more for more to be taken again.
   multiraft::DiskRoom room(std::uint64_t free_bytes, multiraft::DiskRoom before) const;

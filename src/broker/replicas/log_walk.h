@@ -3,6 +3,7 @@
 #pragma once
 
 #include "broker/replicas/missing.h"
+#include "broker/replicas/partition_host.h"
 #include "kafka/error.h"
 #include "model/record_batch.h"
 
@@ -13,7 +14,6 @@
 
 namespace kontiki::broker {
 
-class PartitionHost;
 class ReplicaShard;
 
 // Whole batches, and no other record up to `end`.

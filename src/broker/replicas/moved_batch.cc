@@ -14,6 +14,13 @@ namespace {
 
 constexpr std::size_t kRecordFrameBytes = 24;  // length, attributes, deltas and count of headers, at most
 
+std::string_view cause_text(share::Cause cause) {
+  if (cause == share::Cause::kRejected) return "rejected";
+  return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
+}
+
+}  // namespace
+
 // The copy has an absolute time only: consumers pass headers on, and a relative one would delay again.
 NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms) {
   NewRecord copy(original.timestamp, original.key, original.value);
@@ -27,12 +34,25 @@ NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms)
   return copy;
 }
 
-std::string_view cause_text(share::Cause cause) {
-  if (cause == share::Cause::kRejected) return "rejected";
-  return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
+Offset offset_behind(const RecordBatchView& batch) {
+  return batch.base_offset() + std::int64_t{batch.last_offset_delta()} + 1;
 }
 
-}  // namespace
+std::size_t visit_chosen(const RecordBatchView& batch, Offset first,
+                         const std::function<Offset(Offset, const RecordBatchView::Record&)>& visit) {
+  // Returns the offset delta of the next record that is wanted.
+  const auto visit_one = [&](RecordBatchView::Record record) {
+    if (batch.is_log_append_time()) record.timestamp = batch.max_timestamp();
+    return visit(batch.base_offset() + record.offset_delta, record) - batch.base_offset();
+  };
+  constexpr std::size_t kBytesMax = limits::kRequestBytesMax;
+  if (has_plain_places(batch))
+    return for_chosen(batch, first - batch.base_offset(), visit_one) ? batch.records().size() : kBytesMax;
+  const auto wants_more = [&](const RecordBatchView::Record& record) {
+    return visit_one(record) <= batch.last_offset_delta();
+  };
+  return kafka::unpack_each(batch, kBytesMax, wants_more).value_or(kBytesMax);
+}
 
 MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id,
                        std::int64_t now_ms, std::size_t bytes_max)
@@ -54,28 +74,23 @@ std::optional<Offset> MovedBatch::next() const {
   return filled_ < items_.size() ? std::optional(items_[filled_].offset) : std::nullopt;
 }
 
+void MovedBatch::take(DueCopy copy) {
+  if (copy.codec != Codec::kNone) codec_ = copy.codec;
+  items_[filled_].record = std::move(copy.record);
+  count_filled();
+}
+
 std::size_t MovedBatch::take(const RecordBatchView& batch) {
-  const Offset end = batch.base_offset() + std::int64_t{batch.last_offset_delta()} + 1;
+  const Offset end = offset_behind(batch);
   skip_to(batch.base_offset());
-  if (next().value_or(end) >= end) return batch.size();
+  if (!wants(batch)) return batch.size();
   if (batch.codec() != Codec::kNone) codec_ = batch.codec();
-  // Returns the offset delta of the next record that is wanted.
-  const auto take_record = [&](RecordBatchView::Record record) {
-    const Offset offset = batch.base_offset() + record.offset_delta;
-    if (batch.is_log_append_time()) record.timestamp = batch.max_timestamp();
-    skip_to(offset);
-    if (next() == offset) fill(&record);
-    return next().value_or(end).value - batch.base_offset().value;
-  };
-  std::size_t bytes = limits::kRequestBytesMax;
-  if (!has_plain_places(batch)) {
-    const auto wants_more = [&](const RecordBatchView::Record& record) {
-      return take_record(record) <= batch.last_offset_delta();
-    };
-    bytes = kafka::unpack_each(batch, bytes, wants_more).value_or(bytes);
-  } else if (for_chosen(batch, next()->value - batch.base_offset().value, take_record)) {
-    bytes = batch.records().size();
-  }
+  const std::size_t bytes =
+      visit_chosen(batch, *next(), [&](Offset offset, const RecordBatchView::Record& record) {
+        skip_to(offset);
+        if (next() == offset) fill(&record);
+        return next().value_or(end);
+      });
   // Only a dead letter can name a record that cannot be unpacked: a delayed one was read when it was scheduled.
   skip_to(end);
   return bytes;
@@ -91,6 +106,11 @@ void MovedBatch::fill(const RecordBatchView::Record* original) {
     item.record = dead_letter(item, original);
   else if (original != nullptr)
     item.record = due_copy(*original, item.due_ms);
+  count_filled();
+}
+
+void MovedBatch::count_filled() {
+  const Item& item = items_[filled_];
   if (item.record) bytes_ += item.record->size() + kRecordFrameBytes;
   if (bytes_ > bytes_max_ && filled_ > 0)
     items_.resize(filled_);

@@ -6,11 +6,25 @@
 #include "partition/move_commands.h"
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace kontiki::broker {
+
+// The copy of a delayed record for its target.
+struct DueCopy {
+  NewRecord record;
+  Codec codec = Codec::kNone;  // of the batch that has the original
+};
+NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms);
+
+Offset offset_behind(const RecordBatchView& batch);
+// Calls `visit` for the record at `first`, and then for the record at each offset that `visit` returns. It may also
+// get records in between. The value is how many bytes were looked at.
+std::size_t visit_chosen(const RecordBatchView& batch, Offset first,
+                         const std::function<Offset(Offset, const RecordBatchView::Record&)>& visit);
 
 class MovedBatch {
  public:
@@ -20,6 +34,8 @@ class MovedBatch {
              std::size_t bytes_max);
 
   std::optional<Offset> next() const;  // to be read; none: the batch is complete
+  bool wants(const RecordBatchView& batch) const { return next() && *next() < offset_behind(batch); }
+  void take(DueCopy copy);  // of the record at next()
   // The log has this batch, and no record between next() and it. The value is how many bytes were looked at.
   std::size_t take(const RecordBatchView& batch);
   // The log has no record between next() and `end`. A dead letter then only points to its record.
@@ -38,6 +54,7 @@ class MovedBatch {
     std::optional<NewRecord> record = {};
   };
   void fill(const RecordBatchView::Record* original);  // the next item; null: its record is gone
+  void count_filled();
   NewRecord dead_letter(const Item& item, const RecordBatchView::Record* original) const;
 
   const TopicPartition source_;

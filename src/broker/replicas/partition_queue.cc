@@ -87,7 +87,9 @@ void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
     return one.sequence.producer == source && one.sequence.epoch < 0;
   });
   if (is_pending) return done({.error = kafka::ErrorCode::kRequestTimedOut});
-  if (!replica_->finds_room()) return done({.error = kafka::ErrorCode::kNotEnoughReplicas});
+  const auto least =
+      partition::frees_room(*view) ? multiraft::DiskRoom::kReserve : multiraft::DiskRoom::kEnough;
+  if (!replica_->finds_room(least)) return done({.error = kafka::ErrorCode::kNotEnoughReplicas});
   ProduceDone produced = [number = *number, done = std::move(done)](const ProduceResult& result) mutable {
     done({result.error, number});
   };

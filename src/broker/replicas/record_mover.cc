@@ -15,7 +15,8 @@ RecordMover::RecordMover(ReplicaShard& shard, PartitionHost& host)
     : shard_(shard),
       host_(host),
       last_number_(host.partition().moves().last_number()),
-      scheduled_end_(host.partition().moves().scheduled_end()) {
+      scheduled_end_(host.partition().moves().scheduled_end()),
+      read_ahead_(shard.read_ahead_budget()) {
   for (const partition::MovePlan& plan : host.partition().moves().plans()) moves_.emplace_back().plan = plan;
 }
 
@@ -87,7 +88,7 @@ bool RecordMover::read_records(Move& move) {
     move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(),
                          std::numeric_limits<std::size_t>::max());
   move.reading->skip_to(host_.log_start());
-  std::size_t bytes = 0;
+  std::size_t bytes = take_read_ahead(move);
   while (const auto from = move.reading->next()) {
     if (bytes >= kStepBytes) {
       wake();
@@ -96,11 +97,31 @@ bool RecordMover::read_records(Move& move) {
     const auto stretch = read_log(*from, kAtOnceBytes);
     if (!stretch) return false;
     bytes += kAtOnceBytes;
-    for (const Slice& batch : stretch->batches)
-      bytes += move.reading->take(*RecordBatchView::parse(batch.bytes()));
+    for (const Slice& payload : stretch->batches) {
+      const RecordBatchView batch = *RecordBatchView::parse(payload.bytes());
+      if (move.plan.is_delay() && move.reading->wants(batch)) {
+        bytes += read_ahead_.copy_from(batch);
+        bytes += take_read_ahead(move);
+      }
+      const std::size_t looked_at = move.reading->take(batch);
+      if (move.plan.is_delay()) read_ahead_.count_read(looked_at);
+      bytes += looked_at;
+    }
     move.reading->skip_to(stretch->end);
+    bytes += take_read_ahead(move);
   }
   return true;
+}
+
+std::size_t RecordMover::take_read_ahead(Move& move) {
+  std::size_t bytes = 0;
+  while (move.plan.is_delay() && move.reading->next()) {
+    auto copy = read_ahead_.take(*move.reading->next());
+    if (!copy) break;
+    bytes += copy->record.size();
+    move.reading->take(std::move(*copy));
+  }
+  return bytes;
 }
 
 std::optional<Stretch> RecordMover::read_log(Offset from, std::size_t bytes) {
@@ -159,7 +180,8 @@ void RecordMover::send(Move& move) {
   // Either this leader was replaced, and commits nothing more, or the partition was put back from a copy.
   if (move.newest_at_target > move.plan.number) return replan(move, move.plan.target);
   move.stage = Move::Stage::kSending;  // it stays in moves_ until the answer
-  shard_.send_moved(move.plan.target, move.batch, [weak = weak_from_this(), &move](MoveAnswer answer) {
+  Slice batch = frees_room() ? partition::marked_as_freeing_room(move.batch) : move.batch;
+  shard_.send_moved(move.plan.target, std::move(batch), [weak = weak_from_this(), &move](MoveAnswer answer) {
     if (const auto mover = weak.lock()) mover->answered(move, answer);
   });
 }

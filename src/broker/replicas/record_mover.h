@@ -8,6 +8,7 @@
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/replicas/moved_batch.h"
+#include "broker/replicas/read_ahead.h"
 #include "broker/shard/deadlines.h"
 #include "partition/command.h"
 
@@ -83,10 +84,16 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool is_deleted(LogId partition) const;
   TopicId topic_id() const;  // of the source; zero if the metadata does not have it
 
+  // record_mover_room.cc: whether the moves may use the reserve of nearly full disks.
+  bool frees_room();
+  bool would_free_room();
+
   // record_mover.cc: the steps of a move.
   void step();
   bool advance(Move& move);       // true: it is over
   bool read_records(Move& move);  // true: all are read
+  // Gives the move the copies that were read ahead. The value is their size.
+  std::size_t take_read_ahead(Move& move);
   bool propose_plan(Move& move);
   void replan(Move& move, LogId target);
   void send(Move& move);
@@ -105,6 +112,9 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   Offset scheduled_end_;                          // with what is proposed
   std::string last_group_;                        // whose dead letters began to move; groups take turns
   std::set<partition::WaitingRecord> cancelled_;  // by commands that are under way, which the replica bounds
+  ReadAhead read_ahead_;
+  bool frees_room_ = false;
+  std::int64_t frees_room_until_us_ = 0;  // monotonic; so long that answer counts
   std::int64_t witness_ms_ = -1;
   std::int64_t witness_again_us_ = 0;  // monotonic
   std::int64_t create_again_us_ = 0;   // monotonic

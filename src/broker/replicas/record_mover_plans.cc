@@ -72,7 +72,9 @@ void RecordMover::begin_due() {
   const auto& waiting = host_.partition().moves().waiting();
   std::erase_if(cancelled_,
                 [&](const partition::WaitingRecord& record) { return !waiting.contains(record); });
-  if (waiting.empty() || has_move({})) return;
+  if (has_move({})) return;
+  read_ahead_.drop_if_used_up(waiting);
+  if (waiting.empty()) return;
   const std::int64_t now_ms = std::max<std::int64_t>(shard_.due_clock().now_ms(witness_ms()), 0);
   if (waiting.front().due_ms > now_ms) return wake(std::min(waiting.front().due_ms - now_ms, kLookMs));
   const auto target = free_target({});
@@ -86,7 +88,9 @@ void RecordMover::begin_due() {
     if (record.due_ms > now_ms || (bytes > target->batch_bytes_max && !plan.due.empty())) break;
     plan.due.push_back(record);
   }
-  if (!plan.due.empty()) moves_.emplace_back().plan = std::move(plan);
+  if (plan.due.empty()) return;
+  read_ahead_.prepare(plan.due, waiting, now_ms);
+  moves_.emplace_back().plan = std::move(plan);
 }
 
 bool RecordMover::is_taking(std::span<const partition::WaitingRecord> records) const {

@@ -8,6 +8,7 @@
 #include "broker/replicas/hold_requests.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/replicas/participant_notice.h"
+#include "broker/replicas/read_ahead_budget.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/share_index.h"
 #include "broker/shard/shard_context.h"
@@ -48,6 +49,7 @@ class ReplicaShard : public ShardContext {
   DueClock& due_clock() { return due_clock_; }
   HoldRequests& hold_requests() { return hold_requests_; }
   ShareIndex& share_index() { return share_index_; }
+  ReadAheadBudget& read_ahead_budget() { return read_ahead_budget_; }
 
   // These fetches of shard `number` have more to read now. Always a task of its own: a partition calls this
   // while its group applies, and a fetch reads from groups.
@@ -67,6 +69,7 @@ class ReplicaShard : public ShardContext {
     std::unique_ptr<ReplicaHost> replica;
     PartitionHost* partition = nullptr;  // the same if it holds messages; otherwise it is a CommandHost
   };
+  ReadAheadBudget read_ahead_budget_;  // before the hosts, which give theirs back when they go
   std::unordered_map<LogId, Hosted> hosts_;
 
  private:

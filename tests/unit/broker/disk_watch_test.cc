@@ -19,17 +19,19 @@ TEST(DiskFloors, LeaveRoomForTheLogAndASegmentButMostOfASmallDiskToMessages) {
   const multiraft::NodeOptions options;  // a log of 256 MiB, segments of 1 GiB
   constexpr std::uint64_t kMiB = 1 << 20;
   const DiskFloors large = DiskFloors::of(2'000'000 * kMiB, 1, options);
-  EXPECT_EQ(large.none_bytes, (256 + 1024) * kMiB);
+  EXPECT_EQ(large.reserve_bytes, (256 + 1024) * kMiB);
   EXPECT_EQ(large.little_bytes, (256 + 1024 + 256) * kMiB);
   const DiskFloors small = DiskFloors::of(800 * kMiB, 1, options);
-  EXPECT_EQ(small.none_bytes, 100 * kMiB);
+  EXPECT_EQ(small.reserve_bytes, 100 * kMiB);
   EXPECT_EQ(small.little_bytes, 200 * kMiB);
 
   EXPECT_EQ(small.room(200 * kMiB, DiskRoom::kEnough), DiskRoom::kEnough);
   EXPECT_EQ(small.room(200 * kMiB - 1, DiskRoom::kEnough), DiskRoom::kLittle);
   EXPECT_EQ(small.room(200 * kMiB, DiskRoom::kLittle), DiskRoom::kLittle) << "it would come and go";
   EXPECT_EQ(small.room(213 * kMiB, DiskRoom::kLittle), DiskRoom::kEnough);
-  EXPECT_EQ(small.room(100 * kMiB - 1, DiskRoom::kLittle), DiskRoom::kNone);
+  EXPECT_EQ(small.room(100 * kMiB - 1, DiskRoom::kLittle), DiskRoom::kReserve);
+  EXPECT_EQ(small.room(50 * kMiB - 1, DiskRoom::kReserve), DiskRoom::kNone);
+  EXPECT_EQ(small.room(50 * kMiB, DiskRoom::kNone), DiskRoom::kNone);
   EXPECT_EQ(small.room(0, DiskRoom::kEnough), DiskRoom::kNone);
 }
 

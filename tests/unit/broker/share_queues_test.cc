@@ -141,8 +141,7 @@ TEST_F(QueueInSegmentsTest, RetentionBySizeStopsAtUnfinishedRecords) {
   EXPECT_LE(world.host(0, "t", 0)->log_start(), Offset(50));
 }
 
-TEST_F(QueueInSegmentsTest, SizesAndRetentionCountNoCommands) {
-  constexpr std::uint64_t kRecordBytes = 20 * 10'000;
+TEST_F(QueueInSegmentsTest, SizesCountCommandsAndRetentionDoesNot) {
   ASSERT_TRUE(
       world.submit(0, metadata::SetTopicConfigs{world.broker(0).shard(0).cluster().topic("t")->id,
                                                 {{"retention.bytes", "300000"}, {"segment.bytes", "1048576"}},
@@ -157,8 +156,7 @@ TEST_F(QueueInSegmentsTest, SizesAndRetentionCountNoCommands) {
   for (int start = 0; start < 2; ++start) {
     world.sim().run_for(400 * kSecond);
     EXPECT_EQ(world.host(0, "t", 0)->log_start(), Offset(0));
-    EXPECT_THAT(world.host(0, "t", 0)->replica()->size_bytes(),
-                testing::AllOf(testing::Ge(kRecordBytes), testing::Le(kRecordBytes + 5'000)));
+    EXPECT_GT(world.host(0, "t", 0)->replica()->size_bytes(), 20 * 250 * command.payload.size());
     world.crash(0);
     world.start(0);
   }
