@@ -65,15 +65,15 @@ void print_summary(const Plan& plan, const Summary& summary, double wall_s) {
   fmt::print(
       "seed {} ok: nodes={} shards={} topics={} virtual={:.1f}s wall={:.2f}s speed={:.0f}x events={} "
       "acknowledged={} consumed={} batches={} topic_changes={} deletions={} compacted={} commits={} "
-      "transactions={} shared={} dead_letters={} delayed={} cancelled={} redriven={} loads={} "
+      "transactions={} shared={} queue_cuts={} dead_letters={} delayed={} cancelled={} redriven={} loads={} "
       "exits={} "
       "trace={:016x} "
       "faults:{}\n",
       plan.seed, plan.nodes, plan.shards, plan.topics.size(), virtual_s, wall_s, virtual_s / wall_s,
       summary.events, summary.acknowledged, summary.consumed, summary.batches, summary.topic_changes,
       summary.deletions, summary.compacted, summary.commits, summary.transactions, summary.shared,
-      summary.dead_letters, summary.delayed, summary.cancelled, summary.redriven, summary.loads,
-      summary.exits, summary.trace, faults);
+      summary.queue_cuts, summary.dead_letters, summary.delayed, summary.cancelled, summary.redriven,
+      summary.loads, summary.exits, summary.trace, faults);
   std::fflush(stdout);
 }
 

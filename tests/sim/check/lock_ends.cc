@@ -25,7 +25,7 @@ bool LockEnds::may_have_ended(const PartitionKey& key, const Holder& holder, Ind
   return ended->second.first_us - std::prev(begun)->second.last_us >= holder.lock_us * 9 / 10;
 }
 
-std::string LockEnds::judge(const PartitionKey& key, const FoundLog& log) const {
+std::string LockEnds::judge(const PartitionKey& key, const FoundLog& log, const Losses& losses) const {
   if (log.start.index != Index(0)) return {};
   std::map<std::string, std::map<std::int64_t, Holder>> groups;
   for (const Entry& entry : log.entries) {
@@ -35,6 +35,8 @@ std::string LockEnds::judge(const PartitionKey& key, const FoundLog& log) const 
     if (change == nullptr) continue;
     auto& held = groups[change->group];
     if (change->kind != share::Change::Kind::kParts) held.clear();
+    // Any command may finish a record that is gone.
+    held.erase(held.begin(), held.lower_bound(losses.gone_below(entry.header.index).value));
     std::set<std::string> losers;
     bool ends_session = false;
     for (const share::Part& part : change->parts)

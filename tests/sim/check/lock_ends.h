@@ -5,6 +5,7 @@
 
 #include "sim/check/offset_ledger.h"
 #include "sim/check/replay.h"
+#include "sim/check/whole_logs.h"
 
 #include <cstdint>
 #include <map>
@@ -22,8 +23,8 @@ class LockEnds {
   void acknowledging(const std::string& member, const PartitionKey& key, std::int64_t offset) {
     words_.emplace(member, key, offset);
   }
-  // The whole log of a partition whose records are never deleted. Empty, or what is wrong.
-  std::string judge(const PartitionKey& key, const FoundLog& log) const;
+  // The whole log of a partition. Empty, or what is wrong.
+  std::string judge(const PartitionKey& key, const FoundLog& log, const Losses& losses = {}) const;
 
  private:
   struct Holder {

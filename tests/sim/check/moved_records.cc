@@ -1,6 +1,7 @@
 #include "sim/check/moved_records.h"
 
 #include "model/record_headers.h"
+#include "partition/command.h"
 
 #include <fmt/format.h>
 
@@ -31,6 +32,42 @@ std::vector<LoggedRecord> logged_records(std::span<const Slice> log) {
     });
   }
   return all;
+}
+
+// The entries that end the records of a group.
+struct Endings {
+  struct Ending {
+    Index entry;
+    bool is_letter = false;
+  };
+  Offset begin{0};
+  std::map<std::int64_t, Ending> first;  // by offset
+};
+
+Endings endings_of(const std::string& group, const FoundLog& log) {
+  Endings endings;
+  for (const Entry& entry : log.entries) {
+    const auto command =
+        entry.header.kind == EntryKind::kCommand ? partition::decode(entry.payload.bytes()) : std::nullopt;
+    const auto* change = command ? std::get_if<share::Change>(&*command) : nullptr;
+    if (change == nullptr || change->group != group) continue;
+    if (change->kind == share::Change::Kind::kBegin) endings.begin = change->start;
+    for (const share::Part& part : change->parts) {
+      const bool is_letter = part.state == share::State::kArchiving;
+      if (!is_letter && part.state != share::State::kFinished) continue;
+      for (std::int64_t at = part.first.value; at <= part.last.value; ++at)
+        endings.first.try_emplace(at, Endings::Ending{entry.header.index, is_letter});
+    }
+  }
+  return endings;
+}
+
+// Once a replica knows that a record is a dead letter, it must keep the record.
+bool is_gone_in_time(const Endings& endings, const Losses& losses, Offset offset) {
+  const auto ending = endings.first.find(offset.value);
+  if (ending == endings.first.end()) return offset < endings.begin;
+  const auto& [entry, is_letter] = ending->second;
+  return is_letter ? losses.was_lost_before(offset, entry) : offset < losses.gone_below(entry);
 }
 
 }  // namespace
@@ -100,14 +137,20 @@ std::string MovedRecords::read_dead_letters(std::span<const std::vector<Slice>> 
 }
 
 std::string MovedRecords::check_source(const std::string& group, const std::string& topic,
-                                       const PartitionKey& key, std::span<const Slice> log,
+                                       const PartitionKey& key, const FoundLog& log, const Losses& losses,
                                        const ShareHistory& history) const {
-  for (const LoggedRecord& record : logged_records(log)) {
+  std::vector<Slice> batches;
+  for (const Entry& entry : log.entries)
+    if (entry.header.kind == EntryKind::kData) batches.push_back(entry.payload);
+  const Endings endings = endings_of(group, log);
+  for (const LoggedRecord& record : logged_records(batches)) {
     const std::string name = fmt::format("{} {}-{} {}", group, topic, key.partition, record.offset);
+    const auto is_gone = [&] { return is_gone_in_time(endings, losses, Offset(record.offset)); };
     const auto letter = letters_.find(name);
-    if (letter == letters_.end() && !history.may_be_accepted(group, key, record.offset))
+    if (letter == letters_.end() && !history.may_be_accepted(group, key, record.offset) && !is_gone())
       return name + " is not accepted and has no dead letter";
-    if (letter != letters_.end() && letter->second != record.value)
+    // The letter of a record that is gone only points to it.
+    if (letter != letters_.end() && letter->second != record.value && !(letter->second.empty() && is_gone()))
       return name + " has a dead letter with another value";
   }
   return {};

@@ -30,7 +30,7 @@ class MovedRecords {
   std::string read_dead_letters(std::span<const std::vector<Slice>> logs);
   // After that, for the whole log of a partition that the group has finished.
   std::string check_source(const std::string& group, const std::string& topic, const PartitionKey& key,
-                           std::span<const Slice> log, const ShareHistory& history) const;
+                           const FoundLog& log, const Losses& losses, const ShareHistory& history) const;
 
   // An operator sends these letters back, or drops them, and insists until that is done.
   std::string taking_letters(std::int32_t partition, std::int64_t first, std::int64_t end, bool drops);

@@ -1,9 +1,12 @@
 #include "sim/check/share_history.h"
 
+#include "kafka/dead_letter.h"
+#include "model/record_headers.h"
 #include "partition/command.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::sim {
@@ -25,8 +28,9 @@ std::string check_part(const States& states, const share::Part& part, std::int64
   if (part.state == kAcquired && part.deliveries != before.deliveries + 1) return "is not counted rightly";
   if (part.deliveries > kShareDeliveriesMax) return "is delivered too often";
   if (part.state == kAcquired && before.state == kBackingOff) return "is delivered during its back-off";
-  const bool was_away =
-      before.state == kAcquired || (before.state == kBackingOff && part.state == kAvailable);
+  const bool was_away = before.state == kAcquired ||
+                        (before.state == kBackingOff && part.state == kAvailable) ||
+                        (before.state == kAvailable && part.cause == share::Cause::kExpired);
   if (part.state != kAcquired && part.state != kFinished &&
       (!was_away || part.deliveries != before.deliveries))
     return "is given back though nobody had it, or with another count";
@@ -38,6 +42,60 @@ bool take_letters(States& states, const partition::MovePlan& plan) {
     for (std::int64_t at = part.first.value; at <= part.last.value; ++at)
       if (std::exchange(states[at].state, share::State::kFinished) != share::State::kArchiving) return false;
   return true;
+}
+
+// What a log says of its records.
+struct RecordFacts {
+  std::set<std::int64_t> no_records;               // the offsets of control batches
+  std::map<std::int64_t, std::int64_t> expiry_ms;  // of those with a ttl
+
+  void read(const Entry& entry) {
+    const auto batch = RecordBatchView::parse(entry.payload.bytes());
+    if (!batch) return;
+    const std::int64_t base = entry.header.base_offset.value;
+    if (batch->is_control()) no_records.insert(base);
+    batch->for_each([&](const RecordBatchView::Record& record) {
+      for_each_header(record, [&](const RecordHeader& header) {
+        if (header.name == "ttl")
+          expiry_ms[base + record.offset_delta] =
+              record.timestamp + std::stoll(std::string(as_text(*header.value)));
+      });
+      return true;
+    });
+  }
+  bool has_expired(std::int64_t offset, Index entry, const Losses& losses) const {
+    const auto expiry = expiry_ms.find(offset);
+    return expiry != expiry_ms.end() && losses.is_committed_after(entry, expiry->second);
+  }
+};
+
+// Follows the cuts of a topic with retention.unfinished, beside the replay of its log.
+class HeldRecords {
+ public:
+  explicit HeldRecords(const Losses& losses) : cuts_(losses.cuts()), held_from_(losses.held_from) {}
+
+  // `groups` is the state after the entry `committed`.
+  std::string check(const PartitionKey& key, Index committed, std::map<std::string, States>& groups) {
+    for (; next_ < cuts_.size() && cuts_[next_].committed <= committed; ++next_)
+      for (auto& [group, from] : held_from_)
+        for (; from < cuts_[next_].start; ++from)
+          if (!cuts_[next_].is_deletion && groups[group][from.value].state != share::State::kFinished)
+            return fmt::format(
+                "{}: retention takes offset {} after entry {}, and group {} has not finished it", key.text(),
+                from.value, cuts_[next_].committed.value, group);
+    return {};
+  }
+
+ private:
+  const std::vector<Losses::Cut>& cuts_;
+  std::map<std::string, Offset> held_from_;  // what is below is checked
+  std::size_t next_ = 0;
+};
+
+// All groups of a run begin at the earliest record. Only the position among dead letters jumps.
+bool skips_records(const share::Change& change, Offset gone_below) {
+  return change.kind == share::Change::Kind::kBegin && change.start > gone_below &&
+         !change.group.starts_with(kafka::redrive_group(""));
 }
 
 }  // namespace
@@ -68,15 +126,15 @@ std::string ShareHistory::delivered(const std::string& group, const PartitionKey
   return {};
 }
 
-std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log) const {
+std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, const Losses& losses) const {
   if (log.start.index != Index(0)) return {};
   std::map<std::string, States> groups;
-  std::set<std::int64_t> no_records;
+  RecordFacts records;
+  HeldRecords held(losses);
   for (const Entry& entry : log.entries) {
-    if (entry.header.kind == EntryKind::kData) {
-      const auto batch = RecordBatchView::parse(entry.payload.bytes());
-      if (batch && batch->is_control()) no_records.insert(entry.header.base_offset.value);
-    }
+    const Index index = entry.header.index;
+    if (std::string what = held.check(key, index - 1, groups); !what.empty()) return what;
+    if (entry.header.kind == EntryKind::kData) records.read(entry);
     if (entry.header.kind != EntryKind::kCommand) continue;
     const auto command = partition::decode(entry.payload.bytes());
     if (const auto* plan = command ? std::get_if<partition::MovePlan>(&*command) : nullptr)
@@ -85,6 +143,10 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log) co
                            entry.header.index.value);
     const auto* change = command ? std::get_if<share::Change>(&*command) : nullptr;
     if (change == nullptr) continue;
+    const Offset gone_below = losses.gone_below(index);
+    if (skips_records(*change, gone_below))
+      return fmt::format("{}: group {} begins at {} by entry {}, behind records that are there", key.text(),
+                         change->group, change->start.value, index.value);
     States& states = groups[change->group];
     if (change->kind != share::Change::Kind::kParts) states.clear();
     for (const share::Part& part : change->parts)
@@ -97,13 +159,18 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log) co
         State& state = states[at];
         const bool ends = (part.state == share::State::kFinished || part.state == share::State::kArchiving) &&
                           state.state != share::State::kFinished;
-        const bool is_used_up = state.deliveries >= kShareDeliveriesMax || forgetting_.contains(key.topic);
-        if (ends && !is_used_up && !no_records.contains(at) && !ending_.contains({change->group, key, at}))
+        const bool has_expired = records.has_expired(at, index, losses);
+        if (part.cause == share::Cause::kExpired && !has_expired)
+          return complain("expires before its ttl is over");
+        const bool is_used_up =
+            state.deliveries >= kShareDeliveriesMax || at < gone_below.value || has_expired;
+        if (ends && !is_used_up && !records.no_records.contains(at) &&
+            !ending_.contains({change->group, key, at}))
           return complain("ends without a word of its member");
         state = {part.state, part.state == share::State::kFinished ? state.deliveries : part.deliveries};
       }
   }
-  return {};
+  return held.check(key, Index(log.entries.size()), groups);
 }
 
 }  // namespace kontiki::sim

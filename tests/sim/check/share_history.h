@@ -1,11 +1,12 @@
 // ShareHistory: what members of share groups did with records, and what the partitions' logs say of them. It
 // demands that a record goes to one member at a time, that what was accepted never comes again, that counts only
-// rise, and that no record ends without a word of its member, or as many deliveries as there may be. Part of
-// Watch.
+// rise, and that no record ends without a word of its member, its last delivery, its ttl or its deletion. With
+// retention.unfinished, no replica may drop a record that a reading group has not finished. Part of Watch.
 #pragma once
 
 #include "sim/check/offset_ledger.h"
 #include "sim/check/replay.h"
+#include "sim/check/whole_logs.h"
 
 #include <cstdint>
 #include <map>
@@ -22,9 +23,6 @@ class ShareHistory {
   using Moment = std::uint64_t;  // rises with every event
   Moment now() const { return now_; }
 
-  // Retention and DeleteRecords finish records of this topic, too.
-  void forgets(const Uuid& topic) { forgetting_.insert(topic); }
-  bool may_forget(const Uuid& topic) const { return forgetting_.contains(topic); }
   // A member sends a word that ends the record: accepted, rejected, or no record there.
   void ending(const std::string& group, const PartitionKey& key, std::int64_t offset);
   // That word accepts it.
@@ -40,7 +38,7 @@ class ShareHistory {
   std::string delivered(const std::string& group, const PartitionKey& key, std::int64_t offset, int count,
                         Moment asked);
   // The whole log of a partition. Empty, or what is wrong.
-  std::string judge(const PartitionKey& key, const FoundLog& log) const;
+  std::string judge(const PartitionKey& key, const FoundLog& log, const Losses& losses = {}) const;
 
   std::uint64_t deliveries() const { return deliveries_; }
   std::uint64_t endings() const { return ended_.size(); }
@@ -54,7 +52,6 @@ class ShareHistory {
 
   Moment now_ = 0;
   std::uint64_t deliveries_ = 0;
-  std::set<Uuid> forgetting_;
   std::set<Record> ending_;
   std::set<Record> accepting_;
   std::map<Record, Moment> ended_;

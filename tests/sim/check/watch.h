@@ -17,6 +17,7 @@
 #include "sim/check/share_history.h"
 #include "sim/check/transaction_history.h"
 #include "sim/check/verdicts.h"
+#include "sim/check/whole_logs.h"
 
 #include <functional>
 #include <set>
@@ -40,6 +41,7 @@ class Watch {
   MetadataHistory topics;
   GroupHistory groups;
   TransactionHistory transactions;
+  WholeLogs whole_logs;
   ShareHistory shares;
   LockEnds lock_ends;
   MovedRecords moved;

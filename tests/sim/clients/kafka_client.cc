@@ -16,8 +16,8 @@ KafkaClient::KafkaClient(SimNode& node, std::vector<env::Address> bootstrap, std
       prng_(seed),
       garbled_(std::move(garbled)) {}
 
-Wire& KafkaClient::connect(const env::Address& address) {
-  auto& wire = wires_[address];
+Wire& KafkaClient::connect(const env::Address& address, int number) {
+  auto& wire = wires_[{address, number}];
   if (wire != nullptr && wire->usable()) return *wire;
   if (wire != nullptr) {
     buried_.push_back(std::move(wire));
@@ -27,9 +27,9 @@ Wire& KafkaClient::connect(const env::Address& address) {
   return *wire;
 }
 
-Wire* KafkaClient::wire_to(std::int32_t node) {
+Wire* KafkaClient::wire_to(std::int32_t node, int number) {
   const auto it = addresses_.find(node);
-  return it == addresses_.end() ? nullptr : &connect(it->second);
+  return it == addresses_.end() ? nullptr : &connect(it->second, number);
 }
 
 Wire& KafkaClient::any_wire() {

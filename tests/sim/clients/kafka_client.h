@@ -50,13 +50,14 @@ class KafkaClient {
   Place place(const std::string& topic, std::int32_t partition) const;
 
   // The connection to the leader or node; made if need be. Null while the broker's address is not known.
-  Wire* wire_to(std::int32_t node);
+  // Each `number` is a connection of its own.
+  Wire* wire_to(std::int32_t node, int number = 0);
   Wire& any_wire();  // to a bootstrap broker drawn at random
   std::size_t bootstrap_count() const { return bootstrap_.size(); }
   Wire& bootstrap_wire(std::size_t i) { return connect(bootstrap_[i]); }
 
  private:
-  Wire& connect(const env::Address& address);
+  Wire& connect(const env::Address& address, int number = 0);
   void learn(const kafka::MetadataResponse& response);
 
   SimNode& node_;
@@ -64,7 +65,7 @@ class KafkaClient {
   const std::vector<env::Address> bootstrap_;
   Prng prng_;
   const Wire::Garbled garbled_;
-  std::map<env::Address, std::unique_ptr<Wire>> wires_;
+  std::map<std::pair<env::Address, int>, std::unique_ptr<Wire>> wires_;
   std::vector<std::unique_ptr<Wire>> buried_;  // dead ones; one may be calling us at the moment
   std::map<std::int32_t, env::Address> addresses_;
   std::map<std::string, TopicView> wanted_;

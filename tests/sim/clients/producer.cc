@@ -77,6 +77,7 @@ Slice Producer::build(RequestQueue& request_queue, std::int32_t count) {
     record.timestamp_ms = client_.wall_ms();
   }
   const ProducerStamp stamp{id_, epoch_, id_ == kNoProducer ? -1 : request_queue.next_sequence};
+  if (options_.has_ttl) return batch_from(with_ttl(records), stamp);
   return options_.delays ? batch_from(with_delays(request_queue, records), stamp)
                          : build_batch(records, stamp);
 }
@@ -96,6 +97,16 @@ std::vector<NewRecord> Producer::with_delays(const RequestQueue& request_queue,
       delayed.add({"x-opt-delivery-delay", as_bytes(std::to_string(delay_ms))});
     else
       delayed.add({"x-opt-delivery-time", as_bytes(std::to_string(due_ms))});
+  }
+  return all;
+}
+
+std::vector<NewRecord> Producer::with_ttl(const std::vector<RecordToBuild>& records) {
+  std::vector<NewRecord> all;
+  for (const RecordToBuild& record : records) {
+    all.emplace_back(record.timestamp_ms, std::nullopt, as_bytes(*record.value));
+    if (client_.prng().chance(1, 3))
+      all.back().add({"ttl", as_bytes(std::to_string(1 + client_.prng().below(2'000)))});
   }
   return all;
 }

@@ -118,10 +118,73 @@ void ShareMember::beat() {
   });
 }
 
+bool ShareMember::puts_off(const PartitionKey& key) const {
+  const KafkaClient::TopicView* topic = client_.topic(options_.read_last);
+  return !finishing_ && topic != nullptr && topic->id == key.topic && key.partition > 0;
+}
+
+template <class Partition>
+void ShareMember::say(const PartitionKey& key, const std::vector<Word>& words, Partition& partition) {
+  for (const Word& word : words) {
+    partition.acknowledgement_batches.push_back({word.offset, word.offset, {word.type}});
+    watch_.lock_ends.acknowledging(id_, key, word.offset);
+    if (word.type == kAccept) watch_.shares.accepting(options_.group, key, word.offset);
+    if (word.type != kRelease) watch_.shares.ending(options_.group, key, word.offset);
+  }
+}
+
+void ShareMember::hear(Words& said, const PartitionKey& key, ErrorCode error,
+                       const std::optional<std::string>& message) {
+  if (error == ErrorCode::kNone)
+    for (const Word& word : said[key])
+      if (word.type != kRelease) watch_.shares.ended(options_.group, key, word.offset);
+  said.erase(key);
+  if (error == ErrorCode::kInvalidRequest)
+    watch_.judge("share groups", fmt::format("{}: told {}", state(), message.value_or("")));
+}
+
+void ShareMember::expect_all_heard(const Words& said) {
+  for (const auto& [key, words] : said)
+    if (!words.empty())
+      watch_.judge("share groups", fmt::format("{}: acknowledgements got no answer", key.text()));
+}
+
+void ShareMember::acknowledge(std::int32_t broker, Session& session) {
+  using Acknowledge = kafka::ShareAcknowledgeRequest;
+  Acknowledge request;
+  request.group_id = options_.group;
+  request.member_id = id_;
+  request.share_session_epoch = session.epoch++;
+  for (const auto& [key, words] : session.words)
+    if (!words.empty())
+      say(key, words,
+          request.topics.emplace_back(Acknowledge::Topic{key.topic, {{key.partition, {}}}}).partitions[0]);
+  client_.wire_to(broker, 1)->call<Acknowledge>(
+      request, kShareFetchVersion, kAnswerTimeoutUs,
+      [this, broker](const auto& response) { acknowledged(broker, response); });
+}
+
+void ShareMember::acknowledged(std::int32_t broker,
+                               const std::optional<kafka::ShareAcknowledgeResponse>& response) {
+  if (!response || response->error_code != ErrorCode::kNone) {
+    sessions_.erase(broker);
+    return next();
+  }
+  Words said = std::exchange(sessions_[broker].words, {});
+  for (const auto& topic : response->responses)
+    for (const auto& got : topic.partitions)
+      hear(said, {topic.topic_id, got.partition_index}, got.error_code, got.error_message);
+  expect_all_heard(said);
+  fetch(broker);
+}
+
 void ShareMember::fetch(std::int32_t broker) {
   Wire* wire = client_.wire_to(broker);
   if (wire == nullptr) return client_.refreshing() ? next() : client_.refresh([this] { next(); });
   Session& session = sessions_[broker];
+  const bool has_words =
+      std::ranges::any_of(session.words, [](const auto& one) { return !one.second.empty(); });
+  if (options_.has_second_connection && has_words) return acknowledge(broker, session);
   Request request;
   request.group_id = options_.group;
   request.member_id = id_;
@@ -138,7 +201,8 @@ void ShareMember::fetch(std::int32_t broker) {
   std::set<PartitionKey> wanted;
   for (const std::string& name : options_.topics)
     for (const PartitionKey& key : assigned_)
-      if (client_.topic(name)->id == key.topic && client_.place(name, key.partition).leader == broker)
+      if (client_.topic(name)->id == key.topic && client_.place(name, key.partition).leader == broker &&
+          !puts_off(key))
         wanted.insert(key);
   // A partition that the member gives up gets its last acknowledgements in the request that forgets it.
   session.partitions.insert(wanted.begin(), wanted.end());
@@ -146,12 +210,7 @@ void ShareMember::fetch(std::int32_t broker) {
     if (!wanted.contains(key)) request.forgotten_topics_data.push_back({key.topic, {key.partition}});
     auto& partition =
         request.topics.emplace_back(Request::Topic{key.topic, {{key.partition, {}}}}).partitions[0];
-    for (const Word& word : session.words[key]) {
-      partition.acknowledgement_batches.push_back({word.offset, word.offset, {word.type}});
-      watch_.lock_ends.acknowledging(id_, key, word.offset);
-      if (word.type == kAccept) watch_.shares.accepting(options_.group, key, word.offset);
-      if (word.type != kRelease) watch_.shares.ending(options_.group, key, word.offset);
-    }
+    say(key, session.words[key], partition);
   }
   const auto asked = watch_.shares.now();
   wire->call<Request>(request, kShareFetchVersion, kAnswerTimeoutUs,
@@ -169,25 +228,17 @@ void ShareMember::answered(std::int32_t broker, const Request& request, ShareHis
   }
   Session& session = sessions_[broker];
   session.epoch = request.share_session_epoch + 1;
-  std::map<PartitionKey, std::vector<Word>> said = std::exchange(session.words, {});
+  Words said = std::exchange(session.words, {});
   bool is_elsewhere = false;
   for (const auto& topic : response->responses)
     for (const auto& got : topic.partitions) {
       const PartitionKey key{topic.topic_id, got.partition_index};
-      if (got.acknowledge_error_code == ErrorCode::kNone)
-        for (const Word& word : said[key])
-          if (word.type != kRelease) watch_.shares.ended(options_.group, key, word.offset);
-      said.erase(key);
-      if (got.acknowledge_error_code == ErrorCode::kInvalidRequest)
-        watch_.judge("share groups",
-                     fmt::format("{}: told {}", state(), got.acknowledge_error_message.value_or("")));
+      hear(said, key, got.acknowledge_error_code, got.acknowledge_error_message);
       is_elsewhere |= got.error_code != ErrorCode::kNone;
       if (!got.acquired_records.empty()) served_by_ = broker;
       take(session, key, got, asked);
     }
-  for (const auto& [key, words] : said)
-    if (!words.empty())
-      watch_.judge("share groups", fmt::format("{}: acknowledgements got no answer", key.text()));
+  expect_all_heard(said);
   if (is_elsewhere && !client_.refreshing()) return client_.refresh([this] { next(); });
   next();
 }
@@ -196,6 +247,7 @@ void ShareMember::take(Session& session, const PartitionKey& key, const Response
                        ShareHistory::Moment asked) {
   const auto batches = all_facts_of(got.records.value_or(kafka::Pieces()).whole().bytes());
   if (!batches) return watch_.garbled(who(), "records that are not batches");
+  if (!got.acquired_records.empty()) watch_.whole_logs.reads(options_.group, key.topic);
   std::set<std::int64_t> offsets;
   for (const BatchFacts& batch : *batches) {
     watch_.seen(key, batch, who());
@@ -207,6 +259,10 @@ void ShareMember::take(Session& session, const PartitionKey& key, const Response
                    watch_.shares.delivered(options_.group, key, at, acquired.delivery_count, asked));
       if (!offsets.contains(at))
         watch_.judge("share groups", fmt::format("{}: offset {} is acquired and not there", key.text(), at));
+      if (options_.rejects_first && at == 0) {
+        session.words[key].push_back({at, kReject});
+        continue;
+      }
       const std::uint64_t lot = finishing_ ? 99 : client_.prng().below(100);
       if (lot < 8) continue;  // forgotten: its lock will end
       session.words[key].push_back({at, lot < 20 ? kRelease : lot < 25 ? kReject : kAccept});

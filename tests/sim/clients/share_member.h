@@ -5,6 +5,7 @@
 #pragma once
 
 #include "kafka/error.h"
+#include "kafka/messages/share_acknowledge.h"
 #include "kafka/messages/share_fetch.h"
 #include "sim/check/watch.h"
 #include "sim/clients/kafka_client.h"
@@ -24,7 +25,10 @@ class ShareMember {
     int number = 0;
     std::string group;
     std::vector<std::string> topics;
-    std::int64_t pause_us = 100'000;  // between two requests, about
+    std::int64_t pause_us = 100'000;     // between two requests, about
+    std::string read_last = {};          // of this topic, it reads only partition 0 until finish()
+    bool has_second_connection = false;  // to each broker, for its acknowledgements
+    bool rejects_first = false;          // the record at offset 0
   };
 
   ShareMember(SimNode& node, std::vector<env::Address> bootstrap, std::uint64_t seed, Watch& watch,
@@ -54,6 +58,17 @@ class ShareMember {
   void fetch(std::int32_t broker);
   void answered(std::int32_t broker, const Request& request, ShareHistory::Moment asked,
                 std::optional<Response> response);
+  // Sends the words of the session in a request of their own, on the second connection.
+  void acknowledge(std::int32_t broker, Session& session);
+  void acknowledged(std::int32_t broker, const std::optional<kafka::ShareAcknowledgeResponse>& response);
+  template <class Partition>
+  void say(const PartitionKey& key, const std::vector<Word>& words, Partition& partition);
+  using Words = std::map<PartitionKey, std::vector<Word>>;
+  // Takes the words of this partition out of `said`.
+  void hear(Words& said, const PartitionKey& key, kafka::ErrorCode error,
+            const std::optional<std::string>& message);
+  void expect_all_heard(const Words& said);
+  bool puts_off(const PartitionKey& key) const;
   void take(Session& session, const PartitionKey& key, const Response::Partition& got,
             ShareHistory::Moment asked);
   void start_over();

@@ -115,7 +115,8 @@ bool Faults::strike(FaultKind kind) {
     case FaultKind::kClockAtStart:
       return strike_start();
     case FaultKind::kOldCopy:
-      return false;  // copy_disk()
+    case FaultKind::kDiskStaysFull:
+      return false;  // the run brings these about after heal()
   }
   return false;
 }
@@ -385,7 +386,9 @@ bool Faults::strike_disk(FaultKind kind) {
     // No reason to end. But a start may have to write.
     nodes_[i].disk_was_full = true;
     disk.set_capacity(disk.bytes_used() + prng_.below(100'000));
-    after(span_us(10 * kSecond), [&disk] { disk.set_capacity(std::nullopt); });
+    after(span_us(10 * kSecond), [this, &disk] {
+      if (!healed_) disk.set_capacity(std::nullopt);
+    });
     return true;
   }
   nodes_[i].disk_suspect = true;

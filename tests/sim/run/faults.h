@@ -36,6 +36,9 @@ class Faults {
   // Starts a broker that is down, now or whenever that works.
   void restart(std::size_t node);
 
+  void count(FaultKind kind) {
+    ++counts_[static_cast<std::size_t>(kind)];
+  }  // one that the run has brought about
   bool all_running() const;
   const std::array<std::uint64_t, kFaultKinds>& counts() const { return counts_; }
   std::uint64_t exits() const { return exits_; }

@@ -3,6 +3,7 @@
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/transaction_host.h"
+#include "multiraft/shard_parts.h"
 #include "sim/check/replay.h"
 #include "storage/wal_scan.h"
 
@@ -120,6 +121,46 @@ void Observer::sample_applied() {
   }
 }
 
+// No topic setting makes segments smaller than 1 MiB, and a partition of a run seldom gets that much. Retention would
+// hardly cut a log in the middle, so the replicas get their size from here.
+void Observer::find_queues() {
+  for (const Partition& group : groups()) {
+    const WholeLogs::Topic* topic = watch_.whole_logs.topic(group.key.topic);
+    if (topic == nullptr) continue;
+    if (std::ranges::none_of(queues_, [&](const auto& queue) { return queue.first == group.id; }))
+      queues_.emplace_back(group.id, &watch_.whole_logs.partition(group.key));
+    for (const std::size_t i : group.replicas)
+      if (multiraft::Replica* replica = cluster_.member(i, group.id);
+          replica != nullptr && topic->segment_bytes > 0)
+        replica->set_segment_bytes(topic->segment_bytes);
+  }
+}
+
+void Observer::sample_queues(bool are_clocks_right) {
+  for (std::size_t i = 0; i < cluster_.size() && !queues_.empty(); ++i)
+    if (cluster_.runs(i) && cluster_.node(i).owns_stream(sim_.scheduler().current_stream()))
+      for (const auto& [id, whole] : queues_) sample_queue(i, id, *whole, are_clocks_right);
+}
+
+void Observer::sample_queue(std::size_t i, LogId id, WholeLogs::Partition& whole, bool are_clocks_right) {
+  broker::PartitionHost* host = cluster_.host(i, id);
+  if (host == nullptr || host->replica() == nullptr || host->replica()->state.damaged) return;
+  const multiraft::Replica& replica = *host->replica();
+  const Index last = std::min(replica.applied(), replica.core().commit());
+  const LogStart start = replica.log_start();
+  while (start.index <= whole.last() && whole.last() < last) {
+    multiraft::Node& node = cluster_.broker(i).node();
+    const Undisturbed quiet(cluster_.node(i).disk());
+    const auto entries =
+        node.shard(node.shard_of(id)).parts().store->read(id, whole.last() + 1, last, kObservedBytes);
+    if (!entries) break;  // another replica has them, or the audit complains
+    const std::int64_t now_ms = SimClock::kWallStartMs + sim_.now_us() / 1000;
+    for (const Entry& entry : *entries)
+      WholeLogs::committed(whole, entry, are_clocks_right ? std::optional(now_ms) : std::nullopt);
+  }
+  WholeLogs::seen(whole, i, replica.applied(), start.next_offset);
+}
+
 // A replica may have a snapshot of its state that is ahead of its log, after it lost what it had not synced:
 // then entries come again, and until then what stands in their place is not committed.
 std::string Observer::read(std::size_t i, const Partition& group, Offset& from, Offset to, Log* log) {
@@ -231,9 +272,8 @@ std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& s
       what = replay_coordinator(*log, *coordinator);
     } else if (log) {
       what = replay_partition(*log, cluster_.host(i, group.id)->partition());
-      watch_.judge("share groups", watch_.shares.judge(group.key, *log));
-      if (!watch_.shares.may_forget(group.key.topic))
-        watch_.judge("lock ends", watch_.lock_ends.judge(group.key, *log));
+      if (watch_.whole_logs.topic(group.key.topic) == nullptr)
+        watch_.judge("share groups", watch_.shares.judge(group.key, *log));
     }
     if (!what.empty()) return fmt::format("{} on n{}: {}", group.name, i, what);
   }

@@ -46,6 +46,11 @@ class Observer {
   void sample_logs();     // what is new in each
   void sample_cores();    // raft::ClusterInvariants of every group
 
+  // For WholeLogs. A replica may drop records and die in the next moment, so the run calls sample_queues() after
+  // every event. It looks at the partitions that the last find_queues() has found, on the node of that event.
+  void find_queues();
+  void sample_queues(bool are_clocks_right);
+
   std::vector<Partition> groups();
   // Empty, or what is wrong with the replica's log itself: a hole, an error.
   std::string read_log(std::size_t node, const Partition& group, Log& log);
@@ -59,12 +64,14 @@ class Observer {
   // Reads [from, to), as far as it is committed; with a `log`, it has to be. `from` is where it ended.
   std::string read(std::size_t node, const Partition& group, Offset& from, Offset to, Log* log);
   std::string replay(std::size_t node, std::size_t shard, storage::Store& store);
+  void sample_queue(std::size_t node, LogId id, WholeLogs::Partition& whole, bool are_clocks_right);
   bool may_observe(std::size_t node) { return cluster_.runs(node) && cluster_.node(node).running(); }
 
   Simulation& sim_;
   BrokerCluster& cluster_;
   Watch& watch_;
   bool damage_expected_ = false;
+  std::vector<std::pair<LogId, WholeLogs::Partition*>> queues_;
   std::map<std::tuple<std::size_t, std::uint64_t, std::size_t>, Index> metadata_seen_;  // node, life, shard
   std::map<std::tuple<std::size_t, std::uint64_t, LogId>, Offset> log_seen_;            // node, life
   std::unordered_map<LogId, raft::ClusterInvariants> invariants_;

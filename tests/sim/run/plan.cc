@@ -141,6 +141,22 @@ void draw_shares(Plan& plan) {
   plan.moves = prng.chance(2, 3);
 }
 
+// The backlog that fills a disk has to be several times as large as the write-ahead logs.
+bool has_small_wal(const Plan& plan) {
+  return plan.node.storage.wal_bytes_max * plan.shards <= 600u << 10;
+}
+
+// Likewise.
+void draw_queues(Plan& plan) {
+  Prng prng(plan.seed ^ 0x717565756573ull);
+  if (plan.share_groups > 0 && prng.chance(2, 3))
+    plan.jobs = {
+        .keeps_unfinished = prng.chance(3, 4),
+        .retention = one_of<const char*>(prng, {"retention.bytes", "retention.ms", "retention.finished.ms"})};
+  if (plan.moves && has_small_wal(plan) && prng.chance(2, 3))
+    plan.every_us[static_cast<std::size_t>(FaultKind::kDiskStaysFull)] = 1'000'000;
+}
+
 // Likewise.
 void draw_seeds(Plan& plan) {
   Prng prng(plan.seed ^ 0x7365656473ull);
@@ -179,6 +195,7 @@ Plan draw_plan(std::uint64_t seed) {
   draw_starts(plan);
   draw_parts(plan);
   draw_shares(plan);
+  draw_queues(plan);
   plan.settle();
   return plan;
 }
@@ -193,6 +210,16 @@ bool Plan::set_fault(std::string_view name, std::int64_t every_s) {
 }
 
 void Plan::settle() {
+  if (has(FaultKind::kDiskStaysFull)) {  // it may have been turned on by hand
+    share_groups = std::max<std::size_t>(share_groups, 1);
+    share_members = std::max<std::size_t>(share_members, 1);
+    pause_us = std::max<std::int64_t>(pause_us, 40'000);
+    moves = true;
+    if (!has_small_wal(*this)) {
+      node.storage.wal_file_bytes = 64u << 10;
+      node.storage.wal_bytes_max = 3 * node.storage.wal_file_bytes;
+    }
+  }
   // What never expires here does so after a day, which a clock that is wrong must not bring about.
   if (has(FaultKind::kClockAtStart))
     for (TopicPlan& topic : topics)

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,7 +44,8 @@ namespace kontiki::sim {
   F(kReplaceDisk, "replace-disk", true)    \
   F(kLostName, "lost-name", true)          \
   F(kClockAtStart, "clock-at-start", true) \
-  F(kOldCopy, "old-copy", true)
+  F(kOldCopy, "old-copy", true)            \
+  F(kDiskStaysFull, "disk-stays-full", true)
 
 enum class FaultKind : std::uint8_t {
 #define KONTIKI_SIM_FAULT(id, name, on) id,
@@ -71,6 +73,12 @@ struct TopicPlan {
   }
 };
 
+// A topic that only share groups read. Its records may have a ttl, and it gets one more partition during the run.
+struct JobsPlan {
+  bool keeps_unfinished = true;
+  std::string retention;  // the setting that lets records expire at once
+};
+
 struct Plan {
   std::uint64_t seed = 1;
   std::size_t nodes = 3;
@@ -90,8 +98,9 @@ struct Plan {
   std::size_t transactors = 0;
   std::size_t share_groups = 0;   // that read the topics that are not compacted
   std::size_t share_members = 0;  // of each
-  bool moves = false;           // share groups have back-off and dead letters, and a producer delays records
-  std::size_t old_brokers = 0;  // that begin as an older release, and get the new one before the faults
+  bool moves = false;  // share groups have back-off and dead letters, and a producer delays records
+  std::optional<JobsPlan> jobs;
+  std::size_t old_brokers = 0;     // that begin as an older release, and get the new one before the faults
   std::int64_t pause_us = 50'000;  // of producers
   std::int64_t safety_us = 60'000'000;
   // Mean time between two faults of a kind; 0: the kind is off.

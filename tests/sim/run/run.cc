@@ -42,9 +42,9 @@ broker::BrokerLimits limits_of(const Plan& plan) {
 
 std::vector<std::string> Run::client_hosts(const Plan& plan) {
   std::vector<std::string> hosts;
-  for (std::size_t i = 0;
-       i < plan.producers + plan.consumers + plan.admins + plan.deleters + plan.groups * plan.members +
-               plan.keyed_producers + plan.transactors + plan.share_clients() + (plan.moves ? 1 : 0);
+  for (std::size_t i = 0; i < plan.producers + plan.consumers + plan.admins + plan.deleters +
+                                  plan.groups * plan.members + plan.keyed_producers + plan.transactors +
+                                  plan.share_clients() + (plan.moves || plan.jobs ? 1 : 0);
        ++i)
     hosts.push_back("c" + std::to_string(i));
   return hosts;
@@ -90,7 +90,10 @@ void Run::observe() {
   ++samples_;
   observer_.sample_metadata();
   observer_.sample_watermarks();
-  if (plan_.share_groups > 0) observer_.sample_applied();
+  if (plan_.share_groups > 0) {
+    observer_.sample_applied();
+    observer_.find_queues();
+  }
   if (samples_ % kLogsEvery == 0) observer_.sample_logs();
   if (samples_ % kCoresEvery == 0) observer_.sample_cores();
 }
@@ -101,8 +104,7 @@ bool Run::run_until(const std::function<bool()>& done, std::int64_t timeout_us) 
   while (sim_.now_us() < end && watch_.verdicts.clean()) {
     if (done()) return true;
     const std::int64_t until = std::min(end, next_sample_us_);
-    while (cluster_.step(until, exited)) {
-    }
+    while (cluster_.step(until, exited)) observer_.sample_queues(plan_.are_clocks_right());
     if (sim_.now_us() >= next_sample_us_) observe();
   }
   return watch_.verdicts.clean() && done();
@@ -121,6 +123,7 @@ bool Run::execute() {
   faults_.heal();
   if (plan_.has(FaultKind::kOldCopy) && !put_old_copy_back()) return false;
   if (!settle() || !audit()) return false;
+  if (plan_.has(FaultKind::kDiskStaysFull) && !fill_disks_and_work_them_off()) return false;
   return fall_and_rise();
 }
 
@@ -165,7 +168,11 @@ bool Run::create_topic(const TopicPlan& topic) {
   create.configs["segment.bytes"] = std::to_string(topic.segment_bytes);
   create.configs["retention.bytes"] = std::to_string(topic.retention_bytes);
   create.configs["retention.ms"] = std::to_string(topic.retention_ms);
-  if (topic.forgets()) watch_.shares.forgets(create.id);
+  if (plan_.share_groups > 0 && !topic.compacted)
+    watch_.whole_logs.follow(
+        create.id, {.name = topic.name,
+                    .groups = share_groups(),
+                    .segment_bytes = topic.forgets() ? static_cast<std::size_t>(topic.segment_bytes) : 0});
   if (topic.log_append_time) create.configs["message.timestamp.type"] = "LogAppendTime";
   if (topic.compacted) {
     create.configs["cleanup.policy"] = "compact";
@@ -277,6 +284,7 @@ void Run::begin_clients() {
   }
   begin_share_members(prng, host);
   if (plan_.moves) begin_delays(prng, *client_nodes_.back());
+  if (plan_.jobs) begin_jobs(prng, *client_nodes_.back());
 }
 
 // ---- liveness -------------------------------------------------------------------------------------------
@@ -317,16 +325,12 @@ std::string Run::what_is_missing(const Observer::Partition& group) {
                          host->replica()->core().commit().value, *leader,
                          lead->replica()->core().commit().value);
   }
-  if (const broker::PartitionHost* host = cluster_.host(*leader, group.id))
+  if (const broker::PartitionHost* host = cluster_.host(*leader, group.id)) {
     if (auto what = what_is_not_moved(*host); !what.empty()) return group.name + ": " + what;
+    if (auto what = what_is_not_finished(group, *host); !what.empty()) return group.name + ": " + what;
+  }
   if (topic_plan(group.key.topic) == nullptr) return {};
-  const partition::Partition& partition = cluster_.host(*leader, group.id)->partition();
-  const Offset end = partition.high_watermark();
-  if (!watch_.compacts(group.key.topic) && partition.share_groups().windows().size() != plan_.share_groups)
-    return fmt::format("{}: not every share group has begun", group.name);
-  for (const auto& [name, window] : partition.share_groups().windows())
-    if (window.start() < end)
-      return fmt::format("{}: share group {} {}", group.name, name, describe(window, end));
+  const Offset end = cluster_.host(*leader, group.id)->partition().high_watermark();
   for (std::size_t c = 0; c < consumers_.size(); ++c)
     if (consumers_[c]->position(group.key) < end)
       return fmt::format("{}: consumer {} has read up to {} of {}", group.name, c,
@@ -353,6 +357,7 @@ std::string Run::what_is_missing() {
   if (auto what = what_is_missing_in_metadata(); !what.empty()) return what;
   for (const Observer::Partition& group : observer_.groups())
     if (auto what = what_is_missing(group); !what.empty()) return what;
+  if (full_disks() > 0) return fmt::format("{} disks are still nearly full", full_disks());
   for (const auto& producer : producers_)
     if (!producer->finished()) return producer->state() + " has not finished";
   for (const auto& admin : admins_)

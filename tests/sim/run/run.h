@@ -5,6 +5,7 @@
 //   safety      clients work, faults strike, onlookers check
 //   heal        every fault ends, clients finish what they began: within kLivenessUs everything must work
 //   audit       every replica's log is read and compared with all that was seen and acknowledged
+//   full disks  in some runs a backlog fills disks of a fixed size, and working it off must free them
 //   after that  every node loses power at once, and the audit is repeated
 #pragma once
 
@@ -43,7 +44,8 @@ struct Summary {
   std::uint64_t commits = 0;    // of offsets, acknowledged
   std::uint64_t deletions = 0;  // of records, answered
   std::uint64_t transactions = 0;
-  std::uint64_t shared = 0;  // deliveries to members of share groups
+  std::uint64_t shared = 0;      // deliveries to members of share groups
+  std::uint64_t queue_cuts = 0;  // of logs that share groups read
   std::uint64_t dead_letters = 0;
   std::uint64_t delayed = 0;
   std::uint64_t cancelled = 0;
@@ -70,6 +72,8 @@ class Run {
 
  private:
   static constexpr const char* kDelayTopic = "later";
+  static constexpr const char* kJobsTopic = "jobs";
+  static constexpr std::int32_t kJobsPartitions = 3;  // the last one is added during the run
 
   static std::vector<std::string> client_hosts(const Plan& plan);
   std::vector<env::Address> bootstrap() const;
@@ -78,6 +82,19 @@ class Run {
   bool upgrade();
   bool set_up_shares();
   bool set_up_moves();
+  bool set_up_jobs();
+  bool set_up_share_group(const std::string& group, bool backs_off);
+  std::vector<std::string> share_groups() const;
+  bool create_queue(const std::string& name, std::int32_t partitions, metadata::Configs configs,
+                    std::vector<std::string> groups);
+  void begin_jobs(Prng& prng, SimNode& host);
+  void add_jobs_partition(std::int64_t delay_us);
+  std::string what_is_not_finished(const Observer::Partition& group, const broker::PartitionHost& host) const;
+  void audit_queues();
+  // run_full_disks.cc
+  bool fill_disks_and_work_them_off();
+  void leave_free(std::size_t node, std::uint64_t bytes);
+  std::size_t full_disks();
   bool create_topic(metadata::CreateTopic create, std::int32_t partitions, std::size_t replication);
   void begin_delays(Prng& prng, SimNode& host);
   static std::string what_is_not_moved(const broker::PartitionHost& host);

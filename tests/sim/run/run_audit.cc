@@ -19,7 +19,9 @@ bool Run::audit(const Observer::Partition& group) {
     }
     if (broker::PartitionHost* host = cluster_.host(i, group.id))
       watch_.judge("deletions", watch_.deletions.check(group.key, audits_, log.start, host->deleted_below()));
-    const bool may_forget = plan != nullptr ? plan->forgets() : group.name.starts_with(kDelayTopic);
+    const bool may_forget = plan != nullptr ? plan->forgets()
+                                            : group.name.starts_with(kDelayTopic) ||
+                                                  watch_.whole_logs.topic(group.key.topic) != nullptr;
     std::string what = watch_.acks.check(group.key, log.start, log.end, log.batches, may_forget);
     if (!what.empty()) watch_.judge("acknowledged", fmt::format("on n{}: {}", i, what));
     if (plan != nullptr && !may_forget)
@@ -70,6 +72,7 @@ bool Run::audit() {
     if (!audit(group)) return false;
   watch_.judge("transactions", watch_.transactions.check());
   if (plan_.moves) audit_moves();
+  audit_queues();
   for (std::size_t i = 0; i < cluster_.size(); ++i) watch_.judge("replay", observer_.replay(i));
   return audit_metadata();
 }
@@ -100,6 +103,7 @@ Summary Run::summary() const {
           .deletions = watch_.deletions.count(),
           .transactions = watch_.transactions.count(),
           .shared = watch_.shares.deliveries(),
+          .queue_cuts = watch_.whole_logs.cuts(),
           .dead_letters = watch_.moved.dead_letters(),
           .delayed = watch_.moved.delays(),
           .cancelled = watch_.moved.cancellations(),

@@ -12,6 +12,7 @@ namespace kontiki::sim {
 namespace {
 
 constexpr std::int64_t kShareLockUs = 3 * kSecond;
+constexpr std::size_t kQueueSegmentBytes = 8u << 10;
 constexpr const char* kDueTopic = "due";
 constexpr const char* kLettersTopic = "dlq.all";
 constexpr const char* kBackTopic = "back";
@@ -45,20 +46,81 @@ bool Run::set_up_shares() {
     return false;
   }
   if (plan_.moves && !set_up_moves()) return false;
-  for (std::size_t i = 0; i < plan_.share_groups; ++i) {
-    metadata::SetGroupConfigs configs{.group = fmt::format("s{}", i), .set = {}, .remove = {}};
-    configs.set = {{"share.auto.offset.reset", "earliest"},
-                   {"share.session.timeout.ms", "6000"},
-                   {"share.record.lock.duration.ms", std::to_string(kShareLockUs / 1000)},
-                   {"share.delivery.count.limit", std::to_string(kShareDeliveriesMax)}};
-    if (plan_.moves)
-      configs.set.insert({{"errors.deadletterqueue.topic.name", kLettersTopic},
-                          {"errors.deadletterqueue.copy.record.enable", "true"},
-                          {"share.release.backoff.mode", i == 0 ? "exponential" : "off"},
-                          {"share.release.backoff.ms", "300"}});
-    if (!submit(configs, "the settings of a share group")) return false;
-  }
+  if (plan_.jobs && !set_up_jobs()) return false;
+  for (const std::string& group : share_groups())
+    if (!set_up_share_group(group, group == "s0")) return false;
   return run_for(kSecond);  // until all brokers have the settings
+}
+
+std::vector<std::string> Run::share_groups() const {
+  std::vector<std::string> groups;
+  for (std::size_t i = 0; i < plan_.share_groups; ++i) groups.push_back(fmt::format("s{}", i));
+  return groups;
+}
+
+bool Run::set_up_share_group(const std::string& group, bool backs_off) {
+  metadata::SetGroupConfigs configs{.group = group, .set = {}, .remove = {}};
+  configs.set = {{"share.auto.offset.reset", "earliest"},
+                 {"share.session.timeout.ms", "6000"},
+                 {"share.record.lock.duration.ms", std::to_string(kShareLockUs / 1000)},
+                 {"share.delivery.count.limit", std::to_string(kShareDeliveriesMax)}};
+  if (plan_.moves)
+    configs.set.insert({{"errors.deadletterqueue.topic.name", kLettersTopic},
+                        {"errors.deadletterqueue.copy.record.enable", "true"},
+                        {"share.release.backoff.mode", backs_off ? "exponential" : "off"},
+                        {"share.release.backoff.ms", "300"}});
+  return submit(configs, "the settings of a share group");
+}
+
+bool Run::create_queue(const std::string& name, std::int32_t partitions, metadata::Configs configs,
+                       std::vector<std::string> groups) {
+  const Uuid id = Uuid::random(sim_.prng());
+  const bool keeps_unfinished = configs.at("retention.unfinished") == "true";
+  watch_.whole_logs.follow(id, {.name = name,
+                                .groups = std::move(groups),
+                                .keeps_unfinished = keeps_unfinished,
+                                .segment_bytes = kQueueSegmentBytes});
+  return create_topic({.name = name, .id = id, .configs = std::move(configs), .partitions = {}}, partitions,
+                      std::min<std::size_t>(plan_.nodes, 3));
+}
+
+bool Run::set_up_jobs() {
+  const JobsPlan& jobs = *plan_.jobs;
+  return create_queue(kJobsTopic, kJobsPartitions - 1,
+                      {{"retention.unfinished", jobs.keeps_unfinished ? "true" : "false"},
+                       {jobs.retention, "1"},
+                       {"record.ttl.enable", "true"}},
+                      share_groups());
+}
+
+void Run::begin_jobs(Prng& prng, SimNode& host) {
+  const Producer::Options options{.number = static_cast<int>(producers_.size()),
+                                  .topic = kJobsTopic,
+                                  .partitions = kJobsPartitions,
+                                  .idempotent = true,
+                                  .in_flight_max = 1 + prng.below(5),
+                                  .pause_us = 100'000,
+                                  .value_bytes_max = 400,
+                                  .has_ttl = true};
+  producers_.push_back(std::make_unique<Producer>(host, bootstrap(), prng.next(), watch_, options));
+  producers_.back()->begin();
+  add_jobs_partition(static_cast<std::int64_t>(prng.below(static_cast<std::uint64_t>(plan_.safety_us / 2))));
+}
+
+// Tries again until the partition is there. The producer of the topic does not finish before.
+void Run::add_jobs_partition(std::int64_t delay_us) {
+  sim_.scheduler().after(delay_us, [this] {
+    const metadata::Topic* topic =
+        cluster_.metadata() == nullptr ? nullptr : cluster_.metadata()->topic(kJobsTopic);
+    if (topic != nullptr && std::ssize(topic->partitions) == kJobsPartitions) return;
+    add_jobs_partition(kSecond);
+    const std::size_t asked = sim_.prng().below(plan_.nodes);
+    if (topic == nullptr || !cluster_.runs(asked)) return;
+    const metadata::CreatePartitions add{topic->id, kJobsPartitions - 1, {topic->partitions[0].target()}};
+    cluster_.node(asked).executor(0).post([this, asked, add] {
+      cluster_.broker(asked).shard(0).submit(add, 5 * kSecond, [](const broker::SubmitResult&) {});
+    });
+  });
 }
 
 // Retention would take delayed records long before they are due. Small batches make many plans.
@@ -83,6 +145,10 @@ void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) 
                                  .pause_us = plan_.pause_us};
     for (const TopicPlan& topic : plan_.topics)
       if (!topic.compacted) options.topics.push_back(topic.name);
+    if (plan_.jobs) options.topics.emplace_back(kJobsTopic);
+    // The first group finishes records in partitions from which the second has never fetched.
+    if (plan_.jobs && options.group != "s0") options.read_last = kJobsTopic;
+    options.has_second_connection = prng.chance(1, 3);
     share_members_.push_back(
         std::make_unique<ShareMember>(**host++, bootstrap(), prng.next(), watch_, options));
     share_members_.back()->begin();
@@ -128,6 +194,19 @@ std::string Run::what_is_not_moved(const broker::PartitionHost& host) {
                      moves.scheduled_end().value, moves.waiting().size(), moves.plans().size());
 }
 
+std::string Run::what_is_not_finished(const Observer::Partition& group,
+                                      const broker::PartitionHost& host) const {
+  const WholeLogs::Topic* topic = watch_.whole_logs.topic(group.key.topic);
+  if (topic == nullptr) return {};
+  const Offset end = host.partition().high_watermark();
+  for (const std::string& name : topic->groups) {
+    const share::Window* window = host.partition().share_groups().find(name);
+    if (window == nullptr) return fmt::format("share group {} has not begun", name);
+    if (window->start() < end) return fmt::format("share group {} {}", name, describe(*window, end));
+  }
+  return {};
+}
+
 std::vector<std::vector<Slice>> Run::logs_of(const std::string& topic) {
   std::vector<std::vector<Slice>> logs;
   for (const Observer::Partition& group : observer_.groups()) {
@@ -143,15 +222,24 @@ void Run::audit_moves() {
   watch_.judge("delays", watch_.moved.check_copies(logs_of(kDueTopic), plan_.are_clocks_right()));
   watch_.judge("dead letters", watch_.moved.read_dead_letters(logs_of(kLettersTopic)));
   watch_.judge("redrive", watch_.moved.check_redriven(logs_of(kLettersTopic), logs_of(kBackTopic)));
-  for (const TopicPlan& topic : plan_.topics) {
-    if (topic.forgets() || topic.compacted) continue;
-    PartitionKey key{cluster_.metadata()->topic(topic.name)->id, 0};
-    for (const std::vector<Slice>& log : logs_of(topic.name)) {
-      for (std::size_t i = 0; i < plan_.share_groups; ++i)
-        watch_.judge("dead letters",
-                     watch_.moved.check_source(fmt::format("s{}", i), topic.name, key, log, watch_.shares));
-      ++key.partition;
-    }
+}
+
+// After audit_moves(), which reads the dead letters.
+void Run::audit_queues() {
+  for (const Observer::Partition& group : observer_.groups()) {
+    const WholeLogs::Topic* topic = watch_.whole_logs.topic(group.key.topic);
+    if (topic == nullptr) continue;
+    const WholeLogs::Partition& whole = watch_.whole_logs.partition(group.key);
+    const Index applied = cluster_.host(group.replicas.front(), group.id)->partition().applied();
+    if (whole.last() < applied)
+      watch_.judge("share groups",
+                   fmt::format("{}: no replica could read entry {}", group.name, whole.last().value + 1));
+    watch_.judge("share groups", watch_.shares.judge(group.key, whole.log, whole.losses));
+    watch_.judge("lock ends", watch_.lock_ends.judge(group.key, whole.log, whole.losses));
+    if (!plan_.moves) continue;
+    for (const std::string& name : topic->groups)
+      watch_.judge("dead letters", watch_.moved.check_source(name, topic->name, group.key, whole.log,
+                                                             whole.losses, watch_.shares));
   }
 }
 
