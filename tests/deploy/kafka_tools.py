@@ -4,6 +4,7 @@ import os
 import unittest
 
 from _deploy import DeployTest, kafka_classes, run
+from _cluster import wait_until
 
 CONFIGS = "kafka.admin.ConfigCommand"
 REASSIGN = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
