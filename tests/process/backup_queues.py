@@ -152,6 +152,28 @@ class Queues(BackupTest):
         self.assertEqual(backup.returncode, 0, err)
         self.assertEqual([len(group["offsets"]) for group in self.manifest()["groups"]], [3])
 
+    def test_messages_on_their_way_to_another_topic_are_saved(self):
+        brokers = self.start(1, 2, 3)
+        for topic in "due", "dlq.jobs":
+            self.do(f"topic create {topic} -p 3 -r 1 -c errors.deadletterqueue.group.enable=true")
+        self.do("topic create jobs -p 3 -r 3")
+        self.do("topic create later -p 3 -r 3 -c delivery.topic=due")
+        self.do("group alter workers --set errors.deadletterqueue.topic.name=dlq.jobs")
+        self.assertEqual(self.values("jobs --share workers"), [])
+        due, letters = (next(one["partition"] for one in self.describe(brokers, topic) if one["replicas"] == [3])
+                        for topic in ("due", "dlq.jobs"))
+        brokers[2].kill()
+        self.use(*brokers[:2])
+        self.do(f"produce later -p {due}", stdin="due\n")
+        self.do(f"produce jobs -p {letters}", stdin="poison\n")
+        self.do("consume jobs --share workers -n 1 --exec", "exit 65")
+        wait_until("the letter is on its way", lambda: sum(self.offsets("workers")) == 1)
+        wait_until("the due message is on its way",
+                   lambda: not any(self.ask("topic delayed later")[count] for count in ("waiting", "unread")))
+        self.do(f"backup {self.saved} --records -t jobs -t later")
+        self.assertEqual([topic["records"] for topic in self.manifest()["topics"]], [1, 1])
+        self.assertEqual([one["offset"] for one in self.manifest()["groups"][0]["offsets"]], [0, 0, 0])
+
 
 class Restores(BackupTest):
     def test_one_topic_returns_beside_the_others(self):

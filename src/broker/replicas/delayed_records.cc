@@ -49,6 +49,10 @@ kafka::ListDelayedResponse delayed_page(const PartitionHost& host, const kafka::
   for (const partition::WaitingRecord& record : records)
     page.records.push_back(
         {record.offset.value, record.due_ms, static_cast<std::int32_t>(record.bytes), std::nullopt});
+  for (const partition::MovePlan& plan : moves.plans())
+    for (const partition::WaitingRecord& record : plan.due)
+      page.moving.push_back(
+          {record.offset.value, record.due_ms, static_cast<std::int32_t>(record.bytes), std::nullopt});
   return page;
 }
 

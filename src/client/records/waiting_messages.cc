@@ -52,6 +52,9 @@ Outcome<WaitingMessages::Partition> WaitingMessages::list_partition(Routes& insp
     if (!page) return unexpected(page.error());
     for (const auto& record : page->records) found.due.emplace_back(record.offset, record.due_ms);
     has_more = page->has_more;
+    // A record that an earlier page named as moving is in its target by now, or is named here again.
+    if (has_more) continue;
+    for (const auto& record : page->moving) found.due.emplace_back(record.offset, record.due_ms);
   }
   std::ranges::sort(found.due);
   return found;

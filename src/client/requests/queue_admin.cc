@@ -86,7 +86,8 @@ Outcome<std::map<TopicPartition, std::int64_t>> share_starts(Routes& routes, con
           continue;
         }
         open.erase(at);
-        if (one.start_offset >= 0) starts[at] = one.start_offset;
+        if (one.start_offset < 0) continue;
+        starts[at] = one.moving_offset < 0 ? one.start_offset : std::min(one.start_offset, one.moving_offset);
       }
       return error;
     });

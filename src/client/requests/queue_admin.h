@@ -29,6 +29,7 @@ ShareRecords describe_share_records(Routes& routes, const std::string& group,
                                     const std::set<TopicPartition>& partitions, std::int32_t ranges_max);
 
 // The first unfinished offset of the group in those of `partitions` where it has begun. It waits for the answer of each leader.
+// A record counts as unfinished until its dead letter is written.
 // `routes` has loaded the topics, and has all topics after an election.
 Outcome<std::map<TopicPartition, std::int64_t>> share_starts(Routes& routes, const std::string& group,
                                                              std::set<TopicPartition> partitions);

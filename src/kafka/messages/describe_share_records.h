@@ -80,6 +80,8 @@ struct DescribeShareRecordsResponse {
     std::int64_t dead_letters_pending = 0;
     bool has_more = false;  // there are more ranges
     std::vector<Range> ranges;
+    // The first finished record whose dead letter its topic has not confirmed yet. -1: none, or an older broker.
+    std::int64_t moving_offset = -1;
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -94,6 +96,7 @@ struct DescribeShareRecordsResponse {
       v("dead_letters_pending", dead_letters_pending);
       v("has_more", has_more);
       v("ranges", ranges);
+      v.tagged("moving_offset", moving_offset, 0, since(0), std::int64_t{-1});
     }
   };
 

@@ -62,6 +62,8 @@ struct ListDelayedResponse {
   std::int64_t unread = 0;
   bool has_more = false;  // there is another page
   std::vector<Record> records;
+  // On every page, without ids: due records that their target has not confirmed yet. Older brokers send none.
+  std::vector<Record> moving;
 
   friend bool operator==(const ListDelayedResponse&, const ListDelayedResponse&) = default;
   template <class V>
@@ -72,6 +74,7 @@ struct ListDelayedResponse {
     v("unread", unread);
     v("has_more", has_more);
     v("records", records);
+    v.tagged("moving", moving, 0, since(0));
   }
 };
 
