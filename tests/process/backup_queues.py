@@ -194,6 +194,19 @@ class Restores(BackupTest):
         group, = json.loads((self.home / "again/cluster.json").read_text())["groups"]
         self.assertEqual(group["settings"]["share.delivery.count.limit"], "4")
 
+    def test_keys_stay_in_their_partitions(self):
+        self.start(1)
+        self.do("topic create new -p 7")
+        self.do("topic create old -p 7 -c key.partitioner=per-writer")
+        for is_restored in False, True:
+            if is_restored:
+                self.move()
+                self.do(f"restore {self.saved}")
+            for topic in "new", "old":
+                self.do(f"produce {topic} -K :", stdin="".join(f"{key}:v\n" for key in range(20)))
+        for topic in "new", "old":
+            self.assertEqual(len({(one["key"], one["partition"]) for one in self.records(topic)}), 20)
+
     def test_an_interrupted_restore_says_so_and_is_continued(self):
         self.start(1)
         self.do("topic create big -p 2 -c cleanup.policy=compact")
