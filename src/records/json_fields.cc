@@ -2,20 +2,41 @@
 
 #include "records/json_escapes.h"
 
-#include <boost/json/parse.hpp>
+#include <boost/json/parser.hpp>
 #include <fmt/format.h>
 
-namespace kontiki::records {
+#include <algorithm>
+#include <array>
 
-Result<json::value, std::string> parse_json(std::string_view text) {
+namespace kontiki::records {
+namespace {
+
+// Both count from 1, and in bytes.
+std::string position_after(std::string_view text) {
+  const auto lines = std::ranges::count(text, '\n');
+  if (lines == 0) return fmt::format("byte {}", text.size() + 1);
+  return fmt::format("line {}, column {}", lines + 1, text.size() - text.rfind('\n'));
+}
+
+Result<json::value, std::string> parse_as_written(std::string_view text) {
   boost::system::error_code error;
   json::parse_options lenient;
   lenient.allow_invalid_utf8 = true;
-  lenient.max_depth = 256;  // messages are JSON, too
-  json::value parsed = json::parse(text, error, {}, lenient);
-  if (error && text.contains("\\u")) parsed = json::parse(without_half_surrogates(text), error, {}, lenient);
-  if (error) return unexpected("it is not JSON: " + error.message());
-  return parsed;
+  lenient.max_depth = 256;                // messages are JSON, too
+  std::array<unsigned char, 4096> stack;  // a short text needs no other
+  json::parser parser(json::storage_ptr(), lenient, stack.data(), stack.size());
+  const std::size_t read = parser.write(text, error);
+  if (!error) return parser.release();
+  return unexpected(
+      fmt::format("it is not JSON: {} at {}", error.message(), position_after(text.substr(0, read))));
+}
+
+}  // namespace
+
+Result<json::value, std::string> parse_json(std::string_view text) {
+  auto parsed = parse_as_written(text);
+  if (parsed || !text.contains("\\u")) return parsed;
+  return parse_as_written(without_half_surrogates(text));
 }
 
 json::value number_json(std::int64_t number) {
