@@ -1,5 +1,5 @@
 # Three brokers on one machine: docker compose -f packaging/compose.yaml up --wait
-# Programs on the machine connect to localhost:9092, and other containers to kontiki-1:9092.
+# Programs on the machine connect to localhost:9092, and other containers to kontiki-1:9092. The console is at http://localhost:9094.
 name: kontiki
 
 x-broker: &broker
@@ -11,6 +11,8 @@ x-broker: &broker
 x-settings: &settings
   KONTIKI_SEEDS: kontiki-1:9093,kontiki-2:9093,kontiki-3:9093
   KONTIKI_EXTERNAL: 0.0.0.0:19092
+  # The host reaches the console through the network's gateway. Keep its port published on 127.0.0.1 only.
+  KONTIKI_HTTP_LOCAL: localhost,gateway
 
 services:
   kontiki-1:

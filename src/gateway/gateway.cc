@@ -75,12 +75,14 @@ class Gateway::Parts {
     add_group_routes(routes_, history_);
     add_security_routes(routes_);
     add_queue_admin_routes(routes_);
+    services_.logins.when_ended([this] { services_.loop.executor.post([this] { end_without_login(); }); });
   }
 
   void open(broker::Broker& broker) {
     services_.loop.executor.post([this, &broker] {
       services_.broker.open(broker);
       history_.begin();
+      services_.questions.begin();
     });
   }
 
@@ -101,7 +103,9 @@ class Gateway::Parts {
     const std::uint64_t number = next_call_++;
     Running& running = running_.try_emplace(number, services_, request, std::move(exchange)).first->second;
     running.call.arguments = std::move(found.arguments);
-    running.task = run(running.call, found.route, std::move(found.allowed), number);
+    running.route = found.route;
+    running.allowed = std::move(found.allowed);
+    running.task = run(running, number);
     running.task.when_done([this, number] { end_later(number); });
   }
 
@@ -110,6 +114,9 @@ class Gateway::Parts {
     Running(Services& services, const http::Request& request, http::Exchange exchange)
         : call(services, request, std::move(exchange)) {}
     Call call;
+    const Route* route = nullptr;
+    std::string allowed;
+    bool is_handled = false;
     Task<> task;
   };
 
@@ -124,6 +131,19 @@ class Gateway::Parts {
 
   void end_later(std::uint64_t number) {
     services_.loop.executor.post([this, number] { running_.erase(number); });
+  }
+
+  // Cancels the requests that read or wait. A write ends before the next piece of its body, and gets its answer.
+  void end_without_login() {
+    for (auto& [number, running] : running_) {
+      Call& call = running.call;
+      if (running.is_handled || call.login == nullptr || !call.login->is_ended) continue;
+      call.refuse_body(login_ended());
+      if (running.route->effect != Effect::kReads && !running.route->ends_with_client) continue;
+      running.task = {};
+      running.task = conclude(running, unexpected(login_ended()));
+      running.task.when_done([this, ended = number] { end_later(ended); });
+    }
   }
 
   Task<Answer> handle(Call& call, const Route* route, const std::string& allowed, std::uint64_t number) {
@@ -146,13 +166,22 @@ class Gateway::Parts {
     co_return co_await route->handler(call);
   }
 
-  Task<> run(Call& call, const Route* route, std::string allowed, std::uint64_t number) {
-    Task<Answer> handling = handle(call, route, allowed, number);
+  Task<> run(Running& running, std::uint64_t number) {
+    Task<Answer> handling = handle(running.call, running.route, running.allowed, number);
     Outcome<Answer> outcome = co_await attempt(handling);
     handling = {};
-    if (call.client != nullptr && route->effect == Effect::kChanges && !call.is_dry_run)
+    const Task<> concluding = conclude(running, std::move(outcome));
+    co_await concluding;
+  }
+
+  Task<> conclude(Running& running, Outcome<Answer> outcome) {
+    running.is_handled = true;
+    Call& call = running.call;
+    if (call.client != nullptr && running.route->effect == Effect::kChanges && !call.is_dry_run) {
       log_change(call, outcome);
-    if (!call.is_streaming() && is_outage_of_events(call, route, outcome))
+      co_await services_.logins.refresh();  // the change may have ended some
+    }
+    if (!call.is_streaming() && is_outage_of_events(call, running.route, outcome))
       call.begin_stream("text/event-stream");
     if (call.is_streaming()) {
       if (!outcome) call.exchange.write(last_line(call, outcome.error()));
@@ -160,7 +189,7 @@ class Gateway::Parts {
       co_return;
     }
     Answer answer = outcome ? std::move(*outcome) : answer_to(call, outcome.error());
-    if (route == nullptr) answer.response.fields.emplace_back("Allow", allowed);
+    if (running.route == nullptr) answer.response.fields.emplace_back("Allow", running.allowed);
     co_await call.answer(answer.response);
   }
 

@@ -11,9 +11,9 @@ std::shared_ptr<Session> Exchange::session() const {
   return session != nullptr && session->serves(number_) ? session : nullptr;
 }
 
-void Exchange::read_body(BodyDone done) const {
+void Exchange::read_body(std::size_t bytes_max, BodyDone done) const {
   const auto open = session();
-  open ? open->read_body(std::move(done)) : done(unexpected(Status::kRequestTimeout));
+  open ? open->read_body(bytes_max, std::move(done)) : done(unexpected(Status::kRequestTimeout));
 }
 
 void Exchange::operator()(Response response) const {

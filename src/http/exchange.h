@@ -30,8 +30,9 @@ class Exchange {
   Exchange(std::weak_ptr<Session> session, std::uint64_t number)
       : session_(std::move(session)), number_(number) {}
 
-  // The next bytes of the body, one call at a time. `done` may run at once.
-  void read_body(BodyDone done) const;
+  // The next bytes of the body, one call at a time: those that came with the head, or up to `bytes_max` new ones. `done`
+  // may run at once.
+  void read_body(std::size_t bytes_max, BodyDone done) const;
   // The whole answer. So an Exchange is a Respond.
   void operator()(Response response) const;
 
@@ -43,7 +44,8 @@ class Exchange {
   // Waits until the client has taken all that was written. A client that takes too long is disconnected.
   void when_sent(SentDone done) const;
 
-  // Runs `gone` if the client closes the connection before the answer ends. The body must have been read.
+  // Runs `gone` if the client closes the connection before the answer ends. The body must have been read. A client
+  // that has only ended its sending is not gone.
   void when_gone(env::Task gone) const;
 
  private:

@@ -1,5 +1,6 @@
 #include "http/message.h"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <iterator>
@@ -31,10 +32,13 @@ Response Response::text(Status status, std::string_view sentence) {
   return response;
 }
 
-Slice serialize_head(const Response& response, Framing framing, bool keep_alive) {
+Slice serialize_head(const Response& response, Framing framing, bool keep_alive,
+                     std::optional<std::int64_t> wall_ms) {
   std::string head;
   const auto out = std::back_inserter(head);
   fmt::format_to(out, "HTTP/1.1 {} {}\r\n", static_cast<int>(response.status), reason(response.status));
+  if (wall_ms)
+    fmt::format_to(out, "Date: {:%a, %d %b %Y %H:%M:%S} GMT\r\n", fmt::gmtime(std::time_t{*wall_ms / 1000}));
   if (response.status != Status::kNoContent && response.status != Status::kNotModified) {
     fmt::format_to(out, "Content-Type: {}\r\n", response.content_type);
     if (framing == Framing::kLength) fmt::format_to(out, "Content-Length: {}\r\n", response.body.size());

@@ -85,6 +85,8 @@ using Respond = std::move_only_function<void(Response)>;
 using Handler = std::function<void(const Request&, Respond)>;
 
 enum class Framing : std::uint8_t { kLength, kChunks, kUntilClose };
-Slice serialize_head(const Response& response, Framing framing, bool keep_alive);
+inline constexpr std::string_view kFirstByteOfHeads = "H";
+Slice serialize_head(const Response& response, Framing framing, bool keep_alive,
+                     std::optional<std::int64_t> wall_ms);
 
 }  // namespace kontiki::http

@@ -15,7 +15,7 @@ constexpr std::string_view kIndex =
     "/ready    200 when this broker serves clients and has caught up since its start, else 503 and what is missing\n"
     "/metrics  counters and latencies, as Prometheus text\n"
     "\n"
-    "A browser gets the console here, and /api/openapi.json describes the HTTP API. Beyond localhost both are off\n"
+    "A browser gets the console here, and /api/openapi.json describes the HTTP API. For other machines both are off\n"
     "unless the broker has --users or --http-open true. Where clients have TLS, they answer on https:// only.\n";
 
 Response readiness_page(const Views& views) {

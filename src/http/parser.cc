@@ -164,6 +164,10 @@ Result<void, Status> Parser::take_body(std::string& into) {
       return unexpected(Status::kBadRequest);
     if (message_->is_done()) message_.reset();
   }
+  if (unread().empty()) {  // the reader of the body counts its memory, and nobody counts this copy
+    std::string().swap(buffer_);
+    read_ = 0;
+  }
   return {};
 }
 

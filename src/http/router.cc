@@ -10,9 +10,16 @@ void Router::handle(const Request& request, Respond respond) const {
     respond(Response::text(Status::kNotFound, "There is no such page; / lists those that exist."));
     return;
   }
+  static constexpr const char* kMethods = "GET, HEAD, OPTIONS";
+  // HAProxy checks health with OPTIONS, so the status must be that of the page.
+  if (request.method == "OPTIONS")
+    return page->second(request, [respond = std::move(respond)](Response response) mutable {
+      response.fields.emplace_back("Allow", kMethods);
+      respond(std::move(response));
+    });
   if (request.method != "GET" && !request.is_head()) {
     auto response = Response::text(Status::kMethodNotAllowed, "This page can only be read: use GET.");
-    response.fields.emplace_back("Allow", "GET, HEAD");
+    response.fields.emplace_back("Allow", kMethods);
     respond(std::move(response));
     return;
   }

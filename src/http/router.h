@@ -11,7 +11,7 @@ namespace kontiki::http {
 
 class Router {
  public:
-  // A page that only shows something: GET and HEAD, at exactly this path.
+  // A page that only shows something: GET, HEAD and OPTIONS, at exactly this path.
   void get(const std::string& path, Handler handler) { pages_[path] = std::move(handler); }
   // 404 for an unknown path, 405 for a method that the page does not have.
   void handle(const Request& request, Respond respond) const;

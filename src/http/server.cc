@@ -1,5 +1,6 @@
 #include "http/server.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::http {
@@ -29,8 +30,19 @@ Server::~Server() {
   sessions_->clear();  // before the handler that they use
 }
 
+// Pools of idle connections must not keep a probe out. A client that has yet to take its answer is the last choice.
+bool Server::make_room() {
+  auto found = std::ranges::find_if(
+      *sessions_, [](const auto& one) { return one.second->is_idle() && !one.second->is_sending(); });
+  if (found == sessions_->end())
+    found = std::ranges::find_if(*sessions_, [](const auto& one) { return one.second->is_idle(); });
+  if (found == sessions_->end()) return false;
+  sessions_->erase(found);
+  return true;
+}
+
 void Server::accept(std::unique_ptr<env::Connection> connection) {
-  if (sessions_->size() >= options_.connections_max) return;
+  if (sessions_->size() >= options_.connections_max && !make_room()) return;
   const std::uint64_t number = next_session_++;
   auto ended = [sessions = std::weak_ptr(sessions_), number] {
     if (const auto table = sessions.lock()) table->erase(number);

@@ -12,14 +12,14 @@
 #include "http/session.h"
 
 #include <cstdint>
+#include <map>
 #include <memory>
-#include <unordered_map>
 
 namespace kontiki::http {
 
 struct ServerOptions {
   env::Address listen = {};
-  std::size_t connections_max = 64;  // further ones are closed at once
+  std::size_t connections_max = 64;  // a further one replaces an idle one; without one it is closed at once
   Session::Options session = {};
 };
 
@@ -37,10 +37,11 @@ class Server {
   std::size_t connections() const { return sessions_->size(); }
 
  private:
-  using Sessions = std::unordered_map<std::uint64_t, std::shared_ptr<Session>>;
+  using Sessions = std::map<std::uint64_t, std::shared_ptr<Session>>;  // the oldest first
 
   Server(env::Executor& executor, const ServerOptions& options, Serve serve);
   void accept(std::unique_ptr<env::Connection> connection);
+  bool make_room();
 
   env::Executor& executor_;
   const ServerOptions options_;

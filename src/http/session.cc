@@ -1,14 +1,19 @@
 #include "http/session.h"
 
+#include "env/half_open.h"
+
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::http {
 namespace {
 
 constexpr std::size_t kHeadReadBytes = 4096;
-constexpr std::size_t kBodyReadBytes = 256u << 10;
+constexpr std::size_t kDroppedReadBytes = 256u << 10;
+constexpr std::int64_t kWatchUsMin = 200;
+constexpr std::int64_t kWatchUsMax = 500'000;
 
 }  // namespace
 
@@ -22,6 +27,7 @@ Session::Session(std::unique_ptr<env::Connection> connection, env::Executor& exe
 
 Session::~Session() {
   executor_.cancel(timer_);
+  executor_.cancel(watch_);
 }
 
 void Session::start() {
@@ -33,7 +39,8 @@ void Session::start() {
 
 void Session::read() {
   if (std::exchange(is_reading_, true)) return;
-  connection_->read_some(parser_.is_inside_body() ? kBodyReadBytes : kHeadReadBytes,
+  const std::size_t other_bytes = state_ == State::kLingering ? kDroppedReadBytes : kHeadReadBytes;
+  connection_->read_some(body_done_ ? body_read_bytes_ : other_bytes,
                          [weak = weak_from_this()](Result<Slice, env::NetworkError> bytes) {
                            if (const auto self = weak.lock()) self->received(std::move(bytes));
                          });
@@ -42,12 +49,35 @@ void Session::read() {
 void Session::received(Result<Slice, env::NetworkError> bytes) {
   is_reading_ = false;
   if (state_ == State::kEnded) return;
-  if (!bytes) return end();
+  if (!bytes) return input_ended();
   if (state_ == State::kLingering) return read();
   parser_.feed(bytes->bytes());
   if (state_ == State::kWaiting) return serve_next();
   if (body_done_) return serve_body();
   if (gone_ && parser_.unread_bytes() < Parser::kHeadBytesMax) read();
+}
+
+// A client may end its sending and wait for the answer (RFC 9112, section 9.6). A client that has closed the connection
+// looks the same until it refuses a byte. All heads begin alike, so their first byte goes ahead.
+void Session::input_ended() {
+  const bool owes_answer = state_ != State::kWaiting && state_ != State::kLingering && !body_done_;
+  if (!owes_answer || !env::may_still_receive(*connection_)) return end();
+  if (!gone_) return;
+  if (state_ == State::kServing && !std::exchange(has_begun_head_, true))
+    connection_->send({Slice::copy_of(kFirstByteOfHeads)});
+  watch_client(kWatchUsMin);
+}
+
+void Session::watch_client(std::int64_t after_us) {
+  executor_.cancel(watch_);
+  watch_ = executor_.schedule(after_us, [weak = weak_from_this(), after_us] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->watch_ = env::TimerId::kNone;
+    if (!self->gone_) return;
+    if (!env::may_still_receive(*self->connection_)) return self->end();
+    self->watch_client(std::min(after_us * 3 / 2, kWatchUsMax));
+  });
 }
 
 // Only a whole head restarts the timer, so a client that sends one byte a minute does not keep the connection.
@@ -72,9 +102,10 @@ void Session::serve_next() {
   serve_(request, Exchange(weak_from_this(), number_));
 }
 
-void Session::read_body(Exchange::BodyDone done) {
+void Session::read_body(std::size_t bytes_max, Exchange::BodyDone done) {
   if (std::exchange(owes_continue_, false))
     connection_->send({Slice::copy_of("HTTP/1.1 100 Continue\r\n\r\n")});
+  body_read_bytes_ = bytes_max;
   body_done_ = std::move(done);
   wait(options_.idle_us);
   serve_body();
@@ -111,10 +142,16 @@ bool Session::serves(std::uint64_t number) const {
   return number == number_ && (state_ == State::kServing || state_ == State::kStreaming);
 }
 
+Slice Session::head_of(const Response& response, Framing framing) {
+  const auto wall_ms = options_.clock == nullptr ? std::nullopt : std::optional(options_.clock->wall_ms());
+  const Slice head = serialize_head(response, framing, keep_alive_, wall_ms);
+  return std::exchange(has_begun_head_, false) ? head.sub(kFirstByteOfHeads.size()) : head;
+}
+
 void Session::answer(const Response& response) {
   CHECK(state_ == State::kServing, "a stream is not answered a second time");
   skip_body();
-  std::vector<Slice> pieces{serialize_head(response, Framing::kLength, keep_alive_)};
+  std::vector<Slice> pieces{head_of(response, Framing::kLength)};
   if (!is_head_ && !response.body.empty()) pieces.push_back(Slice::copy_of(response.body));
   connection_->send(std::move(pieces));
   finish();
@@ -123,7 +160,7 @@ void Session::answer(const Response& response) {
 void Session::begin_stream(const Response& head) {
   state_ = State::kStreaming;
   if (stream_framing_ == Framing::kUntilClose) keep_alive_ = false;
-  connection_->send({serialize_head(head, stream_framing_, keep_alive_)});
+  connection_->send({head_of(head, stream_framing_)});
   wait_for_handler();
   if (is_head_) end_stream();
 }

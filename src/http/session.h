@@ -6,6 +6,7 @@
 // silent for any time.
 #pragma once
 
+#include "env/clock.h"
 #include "env/executor.h"
 #include "env/network.h"
 #include "http/exchange.h"
@@ -22,6 +23,7 @@ class Session : public std::enable_shared_from_this<Session> {
   struct Options {
     std::int64_t idle_us = 60'000'000;
     std::int64_t linger_us = 1'000'000;  // for a refused client to read why
+    const env::Clock* clock = nullptr;   // answers have a Date if there is one
   };
 
   // `serve` and `executor` outlive the session; `ended` runs once, in a task of its own.
@@ -32,6 +34,9 @@ class Session : public std::enable_shared_from_this<Session> {
   Session& operator=(const Session&) = delete;
 
   void start();
+  // Whether it has no request in a handler's hands, so that closing it cancels nothing.
+  bool is_idle() const { return state_ != State::kServing && state_ != State::kStreaming; }
+  bool is_sending() const { return state_ == State::kSending; }
 
  private:
   friend class Exchange;
@@ -46,7 +51,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // For the Exchange.
   bool serves(std::uint64_t number) const;
-  void read_body(Exchange::BodyDone done);
+  void read_body(std::size_t bytes_max, Exchange::BodyDone done);
   void answer(const Response& response);
   void begin_stream(const Response& head);
   void write(const Slice& piece);
@@ -57,9 +62,12 @@ class Session : public std::enable_shared_from_this<Session> {
 
   void read();
   void received(Result<Slice, env::NetworkError> bytes);
+  void input_ended();
+  void watch_client(std::int64_t after_us);
   void serve_next();
   void serve_body();
   void skip_body();
+  Slice head_of(const Response& response, Framing framing);
   void finish();
   void sent();
   void wait(std::int64_t duration_us);  // (re)starts the timer
@@ -75,6 +83,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::unique_ptr<env::Connection> connection_;
   Parser parser_;
   env::TimerId timer_ = env::TimerId::kNone;
+  env::TimerId watch_ = env::TimerId::kNone;  // for a client that has ended its sending
   State state_ = State::kWaiting;
   bool is_reading_ = false;
   bool has_unread_input_ = false;  // a body or a bad request; closing at once could destroy the answer
@@ -84,6 +93,8 @@ class Session : public std::enable_shared_from_this<Session> {
   bool keep_alive_ = true;
   bool is_head_ = false;
   bool owes_continue_ = false;
+  bool has_begun_head_ = false;  // its first byte is sent
+  std::size_t body_read_bytes_ = 0;
   Framing stream_framing_ = Framing::kChunks;
   Exchange::BodyDone body_done_;
   Exchange::SentDone sent_done_;

@@ -12,6 +12,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <optional>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -174,6 +175,11 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
   std::uint64_t received_bytes() const { return received_bytes_; }
   const std::string& remote() const { return remote_; }
+
+  bool may_still_receive() {
+    pollfd broken{socket_.native_handle(), 0, 0};  // errors and hang-ups are always reported
+    return !over_ && ::poll(&broken, 1, 0) <= 0;
+  }
 
  private:
   struct Read {
@@ -386,6 +392,9 @@ std::uint64_t AsioConnection::received_bytes() const {
 }
 std::string AsioConnection::remote() const {
   return stream_->remote();
+}
+bool AsioConnection::may_still_receive() const {
+  return stream_->may_still_receive();
 }
 std::unique_ptr<env::Connection> AsioConnection::move_to(env::Executor& executor) {
   return std::unique_ptr<env::Connection>(new AsioConnection(stream_->move_to(context_of(executor))));

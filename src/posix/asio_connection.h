@@ -3,6 +3,7 @@
 // then.
 #pragma once
 
+#include "env/half_open.h"
 #include "env/network.h"
 
 #include <boost/asio/ip/tcp.hpp>
@@ -15,7 +16,7 @@ namespace kontiki::posix {
 
 class Stream;  // what the pending socket operations share with the connection
 
-class AsioConnection : public env::Connection {
+class AsioConnection : public env::Connection, public env::HalfOpen {
  public:
   explicit AsioConnection(boost::asio::ip::tcp::socket socket);
   ~AsioConnection() override;
@@ -29,6 +30,7 @@ class AsioConnection : public env::Connection {
   void close() override;
   std::uint64_t received_bytes() const override;
   std::string remote() const override;
+  bool may_still_receive() const override;
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
 
  private:

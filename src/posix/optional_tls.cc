@@ -3,9 +3,11 @@
 #include "base/check.h"
 #include "posix/tls_connection.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstring>
 #include <list>
+#include <unistd.h>
 #include <utility>
 
 namespace kontiki::posix {
@@ -15,7 +17,8 @@ using env::NetworkError;
 
 constexpr std::size_t kLookBytes = 3;
 constexpr std::int64_t kSilentUs = 5'000'000;
-constexpr std::size_t kSilentMax = 1024;  // for each executor
+constexpr std::size_t kSilentMax = 1024;     // for each executor
+constexpr std::size_t kFilesPerSilent = 16;  // of the process's limit
 // What stood for so long has worked. (A broker without TLS lets others wait for two seconds for an answer to
 // it.)
 constexpr std::chrono::seconds kLasted{4};
@@ -26,7 +29,7 @@ bool begins_tls(Bytes bytes) {
 }
 
 // A stream of which the first bytes have been read already.
-class Resumed : public env::Connection {
+class Resumed : public env::Connection, public env::HalfOpen {
  public:
   Resumed(std::unique_ptr<env::Connection> rest, Slice first)
       : rest_(std::move(rest)), first_(std::move(first)) {}
@@ -48,6 +51,7 @@ class Resumed : public env::Connection {
   void close() override { rest_->close(); }
   std::uint64_t received_bytes() const override { return rest_->received_bytes(); }
   std::string remote() const override { return rest_->remote(); }
+  bool may_still_receive() const override { return env::may_still_receive(*rest_); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override {
     CHECK(first_.empty(), "it has been read from");
     return rest_->move_to(executor);
@@ -90,11 +94,17 @@ Result<std::unique_ptr<env::Listener>, NetworkError> OptionalTlsNetwork::listen(
   std::vector<std::shared_ptr<Silent>> silent;
   for (std::size_t i = 0; i < executors.size(); ++i) silent.push_back(std::make_shared<Silent>());
   const auto tell = std::make_shared<Accept>(std::move(accept));
-  Accept look = [this, executors, silent, tell](std::size_t number,
-                                                std::unique_ptr<env::Connection> connection) {
+  const std::size_t silent_max = std::clamp<std::size_t>(
+      static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / kFilesPerSilent, 1, kSilentMax);
+  Accept look = [this, executors, silent, silent_max, tell](std::size_t number,
+                                                            std::unique_ptr<env::Connection> connection) {
     auto& all = silent[number]->all;
-    if (all.size() >= kSilentMax) return;  // which closes it
     env::Executor& executor = *executors[number];
+    // The oldest one is closed, so that silent connections keep no other out.
+    if (all.size() >= silent_max) {
+      executor.cancel(all.front().timer);
+      all.pop_front();
+    }
     const auto one = all.insert(all.end(), {std::move(connection)});
     one->timer = executor.schedule(kSilentUs, [kept = silent[number], one] { kept->all.erase(one); });
     one->connection->read_exactly(kLookBytes, [this, &all, &executor, tell, one, number](auto bytes) {

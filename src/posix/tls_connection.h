@@ -2,6 +2,7 @@
 // Only a little is encrypted ahead of what the network takes; the rest waits as it came.
 #pragma once
 
+#include "env/half_open.h"
 #include "env/network.h"
 #include "posix/tls_context.h"
 
@@ -16,7 +17,7 @@ namespace kontiki::posix {
 
 struct TlsWire;  // what OpenSSL reads from, and writes to
 
-class TlsConnection : public env::Connection {
+class TlsConnection : public env::Connection, public env::HalfOpen {
  public:
   // `first`: bytes of the stream that have been read already.
   TlsConnection(std::unique_ptr<env::Connection> plain, env::Executor& executor, TlsContext::Ssl ssl,
@@ -33,6 +34,7 @@ class TlsConnection : public env::Connection {
   std::uint64_t received_bytes() const override { return plain_->received_bytes(); }
   std::string remote() const override { return plain_->remote(); }
   bool is_encrypted() const override { return true; }
+  bool may_still_receive() const override { return !over_ && env::may_still_receive(*plain_); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
 
  private:

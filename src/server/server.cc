@@ -18,6 +18,7 @@
 #include "posix/posix_disk.h"
 #include "posix/signal_wait.h"
 #include "posix/spare_memory.h"
+#include "server/local_clients.h"
 #include "server/reload.h"
 #include "server/server_networks.h"
 #include "server/service_watch.h"
@@ -135,6 +136,7 @@ gateway::Options gateway_options(const ServerConfig& config, std::size_t spare_f
   gateway::Options options;
   options.is_on_localhost = env::is_loopback(config.http.host);
   options.is_open = config.http_open;
+  options.local_clients = local_clients_of(config);
   options.needs_login = !config.users_file.empty();
   options.needs_tls = !config.client_tls.certificate.empty();
   options.is_read_only = config.http_read_only;
@@ -248,12 +250,13 @@ class Server {
         files.all - files.own - std::min(files.all - files.own, config_.limits.connections_max);
     const gateway::Options options = gateway_options(config_, spare_files);
     gateway_.emplace(http_executor_, clock_, networks_.peers(), options, pages_.handler());
-    auto server = http::Server::start(
-        networks_.http(), http_executor_,
-        {.listen = config_.http, .connections_max = options.requests_max + kProbeConnections},
-        [this](const http::Request& request, http::Exchange exchange) {
-          gateway_->serve(request, std::move(exchange));
-        });
+    auto server = http::Server::start(networks_.http(), http_executor_,
+                                      {.listen = config_.http,
+                                       .connections_max = options.requests_max + kProbeConnections,
+                                       .session = {.clock = &clock_}},
+                                      [this](const http::Request& request, http::Exchange exchange) {
+                                        gateway_->serve(request, std::move(exchange));
+                                      });
     if (!server) {
       fatal(server.error() == env::NetworkError::kAddressInUse ? Reason::kPortInUse : Reason::kUsage,
             fmt::format(

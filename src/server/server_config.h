@@ -35,6 +35,7 @@ struct ServerConfig : broker::BrokerOptions {
 
   env::Address http{"localhost", 9094};
   bool http_open = false;  // console and API beyond localhost, without a login
+  std::vector<std::string> http_local = {"localhost"};
   bool http_read_only = false;
   posix::TlsFiles client_tls;      // all empty: clients are not encrypted
   posix::TlsFiles peer_tls;        // likewise for the other brokers

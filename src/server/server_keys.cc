@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "server/key_types.h"
+#include "server/local_clients.h"
 
 #include <limits>
 
@@ -123,6 +124,11 @@ std::vector<ServerKey> security_keys() {
       bool_key(
           {{"http-open"}}, KONTIKI_FIELD(http_open),
           "Serves the console and the HTTP API beyond localhost without a login. With --users a login is always required."),
+      text_key(
+          {{"http-local"}}, "CLIENT,...", "localhost",
+          "The clients that get the console and the HTTP API without a login: localhost, IP addresses, or none. "
+          "The word gateway stands for the default route, which is the host of a Docker container.",
+          set_local_clients),
       bool_key(
           {{"http-read-only"}}, KONTIKI_FIELD(http_read_only),
           "Refuses every change through the console and the HTTP API, and also producers, consumers and workers."),

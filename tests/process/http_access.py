@@ -39,8 +39,8 @@ class Access(ProcessTest):
         self.assertIn("/metrics", http.get("/"))
         self.assertEqual(http.ask("GET", "/nothing")[0], 404)
 
-    def test_beyond_localhost_it_is_off_unless_opened(self):
-        broker = self.on_all_addresses()
+    def test_for_other_machines_it_is_off_unless_opened(self):
+        broker = self.on_all_addresses("--http-local", "192.0.2.1")
         for path in ("/topics", "/api/cluster", "/api/session", "/console/app.js"):
             self.assertEqual(Http(broker).code("GET", path), OFF, path)
         self.assert_operator_pages_answer(Http(broker))

@@ -1,7 +1,6 @@
 #include "gateway/admin/history.h"
 
 #include "broker/broker.h"
-#include "broker/cluster/peer_calls.h"
 #include "broker/cluster/usage_report.h"
 #include "metadata/names.h"
 
@@ -50,16 +49,11 @@ std::int64_t percentile_us(const Histogram& before, const Histogram& now, double
 void History::begin() {
   load_sampler_ = sample_load();
   lag_sampler_ = sample_lags();
-  services_.broker.post([this](broker::Broker& broker) {
-    broker.reporter() = [this](std::string question, std::move_only_function<void(std::string)> done) {
-      services_.loop.executor.post([this, question = std::move(question), done = std::move(done)]() mutable {
-        std::string text = json_text(answer(records::parse_json(question).value_or(nullptr)));
-        services_.broker.post([text = std::move(text), done = std::move(done)](broker::Broker&) mutable {
-          done(std::move(text));
-        });
-      });
-    };
-  });
+  services_.questions.serve("", [this](json::value question) { return report(std::move(question)); });
+}
+
+Task<json::object> History::report(json::value question) const {
+  co_return answer(question);
 }
 
 Task<History::Counters> History::read_counters() {
@@ -155,22 +149,8 @@ json::object History::answer(const json::value& question) const {
   return report;
 }
 
-Task<std::optional<std::string>> History::ask_peer(std::int32_t node, std::string question) {
-  using Text = std::optional<std::string>;
-  return services_.broker.ask<Text>(
-      [node, question = std::move(question)](broker::Broker& broker, Setter<Text> set) {
-        if (!std::ranges::binary_search(broker.shard(0).alive(), NodeId(node))) return set(std::nullopt);
-        broker::ask_report(broker, NodeId(node), question,
-                           [set = std::move(set)](broker::Report report) { set(std::move(report.text)); });
-      });
-}
-
 Task<std::optional<json::object>> History::ask(std::int32_t node, json::object question) {
-  if (node == services_.broker.id()) co_return answer(question);
-  const auto text = co_await ask_peer(node, json_text(question));
-  auto parsed = records::parse_json(text.value_or(""));
-  if (!parsed || !parsed->is_object()) co_return std::nullopt;
-  co_return std::move(parsed->get_object());
+  return services_.questions.ask(node, std::move(question));
 }
 
 }  // namespace kontiki::gateway

@@ -59,7 +59,7 @@ class History {
   Task<> sample_lags();
   Task<Counters> read_counters();
   Task<Lags> read_lags();
-  Task<std::optional<std::string>> ask_peer(std::int32_t node, std::string question);
+  Task<json::object> report(json::value question) const;
   json::object answer(const json::value& question) const;
 
   Services& services_;

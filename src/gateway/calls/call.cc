@@ -15,23 +15,8 @@
 namespace kontiki::gateway {
 namespace {
 
-constexpr std::size_t kBodyBytesMax = 64u << 20;
-constexpr std::size_t kMemoryPerBodyByte = 4;  // the text, its parsed form, the records and their batch
-constexpr std::size_t kMemoryPerValue = 128;   // of a body, however short its text
-constexpr std::size_t kPlainBodyBytesMax = 1u << 20;
-constexpr std::size_t kFirstChunksBytes = 64u << 10;
 constexpr std::size_t kSmallAnswerBytes = 128u << 10;
 constexpr std::size_t kLinksPerRequest = 3;
-
-// Calls `visit` for each part of `text` between two `separator`s.
-void for_each_part(std::string_view text, char separator,
-                   const std::function<void(std::string_view)>& visit) {
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(separator), text.size());
-    if (end > 0) visit(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-}
 
 Outcome<> check_name(std::string_view kind, std::string_view name, std::optional<std::string_view> known) {
   if (!known) return {};
@@ -62,12 +47,20 @@ Outcome<std::int64_t> whole_number(std::string_view name, std::string_view text,
                 fmt::format("\"{}\" must be a whole number from {} to {}, not '{}'.", name, low, high, text));
 }
 
+// Each proxy of a chain may add its own value, and the first one faces the client.
+std::optional<std::string_view> forwarded(const http::Request& request, std::string_view name) {
+  const std::string_view all = request.field(name).value_or("");
+  return all.empty() ? std::nullopt : std::optional(all.substr(0, all.find(',')));
+}
+
 }  // namespace
 
 Services::Services(env::Executor& executor, const env::Clock& clock, env::Network& peers, Options its_options)
     : options(std::move(its_options)),
       loop{executor, clock},
       broker(loop, peers),
+      questions(loop, broker),
+      logins(loop, broker),
       bodies(loop, options.memory_bytes),
       answers(loop, options.memory_bytes),
       clients(loop, broker, answers, kLinksPerRequest * options.requests_max) {}
@@ -100,6 +93,15 @@ std::string json_text(const json::value& value) {
 }
 
 // ---- the head -------------------------------------------------------------------------------------------
+
+void for_each_part(std::string_view text, char separator,
+                   const std::function<void(std::string_view)>& visit) {
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find(separator), text.size());
+    if (end > 0) visit(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+}
 
 std::optional<std::string> url_decoded(std::string_view text) {
   std::string plain;
@@ -137,7 +139,7 @@ Call::Call(Services& its_services, http::Request its_request, http::Exchange its
     : services(its_services),
       request(std::move(its_request)),
       exchange(std::move(its_exchange)),
-      body_hold_(services.bodies),
+      body_(services.loop, services.bodies, request, exchange),
       answer_hold_(services.answers) {}
 
 Outcome<> Call::read_query(std::optional<std::string_view> known) {
@@ -198,12 +200,16 @@ std::string Call::media_type() const {
   return type;
 }
 
+bool Call::is_https() const {
+  return request.is_encrypted || forwarded(request, "x-forwarded-proto") == "https";
+}
+
 std::string Call::base_url() const {
-  const bool is_https = request.is_encrypted || request.field("x-forwarded-proto") == "https";
-  std::string_view prefix = request.field("x-forwarded-prefix").value_or("");
+  const std::string_view host =
+      forwarded(request, "x-forwarded-host").value_or(request.field("host").value_or("localhost"));
+  std::string_view prefix = forwarded(request, "x-forwarded-prefix").value_or("");
   if (prefix.ends_with('/')) prefix.remove_suffix(1);
-  return fmt::format("{}://{}{}", is_https ? "https" : "http", request.field("host").value_or("localhost"),
-                     prefix);
+  return fmt::format("{}://{}{}", is_https() ? "https" : "http", host, prefix);
 }
 
 Outcome<Page> Page::of(const Call& call) {
@@ -215,58 +221,25 @@ Outcome<Page> Page::of(const Call& call) {
 
 // ---- the body -------------------------------------------------------------------------------------------
 
-std::size_t Call::body_bytes_max() const {
-  return std::min(kBodyBytesMax, services.options.memory_bytes / kMemoryPerBodyByte);
+Task<> Call::confirm_login() {
+  if (login != nullptr) co_await services.logins.confirm(*login);
 }
 
 Task<http::BodyPiece> Call::body_piece() {
-  using Read = Result<http::BodyPiece, http::Status>;
-  Future<Read> future(services.loop.executor);
-  exchange.read_body(future.setter());
-  const Task<Read> reading = wait_for(std::move(future));
-  Read piece = co_await reading;
-  if (!piece && piece.error() == http::Status::kBadRequest)
-    co_await refuse(Code::kBadRequest, "A chunk of the body is malformed.");
-  if (!piece) co_await refuse(Code::kBodyLate, "The body of the request did not arrive in time.");
-  co_return std::move(*piece);
+  http::BodyPiece piece = co_await body_.piece();
+  co_await confirm_login();
+  co_return piece;
 }
 
-Task<> Call::hold_for_body(std::size_t bytes) {
-  if (bytes > body_bytes_max())
-    co_await refuse(
-        Code::kTooLarge,
-        fmt::format("The body is too large: it may have {} bytes, of which each JSON value counts {} "
-                    "more. Send it in several requests.",
-                    body_bytes_max(), kMemoryPerValue / kMemoryPerBodyByte));
-  co_await body_hold_.grow_to(bytes * kMemoryPerBodyByte);
+Task<std::string> Call::body(std::size_t bytes_max) {
+  std::string text = co_await body_.whole(bytes_max);
+  if (!text.empty()) co_await confirm_login();
+  co_return text;
 }
 
-Task<std::string> Call::body() {
-  const std::int64_t deadline_us = services.loop.now_us() + kMinuteUs;
-  co_await hold_for_body(request.body_bytes.value_or(kFirstChunksBytes));
-  std::string all;
-  all.reserve(request.body_bytes.value_or(0));
-  for (bool is_last = false; !is_last;) {
-    const http::BodyPiece piece = co_await body_piece();
-    co_await hold_for_body(all.size() + piece.bytes.size());
-    if (services.loop.now_us() > deadline_us)
-      co_await refuse(Code::kBodyLate, "A body must arrive within a minute.");
-    all += piece.bytes;
-    is_last = piece.is_last;
-  }
-  if (all.starts_with(kByteOrderMark)) all.erase(0, kByteOrderMark.size());
-  // Many short values take more memory than their text. Each but the first follows a comma.
-  std::size_t values = 0;
-  for (std::size_t at = all.find(','); at != all.npos; at = all.find(',', at + 1)) ++values;
-  co_await hold_for_body(all.size() + values * kMemoryPerValue / kMemoryPerBodyByte);
-  co_return all;
-}
-
-Task<json::value> Call::json_body(std::optional<std::string_view> known) {
-  const std::string text = co_await body();
+Task<json::value> Call::json_body(std::optional<std::string_view> known, std::size_t bytes_max) {
+  const std::string text = co_await body(bytes_max);
   if (text.empty()) co_return json::object();
-  if (text.size() > kPlainBodyBytesMax)
-    co_await refuse(Code::kTooLarge, "The body of this request may have 1 MiB.");
   auto parsed = records::parse_json(text);
   if (!parsed) co_await check_body(parsed.error());
   if (!parsed->is_object()) co_await check_body("it must be a JSON object");
@@ -285,10 +258,10 @@ Task<> Call::hold_for_answer(std::size_t bytes) {
 }
 
 Task<> Call::answer(http::Response& response) {
-  body_hold_.resize(0);
+  body_.release();
   if (response.body.size() <= kSmallAnswerBytes || request.is_head()) co_return exchange(std::move(response));
   exchange.begin_stream(response);
-  const Task<> writing = write(Slice::copy_of(std::exchange(response.body, {})), 0);
+  const Task<> writing = send(Slice::copy_of(std::exchange(response.body, {})), 0);
   co_await writing;
   exchange.end_stream();
 }
@@ -309,9 +282,18 @@ Task<bool> Call::sent() {
   return wait_for(std::move(taken));
 }
 
+// The answer to a streamed body only reports on it, so the client gets that also after the end of its login.
 Task<> Call::write(Slice piece, std::size_t unsent_max) {
+  body_.end_work();
+  if (request.method == "GET") co_await confirm_login();
+  const Task<> sending = send(std::move(piece), unsent_max);
+  co_await sending;
+}
+
+Task<> Call::send(Slice piece, std::size_t unsent_max) {
   exchange.write(piece);
   count_answer(exchange.unsent_bytes());
+  if (services.answers.is_overdrawn()) unsent_max = std::min(unsent_max, kSmallAnswerBytes);
   if (exchange.unsent_bytes() <= unsent_max) co_return;
   const bool is_open = co_await sent();
   count_answer(0);

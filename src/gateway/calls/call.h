@@ -1,13 +1,17 @@
 // Call: one request of the HTTP API, as its handler sees it. Owned by the Gateway; it outlives the handler's Task.
 #pragma once
 
+#include "gateway/calls/body.h"
+#include "gateway/calls/logins.h"
 #include "gateway/calls/options.h"
+#include "gateway/calls/questions.h"
 #include "gateway/cluster/client.h"
 #include "gateway/tasks/budget.h"
 #include "http/exchange.h"
 #include "records/json_fields.h"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -17,12 +21,8 @@
 
 namespace kontiki::gateway {
 
-namespace json = boost::json;
 using records::JsonFields;
 using records::number_json;
-
-// Editors on Windows put it before a file's text.
-inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 // The parts of a gateway that all its handlers use.
 struct Services {
@@ -31,7 +31,9 @@ struct Services {
   const Options options;
   const Loop loop;
   LocalBroker broker;
-  Budget bodies;
+  Questions questions;
+  Logins logins;
+  BodyMemory bodies;
   Budget answers;
   Clients clients;
   std::set<std::string, std::less<>> unknown_names;  // that the log has named; see names.h
@@ -48,6 +50,8 @@ struct Answer {
 json::object problem_json(const Problem& problem);
 // Bytes that are not UTF-8 become U+FFFD.
 std::string json_text(const json::value& value);
+// Calls `visit` for each part of `text` between two `separator`s.
+void for_each_part(std::string_view text, char separator, const std::function<void(std::string_view)>& visit);
 // Decodes %XX. None if an escape is wrong.
 std::optional<std::string> url_decoded(std::string_view text);
 std::string url_encoded(std::string_view text);
@@ -56,6 +60,8 @@ std::string random_token();
 
 class Call {
  public:
+  static constexpr std::size_t kPlainBodyBytesMax = 1u << 20;
+
   Call(Services& its_services, http::Request its_request, http::Exchange its_exchange);
 
   Services& services;
@@ -63,6 +69,7 @@ class Call {
   const http::Exchange exchange;
   std::vector<std::string> arguments;  // the parts of the path that stand for {} in the route
   ClientRef client;                    // null for routes that need no login
+  LoginRef login;                      // null without a user
   std::string change;                  // details for the log's line about this request
   bool is_dry_run = false;             // then the log has no line
 
@@ -77,15 +84,20 @@ class Call {
   Outcome<bool> flag(std::string_view name) const;
   bool accepts(std::string_view media_type) const;  // the header names it
   std::string media_type() const;                   // of the body, in small letters and without parameters
-  // "http://host:port", as the client reaches this port.
+  bool is_https() const;                            // for the client, which may be behind a proxy
+  // "http://host:port/prefix", as the client reaches this port. Every URL in an answer begins with it.
   std::string base_url() const;
 
-  std::size_t body_bytes_max() const;
+  // The functions that read the body fail once the login has ended, and so does write() of a GET.
+  std::size_t body_bytes_max() const { return services.bodies.body_bytes_max; }
   Task<http::BodyPiece> body_piece();
-  Task<> hold_for_body(std::size_t bytes);  // counts memory for so many bytes of the body
-  Task<std::string> body();
+  // Counts memory for so many bytes of the body, until the next piece is read or written.
+  Task<> hold_for_body(std::size_t bytes) { return body_.hold_for(bytes); }
+  Task<std::string> body(std::size_t bytes_max = SIZE_MAX);
+  void refuse_body(Problem problem) { body_.refuse_rest(std::move(problem)); }
   // An object, with only the `known` fields. A body without bytes is an empty one.
-  Task<json::value> json_body(std::optional<std::string_view> known);
+  Task<json::value> json_body(std::optional<std::string_view> known,
+                              std::size_t bytes_max = kPlainBodyBytesMax);
   // Waits for room in the budget of answers.
   Task<> hold_for_answer(std::size_t bytes);
   void count_answer(std::size_t bytes) { answer_hold_.resize(bytes); }
@@ -100,9 +112,11 @@ class Call {
 
  private:
   Task<bool> sent();  // false: the client is gone
+  Task<> send(Slice piece, std::size_t unsent_max);
+  Task<> confirm_login();
 
   std::map<std::string, std::string, std::less<>> parameters_;
-  Budget::Hold body_hold_;
+  Body body_;
   Budget::Hold answer_hold_;
   bool is_streaming_ = false;
 };

@@ -36,6 +36,28 @@ std::optional<std::size_t> ValueEnd::find(std::string_view text) {
   return std::nullopt;
 }
 
+void ValueCount::add(std::string_view text) {
+  for (const char c : text) {
+    const bool is_blank = !is_in_string_ && (c == ' ' || c == '\n' || c == '\r' || c == '\t');
+    if (!is_blank || unfinished_bytes_ > 0) ++unfinished_bytes_;
+    if (is_in_string_) {
+      is_in_string_ = is_escaped_ || c != '"';
+      is_escaped_ = !is_escaped_ && c == '\\';
+      continue;
+    }
+    if (is_blank) continue;
+    const bool opens = c == '{' || c == '[';
+    if (c == ',' || (opens && !is_after_comma_)) ++values_;
+    is_after_comma_ = c == ',';
+    is_in_string_ = c == '"';
+    if (opens) ++depth_;
+    if ((c == '}' || c == ']') && (depth_ == 0 || --depth_ == 0)) {
+      ++wholes_;
+      unfinished_bytes_ = 0;
+    }
+  }
+}
+
 // Of an object, this gives names and values in turn.
 std::vector<std::string_view> items_of(std::string_view array) {
   std::vector<std::string_view> items;

@@ -22,6 +22,28 @@ class ValueEnd {
   bool is_escaped_ = false;
 };
 
+// Counts the values in text that comes in pieces, to tell the memory that its parsed form takes. It checks no syntax.
+class ValueCount {
+ public:
+  void add(std::string_view text);
+
+  // A value counts by the comma or the bracket before it. A bracket right after a comma shares that comma's count.
+  std::size_t values() const { return values_; }
+  std::size_t wholes() const {
+    return wholes_;
+  }  // objects and arrays that have ended, and are inside no other
+  std::size_t unfinished_bytes() const { return unfinished_bytes_; }  // after the last of those
+
+ private:
+  std::size_t values_ = 0;
+  std::size_t wholes_ = 0;
+  std::size_t unfinished_bytes_ = 0;
+  std::size_t depth_ = 0;
+  bool is_after_comma_ = false;
+  bool is_in_string_ = false;
+  bool is_escaped_ = false;
+};
+
 // These require valid JSON.
 std::vector<std::string_view> items_of(std::string_view array);
 std::string_view member_of(std::string_view object,

@@ -3,12 +3,15 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 namespace kontiki::gateway {
 
 struct Options {
   bool is_on_localhost = true;  // the port listens on a loopback address only
-  bool is_open = false;         // beyond localhost without a login
+  bool is_open = false;         // for everybody, without a login
+  // Clients that count as the broker's machine: IP addresses, and "localhost" for all of the loopback.
+  std::vector<std::string> local_clients = {"localhost"};
   bool needs_login = false;
   bool needs_tls = false;
   bool is_read_only = false;

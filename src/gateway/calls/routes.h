@@ -25,7 +25,7 @@ struct Route {
   Effect effect = Effect::kReads;
   std::optional<std::string_view> parameters;  // see Call::read_query()
   std::function<Task<Answer>(Call&)> handler;
-  bool ends_with_client = false;  // it waits, and is cancelled when its client closes the connection
+  bool ends_with_client = false;  // it waits, and is cancelled when its client goes or its login ends
   bool has_events = false;        // it sends server-sent events if the client accepts them
 };
 

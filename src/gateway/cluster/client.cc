@@ -25,6 +25,12 @@ const Loop& Client::loop() const {
   return clients_.loop_;
 }
 
+Task<bool> Client::is_user_deleted() {
+  if (identity_.user.empty()) co_return false;
+  const ScramCredentials credentials = co_await clients_.broker_.credentials_of(identity_.user);
+  co_return credentials.empty();
+}
+
 std::int32_t Client::home() const {
   return clients_.broker_.id();
 }

@@ -40,6 +40,7 @@ class Client {
 
   const Identity& identity() const { return identity_; }
   const Loop& loop() const;
+  Task<bool> is_user_deleted();
   std::int32_t home() const;  // this broker's id
   LocalBroker& local_broker() const;
   Budget& answers() const;

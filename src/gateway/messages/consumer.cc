@@ -50,6 +50,8 @@ Task<> Consumer::keep_up(env::Task expired) {
   std::int64_t committed_us = loop.now_us();
   while (turns_ > 0 || loop.now_us() - used_us_ < kIdleUs) {
     co_await loop.pause(kHeartbeatUs);
+    const bool is_user_deleted = co_await client_->is_user_deleted();
+    if (is_user_deleted && turns_ == 0) break;
     Task<> step = heartbeat();
     Outcome<> outcome = co_await attempt(step);
     if (outcome && settings_.commits_by_itself &&

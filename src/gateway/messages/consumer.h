@@ -37,7 +37,8 @@ class Consumer {
   };
   static constexpr std::int64_t kIdleUs = 5 * kMinuteUs;
 
-  // `expired` runs once it has left its group after kIdleUs without a request. It must not destroy it at once.
+  // `expired` runs once it has left its group after kIdleUs without a request, or because its user is deleted. It must
+  // not destroy it at once.
   Consumer(ClientRef client, Settings settings, env::Task expired);
 
   // Waits until no other request uses the consumer; it is free again when the result is destroyed.

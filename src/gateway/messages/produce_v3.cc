@@ -120,7 +120,8 @@ Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
     const std::string lines = co_await write_v3_records(call, texts, turn++);
     reports += lines;
     if (is_garbage) break;
-    if (call.request.body_bytes && !call.is_streaming() && reports.size() < kUnreadReportsBytes)
+    const bool has_room = reports.size() < kUnreadReportsBytes && !call.services.answers.is_overdrawn();
+    if (call.request.body_bytes && !call.is_streaming() && has_room)
       call.count_answer(reports.size());
     else
       co_await send_reports(call, reports);

@@ -1,10 +1,14 @@
 // Budget: memory that requests share. A request waits for room, and so its client is slowed down as a Kafka client is.
 // It outlives its holds.
+//
+// Large holds get their room in the order of their arrival. Small ones pass them, and have an eighth of the budget on top.
+// Holds that have memory and need more would wait for each other, so one of them at a time may overdraw the budget.
 #pragma once
 
 #include "gateway/tasks/loop.h"
 
 #include <cstddef>
+#include <list>
 
 namespace kontiki::gateway {
 
@@ -25,6 +29,8 @@ class Budget {
     Task<> grow_to(std::size_t bytes);
 
    private:
+    bool may_grow_to(std::size_t bytes) const;
+
     Budget& budget_;
     std::size_t bytes_ = 0;
   };
@@ -32,6 +38,7 @@ class Budget {
   Budget(const Loop& loop, std::size_t bytes_max) : loop_(loop), bytes_max_(bytes_max), freed_(loop) {}
 
   std::size_t bytes_max() const { return bytes_max_; }
+  bool is_overdrawn() const { return held_bytes_ > bytes_max_; }
   // For work whose size shows only when it is done: it begins after this, and is counted before its next wait. So the
   // budget is overdrawn by one such work at most.
   Task<> wait_while_overdrawn(std::int64_t patience_us = 10 * kSecondUs);
@@ -42,6 +49,8 @@ class Budget {
   const Loop& loop_;
   const std::size_t bytes_max_;
   std::size_t held_bytes_ = 0;
+  std::list<const Hold*> line_;  // large holds that wait for their first bytes
+  const Hold* overdrawer_ = nullptr;
   Signal freed_;
 };
 

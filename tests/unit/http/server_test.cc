@@ -133,7 +133,7 @@ TEST_F(HttpServer, NamesWhatIsWrongWithARequest) {
   EXPECT_EQ(count(ask(get("/nothing")), "HTTP/1.1 404 Not Found\r\n"), 1);
   const auto not_allowed = ask("DELETE /hello HTTP/1.1\r\nHost: server\r\n\r\n");
   EXPECT_EQ(count(not_allowed, "HTTP/1.1 405 Method Not Allowed\r\n"), 1);
-  EXPECT_EQ(count(not_allowed, "Allow: GET, HEAD\r\n"), 1);
+  EXPECT_EQ(count(not_allowed, "Allow: GET, HEAD, OPTIONS\r\n"), 1);
   EXPECT_EQ(count(ask("nonsense\r\n\r\n"), "HTTP/1.1 400 Bad Request\r\n"), 1);
   EXPECT_EQ(count(ask("GET / HTTP/1.1\r\nX: " + std::string(33000, 'a')), "HTTP/1.1 431 "), 1);
 }
@@ -196,14 +196,18 @@ TEST_F(HttpServer, BoundsItsConnections) {
   start({.connections_max = 2});
   auto first = connect();
   auto second = connect();
+  first->send(get("/later"));
+  second->send(get("/later"));
+  world_.run_for(kSecond / 10);
   auto third = connect();
   world_.run_for(kSecond / 10);
   EXPECT_TRUE(third->closed);
   EXPECT_FALSE(first->closed);
   EXPECT_EQ(server_->connections(), 2u);
-  second->connection->close();
+  std::exchange(waiting_[1], nullptr)(Response::text(Status::kOk, "Late."));
   world_.run_for(kSecond / 10);
-  EXPECT_EQ(count(ask(get("/hello")), "200 OK"), 1);
+  EXPECT_EQ(count(ask(get("/hello")), "200 OK"), 1) << "an idle connection makes room";
+  EXPECT_NE(first->closed, second->closed);
 }
 
 TEST_F(HttpServer, ARefusedClientThatStillSendsGetsItsAnswer) {

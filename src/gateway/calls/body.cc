@@ -1,0 +1,168 @@
+#include "gateway/calls/body.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+namespace kontiki::gateway {
+namespace {
+
+constexpr std::size_t kBodyBytesMax = 64u << 20;
+constexpr std::size_t kMemoryPerBodyByte = 4;      // the text, its parsed form, the records and their batch
+constexpr std::size_t kMemoryPerValue = 128;       // of a body, however short its text
+constexpr std::size_t kMemoryPerReport = 512;      // each object of a stream gets one
+constexpr std::size_t kPieceBytesMin = 16u << 10;  // an idle stream waits for so many without counting them
+constexpr std::size_t kPieceBytesMax = 256u << 10;
+
+}  // namespace
+
+BodyMemory::BodyMemory(const Loop& loop, std::size_t bytes)
+    : body_bytes_max(std::min(kBodyBytesMax, bytes / kMemoryPerBodyByte)),
+      texts(loop, bytes / kMemoryPerBodyByte),
+      work(loop, bytes - bytes / kMemoryPerBodyByte) {}
+
+Body::Body(const Loop& loop, BodyMemory& memory, const http::Request& request, const http::Exchange& exchange)
+    : loop_(loop),
+      memory_(memory),
+      request_(request),
+      exchange_(exchange),
+      text_hold_(memory.texts),
+      work_hold_(memory.work),
+      piece_bytes_(kPieceBytesMin) {}
+
+// ---- bytes ----------------------------------------------------------------------------------------------
+
+Outcome<> Body::choose_coding() {
+  if (inflater_ || request_.body_bytes == 0u) return {};
+  std::string coding;
+  for (const auto& [name, value] : request_.fields)
+    if (name == "content-encoding") coding.append(coding.empty() ? "" : ", ").append(value);
+  for (char& c : coding) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  // Some programs name the character set here.
+  if (coding.empty() || coding == "identity" || coding == "utf-8" || coding == "utf8") return {};
+  if (coding != "gzip" && coding != "x-gzip" && coding != "deflate")
+    return refuse(Code::kWrongMediaType,
+                  fmt::format("The Content-Encoding must be gzip, deflate or none, not '{}'.", coding));
+  inflater_.emplace();
+  return {};
+}
+
+Task<http::BodyPiece> Body::receive(std::size_t bytes_max) {
+  if (refusal_) co_await unexpected(*refusal_);
+  Future<Read> future(loop_.executor);
+  end_read_ = future.setter();
+  exchange_.read_body(bytes_max, future.setter());
+  const Task<Read> reading = wait_for(std::move(future));
+  Read read = co_await reading;
+  if (refusal_) co_await unexpected(*refusal_);
+  if (!read && read.error() == http::Status::kBadRequest)
+    co_await refuse(Code::kBadRequest, "A chunk of the body is malformed.");
+  if (!read) co_await refuse(Code::kBodyLate, "The body of the request did not arrive in time.");
+  is_received_ = read->is_last;
+  co_return std::move(*read);
+}
+
+void Body::refuse_rest(Problem problem) {
+  refusal_ = std::move(problem);
+  if (end_read_) end_read_(unexpected(http::Status::kRequestTimeout));
+}
+
+Task<http::BodyPiece> Body::unpack() {
+  if (inflater_->needs_input()) {
+    http::BodyPiece packed = co_await receive(kPieceBytesMin);
+    inflater_->feed(std::move(packed.bytes));
+  } else {
+    co_await loop_.pause(0);  // a few bytes may unpack to many, and other requests wait
+  }
+  auto bytes = inflater_->take(piece_bytes_);
+  const bool is_last = is_received_ && inflater_->needs_input();
+  if (bytes && is_last && !inflater_->is_at_end()) bytes = unexpected<std::string>("it ends too early");
+  if (!bytes)
+    co_await refuse(Code::kBadRequest,
+                    fmt::format("The body does not fit its Content-Encoding: {}.", bytes.error()));
+  http::BodyPiece unpacked{std::move(*bytes), is_last};
+  co_return unpacked;
+}
+
+Task<http::BodyPiece> Body::next() {
+  const Task<http::BodyPiece> reading = inflater_ ? unpack() : receive(piece_bytes_);
+  http::BodyPiece read = co_await reading;
+  piece_bytes_ = std::clamp(2 * read.bytes.size(), kPieceBytesMin, kPieceBytesMax);
+  const std::size_t objects_before = count_.wholes();
+  count_.add(read.bytes);
+  piece_objects_ = count_.wholes() - objects_before;
+  co_return read;
+}
+
+// ---- memory ---------------------------------------------------------------------------------------------
+
+Outcome<> Body::check_size(std::size_t bytes, std::size_t bytes_max) const {
+  if (bytes <= std::min(bytes_max, memory_.body_bytes_max)) return {};
+  if (bytes_max < memory_.body_bytes_max)
+    return refuse(Code::kTooLarge, fmt::format("The body of this request may have {} bytes.", bytes_max));
+  return refuse(
+      Code::kTooLarge,
+      fmt::format("The body is too large: it may have {} bytes{}, of which each JSON value counts {} "
+                  "more. Send it in several requests.",
+                  memory_.body_bytes_max, inflater_ ? " once it is unpacked" : "",
+                  kMemoryPerValue / kMemoryPerBodyByte));
+}
+
+Task<> Body::hold_text(std::size_t bytes) {
+  return text_hold_.grow_to(
+      std::min(bytes + (inflater_ ? Inflater::kStateBytes : 0), memory_.texts.bytes_max()));
+}
+
+Task<> Body::hold_work(std::size_t bytes) {
+  return work_hold_.grow_to(std::min(bytes, memory_.work.bytes_max()));
+}
+
+void Body::release() {
+  end_work();
+  text_hold_.resize(0);
+}
+
+// ---- for handlers ---------------------------------------------------------------------------------------
+
+Task<std::string> Body::whole(std::size_t bytes_max) {
+  const std::int64_t deadline_us = loop_.now_us() + kMinuteUs;
+  co_await choose_coding();
+  const std::size_t announced = request_.body_bytes.value_or(0);
+  co_await check_size(announced, bytes_max);
+  co_await hold_text(request_.body_bytes.value_or(kPieceBytesMin));
+  std::string all;
+  all.reserve(announced);
+  for (bool is_last = false; !is_last;) {
+    const http::BodyPiece read = co_await next();
+    const std::size_t bytes = all.size() + read.bytes.size();
+    co_await check_size(bytes, bytes_max);
+    co_await check_size(bytes + count_.values() * kMemoryPerValue / kMemoryPerBodyByte, SIZE_MAX);
+    co_await hold_text(bytes);
+    if (loop_.now_us() > deadline_us) co_await refuse(Code::kBodyLate, "A body must arrive within a minute.");
+    all += read.bytes;
+    is_last = read.is_last;
+  }
+  if (all.starts_with(kByteOrderMark)) all.erase(0, kByteOrderMark.size());
+  co_await hold_work(all.size() * (kMemoryPerBodyByte - 1) + count_.values() * kMemoryPerValue);
+  co_return all;
+}
+
+Task<http::BodyPiece> Body::piece() {
+  co_await choose_coding();
+  end_work();
+  const std::size_t kept = count_.unfinished_bytes();
+  text_hold_.resize(std::min(kept, text_hold_.bytes()));
+  co_await hold_text(kept + (piece_bytes_ > kPieceBytesMin ? piece_bytes_ : 0));
+  http::BodyPiece read = co_await next();
+  co_await hold_text(kept + read.bytes.size());
+  co_return read;
+}
+
+Task<> Body::hold_for(std::size_t bytes) {
+  co_await check_size(bytes, SIZE_MAX);
+  co_await hold_work(bytes * (kMemoryPerBodyByte - 1) + piece_objects_ * kMemoryPerReport);
+}
+
+}  // namespace kontiki::gateway

@@ -1,0 +1,167 @@
+#include "gateway/calls/sessions.h"
+
+#include "sasl/crypto.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace kontiki::gateway {
+namespace {
+
+constexpr std::uint32_t kLevelOfSharedSessions = 3;
+constexpr std::int64_t kSessionIdleUs = 12 * 60 * kMinuteUs;
+constexpr std::size_t kCookiesMax = 8;  // of a request; each may cost a question to another broker
+// The broker's id follows. Browsers share cookies between the ports of a host.
+constexpr std::string_view kCookiePrefix = "kontiki-";
+
+std::string key_of_cookie(std::string_view cookie) {
+  return sasl::to_base64(sasl::hash(ScramMechanism::kSha256, cookie));
+}
+
+// Takes a broker's id and `separator` from the front of `text`.
+std::optional<std::int32_t> take_broker_id(std::string_view& text, char separator) {
+  std::int32_t id = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
+  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+  if (error != std::errc() || id < 0 || !text.starts_with(separator)) return std::nullopt;
+  text.remove_prefix(1);
+  return id;
+}
+
+}  // namespace
+
+Sessions::Sessions(Services& services) : services_(services), secret_(random_token()) {
+  services.questions.serve("session",
+                           [this](json::value asked) { return tell_of_session(std::move(asked)); });
+  services.questions.serve("token", [this](json::value asked) { return tell_of_token(std::move(asked)); });
+}
+
+// ---- on the broker that keeps a session -----------------------------------------------------------------
+
+std::string Sessions::open(Login& login, bool is_https) {
+  if (all_.size() >= kSessionsMax)
+    all_.erase(std::ranges::min_element(all_, {}, [](const auto& one) { return one.second.used_us; }));
+  const std::string cookie = random_token();
+  login.token = random_token();
+  login.session = {services_.broker.id(), key_of_cookie(cookie)};
+  all_[login.session->key] = {login.user, login.token, login.credentials, services_.loop.now_us()};
+  return fmt::format("{}{}={}; Path=/; HttpOnly; SameSite=Strict{}", kCookiePrefix, services_.broker.id(),
+                     cookie, is_https ? "; Secure" : "");
+}
+
+Task<json::object> Sessions::tell_of_session(json::value question) {
+  std::string unknown;
+  const JsonFields fields(question, unknown);
+  const std::string key(fields.text("session"));
+  json::object told;
+  const auto found = all_.find(key);
+  if (found == all_.end()) co_return told;
+  const Session session = found->second;
+  found->second.used_us = services_.loop.now_us();
+  const ScramCredentials credentials = co_await services_.broker.credentials_of(session.user);
+  if (fields.flag("end") || credentials != session.credentials ||
+      services_.loop.now_us() - session.used_us >= kSessionIdleUs) {
+    all_.erase(key);
+    co_return told;
+  }
+  told["user"] = session.user;
+  told["token"] = session.token;
+  co_return told;
+}
+
+// ---- on any broker --------------------------------------------------------------------------------------
+
+// This broker's cookie comes first.
+std::vector<SessionName> Sessions::names_in(const http::Request& request) const {
+  std::vector<SessionName> names;
+  for_each_part(request.field("cookie").value_or(""), ';', [&](std::string_view cookie) {
+    if (cookie.starts_with(' ')) cookie.remove_prefix(1);
+    if (!cookie.starts_with(kCookiePrefix)) return;
+    cookie.remove_prefix(kCookiePrefix.size());
+    if (const auto home = take_broker_id(cookie, '='))
+      names.insert(*home == services_.broker.id() ? names.begin() : names.end(),
+                   {*home, key_of_cookie(cookie)});
+  });
+  names.resize(std::min(names.size(), kCookiesMax));
+  return names;
+}
+
+Task<std::optional<json::object>> Sessions::ask_home(SessionName name, bool ends) {
+  return services_.questions.ask(name.home, {{"session", name.key}, {"end", ends}}, kLevelOfSharedSessions);
+}
+
+Task<std::optional<Login>> Sessions::find(const http::Request& request) {
+  const std::vector<SessionName> names = names_in(request);
+  for (const SessionName& name : names) {
+    const auto asking = ask_home(name, false);
+    const std::optional<json::object> told = co_await asking;
+    const json::value answer(told.value_or(json::object()));
+    std::string error;
+    const JsonFields fields(answer, error);
+    Login login{.user = std::string(fields.text("user")),
+                .token = std::string(fields.text("token")),
+                .session = name};
+    if (!error.empty()) continue;
+    login.credentials = co_await services_.broker.credentials_of(login.user);
+    if (login.credentials.empty()) continue;
+    if (!std::exchange(is_watching_, true)) watching_ = watch();
+    co_return login;
+  }
+  co_return std::nullopt;
+}
+
+Task<http::Fields> Sessions::close(const http::Request& request) {
+  const std::vector<SessionName> names = names_in(request);
+  http::Fields fields;
+  for (const SessionName& name : names) {
+    const auto ending = ask_home(name, true);
+    co_await ending;
+    for (const LoginRef& login : services_.logins.all())
+      if (login->session == name) services_.logins.end(*login);
+    fields.emplace_back("Set-Cookie", fmt::format("{}{}=; Path=/; Max-Age=0", kCookiePrefix, name.home));
+  }
+  co_return fields;
+}
+
+// A logout at another broker ends the requests that run here.
+Task<> Sessions::watch() {
+  while (true) {
+    co_await services_.loop.pause(kSecondUs);
+    std::vector<std::pair<LoginRef, Task<std::optional<json::object>>>> asked;
+    for (const LoginRef& login : services_.logins.all())
+      if (login->session) asked.emplace_back(login, ask_home(*login->session, false));
+    for (const auto& one : asked) {
+      const std::optional<json::object> told = co_await one.second;
+      if (!told || !told->contains("user")) services_.logins.end(*one.first);
+    }
+  }
+}
+
+// ---- tokens without a session ---------------------------------------------------------------------------
+
+std::string Sessions::common_token() const {
+  return fmt::format("{}-{}", services_.broker.id(), secret_);
+}
+
+Task<json::object> Sessions::tell_of_token(json::value question) const {
+  std::string unknown;
+  json::object told;
+  told["is_known"] = sasl::are_equal(JsonFields(question, unknown).text("token"), common_token());
+  co_return told;
+}
+
+Task<bool> Sessions::is_common_token(std::string token) {
+  std::string_view secret = token;
+  const auto home = take_broker_id(secret, '-');
+  if (!home || secret.size() != secret_.size()) co_return false;
+  json::object question;
+  question["token"] = token;
+  const auto asking = services_.questions.ask(*home, std::move(question), kLevelOfSharedSessions);
+  std::optional<json::object> told = co_await asking;
+  co_return told && (*told)["is_known"] == json::value(true);
+}
+
+}  // namespace kontiki::gateway
