@@ -133,7 +133,7 @@ class WhatIsWaitedFor(ProcessTest):
                               preexec_fn=die_with_parent) as member:
             self.assertEqual(member.stdout.readline(), b"a\n")
             self.kontiki("topic", "delete", "t", "-b", broker.kafka)
-            time.sleep(3)  # until the client library has noticed: only then does it not end
+            time.sleep(7)  # until the client library has noticed: only then does it not end
             member.send_signal(signal.SIGTERM)
             self.assertEqual(member.wait(HANG_SECONDS), 0)
 

@@ -26,6 +26,7 @@ namespace kontiki::client {
 namespace {
 
 constexpr int kConsumePollMs = 100;
+constexpr int kNewPartitionsWaitMs = 1000;
 
 Outcome<std::vector<std::int64_t>> start_offsets(Client& client, const ConsumeOptions& options,
                                                  const std::vector<std::int32_t>& partitions) {
@@ -86,6 +87,7 @@ class Reading {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
     while (!interrupted() && !is_complete()) {
+      if (auto added = start_added_partitions(); !added) return added;
       if (!ends_ && options_.until_ms && wall_clock_ms() >= *options_.until_ms) stop_at_ends();
       const Message message(rd_kafka_consume_queue(queue_.get(), writer_.is_flushed() ? kConsumePollMs : 0));
       rd_kafka_poll(client_.handle(), 0);
@@ -110,6 +112,20 @@ class Reading {
   }
 
  private:
+  Outcome<void> start_added_partitions() {
+    if (ends_ || !options_.partitions.empty() || SteadyClock::now() < looked_at_ + kNewPartitionsPeriod)
+      return {};
+    const rd_kafka_metadata_t* found = nullptr;
+    const auto error = rd_kafka_metadata(client_.handle(), 0, topic_.get(), &found, kNewPartitionsWaitMs);
+    looked_at_ = SteadyClock::now();
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return {};  // Silence reports an outage
+    const MetadataHandle metadata(found);
+    const int count = metadata->topic_cnt == 1 ? metadata->topics[0].partition_cnt : 0;
+    for (auto partition = static_cast<std::int32_t>(started_.size()); partition < count; ++partition)
+      if (auto started = start({partition}, {RD_KAFKA_OFFSET_BEGINNING}); !started) return started;
+    return {};
+  }
+
   void stop_at_ends() {
     ends_.emplace(client_, options_.topic, std::vector(started_.begin(), started_.end()));
     for (const auto& [partition, offset] : idle_at_) ends_->read(partition, offset - 1);
@@ -173,8 +189,9 @@ class Reading {
   TopicHandle topic_;
   Queue queue_;
   std::set<std::int32_t> started_;
-  std::map<std::int32_t, std::int64_t> idle_at_;  // the latest end that each partition has reached
-  std::optional<Ends> ends_;                      // if it is to stop there
+  std::map<std::int32_t, std::int64_t> idle_at_;            // the latest end that each partition has reached
+  std::optional<Ends> ends_;                                // if it is to stop there
+  SteadyClock::time_point looked_at_ = SteadyClock::now();  // for added partitions
   MessageWriter writer_;
 };
 

@@ -25,7 +25,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr int kGroupPollMs = 100;
-constexpr std::chrono::seconds kFlushEach(1);  // while there is always more
+constexpr std::chrono::seconds kFlushEach(1);    // while there is always more
+constexpr std::chrono::minutes kDeletedWait(5);  // a deleted topic may be created again
 
 Client::Settings settings_of(const ConsumeOptions& options) {
   const bool from_end = options.from.kind == StartAt::Kind::kEnd;
@@ -82,10 +83,14 @@ class Member {
         if (auto flushed = flush(); !flushed) return flushed;
         if (writer_.messages() == 0) progress.say("nothing yet");
         silence.lasts();
+        if (deleted_at_ && Clock::now() - *deleted_at_ > kDeletedWait)
+          return unexpected(cannot_read(RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART));
         continue;
       }
-      if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+      if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         silence.ended();
+        deleted_at_.reset();
+      }
       if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
         if (auto written = write(*message); !written) return written;
         progress.show(writer_.messages());
@@ -166,11 +171,19 @@ class Member {
       case RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS:
       case RD_KAFKA_RESP_ERR_NOT_COORDINATOR:
         return {};
+      case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
+        if (!deleted_at_) deleted_at_ = Clock::now();
+        fmt::print(io_.err, "kontiki: topic '{}' was deleted; waiting {} minutes for a new one\n",
+                   options_.topic, kDeletedWait.count());
+        return {};
       default:
-        return unexpected(Failure{exit_code_of(event.err),
-                                  fmt::format("cannot read topic '{}' in group '{}': {}", options_.topic,
-                                              options_.group, describe(event.err))});
+        return unexpected(cannot_read(event.err));
     }
+  }
+
+  Failure cannot_read(rd_kafka_resp_err_t error) const {
+    return {exit_code_of(error), fmt::format("cannot read topic '{}' in group '{}': {}", options_.topic,
+                                             options_.group, describe(error))};
   }
 
   Io& io_;
@@ -179,8 +192,9 @@ class Member {
   MessageWriter writer_;
   std::map<std::int32_t, std::int64_t> next_;  // after what was written since the last flush, by partition
   Clock::time_point flushed_at_ = Clock::now();
-  std::optional<Ends> ends_;  // if it is to stop there
-  std::size_t judged_ = 0;    // partitions at their end when is_complete() last looked
+  std::optional<Clock::time_point> deleted_at_;  // of the topic
+  std::optional<Ends> ends_;                     // if it is to stop there
+  std::size_t judged_ = 0;                       // partitions at their end when is_complete() last looked
 };
 
 }  // namespace

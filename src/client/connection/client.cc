@@ -76,11 +76,13 @@ std::string why_nothing_is_known(const std::string& brokers) {
 
 constexpr std::string_view kWrongProtocol = "security.protocol";
 constexpr std::string_view kWrongLogin = "authentication error";
+constexpr std::string_view kBatchRefused = "encountered error: Broker: ";
 
 // The latest error line of librdkafka's own threads: why a broker cannot be reached stands only there.
 struct Client::Log {
   std::mutex mutex;
   std::string last_error;
+  std::string last_refusal;  // of a batch; librdkafka logs it with debug=msg
 
   std::string latest() {
     const std::lock_guard lock(mutex);
@@ -90,6 +92,12 @@ struct Client::Log {
     constexpr int kError = 3;  // syslog's
     auto* log = static_cast<Log*>(rd_kafka_opaque(handle));
     std::string_view line(text);
+    if (const auto at = line.find(kBatchRefused); log != nullptr && at != line.npos) {
+      line.remove_prefix(at + kBatchRefused.size());
+      const std::lock_guard lock(log->mutex);
+      log->last_refusal = line.substr(0, line.find(" (actions "));
+      return;
+    }
     // That a broker may want TLS or a login is told as news only.
     if (log == nullptr || (level > kError && !line.contains(kWrongProtocol))) return;
     // "[thrd:...]: name#consumer-1: host:port/bootstrap: Connect to ... failed: Connection refused (after
@@ -135,6 +143,9 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
                {"receive.message.max.bytes", std::to_string(kAnswerBytesMax)}};
   // Else a fast reader waits up to a second each time that it has emptied the queue.
   if (type == RD_KAFKA_CONSUMER) all.emplace_back("queued.min.messages", "1000000");
+  // Else a member of a group finds added partitions after five minutes.
+  if (std::ranges::any_of(settings, [](const auto& one) { return one.first == "group.id"; }))
+    all.emplace_back("topic.metadata.refresh.interval.ms", std::to_string(kNewPartitionsPeriod.count()));
   const auto of_file = library_settings(client_config());
   if (!of_file) return failed(ExitCode::kUsage, of_file.error());
   all.insert(all.end(), of_file->begin(), of_file->end());
@@ -261,6 +272,11 @@ Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what) const 
   return {code, fmt::format("cannot {}: no answer from {} ({}); check that a broker runs there, or give "
                             "--brokers HOST:PORT,...",
                             what, brokers_, cause)};
+}
+
+std::string Client::last_refusal() const {
+  const std::lock_guard lock(log_->mutex);
+  return log_->last_refusal;
 }
 
 std::string Client::out_of_reach() const {

@@ -38,6 +38,9 @@ struct TopicInfo {
 Outcome<std::vector<std::int32_t>> choose_partitions(const TopicInfo& topic,
                                                      std::vector<std::int32_t> wanted);
 
+// A reader without an end looks for added partitions this often.
+inline constexpr std::chrono::milliseconds kNewPartitionsPeriod{5000};
+
 struct BrokerInfo {
   std::int32_t id = 0;
   std::string address;
@@ -80,6 +83,8 @@ class Client {
   Failure failure(rd_kafka_resp_err_t error, std::string_view what) const;
   // Which brokers this machine cannot connect to where the cluster says that they are; empty: all can be reached.
   std::string out_of_reach() const;
+  // The latest error with which a broker has refused a batch; empty: none. It needs the setting debug=msg.
+  std::string last_refusal() const;
 
  private:
   struct Log;

@@ -29,6 +29,15 @@ Headers headers_of(const RecordView& record) {
   return headers;
 }
 
+std::string retried_text(const std::string& refusal) {
+  if (refusal.empty()) return {};
+  const bool lacks_room = describe(RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS).starts_with(refusal + " (");
+  return fmt::format(
+      "; the last refusal was \"{}\"{}", refusal,
+      lacks_room ? ", which Kontiki answers while its disks are nearly full or too many delayed messages wait"
+                 : "");
+}
+
 }  // namespace
 
 Outcome<std::unique_ptr<Sender>> Sender::connect(const std::string& brokers, const Client::Settings& settings,
@@ -40,6 +49,7 @@ Outcome<std::unique_ptr<Sender>> Sender::connect(const std::string& brokers, con
       {"message.max.bytes", std::to_string(LineReader::kLineBytesMax)},  // the broker decides
       {"topic.metadata.refresh.fast.interval.ms", "50"},
       {"retry.backoff.ms", "50"},
+      {"debug", "msg"},  // a timeout does not tell which error was retried, but the log does
       {"linger.ms", "5"}};
   all.insert(all.end(), settings.begin(), settings.end());
   auto client = Client::connect(RD_KAFKA_PRODUCER, brokers, all, &on_report);
@@ -124,7 +134,10 @@ Failure Sender::not_delivered() const {
       reasons += " (if the topic is compacted, every message needs a key: see --key-delimiter)";
     if (error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED)
       reasons += " (sending takes the right to write to the topic)";
-    if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) closed = client_->out_of_reach();
+    if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) {
+      reasons += retried_text(client_->last_refusal());
+      closed = client_->out_of_reach();
+    }
   }
   if (!closed.empty()) reasons += "; " + closed;
   return {ExitCode::kNotDelivered,
