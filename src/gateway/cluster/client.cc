@@ -140,6 +140,11 @@ Task<TopicRef> Client::topic(const std::string& name) {
   return find_topic(name, false);
 }
 
+Task<TopicRef> Client::current_topic(const std::string& name) {
+  topics_.erase(name);
+  return topic(name);
+}
+
 Task<TopicRef> Client::topic_or_new(const std::string& name) {
   auto step = [&] { return find_topic(name, true); };
   co_return co_await insist(step);

@@ -81,6 +81,7 @@ class Client {
 
   // Topics are as they were a second ago at most.
   Task<TopicRef> topic(const std::string& name);
+  Task<TopicRef> current_topic(const std::string& name);  // as it is now
   Task<TopicRef> topic_or_new(const std::string& name);  // where the broker creates topics on their first use
   Task<std::vector<TopicRef>> all_topics();
   Task<std::vector<std::int32_t>> running_brokers();

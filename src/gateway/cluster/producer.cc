@@ -59,6 +59,7 @@ Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int6
   std::int32_t number = unkeyed_partition_;
   if (partition) {
     const auto named = partition_in(*topic_, *partition);
+    lacks_partition_ |= !named;
     if (!named) return unexpected(named.error());
     number = named->partition;
   }
@@ -80,6 +81,17 @@ Task<> Outbox::divide(Client& client) {
     outcomes_.emplace_back();
   }
   std::vector<Added>().swap(added_);
+}
+
+Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill) {
+  std::optional<Outbox> outbox(std::in_place, topic, turn);
+  Outcome<> outcome = fill(*outbox);
+  if (outbox->lacks_partition_) {
+    const TopicRef current = co_await client.current_topic(*topic->name);
+    if (current->partitions.size() > topic->partitions.size()) outcome = fill(outbox.emplace(current, turn));
+  }
+  co_await std::move(outcome);
+  co_return std::move(*outbox);
 }
 
 Task<Outbox::Written> Outbox::send_batch(Client& client, std::int32_t partition, const Slice& batch,

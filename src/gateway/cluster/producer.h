@@ -5,6 +5,7 @@
 #include "model/record_headers.h"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,9 @@ class Outbox {
   // A key chooses the partition by the topic's key.partitioner. The record stays valid until the next call.
   Outcome<NewRecord*> add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
                           std::optional<std::string_view> key, std::optional<std::string_view> value);
+  // Calls `fill`. If that names a partition which was added since `topic` was read, it calls it again with a new Outbox.
+  using Fill = std::function<Outcome<>(Outbox&)>;
+  static Task<Outbox> filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill);
   // One outcome for each record. A record with the Problem kUnavailable may have been written.
   Task<std::vector<Outcome<Written>>> send(Client& client);
 
@@ -46,6 +50,7 @@ class Outbox {
   const TopicRef topic_;
   std::int32_t unkeyed_partition_ = 0;
   std::vector<Added> added_;  // until send() divides them into parts
+  bool lacks_partition_ = false;
   std::map<std::int32_t, Part> parts_;
   std::vector<Outcome<Written>> outcomes_;
 };

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace kontiki::gateway {
@@ -100,6 +101,24 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
 Reader::Reader(ClientRef client, std::int64_t reset, Isolation isolation)
     : client_(std::move(client)), reset_(reset), isolation_(isolation), answered_(client_->loop()) {}
 
+Task<bool> Reader::leave_replaced_topics(bool asks_again) {
+  std::set<std::string> names;
+  for (const auto& [partition, offset] : positions_) names.insert(partition.topic);
+  std::erase_if(topic_ids_, [&](const auto& one) { return !names.contains(one.first); });
+  bool has_left = false;
+  for (const std::string& name : names) {
+    const Task<TopicRef> asking = asks_again ? client_->current_topic(name) : client_->topic(name);
+    const Outcome<TopicRef> topic = co_await attempt(asking);
+    if (!topic) continue;  // a read reports it
+    const Uuid id = (*topic)->topic_id;
+    if (std::exchange(topic_ids_.try_emplace(name, id).first->second, id) == id) continue;
+    std::erase_if(positions_, [&](const auto& one) { return one.first.topic == name; });
+    fetches_.clear();
+    has_left = true;
+  }
+  co_return has_left;
+}
+
 // A fetch that asks for other offsets than the current ones is cancelled.
 Task<> Reader::start_fetches() {
   std::vector<TopicPartition> partitions;
@@ -143,6 +162,8 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
   Offsets moves;
   if (!outside.empty()) moves = co_await offsets_at(*client_, outside, reset_);
   co_await wait_for_memory(*client_, response);
+  const bool has_left = co_await leave_replaced_topics(!outside.empty());
+  if (has_left) co_return true;
 
   const auto is_current = [&](const TopicPartition& one) {
     const auto position = positions_.find(one);

@@ -30,6 +30,9 @@ class Reader {
 
   // The next offset of each partition. The owner may change it at any time, also during a read.
   Offsets& positions() { return positions_; }
+  // Erases the positions in topics that were deleted and created again, and returns whether there were any. A read does
+  // that by itself. `asks_again`: it does not trust the client's topics, which may be a second old.
+  Task<bool> leave_replaced_topics(bool asks_again);
   // Waits until records come or a position moves, and advances the positions. One read at a time.
   Task<records::FetchedRecords> read(std::int64_t wait_us);
   // The reason why the last read may have missed records.
@@ -48,6 +51,8 @@ class Reader {
   const std::int64_t reset_;
   const Isolation isolation_;
   Offsets positions_;
+  std::map<std::string, Uuid>
+      topic_ids_;  // of the positions; a fetch has only names, so no broker checks them
   std::optional<Problem> trouble_;
   Signal answered_;
   std::map<std::int32_t, Fetch> fetches_;  // by leader

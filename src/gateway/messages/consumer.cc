@@ -40,7 +40,9 @@ Consumer::Consumer(ClientRef client, Settings settings, env::Task expired)
 
 Task<std::shared_ptr<void>> Consumer::take_turn() {
   used_us_ = client_->loop().now_us();
-  return lock(turns_, freed_);
+  auto turn = co_await lock(turns_, freed_);
+  co_await reader_.leave_replaced_topics(true);
+  co_return turn;
 }
 
 // ---- the group ------------------------------------------------------------------------------------------
@@ -57,6 +59,7 @@ Task<> Consumer::keep_up(env::Task expired) {
     if (outcome && settings_.commits_by_itself &&
         loop.now_us() - committed_us >= settings_.commit_ms * kMillisecondUs) {
       committed_us = loop.now_us();
+      co_await reader_.leave_replaced_topics(true);
       step = commit_positions();
       outcome = co_await attempt(step);
     }
@@ -114,6 +117,7 @@ Task<> Consumer::take_assignment(const std::map<Uuid, std::vector<std::int32_t>>
     if (const auto assigned = assignment.find(topic.topic_id); assigned != assignment.end())
       for (const std::int32_t number : assigned->second) partitions.insert({*topic.name, number});
   }
+  co_await reader_.leave_replaced_topics(true);
   GroupOffsets revoked;
   for (const auto& [partition, offset] : reader_.positions())
     if (!partitions.contains(partition)) revoked[partition].offset = offset;
@@ -147,7 +151,8 @@ Task<> Consumer::assign(const std::vector<TopicPartition>& partitions) {
   if (!subscription_.empty())
     co_await refuse(Code::kConflict, "The consumer has a subscription. Delete that first.");
   for (const TopicPartition& one : partitions) {
-    const TopicRef topic = co_await client_->topic(one.topic);
+    TopicRef topic = co_await client_->topic(one.topic);
+    if (!partition_in(*topic, one.partition)) topic = co_await client_->current_topic(one.topic);
     co_await partition_in(*topic, one.partition);
   }
   if (settings_.commits_by_itself) co_await commit_positions();
@@ -224,9 +229,12 @@ Task<> Consumer::find_positions() {
                     fmt::format("The group has no offset in the topic '{}', and auto.offset.reset is none.",
                                 fresh.front().topic));
   Offsets starts = co_await offsets_at(*client_, fresh, settings_.reset.value_or(kEnd));
-  for (const TopicPartition& one : missing)
+  for (const TopicPartition& one : missing) {
+    committed_.erase(one);
     if (assigned_.contains(one))
       reader_.positions()[one] = starts.contains(one) ? starts[one] : committed[one].offset;
+  }
+  co_await reader_.leave_replaced_topics(true);  // it notes the ids of their topics
 }
 
 // ---- records --------------------------------------------------------------------------------------------

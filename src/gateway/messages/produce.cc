@@ -138,12 +138,14 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   if (call.arguments.size() > 1) partition = co_await call.partition_argument(1);
   std::string body = co_await call.body();
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[0]);
-  Outbox outbox(topic, turn);
-  auto settings = co_await applied_settings(*call.client, call.arguments[0]);
-  Screening screening(std::move(settings));
-  co_await add_records(call, body, format, partition, outbox, screening);
+  const auto settings = co_await applied_settings(*call.client, call.arguments[0]);
+  std::optional<Screening> screening;
+  const Outbox::Fill fill = [&](Outbox& empty) {
+    return add_records(call, body, format, partition, empty, screening.emplace(settings));
+  };
+  Outbox outbox = co_await Outbox::filled(*call.client, topic, turn, fill);
   std::string().swap(body);
-  auto outcomes = screening.refusals();
+  auto outcomes = screening->refusals();
   if (outcomes.empty()) outcomes = co_await outbox.send(*call.client);
   co_return v2_report(outcomes);
 }
@@ -153,7 +155,7 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   records::JsonRecord parser;
   const auto message = parser.parse(body);
   if (!message) co_await check_body(message.error());
-  const TopicRef topic = co_await call.client->topic(call.arguments[0]);
+  const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
   Outbox outbox(topic, turn);
   std::optional<std::int64_t> partition;
   if (message->partition >= 0) partition = message->partition;

@@ -66,9 +66,13 @@ std::string failure_line(const Problem& problem) {
 
 Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& texts, std::size_t turn) {
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[1]);
-  Outbox outbox(topic, turn);
   std::vector<Outcome<json::object>> added;
-  for (const std::string& text : texts) added.push_back(add_v3_record(call, outbox, text));
+  const Outbox::Fill fill = [&](Outbox& empty) {
+    added.clear();
+    for (const std::string& text : texts) added.push_back(add_v3_record(call, empty, text));
+    return Outcome<>();
+  };
+  Outbox outbox = co_await Outbox::filled(*call.client, topic, turn, fill);
   const auto outcomes = co_await outbox.send(*call.client);
   std::string lines;
   auto next = outcomes.begin();

@@ -53,7 +53,7 @@ Task<Answer> v2_topic(Call& call) {
 }
 
 Task<Answer> v2_show_partitions(Call& call) {
-  const TopicRef topic = co_await call.client->topic(call.arguments[0]);
+  const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
   if (call.arguments.size() == 1) co_return v2_answer(v2_partitions(*topic));
   const std::int64_t number = co_await call.partition_argument(1);
   const TopicPartition one = co_await partition_in(*topic, number);
@@ -61,7 +61,7 @@ Task<Answer> v2_show_partitions(Call& call) {
 }
 
 Task<Answer> v2_offsets(Call& call) {
-  const TopicRef topic = co_await call.client->topic(call.arguments[0]);
+  const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
   const std::int64_t number = co_await call.partition_argument(1);
   const TopicPartition one = co_await partition_in(*topic, number);
   const std::vector<TopicPartition> partitions{one};

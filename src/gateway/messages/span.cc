@@ -31,7 +31,7 @@ Task<Span> span_of(Call& call, std::string from) {
   const std::int64_t last_moment = co_await parse_moment("until", until, now_ms);
   const std::int64_t number = co_await call.number("partition", -1, 0, INT32_MAX);
 
-  const TopicRef topic = co_await call.client->topic(call.arguments[0]);
+  const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
   if (topic->is_internal)
     co_await refuse(Code::kBadRequest, "This topic holds the brokers' own state, and no messages.");
   std::vector<TopicPartition> partitions = partitions_of(*topic);
