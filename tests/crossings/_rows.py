@@ -1,0 +1,295 @@
+"""The rows of the table: each way to write, read and work, as its users drive it."""
+import json
+import tempfile
+from collections import Counter
+
+import confluent_kafka
+
+from _clients import Refused, Running, by_http_v2, by_http_v3, by_librdkafka
+from _cluster import HANG_SECONDS, wait_until
+from _way import POLL_SECONDS, Way, values_of
+
+
+def is_served(way, status, answer):
+    """A reader asks again after 503, which a broker on an overloaded machine may answer."""
+    if status == 503:
+        print(f"{way.name} asks again after: {answer}")
+    elif status != 200:
+        raise Refused(f"status {status}: {answer}")
+    return status == 200
+
+
+class KafkaProtocol(Way):
+    """librdkafka's producer, and its consumer in a group."""
+    writer = staticmethod(by_librdkafka)
+    fetches_by_name = True
+    consumer = None
+
+    def read(self):
+        if self.consumer is None:
+            self.consumer = confluent_kafka.Consumer({
+                **self.user.settings, "log_level": 0, "group.id": self.group, "auto.offset.reset": "earliest",
+                "auto.commit.interval.ms": 200, "fetch.wait.max.ms": 100, "topic.metadata.refresh.interval.ms": 1000})
+            self.consumer.subscribe([self.topic])
+        messages = []  # Consumer.consume() of librdkafka 2.0 loses messages in a rebalance
+        while (message := self.consumer.poll(0 if messages else POLL_SECONDS)) is not None:
+            messages.append(message)
+        for error in filter(None, (one.error() for one in messages)):
+            if error.code() == confluent_kafka.KafkaError.TOPIC_AUTHORIZATION_FAILED:
+                self.stop()
+                raise Refused(error.str())
+            print(f"{self.name} goes on after: {error}")
+        return [one.value().decode() for one in messages if not one.error()]
+
+    def stop(self):
+        if self.consumer is not None:
+            self.consumer.close()
+            self.consumer = None
+
+
+class Commands(Way):
+    """`kontiki produce` and `kontiki consume --group`."""
+    fetches_by_name = True
+    flags = "--group {}"
+    running = None
+
+    def read(self):
+        self.running = self.running or self.user.spawn(f"consume {self.topic} {self.flags.format(self.group)}")
+        lines, has_ended = self.running.take(b"\n")
+        if has_ended and not lines:
+            ended, self.running = self.running, None
+            raise Refused(f"exit code {ended.process.returncode}: {ended.last_words()}")
+        return lines
+
+    def stop(self):
+        if self.running is not None:
+            self.running.stop()
+            self.running = None
+
+
+class Follower(Commands):
+    """`kontiki consume` without a group. It starts at the beginning each time, so its user skips what it knows."""
+    flags = ""
+
+    def read(self):
+        if self.running is None:
+            self.known = Counter(self.got)
+        lines = Counter(super().read())
+        new, self.known = lines - self.known, self.known - lines
+        return list(new.elements())
+
+    def is_settled(self):
+        return True
+
+
+class ShareSession(Commands):
+    """`kontiki consume --share`, which keeps one share session with each leader."""
+    writer = staticmethod(by_librdkafka)
+    fetches_by_name = False
+    is_queue = True
+    flags = "--share {}"
+
+
+class HttpConsumer(Way):
+    """The REST Proxy's v2 requests. The script makes its consumer again if the broker has forgotten it."""
+    writer = staticmethod(by_http_v2)
+    lives_in_broker = True
+    path = None
+
+    def read(self):
+        if self.path is None:
+            made = self.user.request("POST", f"/consumers/{self.group}",
+                                     {"format": "text", "auto.offset.reset": "earliest"})
+            self.path = f"/consumers/{self.group}/instances/{made['instance_id']}"
+            self.user.request("POST", self.path + "/subscription", {"topics": [self.topic]})
+        status, answer = self.user.http.ask("GET", self.path + "/records?timeout=200")
+        if status == 404 and answer["error_code"] == 40403:
+            self.path = None
+            return []
+        if not is_served(self, status, answer):
+            return []
+        if answer:
+            self.user.request("POST", self.path + "/offsets")
+        return values_of(answer)
+
+    def stop(self):
+        if self.path is not None:
+            self.user.http.ask("DELETE", self.path)  # the consumer ends even if its last commit is refused
+            self.path = None
+
+
+class HttpQueue(Way):
+    """v3 records, take and accept. A message that is under way is locked."""
+    writer = staticmethod(by_http_v3)
+    is_queue = True
+    holds = True
+    held = ()
+
+    def create(self, partitions=2, settings=""):
+        super().create(partitions, settings)
+        self.set_group("share.record.lock.duration.ms=10m")
+
+    def take(self):
+        status, answer = self.user.http.ask("POST", f"/queues/{self.topic}/{self.group}/take?max=1000&wait=200ms")
+        return answer["messages"] if is_served(self, status, answer) else []
+
+    def answer(self, verdict, messages):
+        if messages:
+            self.user.request("POST", f"/queues/{self.topic}/{self.group}/{verdict}",
+                              {"receipts": [one["receipt"] for one in messages]})
+        return values_of(messages)
+
+    def begin(self, records):
+        self.write(records)
+        self.held = wait_until("a message is taken", self.take, HANG_SECONDS)
+
+    def read(self):
+        values = self.answer("accept", self.held or self.take())
+        self.held = ()
+        return values
+
+    def stop(self):
+        held, self.held = self.held, ()
+        self.answer("release", held)
+
+
+class Stream(Way):
+    """Server-sent events. Like a browser, the reader connects again with the last id when its connection ends."""
+    writer = staticmethod(by_http_v2)
+    keeps_position = True
+    running = last_id = None
+
+    def read(self):
+        headers = {**self.user.http.headers, "Accept": "text/event-stream", "Last-Event-ID": self.last_id}
+        self.running = self.running or Running(self.user.folder, [
+            "curl", "-sSN", "--noproxy", "*", "--fail-with-body",
+            *(f"-H{name}: {value}" for name, value in headers.items() if value),
+            f"http://{self.user.http.address}/topics/{self.topic}/messages?follow=true&from=beginning"])
+        events, has_ended = self.running.take(b"\n\n")
+        values, error = [], None
+        for event in events:
+            fields = dict(line.split(": ", 1) for line in event.splitlines() if ": " in line)
+            self.last_id = fields.get("id", self.last_id)
+            if fields.get("event") == "error":
+                error = fields["data"]
+            elif "data" in fields:
+                values.append(json.loads(fields["data"])["value"])
+        if error:
+            print(f"{self.name} connects again after: {error}")
+        if has_ended and not values:
+            ended, self.running = self.running, None
+            if ended.process.returncode == 22:  # the status was not 200, after which a browser gives up
+                if "40903" in ended.last_words():  # the id is one of an earlier topic, so its user starts again
+                    self.last_id = None
+                raise Refused(ended.last_words())
+        return values
+
+    def stop(self):
+        if self.running is not None:
+            self.running.stop()
+            self.running = None
+
+    def is_settled(self):
+        return True
+
+
+class Delay(Stream):
+    """Delayed messages, read from their target. One more waits throughout, and one more is cancelled."""
+    writer = staticmethod(Way.writer)
+    keeps_copies = True
+    delay_ms = 200
+
+    def create(self, partitions=2, settings=""):
+        super().create(partitions, settings)
+        self.inlet = self.name + "-later"
+        self.topics.append(self.inlet)
+        self.create_topic(self.inlet, f"{settings} delivery.topic={self.topic}")
+        for name in "waits", "cancelled":
+            self.admin.do(f"produce {self.inlet} -p 0 -K : -H x-opt-delivery-delay=86400000 "
+                          f"-H x-opt-delivery-id={name}", f"{name}:{name}")
+        wait_until("both wait", lambda: len(self.waiting()) == 2, HANG_SECONDS, POLL_SECONDS)
+        self.admin.do(f"topic delayed {self.inlet} --cancel cancelled")
+
+    def waiting(self):
+        return [one["id"] for one in self.admin.ask(f"topic delayed {self.inlet}")["messages"]]
+
+    def stamp(self, records):
+        return [{**one, "headers": [{"name": "x-opt-delivery-delay", "value": str(self.delay_ms)}]} for one in records]
+
+    def begin(self, records):
+        self.delay_ms = 3000
+        self.write(records)
+        del self.delay_ms
+
+    def is_settled(self):
+        return self.waiting() == ["waits"]
+
+
+class DeadLetters(HttpQueue):
+    """A worker rejects each message once, `kontiki dlq redrive` sends it back, and the worker accepts it then."""
+    writer = staticmethod(Way.writer)
+    keeps_copies = True
+
+    def create(self, partitions=2, settings=""):
+        super().create(partitions, settings)
+        self.letters = "dlq." + self.name
+        self.topics.append(self.letters)
+        self.rejected, self.sent_back = set(), 0
+        self.create_topic(self.letters, "errors.deadletterqueue.group.enable=true")
+        self.set_group(f"errors.deadletterqueue.topic.name={self.letters}",
+                       f"errors.deadletterqueue.copy.record.enable={str(self.keeps_copies).lower()}")
+
+    def work(self):
+        messages = self.take()
+        back = [one for one in messages if one["value"] in self.rejected]
+        self.rejected.update(self.answer("reject", [one for one in messages if one["value"] not in self.rejected]))
+        return self.answer("accept", back)
+
+    def open_letters(self):
+        return sum(one["messages"] for one in self.admin.ask(f"dlq list {self.letters}"))
+
+    def begin(self, records):
+        self.write(records)
+        wait_until("all have a letter", lambda: self.got.update(self.work()) or self.open_letters() == len(records),
+                   HANG_SECONDS, POLL_SECONDS)
+
+    def read(self):
+        if self.sent_back < len(self.rejected):
+            self.sent_back += self.user.ask(f"dlq redrive {self.letters} --rate 100000")["messages"]
+        return self.work()
+
+    def drop_letters(self):
+        self.sent_back += self.admin.ask(f"dlq drop {self.letters}")["messages"]
+
+    def is_settled(self):
+        return super().is_settled() and self.open_letters() == 0
+
+
+class PointingLetters(DeadLetters):
+    """The same with letters that only point to their records."""
+    keeps_copies = False
+    needs_original = True
+
+
+class Backup(Way):
+    """Saves the topic, restores it on a spare broker, and reads there what no earlier backup had."""
+    spare = None  # the user of that broker
+
+    def read(self):
+        folder = tempfile.mkdtemp(dir=self.user.folder)
+        self.user.do(f"backup {folder} --records --topic {self.topic}")
+        self.spare.do(f"restore {folder} --replication-factor 1")
+        restored = Counter(self.spare.values(self.topic))
+        self.spare.do(f"topic delete {self.topic}")
+        return list((restored - self.got).elements())
+
+    def finish(self, settles=True):
+        """One backup must have all that was acknowledged before it."""
+        self.step()
+        missing = self.due - self.got.keys()
+        assert not missing, f"the backup lacks {sorted(value[:20] for value in missing)}"
+
+
+ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Commands, "follower": Follower,
+        "http-consumer": HttpConsumer, "http-queue": HttpQueue, "stream": Stream, "delay": Delay,
+        "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "backup": Backup}
