@@ -66,6 +66,9 @@ class Connection {
   virtual std::uint64_t received_bytes() const = 0;
   virtual std::string remote() const = 0;  // "host:port" for log lines
   virtual bool is_encrypted() const { return false; }
+  // After a read has got kClosed: whether the peer has only ended its sending, as TCP allows. A peer that has
+  // closed the connection shows only in its refusal of the next bytes, a round trip after they were sent.
+  virtual bool may_still_receive() const { return false; }
   // The stream, with all that is buffered, as a connection of `executor`; this one is over. Called here, used
   // there. No read may be pending, and nobody waiting for unsent bytes. An encrypted stream takes along what
   // is unsent only if that is little: an answer or two.

@@ -1,7 +1,5 @@
 #include "http/session.h"
 
-#include "env/half_open.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -61,7 +59,7 @@ void Session::received(Result<Slice, env::NetworkError> bytes) {
 // looks the same until it refuses a byte. All heads begin alike, so their first byte goes ahead.
 void Session::input_ended() {
   const bool owes_answer = state_ != State::kWaiting && state_ != State::kLingering && !body_done_;
-  if (!owes_answer || !env::may_still_receive(*connection_)) return end();
+  if (!owes_answer || !connection_->may_still_receive()) return end();
   if (!gone_) return;
   if (state_ == State::kServing && !std::exchange(has_begun_head_, true))
     connection_->send({Slice::copy_of(kFirstByteOfHeads)});
@@ -75,7 +73,7 @@ void Session::watch_client(std::int64_t after_us) {
     if (self == nullptr) return;
     self->watch_ = env::TimerId::kNone;
     if (!self->gone_) return;
-    if (!env::may_still_receive(*self->connection_)) return self->end();
+    if (!self->connection_->may_still_receive()) return self->end();
     self->watch_client(std::min(after_us * 3 / 2, kWatchUsMax));
   });
 }

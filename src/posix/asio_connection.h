@@ -3,7 +3,6 @@
 // then.
 #pragma once
 
-#include "env/half_open.h"
 #include "env/network.h"
 
 #include <boost/asio/ip/tcp.hpp>
@@ -16,7 +15,7 @@ namespace kontiki::posix {
 
 class Stream;  // what the pending socket operations share with the connection
 
-class AsioConnection : public env::Connection, public env::HalfOpen {
+class AsioConnection : public env::Connection {
  public:
   explicit AsioConnection(boost::asio::ip::tcp::socket socket);
   ~AsioConnection() override;

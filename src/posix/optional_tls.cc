@@ -29,7 +29,7 @@ bool begins_tls(Bytes bytes) {
 }
 
 // A stream of which the first bytes have been read already.
-class Resumed : public env::Connection, public env::HalfOpen {
+class Resumed : public env::Connection {
  public:
   Resumed(std::unique_ptr<env::Connection> rest, Slice first)
       : rest_(std::move(rest)), first_(std::move(first)) {}
@@ -51,7 +51,7 @@ class Resumed : public env::Connection, public env::HalfOpen {
   void close() override { rest_->close(); }
   std::uint64_t received_bytes() const override { return rest_->received_bytes(); }
   std::string remote() const override { return rest_->remote(); }
-  bool may_still_receive() const override { return env::may_still_receive(*rest_); }
+  bool may_still_receive() const override { return rest_->may_still_receive(); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override {
     CHECK(first_.empty(), "it has been read from");
     return rest_->move_to(executor);

@@ -2,7 +2,6 @@
 // Only a little is encrypted ahead of what the network takes; the rest waits as it came.
 #pragma once
 
-#include "env/half_open.h"
 #include "env/network.h"
 #include "posix/tls_context.h"
 
@@ -17,7 +16,7 @@ namespace kontiki::posix {
 
 struct TlsWire;  // what OpenSSL reads from, and writes to
 
-class TlsConnection : public env::Connection, public env::HalfOpen {
+class TlsConnection : public env::Connection {
  public:
   // `first`: bytes of the stream that have been read already.
   TlsConnection(std::unique_ptr<env::Connection> plain, env::Executor& executor, TlsContext::Ssl ssl,
@@ -34,7 +33,7 @@ class TlsConnection : public env::Connection, public env::HalfOpen {
   std::uint64_t received_bytes() const override { return plain_->received_bytes(); }
   std::string remote() const override { return plain_->remote(); }
   bool is_encrypted() const override { return true; }
-  bool may_still_receive() const override { return !over_ && env::may_still_receive(*plain_); }
+  bool may_still_receive() const override { return !over_ && plain_->may_still_receive(); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
 
  private:
