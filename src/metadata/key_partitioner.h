@@ -4,13 +4,10 @@
 
 #include "metadata/types.h"
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
 namespace kontiki::metadata {
-
-inline constexpr std::uint32_t kLevelOfKeyPartitioner = kLevelOfHeldTopics;
 
 inline constexpr std::string_view kKeyPartitioner = "key.partitioner";
 inline constexpr std::string_view kPartitionerOfNewTopics = "murmur2";

@@ -87,6 +87,10 @@ inline constexpr std::uint32_t kLevelOfShareGroups = 1;
 inline constexpr std::uint32_t kLevelOfBrokerConfigs = 1;
 inline constexpr std::uint32_t kLevelOfRedrive = 2;  // also of cancelling, and of the other APIs of our own
 inline constexpr std::uint32_t kLevelOfHeldTopics = 3;
+inline constexpr std::uint32_t kLevelOfKeyPartitioner = 3;
+inline constexpr std::uint32_t kLevelOfSharedSessions = 3;  // brokers ask each other for a console's session
+inline constexpr std::uint32_t kLevelOfNoRoom = 3;          // brokers understand DiskRoom::kNone
+inline constexpr std::uint32_t kLevelOfRecordLists = 3;     // a call asks for several records at once
 inline constexpr std::uint32_t kLevelMax = kLevelOfHeldTopics;  // known to this program
 
 using Configs = std::map<std::string, std::string>;  // only what differs from the defaults

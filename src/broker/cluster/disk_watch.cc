@@ -19,7 +19,6 @@ constexpr std::size_t kLogBytesMin = 1 << 20;
 constexpr std::int64_t kTellUs = 1'000'000;
 constexpr std::int64_t kToldUs = 4'000'000;
 constexpr std::int64_t kWarnUs = 3'600'000'000;
-constexpr std::uint32_t kLevelOfNoRoom = 3;  // brokers understand DiskRoom::kNone
 
 }  // namespace
 
@@ -99,7 +98,7 @@ void DiskWatch::change(DiskRoom room, std::uint64_t free_bytes) {
 void DiskWatch::tell() {
   told_us_ = broker_.clock().monotonic_us();
   // An older release sends no messages to a broker with kReserve either.
-  const bool knows_none = broker_.shard(0).cluster().level() >= kLevelOfNoRoom;
+  const bool knows_none = broker_.shard(0).cluster().level() >= metadata::kLevelOfNoRoom;
   const DiskRoom room = knows_none ? room_ : std::min(room_, DiskRoom::kReserve);
   for (const NodeId node : broker_.node().alive())
     if (node != broker_.options().node_id) tell_room(broker_, node, room);

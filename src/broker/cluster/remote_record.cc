@@ -13,7 +13,6 @@ namespace {
 
 // Less than a call between brokers may take, so that the records that were read by then still arrive.
 constexpr std::int64_t kRecordPatienceUs = 1'000'000;
-constexpr std::uint32_t kLevelOfRecordLists = 3;  // an older broker takes one offset in a call
 
 // For shard `at`: runs `done` on shard `home`.
 RecordDone record_to(ClusterShard& at, std::size_t home, RecordDone done) {
@@ -64,7 +63,7 @@ void read_records_anywhere(ClusterShard& home, LogId partition, std::vector<Offs
                            RecordDone done) {
   const NodeId leader = home.other_leader_of(partition).node;
   if (leader == kNoNode) return read_records_here(home, partition, std::move(offsets), std::move(done));
-  if (home.cluster().level() < kLevelOfRecordLists) offsets.resize(1);
+  if (home.cluster().level() < metadata::kLevelOfRecordLists) offsets.resize(1);
   home.to_shard(0, [from = home.number(), leader, partition, offsets = std::move(offsets),
                     done = std::move(done)](ClusterShard& at) mutable {
     ask_records(at.broker(), leader, partition, offsets, record_to(at, from, std::move(done)));

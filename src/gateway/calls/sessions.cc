@@ -1,5 +1,6 @@
 #include "gateway/calls/sessions.h"
 
+#include "metadata/types.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -11,7 +12,6 @@
 namespace kontiki::gateway {
 namespace {
 
-constexpr std::uint32_t kLevelOfSharedSessions = 3;
 constexpr std::int64_t kSessionIdleUs = 12 * 60 * kMinuteUs;
 constexpr std::size_t kCookiesMax = 8;  // of a request; each may cost a question to another broker
 // The broker's id follows. Browsers share cookies between the ports of a host.
@@ -90,7 +90,8 @@ std::vector<SessionName> Sessions::names_in(const http::Request& request) const 
 }
 
 Task<std::optional<json::object>> Sessions::ask_home(SessionName name, bool ends) {
-  return services_.questions.ask(name.home, {{"session", name.key}, {"end", ends}}, kLevelOfSharedSessions);
+  return services_.questions.ask(name.home, {{"session", name.key}, {"end", ends}},
+                                 metadata::kLevelOfSharedSessions);
 }
 
 Task<std::optional<Login>> Sessions::find(const http::Request& request) {
@@ -159,7 +160,7 @@ Task<bool> Sessions::is_common_token(std::string token) {
   if (!home || secret.size() != secret_.size()) co_return false;
   json::object question;
   question["token"] = token;
-  const auto asking = services_.questions.ask(*home, std::move(question), kLevelOfSharedSessions);
+  const auto asking = services_.questions.ask(*home, std::move(question), metadata::kLevelOfSharedSessions);
   std::optional<json::object> told = co_await asking;
   co_return told && (*told)["is_known"] == json::value(true);
 }
