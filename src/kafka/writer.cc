@@ -62,10 +62,14 @@ void Writer::slice(const Slice& bytes) {
 }
 
 void Writer::insert_size(std::size_t from) {
-  const std::size_t at = from - shared_bytes_;
-  CHECK(at <= out_.size() && (shared_.empty() || shared_.back().at <= at),
-        "bytes were shared behind the mark");
-  const Uvarint image(static_cast<std::uint32_t>(out_.size() - at));
+  CHECK(from <= size(), "the mark lies within what was written");
+  const Uvarint image(static_cast<std::uint32_t>(size() - from));
+  std::size_t shared_before = shared_bytes_;
+  for (auto one = shared_.rbegin(); one != shared_.rend() && one->at + shared_before > from; ++one) {
+    shared_before -= one->bytes.size();
+    one->at += image.size;
+  }
+  const std::size_t at = from - shared_before;
   out_.insert(out_.begin() + static_cast<std::ptrdiff_t>(at), image.bytes.begin(),
               image.bytes.begin() + image.size);
 }
