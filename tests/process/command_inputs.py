@@ -38,8 +38,9 @@ class Files(CommandTest):
 
     def test_log_dump_calls_only_damaged_files_damaged(self):
         broker = self.one_broker()
-        broker.stop()
         data = Path(broker.data)
+        wait_until("the files are written", lambda: (data / "cluster").exists() and (data / "age").exists())
+        broker.stop()
         self.fails(f"log dump {data}", USAGE, "is a folder")
         for name in "identity", "cluster", "age", "shard-0/store":
             self.assertIn("checksum correct", self.do(f"log dump {data / name}"))
