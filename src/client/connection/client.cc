@@ -279,6 +279,11 @@ std::string Client::last_refusal() const {
   return log_->last_refusal;
 }
 
+std::string Client::refused_login() const {
+  const std::string error = log_->latest();
+  return error.contains(kWrongLogin) ? error : std::string();
+}
+
 std::string Client::out_of_reach() const {
   return client::out_of_reach(known_);
 }

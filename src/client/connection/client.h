@@ -83,6 +83,8 @@ class Client {
   Failure failure(rd_kafka_resp_err_t error, std::string_view what) const;
   // Which brokers this machine cannot connect to where the cluster says that they are; empty: all can be reached.
   std::string out_of_reach() const;
+  // librdkafka's words, if its latest failure was a refused login; else empty. It goes on trying.
+  std::string refused_login() const;
   // The latest error with which a broker has refused a batch; empty: none. It needs the setting debug=msg.
   std::string last_refusal() const;
 

@@ -1,4 +1,4 @@
-// Silence: a command that waits for a cluster whose brokers it cannot reach says so, once, on standard error. Owned by one
+// Silence: a command that waits for a cluster whose brokers it cannot reach, or that refuses its login, says so, once, on standard error. Owned by one
 // command, whose thread it blocks for a moment when it looks.
 #pragma once
 
@@ -23,6 +23,7 @@ class Silence {
   std::FILE* err_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   bool is_over_ = false;
+  bool has_named_login_ = false;
 };
 
 }  // namespace kontiki::client

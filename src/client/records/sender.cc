@@ -136,7 +136,8 @@ Failure Sender::not_delivered() const {
       reasons += " (sending takes the right to write to the topic)";
     if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) {
       reasons += retried_text(client_->last_refusal());
-      closed = client_->out_of_reach();
+      closed = client_->refused_login();
+      if (closed.empty()) closed = client_->out_of_reach();
     }
   }
   if (!closed.empty()) reasons += "; " + closed;
