@@ -212,7 +212,7 @@ Task<std::string> hand_out(Call& call, Taken& taken) {
 
 class Queues {
  public:
-  explicit Queues(const Loop& loop) : loop_(loop) {}
+  explicit Queues(Services& services) : loop_(services.loop), broker_(services.broker) {}
 
   Task<Answer> take(Call& call) {
     const std::int64_t wanted = co_await call.number("max", 1, 1, kReceiptsMax);
@@ -251,7 +251,11 @@ class Queues {
       prepared_.clear();
       prepared_since_us_ = loop_.now_us();
     }
-    if (prepared_.contains(key)) co_return;
+    if (prepared_.contains(key)) {
+      // A deleted group no longer holds the topic, and its coordinator has to list it again.
+      const bool is_released = co_await broker_.lacks_hold(call.arguments[1], call.arguments[0]);
+      if (!is_released) co_return;
+    }
     co_await prepare_group(*call.client, call.arguments[1]);
     prepared_.insert(key);
   }
@@ -282,6 +286,7 @@ class Queues {
   }
 
   const Loop& loop_;
+  LocalBroker& broker_;
   std::set<std::string> prepared_;  // topics with their groups
   std::int64_t prepared_since_us_ = 0;
   std::size_t turn_ = 0;
@@ -337,7 +342,7 @@ Task<Answer> acknowledge(Call& call, Verdict verdict) {
 
 void add_queue_routes(Routes& routes, Services& services) {
   routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait",
-              [queues = std::make_shared<Queues>(services.loop)](Call& call) { return queues->take(call); },
+              [queues = std::make_shared<Queues>(services)](Call& call) { return queues->take(call); },
               true});
   for (const auto& [path, verdict] : {std::pair("/queues/{}/{}/accept", Verdict::kAccept),
                                       std::pair("/queues/{}/{}/release", Verdict::kRelease),
