@@ -119,7 +119,7 @@ TEST_F(BusyShareSessionsTest, AnAcknowledgementWaitsForRoomAndComesBeforeTheEndO
   produce(2);
   ShareClient a = member("a"), b = member("b");
   EXPECT_EQ(a.get(a.fetch()), delivered(0, 1));
-  world.node(0).disk().set_sync_delay_us(kSecond, kSecond);
+  world.node(0).disk().set_sync_delay_us(4 * kSecond, 4 * kSecond);  // longer than a search for the leader
   TestClient producer = world.client(0);
   for (int i = 0; i < 20; ++i)
     producer.send(produce_of("t", 0, batch_of({std::string(20'000, 'v')})), kProduceVersion);
