@@ -86,9 +86,18 @@ json::object summary_json(const GroupInfo& info) {
           {"coordinator", info.coordinator.id}};
 }
 
+std::set<TopicPartition> assigned_to(const GroupInfo& group) {
+  std::set<TopicPartition> assigned;
+  for (const GroupPosition& one : positions_of(group, {})) assigned.insert({one.topic, one.partition});
+  return assigned;
+}
+
+// Programs expect an offset or a member in each of "partitions", so the others have a list of their own.
 json::value to_json(const DescribedGroup& group) {
-  json::array positions;
+  const std::set<TopicPartition> assigned = assigned_to(group.info);
+  json::array read, unread;
   for (const GroupPosition& p : group.positions) {
+    json::array& positions = p.committed >= 0 || assigned.contains({p.topic, p.partition}) ? read : unread;
     positions.push_back({{"topic", p.topic},
                          {"partition", p.partition},
                          {"committed", number_json(p.committed)},
@@ -101,7 +110,8 @@ json::value to_json(const DescribedGroup& group) {
   }
   json::object all = summary_json(group.info);
   all["members"] = members_json(group.info);
-  all["partitions"] = std::move(positions);
+  all["partitions"] = std::move(read);
+  all["unread_partitions"] = std::move(unread);
   const auto lag = total_lag(group.positions);
   all["total_lag"] = lag ? json::value(*lag) : json::value(nullptr);
   return all;
@@ -218,8 +228,7 @@ Outcome<void> describe_groups(Io& io, Routes& routes, const GroupOptions& option
     auto positions = look_up_positions(routes, *info);
     if (!positions) return unexpected(positions.error());
     // An unread partition gets a row if a member has it, or if it adds to the lag.
-    std::set<TopicPartition> assigned;
-    for (const GroupPosition& one : positions_of(*info, {})) assigned.insert({one.topic, one.partition});
+    const std::set<TopicPartition> assigned = assigned_to(*info);
     std::erase_if(*positions, [&](const GroupPosition& one) {
       return one.committed < 0 && one.lag() == 0 && !assigned.contains({one.topic, one.partition});
     });
