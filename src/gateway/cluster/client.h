@@ -30,6 +30,7 @@ struct ProducerState {
   std::int64_t id = -1;
   std::int16_t epoch = -1;
   std::map<std::pair<Uuid, std::int32_t>, std::int32_t> sequences;  // by topic id and partition
+  std::map<std::string, Uuid> topics = {};                          // the ids of those topics, by name
 };
 
 class Clients;

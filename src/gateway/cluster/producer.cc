@@ -18,12 +18,15 @@ constexpr std::size_t kPartsAtOnce = 16;
 constexpr std::size_t kSequencesMax = 10'000;  // a producer that has written to more partitions is replaced
 constexpr std::int32_t kProduceMs = 5000;
 
-Task<ProducerState> take_producer(Client& client) {
+Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse::Topic& topic) {
   auto& idle = client.idle_producers();
-  if (!idle.empty()) {
+  while (!idle.empty()) {
     ProducerState producer = std::move(idle.back());
     idle.pop_back();
-    co_return producer;
+    // Produce names a topic without its id. So batches for an earlier topic of this name may stand in this one, which
+    // would take new batches with the same sequences for repeats.
+    const auto known = producer.topics.find(*topic.name);
+    if (known == producer.topics.end() || known->second == topic.topic_id) co_return producer;
   }
   auto step = [&]() -> Task<ProducerState> {
     const kafka::InitProducerIdRequest request;
@@ -154,7 +157,8 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
 Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
   co_await divide(client);
   if (parts_.empty()) co_return std::move(outcomes_);
-  ProducerState producer = co_await take_producer(client);
+  ProducerState producer = co_await take_producer(client, *topic_);
+  producer.topics[*topic_->name] = topic_->topic_id;
   bool is_usable = true;
   std::deque<Task<bool>> sending;
   for (auto next = parts_.begin(); next != parts_.end() || !sending.empty(); sending.pop_front()) {
