@@ -28,7 +28,6 @@ class Writer {
   // All bytes so far, those of shared slices included.
   std::size_t size() const { return out_.size() + shared_bytes_; }
   // Puts `size() - from` as a uvarint in front of the bytes written since size() was `from`.
-  // Requires: no slice has been shared since then.
   void insert_size(std::size_t from);
   // Overwrites the first four bytes. Requires: they were written as an i32.
   void patch_front(std::int32_t v);
