@@ -70,11 +70,11 @@ ShareRecords describe_share_records(Routes& routes, const std::string& group,
 
 Outcome<std::map<TopicPartition, std::int64_t>> share_starts(Routes& routes, const std::string& group,
                                                              std::set<TopicPartition> partitions) {
-  constexpr std::size_t kPartitionsAtOnce = 2000;
+  constexpr std::size_t kPartitionsInARequest = 2000;
   std::map<TopicPartition, std::int64_t> starts;
   while (!partitions.empty()) {
     std::set<TopicPartition> open;
-    while (!partitions.empty() && open.size() < kPartitionsAtOnce)
+    while (!partitions.empty() && open.size() < kPartitionsInARequest)
       open.insert(partitions.extract(partitions.begin()));
     bool is_stale = false;
     const auto asked = routes.insist(fmt::format("read the offsets of group '{}'", group), [&]() -> Answered {

@@ -99,13 +99,13 @@ class ColdShareSessionsTest : public ShareSessionsTest {
 };
 
 TEST_F(ColdShareSessionsTest, AFetchThatDoesNotWaitGetsRecordsThatOnlyTheDiskHas) {
-  constexpr std::int64_t kRecords = 80;
-  for (int i = 0; i < kRecords; ++i)
+  constexpr std::int64_t kColdRecords = 80;
+  for (int i = 0; i < kColdRecords; ++i)
     world.client(0).call(produce_of("t", 0, batch_of({std::string(10'000, 'v')})), kProduceVersion);
   world.sim().run_for(2 * kSecond);
   world.node(0).disk().set_cold(1, 2);
   ShareClient a = member("a");
-  for (std::int64_t offset = 0; offset < kRecords; ++offset)
+  for (std::int64_t offset = 0; offset < kColdRecords; ++offset)
     ASSERT_EQ(a.get(a.fetch(1)), delivered(offset, offset));
   EXPECT_GT(world.node(0).disk().counters().loads, 0u);
 }
