@@ -1,5 +1,5 @@
-// The bodies of the templates of codec.h, and the macro that compiles them for the two messages of one API
-// or an embedded one. Included by messages/*.cc only, so that including a message header stays cheap.
+// The bodies of the templates of codec.h, and the macro that compiles them for one message. Only the files that
+// compile codecs include it, so that including a message header stays cheap.
 #pragma once
 
 #include "base/check.h"
@@ -77,13 +77,3 @@ Slice encode_body(const M& message, std::int16_t version) {
 #define KONTIKI_KAFKA_DEFINE_MESSAGE(M)                                  \
   template Result<M, DecodeError> decode<M>(const Slice&, std::int16_t); \
   template Slice encode_body<M>(const M&, std::int16_t);
-
-#define KONTIKI_KAFKA_DEFINE_CODEC(name)                                                                     \
-  namespace kontiki::kafka {                                                                                 \
-  KONTIKI_KAFKA_DEFINE_MESSAGE(name##Request)                                                                \
-  KONTIKI_KAFKA_DEFINE_MESSAGE(name##Response)                                                               \
-  template std::vector<Slice> encode_request<name##Request>(std::int32_t, const std::optional<std::string>&, \
-                                                            const name##Request&, std::int16_t);             \
-  template std::vector<Slice> encode_response<name##Response>(std::int32_t, const name##Response&,           \
-                                                              std::int16_t);                                 \
-  }

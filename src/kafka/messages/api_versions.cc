@@ -1,8 +1,6 @@
 #include "kafka/messages/api_versions.h"
 
-#include "kafka/codec_define.h"
-
-KONTIKI_KAFKA_DEFINE_CODEC(ApiVersions)
+#include "kafka/codec.h"
 
 namespace kontiki::kafka {
 

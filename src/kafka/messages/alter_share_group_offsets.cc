@@ -1,5 +1,0 @@
-#include "kafka/messages/alter_share_group_offsets.h"
-
-#include "kafka/codec_define.h"
-
-KONTIKI_KAFKA_DEFINE_CODEC(AlterShareGroupOffsets)

@@ -1,5 +1,0 @@
-#include "kafka/messages/delete_groups.h"
-
-#include "kafka/codec_define.h"
-
-KONTIKI_KAFKA_DEFINE_CODEC(DeleteGroups)

@@ -1,5 +1,0 @@
-#include "kafka/messages/write_txn_markers.h"
-
-#include "kafka/codec_define.h"
-
-KONTIKI_KAFKA_DEFINE_CODEC(WriteTxnMarkers)
