@@ -15,7 +15,7 @@ endforeach()
 # Fills <out> with the *.cc of a folder and of the folders in it (kafka/messages); with a third argument FLAT or FOLDERS,
 # of only one of these. main.cc is left out: it belongs to an executable, not to a library.
 function(kontiki_sources out folder)
-  set(globs ${folder}/*.cc ${folder}/*/*.cc)
+  set(globs ${folder}/*.cc ${folder}/*/*.cc ${folder}/*/*/*.cc)
   if("FLAT" IN_LIST ARGN)
     set(globs ${folder}/*.cc)
   elseif("FOLDERS" IN_LIST ARGN)

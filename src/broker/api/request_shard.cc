@@ -1,9 +1,9 @@
 #include "broker/api/request_shard.h"
 
 #include "base/limits.h"
-#include "broker/api/fetch_run.h"
-#include "broker/api/produce_run.h"
-#include "broker/api/share_run.h"
+#include "broker/api/queues/share_run.h"
+#include "broker/api/records/fetch_run.h"
+#include "broker/api/records/produce_run.h"
 
 #include <set>
 #include <utility>

@@ -2,8 +2,8 @@
 // use it.
 #pragma once
 
-#include "broker/api/fetch_sessions.h"
-#include "broker/api/share_sessions.h"
+#include "broker/api/queues/share_sessions.h"
+#include "broker/api/records/fetch_sessions.h"
 #include "broker/cluster/cluster_shard.h"
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 #include "broker/connections/authenticator.h"
 
-#include "broker/api/api_versions.h"
+#include "broker/api/brokers/api_versions.h"
 #include "kafka/codec.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/sasl_authenticate.h"

@@ -1,7 +1,7 @@
 #include "broker/connections/connections.h"
 
 #include "base/check.h"
-#include "broker/api/fetch_run.h"
+#include "broker/api/records/fetch_run.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/connections/client_shard.h"
 #include "broker/connections/connection.h"

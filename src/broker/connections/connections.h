@@ -6,7 +6,7 @@
 // for answers lasts. A client that blocks others by not reading its answers is disconnected.
 #pragma once
 
-#include "broker/api/answer_budget.h"
+#include "broker/api/records/answer_budget.h"
 #include "broker/connections/client_identity.h"
 #include "broker/connections/request_queue.h"
 #include "broker/shard/metrics.h"

@@ -1,6 +1,6 @@
 // The rules of incremental fetch sessions (KIP-227).
 
-#include "broker/api/fetch_sessions.h"
+#include "broker/api/records/fetch_sessions.h"
 
 #include "base/limits.h"
 

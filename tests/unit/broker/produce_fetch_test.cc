@@ -1,6 +1,6 @@
 // One broker, real encoded requests: what is written is read, at its offsets, and nothing else.
 
-#include "broker/api/produce_run.h"
+#include "broker/api/records/produce_run.h"
 #include "kafka/compression.h"
 #include "kafka/messages/api_versions.h"
 #include "world.h"

@@ -1,0 +1,55 @@
+// The rights for Kontiki's own requests about queues.
+#include "broker/api/permits/permit_parts.h"
+#include "kafka/dead_letter.h"
+#include "kafka/messages/cancel_delayed.h"
+#include "kafka/messages/describe_share_records.h"
+#include "kafka/messages/list_delayed.h"
+#include "kafka/messages/redrive_dead_letters.h"
+
+#include <string>
+
+namespace kontiki::broker {
+namespace {
+
+template <class Response>
+Permit<Response> need_topic(const CallerRef& caller, AclOperation operation, const std::string& topic) {
+  if (caller->may(operation, AclResource::kTopic, topic)) return {};
+  return refuse_all<Response>(ErrorCode::kTopicAuthorizationFailed);
+}
+
+}  // namespace
+
+Permit<kafka::ListDelayedResponse> permit(const CallerRef& caller, kafka::ListDelayedRequest& request) {
+  return need_topic<kafka::ListDelayedResponse>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::CancelDelayedResponse> permit(const CallerRef& caller, kafka::CancelDelayedRequest& request) {
+  return need_topic<kafka::CancelDelayedResponse>(caller, AclOperation::kDelete, request.topic);
+}
+
+Permit<kafka::DescribeShareRecordsResponse> permit(const CallerRef& caller,
+                                                   kafka::DescribeShareRecordsRequest& request) {
+  using Response = kafka::DescribeShareRecordsResponse;
+  auto permit = need_group<Response>(caller, AclOperation::kDescribe, request.group_id);
+  if (permit.refusal) return permit;
+  return take_out(request.topics, &Response::topics, may_topic(caller, AclOperation::kDescribe),
+                  [](const auto& topic) {
+                    Response::Topic refused{topic.name, {}};
+                    for (const std::int32_t number : topic.partitions) {
+                      refused.partitions.emplace_back().partition_index = number;
+                      refused.partitions.back().error_code = ErrorCode::kTopicAuthorizationFailed;
+                    }
+                    return refused;
+                  });
+}
+
+// The letters name their targets, so the handler checks the rights for those.
+Permit<kafka::RedriveDeadLettersResponse> permit(const CallerRef& caller,
+                                                 kafka::RedriveDeadLettersRequest& request) {
+  using Response = kafka::RedriveDeadLettersResponse;
+  auto permit = need_topic<Response>(caller, AclOperation::kRead, request.topic);
+  if (permit.refusal) return permit;
+  return need_group<Response>(caller, AclOperation::kRead, kafka::redrive_group(request.topic));
+}
+
+}  // namespace kontiki::broker

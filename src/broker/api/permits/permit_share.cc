@@ -1,0 +1,118 @@
+// Who may use share groups and look at them.
+#include "broker/api/permits/permit_parts.h"
+#include "kafka/messages/alter_share_group_offsets.h"
+#include "kafka/messages/delete_share_group_offsets.h"
+#include "kafka/messages/describe_share_group_offsets.h"
+#include "kafka/messages/list_config_resources.h"
+#include "kafka/messages/share_acknowledge.h"
+#include "kafka/messages/share_fetch.h"
+#include "kafka/messages/share_group_describe.h"
+#include "kafka/messages/share_group_heartbeat.h"
+#include "metadata/cluster.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+
+namespace kontiki::broker {
+
+// run_share() checks the topics of these two, with the others of their session.
+Permit<kafka::ShareFetchResponse> permit(const CallerRef& caller, kafka::ShareFetchRequest& request) {
+  return need_group<kafka::ShareFetchResponse>(caller, AclOperation::kRead, request.group_id.value_or(""));
+}
+Permit<kafka::ShareAcknowledgeResponse> permit(const CallerRef& caller,
+                                               kafka::ShareAcknowledgeRequest& request) {
+  return need_group<kafka::ShareAcknowledgeResponse>(caller, AclOperation::kRead,
+                                                     request.group_id.value_or(""));
+}
+
+Permit<kafka::ShareGroupHeartbeatResponse> permit(const CallerRef& caller,
+                                                  kafka::ShareGroupHeartbeatRequest& request) {
+  using Response = kafka::ShareGroupHeartbeatResponse;
+  auto permit = need_group<Response>(caller, AclOperation::kRead, request.group_id);
+  if (permit.refusal || !request.subscribed_topic_names) return permit;
+  const bool may_all = std::ranges::all_of(*request.subscribed_topic_names, [&](const std::string& topic) {
+    return caller->may(AclOperation::kDescribe, AclResource::kTopic, topic);
+  });
+  return may_all ? std::move(permit) : refuse_all<Response>(ErrorCode::kTopicAuthorizationFailed);
+}
+
+Permit<kafka::ShareGroupDescribeResponse> permit(const CallerRef& caller,
+                                                 kafka::ShareGroupDescribeRequest& request) {
+  return permit_to_describe<kafka::ShareGroupDescribeResponse>(caller, request.group_ids,
+                                                               request.include_authorized_operations);
+}
+
+Permit<kafka::DescribeShareGroupOffsetsResponse> permit(const CallerRef& caller,
+                                                        kafka::DescribeShareGroupOffsetsRequest& request) {
+  using Response = kafka::DescribeShareGroupOffsetsResponse;
+  auto permit = take_out(
+      request.groups, &Response::groups,
+      [&](const auto& group) {
+        return caller->may(AclOperation::kDescribe, AclResource::kGroup, group.group_id);
+      },
+      [](const auto& group) {
+        Response::Group refused;
+        refused.group_id = group.group_id;
+        refused.error_code = ErrorCode::kGroupAuthorizationFailed;
+        return refused;
+      });
+  if (permit.refusal) return permit;
+  permit.amend = [caller, more = std::move(permit.amend)](Response& response) {
+    for (auto& group : response.groups)
+      std::erase_if(group.topics, [&](const auto& topic) {
+        return !caller->may(AclOperation::kDescribe, AclResource::kTopic, topic.topic_name);
+      });
+    if (more) more(response);
+  };
+  return permit;
+}
+
+namespace {
+
+// What changes where a group is needs a permission for the group, and one to read each topic.
+template <class Response, class Request, class Refuse>
+Permit<Response> permit_offsets(const CallerRef& caller, Request& request, AclOperation operation,
+                                Refuse refuse) {
+  auto permit = need_group<Response>(caller, operation, request.group_id);
+  if (permit.refusal) return permit;
+  return take_out(
+      request.topics, &Response::responses,
+      [&](const auto& topic) {
+        return caller->may(AclOperation::kRead, AclResource::kTopic, topic.topic_name);
+      },
+      refuse);
+}
+
+}  // namespace
+
+Permit<kafka::AlterShareGroupOffsetsResponse> permit(const CallerRef& caller,
+                                                     kafka::AlterShareGroupOffsetsRequest& request) {
+  using Response = kafka::AlterShareGroupOffsetsResponse;
+  return permit_offsets<Response>(caller, request, AclOperation::kRead, [](const auto& topic) {
+    Response::Topic refused;
+    refused.topic_name = topic.topic_name;
+    for (const auto& partition : topic.partitions)
+      refused.partitions.push_back({partition.partition_index, ErrorCode::kTopicAuthorizationFailed, {}});
+    return refused;
+  });
+}
+
+Permit<kafka::DeleteShareGroupOffsetsResponse> permit(const CallerRef& caller,
+                                                      kafka::DeleteShareGroupOffsetsRequest& request) {
+  using Response = kafka::DeleteShareGroupOffsetsResponse;
+  return permit_offsets<Response>(caller, request, AclOperation::kDelete, [](const auto& topic) {
+    Response::Topic refused;
+    refused.topic_name = topic.topic_name;
+    refused.error_code = ErrorCode::kTopicAuthorizationFailed;
+    return refused;
+  });
+}
+
+Permit<kafka::ListConfigResourcesResponse> permit(const CallerRef& caller,
+                                                  kafka::ListConfigResourcesRequest&) {
+  return need_cluster<kafka::ListConfigResourcesResponse>(caller, AclOperation::kDescribeConfigs);
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,105 @@
+// DescribeShareRecords (API key 32002): the unfinished records of a share group. Asked of the partitions' leader.
+
+#include "kafka/messages/describe_share_records.h"
+
+#include "broker/api/pending_response.h"
+#include "broker/api/queues/queue_request.h"
+#include "broker/replicas/log_walk.h"
+#include "broker/replicas/partition_host.h"
+
+#include <algorithm>
+#include <memory>
+#include <unordered_set>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+using ShareRecords = kafka::DescribeShareRecordsResponse;
+
+static_assert(ShareRecords::kAvailable == static_cast<int>(share::State::kAvailable) &&
+              ShareRecords::kLocked == static_cast<int>(share::State::kAcquired) &&
+              ShareRecords::kDeadLetter == static_cast<int>(share::State::kArchiving) &&
+              ShareRecords::kBackingOff == static_cast<int>(share::State::kBackingOff));
+
+void describe_window(PartitionHost& host, const std::string& group, std::size_t ranges_max,
+                     ShareRecords::Partition& shown) {
+  const auto progress = host.share_progress(group);
+  if (!progress) return;
+  shown.start_offset = progress->start.value;
+  shown.lag = progress->lag;
+  for (const partition::MovePlan& plan : host.partition().moves().plans())
+    if (plan.group == group && !plan.letters.empty()) shown.moving_offset = plan.first_offset().value;
+  for (const auto& [begin, range] : host.partition().share_groups().find(group)->ranges()) {
+    const Offset first = std::max(begin, progress->start);
+    const bool is_new = range.state == share::State::kAvailable && range.deliveries == 0;
+    if (first > range.last || range.state == share::State::kFinished || is_new) continue;
+    (range.state == share::State::kAcquired     ? shown.locked
+     : range.state == share::State::kBackingOff ? shown.backing_off
+     : range.state == share::State::kArchiving  ? shown.dead_letters_pending
+                                                : shown.released) += range.last - first + 1;
+    shown.has_more = shown.ranges.size() == ranges_max;
+    if (!shown.has_more)
+      shown.ranges.push_back({first.value, range.last.value, static_cast<std::int8_t>(range.state),
+                              range.deliveries, range.member == nullptr ? "" : *range.member,
+                              host.share()->ends_in_ms(group, first)});
+  }
+}
+
+struct WantedWindow {
+  LogId log_id;
+  std::size_t topic;      // place in the response
+  std::size_t partition;  // likewise
+};
+
+void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWindow& wanted,
+                const std::shared_ptr<const std::string>& group, std::size_t ranges_max) {
+  run->add_part();
+  const auto shown = run->response.topics[wanted.topic].partitions[wanted.partition];
+  run->shard.to_shard(
+      run->shard.shard_of(wanted.log_id),
+      [run = run, wanted, group, ranges_max, shown, home = run->shard.number()](RequestShard& at) mutable {
+        with_confirmed_lead(
+            at, wanted.log_id,
+            [&at, home, run = std::move(run), wanted, group, ranges_max,
+             answer = shown](PartitionHost* host) mutable {
+              if (host == nullptr) answer.error_code = ErrorCode::kNotLeaderOrFollower;
+              if (host != nullptr) describe_window(*host, *group, ranges_max, answer);
+              at.to_shard(
+                  home, [run = std::move(run), wanted, answer = std::move(answer)](RequestShard&) mutable {
+                    run->response.topics[wanted.topic].partitions[wanted.partition] = std::move(answer);
+                    run->part_done();
+                  });
+            });
+      });
+}
+
+}  // namespace
+
+void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest request,
+            Respond<ShareRecords> respond) {
+  const auto run = pending_response(context.shard, std::move(respond));
+  std::vector<WantedWindow> found;
+  std::unordered_set<LogId> seen;
+  for (const auto& topic : request.topics) {
+    auto& shown = run->response.topics.emplace_back();
+    shown.name = topic.name;
+    for (const std::int32_t number : topic.partitions) {
+      auto& answer = shown.partitions.emplace_back();
+      answer.partition_index = number;
+      const auto partition = queue_partition(context.shard.cluster(), topic.name, number);
+      if (partition && seen.insert(*partition).second)
+        found.push_back({*partition, run->response.topics.size() - 1, shown.partitions.size() - 1});
+      else
+        answer.error_code = partition ? ErrorCode::kInvalidRequest : partition.error();
+    }
+  }
+  const auto group = std::make_shared<const std::string>(std::move(request.group_id));
+  const auto ranges_max = static_cast<std::size_t>(std::max(request.ranges_max, 0));
+  for (const WantedWindow& wanted : found)
+    ask_window(run, wanted, group, std::min(ranges_max, limits::kShareRangesMax / found.size()));
+  run->part_done();
+}
+
+}  // namespace kontiki::broker

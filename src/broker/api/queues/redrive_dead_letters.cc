@@ -1,0 +1,374 @@
+// RedriveDeadLetters (API key 32003): sends dead letters back, or drops them. Asked of their partition's leader.
+//
+// The request reads letters at their partition, and finds their targets on the connection's shard, which knows the
+// user's rights. Letters in a row with one target become one plan of the partition's mover. The plan also moves the
+// position, and is refused if the position has changed since the letters were read. So no letter is sent twice.
+
+#include "kafka/messages/redrive_dead_letters.h"
+
+#include "broker/api/queues/queue_request.h"
+#include "broker/cluster/remote_record.h"
+#include "broker/replicas/log_walk.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/live_settings.h"
+#include "kafka/dead_letter.h"
+#include "kafka/partitioner.h"
+#include "metadata/key_partitioner.h"
+#include "model/record_headers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+
+// The record points into the batch.
+RecordBatchView::Record only_record(const Slice& batch) {
+  RecordBatchView::Record only;
+  RecordBatchView::parse(batch.bytes())->for_each([&](const RecordBatchView::Record& record) {
+    only = record;
+    return false;
+  });
+  return only;
+}
+
+// One request. Its callbacks own it; its members are used on the connection's shard only.
+class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
+ public:
+  RedriveRun(const RequestContext& context, LogId partition, kafka::RedriveDeadLettersRequest request,
+             Respond<kafka::RedriveDeadLettersResponse> respond)
+      : shard_(context.shard),
+        caller_(context.caller),
+        partition_(partition),
+        request_(std::move(request)),
+        deadline_us_(shard_.clock().monotonic_us() + admin_timeout_us(request_.timeout_ms)),
+        respond_(std::move(respond)),
+        end_(request_.end_offset < 0 ? share::kOffsetMax : Offset(request_.end_offset)) {}
+
+  void begin() {
+    timer_ = shard_.deadlines().after(admin_timeout_us(request_.timeout_ms), [self = shared_from_this()] {
+      self->timer_ = Deadlines::Id::kNone;
+      self->finish(ErrorCode::kRequestTimedOut,
+                   "the letters or their targets take longer than the request may");
+    });
+    read();
+  }
+
+ private:
+  static constexpr std::int64_t kLettersAtOnce = 1024;
+  static_assert(kLettersAtOnce <= kRemoteRecordsMax);
+  static constexpr std::size_t kHeldBytesMax =
+      8u << 20;  // of contents; above it, originals are fetched one by one
+  static constexpr std::size_t kLetterFrameBytes = 24;  // of a record in a batch, at most
+
+  struct Letter {
+    Offset offset;
+    kafka::DeadLetter facts;
+    std::int64_t timestamp_ms;
+    ProducerId mover;  // names the partition that wrote the letter; none if a client did
+    Slice content;     // a batch of one record; empty while that is still at the origin
+  };
+  struct Refusal {
+    ErrorCode error;
+    std::string message;
+  };
+  struct Target {
+    LogId partition;
+    std::size_t batch_bytes_max = 0;
+  };
+  struct Read {
+    ErrorCode error = ErrorCode::kNotLeaderOrFollower;
+    Offset from = kNoOffset;
+    Offset end = kNoOffset;
+    std::vector<ReadRecord> records = {};
+  };
+
+  // For any shard: runs a step on the connection's shard, unless the request is answered by then.
+  template <class... Values>
+  auto then(void (RedriveRun::*step)(Values...)) {
+    return [self = shared_from_this(), step,
+            &home = shard_.executor()](std::remove_cvref_t<Values>... values) mutable {
+      home.post([self = std::move(self), step, ... values = std::move(values)]() mutable {
+        if (!self->is_over_) (*self.*step)(std::move(values)...);
+      });
+    };
+  }
+
+  void read() {
+    const std::int64_t left = request_.count_max < 0 ? kLettersAtOnce : request_.count_max - response_.count;
+    if (left == 0 || !respond_.wanted()) return finish(ErrorCode::kNone);
+    const Offset skipped(request_.validate_only ? std::max(request_.validate_from, response_.next_offset)
+                                                : 0);
+    RecordsToRead wanted{skipped, end_, static_cast<std::size_t>(std::min(left, kLettersAtOnce)),
+                         deadline_us_};
+    shard_.to_shard(shard_.shard_of(partition_), [id = partition_,
+                                                  group = kafka::redrive_group(request_.topic), wanted,
+                                                  done = then(&RedriveRun::take)](RequestShard& at) mutable {
+      with_confirmed_lead(
+          at, id, [&at, id, group, wanted, done = std::move(done)](PartitionHost* host) mutable {
+            if (host == nullptr) return done(Read{});
+            wanted.from = std::max(wanted.from, host->share_start(group));
+            wanted.end = std::min(wanted.end, host->partition().last_stable_offset());
+            read_records(
+                at, id, wanted,
+                [wanted, done = std::move(done)](ErrorCode error, std::vector<ReadRecord> records) mutable {
+                  done(Read{error, wanted.from, wanted.end, std::move(records)});
+                });
+          });
+    });
+  }
+
+  void take(Read read) {
+    if (read.error != ErrorCode::kNone) return finish(read.error);
+    response_.next_offset = read.from.value;
+    end_ = read.end;  // letters that fail again meanwhile are not taken again
+    if (read.records.empty()) return finish(ErrorCode::kNone);
+    for (ReadRecord& record : read.records) {
+      const RecordBatchView::Record whole = only_record(record.batch);
+      Letter& letter = letters_.emplace_back(record.offset, kafka::read_dead_letter(whole), whole.timestamp,
+                                             record.mover, Slice());
+      if (!letter.facts.is_pointer) letter.content = std::move(record.batch);
+    }
+    gather();
+  }
+
+  // Adds letters to the next plan until one does not belong into it.
+  void gather() {
+    for (; !letters_.empty(); letters_.pop_front()) {
+      if (!request_.drops) {
+        const auto added = letters_.front().content.empty() ? fetch_original() : add(letters_.front());
+        if (!fetching_.empty()) return;
+        if (added != true && gathered_ > 0) break;
+        if (!added) return refuse(added.error());
+      }
+      ++gathered_;
+      gathered_end_ = letters_.front().offset + 1;
+    }
+    gathered_ > 0 ? commit() : read();
+  }
+
+  // False if it needs another plan.
+  Result<bool, Refusal> add(const Letter& letter) {
+    const RecordBatchView::Record content = only_record(letter.content);
+    // Nothing else tells whether a letter that a client wrote without the id means this topic.
+    if (letter.facts.is_pointer && !letter.facts.topic_id && letter.mover == kNoProducer &&
+        content.timestamp > letter.timestamp_ms)
+      return unexpected(
+          Refusal{ErrorCode::kResourceNotFound,
+                  "its content was not copied, and the message at its offset is newer than the letter"});
+    const auto target = target_of(letter.facts, content);
+    if (!target) return unexpected(target.error());
+    // With its old timestamp, retention might delete it unread.
+    NewRecord record(shard_.dating_ms(), content.key, content.value);
+    for_each_header(content, [&](const RecordHeader& header) {
+      if (!kafka::is_dead_letter_header(header.name)) record.add(header);
+    });
+    const std::size_t bytes = record.size() + kLetterFrameBytes;
+    if (records_.empty()) {
+      if (batch_from({&record, 1}).size() > target->batch_bytes_max)
+        return unexpected(
+            Refusal{ErrorCode::kMessageTooLarge, "it is larger than max.message.bytes of its target"});
+      target_ = target->partition;
+      bytes_ = RecordBatchView::kHeaderBytes;
+    } else if (target->partition != target_ ||
+               bytes_ + bytes > std::min(target->batch_bytes_max, limits::kMessageBytesMax)) {
+      return false;
+    }
+    bytes_ += bytes;
+    records_.push_back(std::move(record));
+    return true;
+  }
+
+  Result<const metadata::Topic*, Refusal> topic_for(const std::string& name,
+                                                    metadata::AclOperation operation) const {
+    if (name.empty())
+      return unexpected(Refusal{ErrorCode::kInvalidTopicException, "its headers name no topic"});
+    if (caller_ != nullptr && !caller_->may(operation, metadata::AclResource::kTopic, name))
+      return unexpected(
+          Refusal{ErrorCode::kTopicAuthorizationFailed,
+                  fmt::format("this user may not {} topic '{}'",
+                              operation == metadata::AclOperation::kRead ? "read" : "write to", name)});
+    if (metadata::is_internal_topic(name))
+      return unexpected(
+          Refusal{ErrorCode::kInvalidTopicException, fmt::format("topic '{}' is internal", name)});
+    if (const metadata::Topic* topic = shard_.cluster().topic(name)) return topic;
+    return unexpected(
+        Refusal{ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no topic '{}'", name)});
+  }
+
+  // The target takes a moved batch unseen, so its rules are checked here.
+  Result<Target, Refusal> target_of(const kafka::DeadLetter& letter,
+                                    const RecordBatchView::Record& content) const {
+    const std::string& name = request_.target_topic.empty() ? letter.topic : request_.target_topic;
+    const auto topic = topic_for(name, metadata::AclOperation::kWrite);
+    if (!topic) return unexpected(topic.error());
+    const metadata::TopicSettings settings = topic_settings((*topic)->configs, shard_.options());
+    if (settings.is_compacted && !content.key)
+      return unexpected(Refusal{ErrorCode::kInvalidRecord,
+                                fmt::format("it has no key, and topic '{}' is compacted", name)});
+    const auto& partitions = (*topic)->partitions;
+    const bool goes_home =
+        name == letter.topic && letter.partition >= 0 && letter.partition < std::ssize(partitions);
+    const auto partitioner = kafka::partitioner_named(metadata::key_partitioner_of((*topic)->configs));
+    std::size_t number =
+        static_cast<std::size_t>(goes_home ? letter.partition : request_.partition) % partitions.size();
+    if (!goes_home && content.key)
+      number = static_cast<std::size_t>(kafka::partition_of_key(
+          partitioner.value_or(kafka::Partitioner::kCrc32), *content.key, partitions.size()));
+    return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes)};
+  }
+
+  // Sets fetching_, or refuses the first letter.
+  Result<bool, Refusal> fetch_original() {
+    const Letter& first = letters_.front();
+    const auto topic = topic_for(first.facts.topic, metadata::AclOperation::kRead);
+    if (!topic) return unexpected(topic.error());
+    const metadata::PartitionInfo* origin =
+        shard_.cluster().partition(first.facts.topic, first.facts.partition);
+    if (origin == nullptr || first.facts.offset < 0)
+      return unexpected(
+          Refusal{ErrorCode::kResourceNotFound, "its content was not copied, and the original is deleted"});
+    // Letters of older versions have no id, but the stamp of their batch names the partition that wrote them.
+    const bool is_same =
+        first.facts.topic_id
+            ? first.facts.topic_id == (*topic)->id
+            : first.mover == kNoProducer || first.mover == partition::move_stamp(origin->log_id, 0).id;
+    if (!is_same)
+      return unexpected(Refusal{
+          ErrorCode::kResourceNotFound,
+          fmt::format("its content was not copied, and the original was in an earlier topic named '{}'",
+                      first.facts.topic)});
+    fetching_ = offsets_to_fetch();
+    read_records_anywhere(shard_, origin->log_id, fetching_, then(&RedriveRun::fetched));
+    return false;
+  }
+
+  // Whether the letter waits for a record of the same partition as the first letter.
+  bool shares_origin(const Letter& letter) const {
+    const Letter& first = letters_.front();
+    return letter.content.empty() && letter.facts.offset >= 0 &&
+           letter.facts.partition == first.facts.partition && letter.mover == first.mover &&
+           letter.facts.topic_id == first.facts.topic_id && letter.facts.topic == first.facts.topic;
+  }
+
+  // One fetch serves many letters, so that a batch of originals is not unpacked once for each.
+  std::vector<Offset> offsets_to_fetch() const {
+    std::set<Offset> offsets;
+    std::size_t held = 0;
+    for (const Letter& letter : letters_) {
+      held += letter.content.size();
+      if (shares_origin(letter)) offsets.emplace(letter.facts.offset);
+    }
+    if (fetches_singly_ || held > kHeldBytesMax) return {Offset(letters_.front().facts.offset)};
+    return {offsets.begin(), offsets.end()};
+  }
+
+  void fetched(ErrorCode error, std::vector<Slice> batches) {
+    const std::vector<Offset> offsets = std::exchange(fetching_, {});
+    if (error != ErrorCode::kNone && !kafka::is_retriable(error)) {
+      if (offsets.size() == 1) return refuse({error, "its original cannot be read"});
+      fetches_singly_ = true;
+    }
+    if (error != ErrorCode::kNone) return later(&RedriveRun::gather);
+    for (Letter& letter : letters_) {
+      const auto at = std::ranges::lower_bound(offsets, Offset(letter.facts.offset));
+      const auto place = static_cast<std::size_t>(at - offsets.begin());
+      if (at == offsets.end() || at->value != letter.facts.offset || place >= batches.size() ||
+          !shares_origin(letter))
+        continue;
+      letter.content = batches[place];
+      if (letter.content.empty()) letter.facts.offset = -1;
+    }
+    gather();
+  }
+
+  void commit() {
+    partition::MovePlan plan;
+    plan.target = target_;
+    plan.group = kafka::redrive_group(request_.topic);
+    plan.group_start = gathered_end_;
+    if (!records_.empty()) plan.batch = batch_from(std::exchange(records_, {}));
+    auto done = then(&RedriveRun::committed);
+    if (request_.validate_only) return done(ErrorCode::kNone);
+    shard_.to_shard(shard_.shard_of(partition_),
+                    [id = partition_, from = Offset(response_.next_offset), plan = std::move(plan),
+                     done = std::move(done)](RequestShard& at) mutable {
+                      PartitionHost* host = at.host(id);
+                      host == nullptr ? done(ErrorCode::kNotLeaderOrFollower)
+                                      : host->redrive(from, std::move(plan), std::move(done));
+                    });
+  }
+
+  void committed(ErrorCode error) {
+    const std::int64_t count = std::exchange(gathered_, 0);
+    if (error == ErrorCode::kRequestTimedOut) {
+      letters_.clear();
+      return later(&RedriveRun::read);
+    }
+    if (error != ErrorCode::kNone) return finish(error);
+    response_.count += count;
+    response_.next_offset = gathered_end_.value;
+    respond_.wanted() ? gather() : finish(ErrorCode::kNone);
+  }
+
+  void later(void (RedriveRun::*step)()) { shard_.deadlines().after(kLookAgainUs, then(step)); }
+
+  void refuse(const Refusal& refusal) {
+    response_.refused_offset = letters_.front().offset.value;
+    finish(refusal.error, refusal.message);
+  }
+
+  void finish(ErrorCode error, std::string message = {}) {
+    is_over_ = true;
+    response_.error_code = error;
+    response_.error_message = std::move(message);
+    shard_.count_error(error);
+    respond_(response_);
+    shard_.deadlines().cancel(timer_);
+  }
+
+  RequestShard& shard_;
+  const CallerRef caller_;
+  const LogId partition_;
+  const kafka::RedriveDeadLettersRequest request_;
+  const std::int64_t deadline_us_;
+  Respond<kafka::RedriveDeadLettersResponse> respond_;
+
+  kafka::RedriveDeadLettersResponse
+      response_;  // next_offset is the position from which the next plan goes on
+  Offset end_;
+  std::deque<Letter> letters_;  // read, and in no plan yet; at most kLettersAtOnce
+  // The next plan.
+  std::int64_t gathered_ = 0;
+  Offset gathered_end_;
+  LogId target_;
+  std::vector<NewRecord> records_;
+  std::size_t bytes_ = 0;
+
+  std::vector<Offset> fetching_;  // of the first letter's origin; empty unless a fetch is under way
+  bool fetches_singly_ = false;   // after an error, which may belong to any of the offsets
+  bool is_over_ = false;
+  Deadlines::Id timer_ = Deadlines::Id::kNone;
+};
+
+}  // namespace
+
+void handle(const RequestContext& context, kafka::RedriveDeadLettersRequest request,
+            Respond<kafka::RedriveDeadLettersResponse> respond) {
+  const auto partition = queue_partition(context.shard.cluster(), request.topic, request.partition);
+  if (partition)
+    return std::make_shared<RedriveRun>(context, *partition, std::move(request), std::move(respond))->begin();
+  kafka::RedriveDeadLettersResponse refusal;
+  refusal.error_code = partition.error();
+  context.shard.count_error(refusal.error_code);
+  respond(refusal);
+}
+
+}  // namespace kontiki::broker

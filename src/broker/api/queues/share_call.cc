@@ -1,0 +1,97 @@
+#include "broker/api/queues/share_call.h"
+
+#include "broker/shard/live_settings.h"
+
+#include <algorithm>
+#include <memory>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kShareMemberIdMax = 36;  // as for ShareGroupHeartbeat
+
+SharePlace place_of(ShareCall& call, const SharePartition& partition) {
+  SharePlace place{.partition = partition};
+  if (const auto named = call.named.find(partition); named != call.named.end())
+    place.acknowledgements = std::move(named->second);
+  place.acknowledges = !place.acknowledgements.empty();
+  return place;
+}
+
+std::vector<SharePlace> places_of(ShareCall& call, const ShareSessions::Turn& turn, bool takes_records) {
+  std::vector<SharePlace> places;
+  if (!takes_records)
+    for (const auto& [partition, acknowledgements] : call.named) places.push_back(place_of(call, partition));
+  for (const SharePartition& partition : turn.partitions) {
+    places.push_back(place_of(call, partition));
+    places.back().is_new = turn.added.contains(partition);
+  }
+  return places;
+}
+
+// A session has partitions that the request does not name, so no permit() can do this.
+void refuse_forbidden(const Caller& caller, std::vector<SharePlace>& places) {
+  for (SharePlace& place : places) {
+    const metadata::Topic* topic = caller.cluster().topic(place.partition.topic);
+    if (topic != nullptr &&
+        !caller.may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, topic->name))
+      place.error = kafka::ErrorCode::kTopicAuthorizationFailed;
+  }
+}
+
+}  // namespace
+
+bool ShareCall::acknowledges() const {
+  return std::ranges::any_of(named, [](const auto& one) { return !one.second.empty(); });
+}
+
+kafka::ErrorCode check_share_call(const RequestShard& shard, const ShareCall& call) {
+  if (shard.cluster().level() < metadata::kLevelOfShareGroups) return kafka::ErrorCode::kUnsupportedVersion;
+  const bool is_named =
+      !call.group.empty() && !call.member.empty() && call.member.size() <= kShareMemberIdMax;
+  const bool is_in_bounds =
+      call.epoch >= ShareSessions::kFinal && call.named.size() <= ShareSessions::kPartitionsMax;
+  return is_named && is_in_bounds ? kafka::ErrorCode::kNone : kafka::ErrorCode::kInvalidRequest;
+}
+
+void run_share(const RequestContext& context, ShareCall call, ShareRun::Options options,
+               std::function<bool()> is_wanted, std::move_only_function<void(ShareOutcome)> done) {
+  RequestShard& shard = context.shard;
+  const std::int32_t lock_ms =
+      group_settings(shard.cluster(), call.group, shard.options()).record_lock_duration_ms;
+  const std::uint64_t id = shard.new_run_id();
+  ShareSessions::Step step{
+      .member = {call.group, call.member},
+      .epoch = call.epoch,
+      .forgotten = std::move(call.forgotten),
+      .takes_records = options.request.records_max > 0,
+      .run = {shard.number(), id},
+      .locks_end_us = shard.clock().monotonic_us() + options.wait_us + std::int64_t{lock_ms} * 1000};
+  if (call.adds_named)
+    for (const auto& [partition, acknowledgements] : call.named) step.added.push_back(partition);
+
+  auto begin = [&shard, id, lock_ms, caller = context.caller, call = std::move(call),
+                options = std::move(options), is_wanted = std::move(is_wanted),
+                done = std::move(done)](const ShareSessions::Turn& turn) mutable {
+    if (turn.error != kafka::ErrorCode::kNone) return done({.error = turn.error});
+    if (shard.is_stopped()) return;
+    auto places = places_of(call, turn, options.request.records_max > 0);
+    if (caller != nullptr) refuse_forbidden(*caller, places);
+    options.request.group = call.group;
+    options.request.member = call.member;
+    options.request.session = turn.session.number;
+    if (!is_wanted()) options.request.records_max = 0;  // its acknowledgements still count
+    auto then = [&shard, lock_ms, member = std::pair(call.group, call.member), session = turn.session,
+                 is_final = call.is_final(),
+                 done = std::move(done)](std::vector<SharePlace> answered) mutable {
+      if (is_final) shard.share_sessions().end(member, session);
+      done({.lock_ms = lock_ms, .places = std::move(answered)});
+    };
+    shard.add(id, std::make_unique<ShareRun>(shard, std::move(options), std::move(places),
+                                             std::move(is_wanted), std::move(then)));
+    shard.share_run(id)->start(id);
+  };
+  shard.share_sessions().enter(context.connection, std::move(step), std::move(begin));
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,416 @@
+#include "broker/api/records/fetch_run.h"
+
+#include "broker/api/records/answer_budget.h"
+#include "broker/api/request_shard.h"
+#include "broker/cluster/cluster_view.h"
+#include "broker/cluster/leader_wait.h"
+#include "broker/replicas/command_host.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <unordered_set>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kCrowdedWaitUs = 100'000;
+constexpr std::int64_t kGatheringUs = 5'000;
+// A shard that reads more than this at once lets its other work wait too long: a millisecond for half of a
+// megabyte.
+constexpr std::size_t kStepBytes = 128u << 10;
+constexpr std::size_t kVisitBytes = 128;  // that could be read while a partition is looked at
+
+FetchAnswer refusal(std::int32_t partition, kafka::ErrorCode error) {
+  FetchAnswer answer;
+  answer.data.partition_index = partition;
+  answer.data.high_watermark = -1;
+  answer.data.aborted_transactions.reset();
+  answer.data.error_code = error;
+  return answer;
+}
+
+FetchAnswer elsewhere(RequestShard& shard, const FetchRead& read) {
+  FetchAnswer answer = refusal(read.want.partition, kafka::ErrorCode::kNotLeaderOrFollower);
+  const RequestShard::Leader leader = shard.other_leader_of(read.log_id);
+  if (leader.node != kNoNode) answer.data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};
+  return answer;
+}
+
+// A coordinator keeps no messages, now or ever.
+FetchAnswer empty(const FetchRead& read) {
+  FetchAnswer answer;
+  answer.data.partition_index = read.want.partition;
+  answer.data.high_watermark = 0;
+  answer.data.last_stable_offset = 0;
+  answer.data.log_start_offset = 0;
+  answer.data.aborted_transactions.reset();
+  if (read.want.fetch_offset != 0) answer.data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
+  return answer;
+}
+
+// One step. True if the partition may give more.
+bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, FetchRead& read) {
+  if (pass.nothing_yet && !budget.has_room()) {
+    pass.lost_grant = true;
+    pass.nothing_yet = false;
+    pass.bytes_left = 0;
+  }
+  FetchAnswer& answer = read.answer;
+  const std::size_t begun = answer.batches.size();
+  kafka::FetchRequest::Partition want = read.want;
+  if (begun != 0) {
+    want.fetch_offset = answer.next.value;
+    want.last_fetched_epoch = -1;
+    want.partition_max_bytes -= static_cast<std::int32_t>(answer.bytes);
+  } else {
+    read.changes = host.changes();
+  }
+  FetchAnswer step =
+      host.fetch(want, pass.isolation_level,
+                 {.step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet});
+  if (step.bytes > pass.bytes_left) {
+    pass.overdrawn_bytes = step.bytes - pass.bytes_left;
+    pass.overdrawn_shard = read.shard;
+    budget.overdraw(pass.overdrawn_bytes);
+  }
+  pass.bytes_left -= std::min(pass.bytes_left, step.bytes);
+  pass.work += step.bytes + step.skipped_bytes;
+  if (step.bytes != 0) pass.nothing_yet = false;
+  if (step.too_large) {
+    pass.work += kStepBytes;  // it was read all the same
+    // The answer is full, as it is with Kafka, which would send a part of the batch.
+    if (std::cmp_less_equal(pass.bytes_left, want.partition_max_bytes)) pass.bytes_left = 0;
+  }
+  const bool more = step.more && step.bytes + step.skipped_bytes != 0;
+  if (begun == 0) {
+    answer = std::move(step);
+  } else if (step.bytes != 0) {  // else the next fetch is told what there is to say
+    step.bytes += answer.bytes;
+    step.data.aborted_transactions = std::move(answer.data.aborted_transactions);
+    step.named = std::move(answer.named);
+    answer.batches.insert(answer.batches.end(), step.batches.begin(), step.batches.end());
+    step.batches = std::move(answer.batches);
+    answer = std::move(step);
+  }
+  host.name_aborted(answer, begun);
+  return more;
+}
+
+// True if the partition is to be visited once more.
+bool visit(RequestShard& shard, FetchPass& pass, FetchRead& read) {
+  if (const CommandHost* coordinator = shard.command_host(read.log_id)) {
+    if (pass.kind == FetchPass::Kind::kRead)
+      read.answer = coordinator->leads() ? empty(read) : elsewhere(shard, read);
+    return false;
+  }
+  PartitionHost* host = shard.host(read.log_id);
+  const FetchWaiter waiter{pass.home, pass.run};
+  switch (pass.kind) {
+    case FetchPass::Kind::kRead:
+      if (host != nullptr) return read_from(shard.answer_budget(), *host, pass, read);
+      read.answer = elsewhere(shard, read);
+      return false;
+    case FetchPass::Kind::kLoad:
+      return false;  // see load()
+    case FetchPass::Kind::kWatch:
+      if (host == nullptr || host->changes() != read.changes)
+        pass.changes = true;
+      else
+        host->purgatory().add(waiter);
+      return false;
+    case FetchPass::Kind::kUnwatch:
+      if (host != nullptr) host->purgatory().remove(waiter);
+      return false;
+  }
+  return false;
+}
+
+// The pass goes home when what the partition misses is in memory.
+void load(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
+  const FetchRead& read = pass->reads[pass->next];
+  const Missing missing = *read.answer.missing;
+  const Offset offset(read.want.fetch_offset);
+  PartitionHost* host = shard.host(read.log_id);
+  pass->next = pass->reads.size();
+  if (host == nullptr || host->replica() == nullptr) return advance(shard, std::move(pass));
+  host->load(offset, missing,
+             [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
+}
+
+void come_home(RequestShard& home, std::unique_ptr<FetchPass> pass) {
+  const std::size_t bytes = pass->overdrawn_bytes, shard = pass->overdrawn_shard;
+  if (FetchRun* run = home.fetch_run(pass->run)) run->returned(std::move(pass));
+  if (bytes > 0) home.to_shard(shard, [bytes](RequestShard& at) { at.answer_budget().give_back(bytes); });
+}
+
+void go_on_later(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
+  shard.executor().post([&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
+}
+
+}  // namespace
+
+void advance(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
+  pass->work = 0;
+  while (pass->next < pass->reads.size() && pass->reads[pass->next].shard == shard.number()) {
+    if (pass->kind == FetchPass::Kind::kLoad) return load(shard, std::move(pass));
+    if (!visit(shard, *pass, pass->reads[pass->next])) ++pass->next;
+    pass->work += kVisitBytes;
+    if (pass->work >= kStepBytes) return go_on_later(shard, std::move(pass));
+  }
+  const bool over = pass->next == pass->reads.size();
+  if (over && pass->kind == FetchPass::Kind::kUnwatch) return;
+  const std::size_t to = over ? pass->home : pass->reads[pass->next].shard;
+  shard.to_shard(to, [over, pass = std::move(pass)](RequestShard& at) mutable {
+    over ? come_home(at, std::move(pass)) : advance(at, std::move(pass));
+  });
+}
+
+FetchRun::FetchRun(RequestShard& shard, std::int16_t version, const kafka::FetchRequest& request,
+                   FetchSessions::Opened opened, Respond<kafka::FetchResponse> respond)
+    : shard_(shard),
+      version_(version),
+      isolation_level_(request.isolation_level),
+      min_bytes_(static_cast<std::size_t>(std::max(request.min_bytes, 0))),
+      max_bytes_(std::min(static_cast<std::size_t>(std::max(request.max_bytes, 0)),
+                          shard.options().limits.fetch_response_bytes_max)),
+      wait_us_(std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000, 0,
+                                        shard.options().limits.fetch_wait_us_max)),
+      session_id_(opened.session_id),
+      incremental_(opened.incremental),
+      respond_(std::move(respond)),
+      expired_(wait_us_ == 0) {
+  look_up(std::move(opened.items));
+}
+
+void FetchRun::look_up(std::vector<FetchItem> items) {
+  const metadata::Cluster& cluster = shard_.cluster();
+  std::vector<std::size_t> shard_order;
+  std::unordered_set<LogId> seen;
+  for (FetchItem& item : items) {
+    const bool by_id = version_ >= 13;
+    const metadata::Topic* topic = by_id ? cluster.topic(item.key.topic_id) : cluster.topic(item.key.topic);
+    const auto number = static_cast<std::size_t>(item.key.partition);
+    Place& place = places_.emplace_back(
+        Place{std::move(item.key), refusal(item.want.partition, kafka::ErrorCode::kNone)});
+    if (topic == nullptr || item.want.partition < 0 || number >= topic->partitions.size()) {
+      const bool unknown_id = by_id && topic == nullptr;
+      place.answer.data.error_code =
+          unknown_id ? kafka::ErrorCode::kUnknownTopicId : kafka::ErrorCode::kUnknownTopicOrPartition;
+      continue;
+    }
+    const LogId log_id = topic->partitions[number].log_id;
+    if (!seen.insert(log_id).second) {
+      place.answer.data.error_code = kafka::ErrorCode::kInvalidRequest;
+      continue;
+    }
+    const std::size_t shard = shard_.shard_of(log_id);
+    if (std::find(shard_order.begin(), shard_order.end(), shard) == shard_order.end())
+      shard_order.push_back(shard);
+    reads_.push_back({.place = places_.size() - 1,
+                      .log_id = log_id,
+                      .shard = shard,
+                      .want = item.want,
+                      .answer = {},
+                      .changes = 0});
+    // What it has read is taken off this.
+    std::int32_t& bytes_max = reads_.back().want.partition_max_bytes;
+    bytes_max = std::max(bytes_max, 0);
+  }
+  // One visit per shard; the partition that is first in the order of serving stays first.
+  const auto rank = [&](const FetchRead& read) {
+    return std::find(shard_order.begin(), shard_order.end(), read.shard) - shard_order.begin();
+  };
+  std::sort(reads_.begin(), reads_.end(), [&](const FetchRead& a, const FetchRead& b) {
+    return std::pair(rank(a), a.place) < std::pair(rank(b), b.place);
+  });
+}
+
+void FetchRun::start(std::uint64_t id) {
+  id_ = id;
+  begun_us_ = shard_.clock().monotonic_us();
+  read();
+}
+
+void FetchRun::read() {
+  read(shard_.answer_budget().grant(bytes_max(), is_behind()));
+}
+
+void FetchRun::read(std::size_t granted) {
+  granted_ = granted;
+  has_room_ = granted != 0;
+  woken_ = false;  // the read will see it
+  read_us_ = shard_.clock().monotonic_us();
+  send(FetchPass::Kind::kRead, granted_);
+}
+
+// A partition has changed. A fetch that wants more than a few bytes waits for many commits, and everything
+// would be read again after each of them.
+void FetchRun::read_again() {
+  const std::int64_t since_us = shard_.clock().monotonic_us() - read_us_;
+  if (min_bytes_ <= 1 || expired_ || since_us >= kGatheringUs) return read();
+  shard_.deadlines().after(kGatheringUs - since_us, [&shard = shard_, id = id_] {
+    if (FetchRun* run = shard.fetch_run(id)) run->read();
+  });
+}
+
+void FetchRun::set_timer() {
+  if (timer_ != Deadlines::Id::kNone) return;
+  // What waits holds memory that others may need.
+  const bool crowded = shard_.answer_budget().crowded();
+  std::int64_t delay_us = crowded ? std::min(wait_us_, kCrowdedWaitUs) : wait_us_;
+  if (expired_) delay_us = begun_us_ + kNewLeaderWaitUsMax - shard_.clock().monotonic_us();
+  timer_ = shard_.deadlines().after(delay_us, [&shard = shard_, id = id_] {
+    if (FetchRun* run = shard.fetch_run(id)) run->expire();
+  });
+}
+
+void FetchRun::send(FetchPass::Kind kind, std::size_t bytes_max) {
+  if (kind == FetchPass::Kind::kWatch) watched_ = true;
+  auto pass = std::make_unique<FetchPass>();
+  pass->kind = kind;
+  pass->home = shard_.number();
+  pass->run = id_;
+  pass->isolation_level = isolation_level_;
+  pass->bytes_left = bytes_max;
+  pass->nothing_yet = bytes_max > 0;
+  pass->reads = std::exchange(reads_, {});
+  if (kind == FetchPass::Kind::kLoad)
+    while (!pass->reads[pass->next].answer.missing) ++pass->next;
+  advance(shard_, std::move(pass));
+}
+
+void FetchRun::returned(std::unique_ptr<FetchPass> pass) {
+  reads_ = std::move(pass->reads);
+  if (pass->lost_grant) has_room_ = false;
+  shard_.answer_budget().give_back(std::exchange(granted_, 0));
+  if (!respond_.wanted()) return shard_.end_fetch(id_);
+  if (pass->kind == FetchPass::Kind::kRead) return read_returned();
+  if (pass->kind == FetchPass::Kind::kLoad) {
+    forget_answers();
+    return read();
+  }
+  if (pass->changes || woken_) return read_again();
+  waiting_ = true;
+}
+
+void FetchRun::read_returned() {
+  bytes_ = 0;
+  for (const FetchRead& read : reads_) bytes_ += read.answer.bytes;
+  if (must_load()) return send(FetchPass::Kind::kLoad);
+  if (lacks_room() && can_wait()) return shard_.answer_budget().await_grant(id_);
+  if (is_enough()) return finish();
+  set_timer();
+  // Too little to be told yet, so not to be kept either: it is read again when there is more.
+  forget_answers();
+  send(FetchPass::Kind::kWatch);
+}
+
+void FetchRun::forget_answers() {
+  for (FetchRead& read : reads_) read.answer = {};
+}
+
+// There is something to be read, and nothing to be told before that.
+bool FetchRun::must_load() const {
+  if (bytes_ != 0 || has_errors()) return false;
+  return std::any_of(reads_.begin(), reads_.end(),
+                     [](const FetchRead& read) { return read.answer.missing.has_value(); });
+}
+
+bool FetchRun::lacks_room() const {
+  if (has_room_ || has_errors()) return false;
+  return std::any_of(reads_.begin(), reads_.end(), [](const FetchRead& read) { return read.answer.more; });
+}
+
+bool FetchRun::has_errors() const {
+  if (reads_.size() != places_.size()) return true;  // an unknown partition
+  return std::any_of(reads_.begin(), reads_.end(), [](const FetchRead& read) {
+    return read.answer.data.error_code != kafka::ErrorCode::kNone ||
+           read.answer.data.diverging_epoch.epoch >= 0;
+  });
+}
+
+bool FetchRun::is_enough() const {
+  if (has_errors() || too_many() || lacks_room()) return true;
+  const bool is_undecided =
+      std::any_of(reads_.begin(), reads_.end(), [](const FetchRead& read) { return read.answer.undecided; });
+  if (bytes_ == 0 && is_undecided)
+    return expired_ && shard_.clock().monotonic_us() - begun_us_ >= kNewLeaderWaitUsMax;
+  if (expired_ || reads_.empty() || bytes_ >= min_bytes_) return true;
+  // Whoever does not get all that is there asks again at once.
+  return std::any_of(reads_.begin(), reads_.end(),
+                     [](const FetchRead& read) { return read.answer.more || read.answer.missing; });
+}
+
+// What waits is in memory: every partition of a session, though the request may name none, and until it is
+// woken or expires, though its client may be gone.
+bool FetchRun::too_many() const {
+  const BrokerLimits& limits = shard_.options().limits;
+  return shard_.fetches_under_way() > limits.fetch_waiters_max ||
+         shard_.partitions_fetched() > limits.fetch_partitions_max;
+}
+
+void FetchRun::wake() {
+  if (!std::exchange(waiting_, false)) {
+    woken_ = true;
+    return;
+  }
+  if (!respond_.wanted()) return shard_.end_fetch(id_);
+  read_again();
+}
+
+void FetchRun::expire() {
+  shard_.deadlines().cancel(std::exchange(timer_, Deadlines::Id::kNone));
+  expired_ = true;
+  wake();
+}
+
+void FetchRun::leave_purgatories() {
+  shard_.deadlines().cancel(timer_);
+  if (std::exchange(watched_, false) && !reads_.empty()) send(FetchPass::Kind::kUnwatch);
+}
+
+void FetchRun::finish() {
+  for (FetchRead& read : reads_) {
+    // Some clients take an answer without records below the high watermark for a gap, and go on behind it.
+    const bool is_gap = read.answer.undecided || (!has_room_ && read.answer.more);
+    if (is_gap) read.answer = refusal(read.want.partition, kafka::ErrorCode::kNotLeaderOrFollower);
+    places_[read.place].answer = std::move(read.answer);
+  }
+  FetchSession* session = session_id_ == 0 ? nullptr : shard_.sessions().find(session_id_);
+  kafka::FetchResponse response;
+  response.session_id = session_id_;
+  for (Place& place : places_) {
+    kafka::FetchResponse::Partition& data = place.answer.data;
+    if (!place.answer.batches.empty())
+      shard_.count_fetched(place.key.topic.empty() ? shard_.cluster().topic(place.key.topic_id)
+                                                   : shard_.cluster().topic(place.key.topic),
+                           place.answer.bytes);
+    data.records.emplace(std::move(place.answer.batches));
+    shard_.count_error(data.error_code);
+    const bool changes = session == nullptr || session->told(place.key, data);
+    if (!incremental_ || changes) topic_of(response, place.key).partitions.push_back(std::move(data));
+  }
+  shard_.metrics().fetch_bytes += bytes_;
+  name_leaders(response);
+  respond_(response);
+  shard_.end_fetch(id_);
+}
+
+kafka::FetchResponse::Topic& FetchRun::topic_of(kafka::FetchResponse& response, const FetchKey& key) const {
+  // Partitions of one topic usually follow each other; a topic may also come twice.
+  auto& topics = response.responses;
+  if (topics.empty() || topics.back().topic != key.topic || topics.back().topic_id != key.topic_id)
+    topics.push_back({.topic = key.topic, .topic_id = key.topic_id, .partitions = {}});
+  return topics.back();
+}
+
+void FetchRun::name_leaders(kafka::FetchResponse& response) const {
+  for (const auto& topic : response.responses)
+    for (const auto& partition : topic.partitions)
+      name_leader(shard_.cluster(), respond_.listener(), partition.current_leader.leader_id,
+                  response.node_endpoints);
+}
+
+}  // namespace kontiki::broker

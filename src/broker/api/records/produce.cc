@@ -1,0 +1,129 @@
+// Produce (API key 0): appends record batches to partitions.
+//
+// acks=-1 and acks=1 are both answered when a majority of the replicas has the batch on disk: stronger than
+// acks=1 asks for, and no slower than the slower of two flushes. acks=0 gets no answer; if a batch is refused
+// the connection is closed, which is the only sign that the protocol leaves.
+
+#include "broker/api/handlers.h"
+#include "broker/api/records/produce_run.h"
+#include "broker/api/request_shard.h"
+#include "broker/cluster/cluster_node.h"
+#include "broker/cluster/cluster_view.h"
+#include "metadata/names.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int32_t kTimeoutMsMax = 300'000;
+
+// A batch on its way to its partition.
+struct Delivery {
+  LogId log_id;
+  Slice batch;
+  std::size_t place = 0;  // in the ProduceRun
+};
+
+std::int64_t timeout_us(std::int32_t timeout_ms) {
+  return std::clamp<std::int64_t>(timeout_ms, 1, kTimeoutMsMax) * 1000;
+}
+
+// What is wrong with the batch before anyone looks up its partition.
+kafka::ErrorCode check_batch(const std::optional<Slice>& records, std::int16_t version) {
+  if (!records || records->empty()) return kafka::ErrorCode::kInvalidRecord;
+  const auto batch = RecordBatchView::parse(records->bytes());
+  if (batch && batch->codec() == Codec::kZstd && version < 7)
+    return kafka::ErrorCode::kUnsupportedCompressionType;
+  return kafka::ErrorCode::kNone;
+}
+
+void answer(RequestShard& shard, std::uint64_t run_id, std::size_t place, ProduceResult result) {
+  ProduceRun* run = shard.produce_run(run_id);
+  if (run == nullptr) return;
+  run->answer(place, std::move(result));
+  if (run->complete()) shard.end_produce(run_id);
+}
+
+// On the shard of the partitions.
+void deliver(RequestShard& shard, std::size_t home, std::uint64_t run_id, std::int64_t deadline_us,
+             std::vector<Delivery> deliveries) {
+  for (Delivery& delivery : deliveries) {
+    ProduceDone done = [&shard, home, run_id, place = delivery.place](ProduceResult result) {
+      shard.to_shard(home, [run_id, place, result = std::move(result)](RequestShard& at) mutable {
+        answer(at, run_id, place, std::move(result));
+      });
+    };
+    PartitionHost* host = shard.host(delivery.log_id);
+    if (host != nullptr) {
+      host->produce(delivery.batch, deadline_us, std::move(done));
+      continue;
+    }
+    const RequestShard::Leader leader = shard.other_leader_of(delivery.log_id);
+    ProduceResult result{
+        .error = kafka::ErrorCode::kNotLeaderOrFollower, .message = {}, .leader = leader.node};
+    if (leader.node != kNoNode) result.leader_epoch = leader_epoch_of(leader.term);
+    done(std::move(result));
+  }
+}
+
+}  // namespace
+
+void handle(const RequestContext& context, kafka::ProduceRequest request,
+            Respond<kafka::ProduceResponse> respond) {
+  RequestShard& shard = context.shard;
+  if (is_far_too_wide(request, shard.cluster()))
+    return respond.close("Produce for far more partitions than there are");
+  auto made = std::make_unique<ProduceRun>(shard, request.acks, context.remote, std::move(respond));
+  ProduceRun& run = *made;
+  const std::uint64_t run_id = shard.add(std::move(made));
+
+  std::map<std::size_t, std::vector<Delivery>> by_shard;
+  std::vector<std::pair<std::size_t, kafka::ErrorCode>> refused;
+  const bool acks_known = request.acks >= -1 && request.acks <= 1;
+  std::set<LogId> seen;
+  std::size_t places = 0;
+  for (auto& topic : request.topic_data) {
+    bool new_topic = true;
+    for (auto& partition : topic.partition_data) {
+      const std::size_t place =
+          run.add(topic.name, std::exchange(new_topic, false), partition.index, partition.records);
+      ++places;
+      const auto* info = shard.cluster().partition(topic.name, partition.index);
+      kafka::ErrorCode error = check_batch(partition.records, context.version());
+      if (info == nullptr) error = kafka::ErrorCode::kUnknownTopicOrPartition;
+      if (metadata::is_internal_topic(topic.name)) error = kafka::ErrorCode::kInvalidTopicException;
+      if (!acks_known) error = kafka::ErrorCode::kInvalidRequiredAcks;
+      // One batch per partition and request: the protocol says so since version 3.
+      if (error == kafka::ErrorCode::kNone && !seen.insert(info->log_id).second)
+        error = kafka::ErrorCode::kInvalidRecord;
+      if (error != kafka::ErrorCode::kNone)
+        refused.emplace_back(place, error);
+      else
+        by_shard[shard.shard_of(info->log_id)].push_back(
+            {info->log_id, for_log(std::move(*partition.records), context.buffer_bytes), place});
+    }
+  }
+  run.set_places(places);
+  if (places == 0) return shard.end_produce(run_id);
+  if (refused.empty() && by_shard.size() == 1) context.work_shard = by_shard.begin()->first;
+  // A batch may wait so long for its place in the log. What has one is answered after so long with acks=-1,
+  // as in Kafka; others would send again what is written, and only takes its time.
+  const std::int64_t wait_us = timeout_us(request.timeout_ms);
+  const std::int64_t answer_us = request.acks == -1 ? wait_us : timeout_us(kTimeoutMsMax);
+  run.set_timer(shard.deadlines().after(answer_us, [&shard, run_id] { shard.end_produce(run_id); }));
+
+  // From here on the run may end at any answer.
+  for (const auto& [place, why] : refused) answer(shard, run_id, place, {.error = why, .message = {}});
+  const std::int64_t deadline_us = shard.clock().monotonic_us() + wait_us;
+  for (auto& [number, deliveries] : by_shard)
+    shard.to_shard(number, [home = shard.number(), run_id, deadline_us,
+                            batches = std::move(deliveries)](RequestShard& at) mutable {
+      deliver(at, home, run_id, deadline_us, std::move(batches));
+    });
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,65 @@
+#include "broker/api/topics/alter_run.h"
+
+#include "metadata/move_targets.h"
+
+#include <algorithm>
+
+namespace kontiki::broker {
+
+using kafka::ErrorCode;
+
+namespace {
+
+// An internal topic takes the throttles of a reassignment, and deletions of settings that it does not have.
+bool suits_internal_topic(const metadata::Topic& topic, std::span<const ConfigChange> changes) {
+  return !changes.empty() && std::ranges::all_of(changes, [&](const ConfigChange& change) {
+    return change.is_throttle() || (change.is_deletion() && !topic.configs.contains(change.name));
+  });
+}
+
+// None: it changes nothing.
+template <class Command>
+AdminResult<std::optional<metadata::CommandBody>> checked(const metadata::Cluster& cluster, Command command) {
+  if (const auto error = cluster.check(command); error != metadata::Error::kNone)
+    return unexpected(explain(error));
+  if (command.set.empty() && command.remove.empty()) return std::nullopt;
+  return metadata::CommandBody(std::move(command));
+}
+
+}  // namespace
+
+AdminResult<std::optional<metadata::CommandBody>> plan_resource(const ShardContext& shard, std::int8_t type,
+                                                                const std::string& name,
+                                                                std::span<const ConfigChange> changes,
+                                                                PlanTopic plan) {
+  const metadata::Cluster& cluster = shard.cluster();
+  if (type == kBrokerResource) {
+    auto command = plan_broker_change(cluster, shard.options(), name, changes, plan == &plan_replacement);
+    if (!command) return unexpected(command.error());
+    if (command->set.empty() && command->remove.empty()) return std::nullopt;  // at every level
+    return checked(cluster, std::move(*command));
+  }
+  if (type == kGroupResource) {
+    auto command = plan_group_change(cluster, shard.options(), name, changes, plan == &plan_replacement);
+    if (!command) return unexpected(command.error());
+    return checked(cluster, std::move(*command));
+  }
+  if (type != kTopicResource)
+    return refused(
+        ErrorCode::kInvalidRequest,
+        fmt::format(
+            "Resources of type {} have no settings here; topics (2), brokers (4) and groups (32) have.",
+            type));
+  if (!metadata::is_valid_topic_name(name)) return unexpected(explain(metadata::Error::kInvalidName));
+  const metadata::Topic* topic = cluster.topic(name);
+  if (topic == nullptr) return unexpected(explain(metadata::Error::kUnknownTopic));
+  if (metadata::is_internal_topic(name) && !suits_internal_topic(*topic, changes))
+    return unexpected(internal_topic(name));
+  auto command = plan(*topic, changes);
+  if (!command) return unexpected(command.error());
+  if (auto message = metadata::check_queue_configs(cluster, name, command->set))
+    return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  return checked(cluster, std::move(*command));
+}
+
+}  // namespace kontiki::broker
