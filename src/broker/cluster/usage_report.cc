@@ -2,7 +2,7 @@
 
 #include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/group_lags.h"
-#include "broker/cluster/share_offsets.h"
+#include "broker/queue/share_offsets.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/transaction_host.h"
 #include "kafka/codec.h"

@@ -3,14 +3,14 @@
 #pragma once
 
 #include "base/result.h"
-#include "broker/replicas/due_clock.h"
+#include "broker/queue/due_clock.h"
+#include "broker/queue/hold_requests.h"
+#include "broker/queue/move_answer.h"
+#include "broker/queue/read_ahead_budget.h"
+#include "broker/queue/share_index.h"
 #include "broker/replicas/early_expiry.h"
-#include "broker/replicas/hold_requests.h"
-#include "broker/replicas/move_answer.h"
 #include "broker/replicas/participant_notice.h"
-#include "broker/replicas/read_ahead_budget.h"
 #include "broker/replicas/replica_host.h"
-#include "broker/replicas/share_index.h"
 #include "broker/shard/shard_context.h"
 #include "model/ids.h"
 

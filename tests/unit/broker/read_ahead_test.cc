@@ -1,6 +1,6 @@
 // Delayed records with due times in no order: the moves read each batch a few times, and memory is bounded.
 
-#include "broker/replicas/read_ahead.h"
+#include "broker/queue/read_ahead.h"
 
 #include "base/prng.h"
 #include "broker/replicas/partition_host.h"

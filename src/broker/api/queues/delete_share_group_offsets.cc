@@ -4,8 +4,8 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
-#include "broker/cluster/group_holds.h"
-#include "broker/cluster/share_offsets.h"
+#include "broker/queue/group_holds.h"
+#include "broker/queue/share_offsets.h"
 
 #include <map>
 #include <utility>

@@ -6,7 +6,7 @@
 #include "broker/api/groups/describe_run.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
-#include "broker/cluster/share_offsets.h"
+#include "broker/queue/share_offsets.h"
 
 #include <map>
 #include <optional>

@@ -7,7 +7,7 @@
 #include "kafka/messages/redrive_dead_letters.h"
 
 #include "broker/api/queues/queue_request.h"
-#include "broker/cluster/remote_record.h"
+#include "broker/queue/remote_record.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"

@@ -2,7 +2,7 @@
 
 #include "broker/api/records/answer_budget.h"
 #include "broker/api/request_shard.h"
-#include "broker/cluster/late_acknowledgements.h"
+#include "broker/queue/late_acknowledgements.h"
 #include "broker/replicas/partition_host.h"
 
 #include <algorithm>

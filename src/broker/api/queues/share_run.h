@@ -9,7 +9,7 @@
 #pragma once
 
 #include "broker/api/queues/share_partition.h"
-#include "broker/replicas/share_host.h"
+#include "broker/queue/share_host.h"
 #include "broker/shard/deadlines.h"
 #include "kafka/error.h"
 #include "model/ids.h"

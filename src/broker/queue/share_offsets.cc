@@ -1,8 +1,8 @@
-#include "broker/cluster/share_offsets.h"
+#include "broker/queue/share_offsets.h"
 
 #include "broker/cluster/cluster_shard.h"
-#include "broker/cluster/group_holds.h"
 #include "broker/cluster/peer_calls.h"
+#include "broker/queue/group_holds.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gathered_list.h"
 

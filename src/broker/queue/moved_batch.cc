@@ -1,4 +1,4 @@
-#include "broker/replicas/moved_batch.h"
+#include "broker/queue/moved_batch.h"
 
 #include "base/limits.h"
 #include "kafka/compression.h"

@@ -1,4 +1,4 @@
-#include "broker/cluster/remote_record.h"
+#include "broker/queue/remote_record.h"
 
 #include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"

@@ -1,6 +1,6 @@
 // RecordMover: the steps of a move. It is read, planned, sent and ended.
 
-#include "broker/replicas/record_mover.h"
+#include "broker/queue/record_mover.h"
 
 #include "base/log.h"
 #include "broker/replicas/partition_host.h"

@@ -1,4 +1,4 @@
-#include "broker/cluster/group_holds.h"
+#include "broker/queue/group_holds.h"
 
 #include "broker/cluster/cluster_shard.h"
 

@@ -5,10 +5,10 @@
 // Owned by the PartitionHost from the first record to be moved until the lead ends. Used only on its shard.
 #pragma once
 
+#include "broker/queue/move_answer.h"
+#include "broker/queue/moved_batch.h"
+#include "broker/queue/read_ahead.h"
 #include "broker/replicas/log_walk.h"
-#include "broker/replicas/move_answer.h"
-#include "broker/replicas/moved_batch.h"
-#include "broker/replicas/read_ahead.h"
 #include "broker/shard/deadlines.h"
 #include "partition/command.h"
 

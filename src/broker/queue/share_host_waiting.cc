@@ -1,9 +1,9 @@
 // ShareHost: members that wait get a batch in the batch's own commit. The acquisition stands behind the batch in
 // the log, so no replica ever has it without the batch.
 
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_shard.h"
-#include "broker/replicas/share_host.h"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // RecordMover: the choice of records and targets.
 
+#include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/record_mover.h"
 #include "broker/replicas/replica_shard.h"
 #include "broker/shard/live_settings.h"
 #include "kafka/compression.h"

@@ -3,8 +3,8 @@
 // that free nothing must leave the reserve to those that do.
 
 #include "base/limits.h"
+#include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/record_mover.h"
 #include "broker/replicas/replica_shard.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-#include "broker/replicas/hold_requests.h"
+#include "broker/queue/hold_requests.h"
 
 #include "base/log.h"
 #include "broker/shard/shard_context.h"

@@ -1,4 +1,4 @@
-#include "broker/replicas/delayed_records.h"
+#include "broker/queue/delayed_records.h"
 
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"

@@ -1,4 +1,4 @@
-#include "broker/replicas/read_ahead.h"
+#include "broker/queue/read_ahead.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "broker/cluster/late_acknowledgements.h"
+#include "broker/queue/late_acknowledgements.h"
 
 #include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"

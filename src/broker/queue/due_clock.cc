@@ -1,4 +1,4 @@
-#include "broker/replicas/due_clock.h"
+#include "broker/queue/due_clock.h"
 
 #include "broker/shard/shard_context.h"
 

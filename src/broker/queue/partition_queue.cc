@@ -1,8 +1,8 @@
 // PartitionHost: the parts for topics that are queues. It checks delayed records on arrival, keeps the records that
 // are not finished or not moved yet, and takes the batches that other partitions move here.
 
+#include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/record_mover.h"
 #include "broker/replicas/replica_shard.h"
 #include "kafka/compression.h"
 #include "partition/record_times.h"

@@ -1,4 +1,4 @@
-#include "broker/replicas/share_index.h"
+#include "broker/queue/share_index.h"
 
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_shard.h"
