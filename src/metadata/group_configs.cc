@@ -221,4 +221,21 @@ GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaul
       .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true"};
 }
 
+GroupSettings in_topic(GroupSettings settings, const QueueSettings& topic) {
+  if (!topic.rules) return settings;
+  const QueueRules& rules = *topic.rules;
+  settings.record_lock_duration_ms = rules.lock_ms;
+  settings.delivery_count_limit = rules.tries;
+  settings.reads_committed = true;
+  settings.start = GroupStart::kEarliest;
+  settings.backoff_ms = rules.backoff_ms;
+  settings.backoff_max_ms = rules.backoff_max_ms;
+  settings.backoff_doubles = true;
+  settings.dead_letter_topic = rules.dead_letter_topic;
+  settings.copies_dead_letters = true;
+  settings.is_ordered = settings.is_ordered || rules.is_ordered;
+  settings.is_paused = rules.is_paused;
+  return settings;
+}
+
 }  // namespace kontiki::metadata

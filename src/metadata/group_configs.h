@@ -34,7 +34,7 @@ struct GroupSettings {
   std::int32_t session_timeout_ms = 0;
   std::int32_t heartbeat_interval_ms = 0;
   std::int32_t record_lock_duration_ms = 0;
-  std::int32_t delivery_count_limit = 0;
+  std::int32_t delivery_count_limit = 0;  // or kUnlimitedTries
   std::int32_t partition_max_record_locks = 0;
   std::int32_t assignment_interval_ms = 1'000;
   bool renew_acknowledge_enable = true;
@@ -46,6 +46,8 @@ struct GroupSettings {
   bool backoff_doubles = false;
   std::string dead_letter_topic = {};  // empty: none
   bool copies_dead_letters = false;
+  bool is_ordered = false;  // by key
+  bool is_paused = false;
   friend bool operator==(const GroupSettings&, const GroupSettings&) = default;
 };
 
@@ -68,5 +70,7 @@ std::optional<std::string> check_broker_rules(std::string_view name, std::string
                                               const GroupDefaults& defaults);
 // A value that this program cannot read (set by a newer one) counts as the default.
 GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaults);
+// The settings of a group in a topic. The rules of a queue come before the group's own settings.
+GroupSettings in_topic(GroupSettings settings, const QueueSettings& topic);
 
 }  // namespace kontiki::metadata

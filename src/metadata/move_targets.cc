@@ -38,6 +38,10 @@ std::optional<std::string> check_queue_configs(const Cluster& cluster, const std
     if (name == kKeyPartitioner && cluster.level() < kLevelOfKeyPartitioner)
       return fmt::format("{} can be set once all brokers of the cluster run a version that has it", name);
     if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
+    if (name.starts_with("queue.") && cluster.level() < kLevelOfQueues)
+      return fmt::format("{} can be set once all brokers of the cluster run a version that has queues", name);
+    if (name == kQueueTries && value == "0")
+      return fmt::format("{} must be 1 to 1000, or -1 for unlimited", name);
     if (cluster.level() < kLevelOfShareGroups)
       return fmt::format("{} can be set once all brokers of the cluster run a version that has share groups",
                          name);

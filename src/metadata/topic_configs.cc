@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "metadata/key_partitioner.h"
+#include "metadata/queue_configs.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -299,6 +300,7 @@ const std::vector<TopicConfig>& table() {
     std::vector<TopicConfig> all = settings();
     all.push_back(partitioner_setting());
     for (const TopicConfig& config : settings_of_queues()) all.push_back(config);
+    for (const TopicConfig& config : queue_rule_configs()) all.push_back(config);
     for (TopicConfig& config : settings_without_effect()) all.push_back(std::move(config));
     for (TopicConfig& config : settings_of_missing_features()) all.push_back(std::move(config));
     std::ranges::sort(all, {}, &TopicConfig::name);
@@ -381,7 +383,8 @@ const TopicConfig* find_topic_config(std::string_view name) {
 }
 
 bool is_queue_config(std::string_view name) {
-  return std::ranges::find(settings_of_queues(), name, &TopicConfig::name) != settings_of_queues().end();
+  return name.starts_with("queue.") ||
+         std::ranges::find(settings_of_queues(), name, &TopicConfig::name) != settings_of_queues().end();
 }
 
 std::string tidy_topic_config(std::string_view name, std::string_view value) {
@@ -457,11 +460,13 @@ std::string_view topic_config_value(const Configs& configs, std::string_view nam
   return it == configs.end() ? config->default_value : std::string_view(it->second);
 }
 
+std::string_view readable_topic_config(const Configs& configs, std::string_view name) {
+  const std::string_view value = topic_config_value(configs, name);
+  return check_topic_config(name, value) ? find_topic_config(name)->default_value : value;
+}
+
 TopicSettings topic_settings(const Configs& configs) {
-  const auto readable = [&](std::string_view name) {
-    const std::string_view value = topic_config_value(configs, name);
-    return check_topic_config(name, value) ? find_topic_config(name)->default_value : value;
-  };
+  const auto readable = [&](std::string_view name) { return readable_topic_config(configs, name); };
   const auto integer = [&](std::string_view name) { return number(readable(name)).value_or(0); };
   const auto share = [&](std::string_view name) { return fraction(readable(name)).value_or(0); };
   const bool deletes = readable("cleanup.policy").contains("delete");
@@ -481,7 +486,8 @@ TopicSettings topic_settings(const Configs& configs) {
           .queue = {.delivery_topic = std::string(readable(kDeliveryTopic)),
                     .has_ttl = readable("record.ttl.enable") == "true",
                     .keeps_unfinished = readable("retention.unfinished") == "true",
-                    .retention_finished_ms = deletes ? integer("retention.finished.ms") : -1}};
+                    .retention_finished_ms = deletes ? integer("retention.finished.ms") : -1,
+                    .rules = queue_rules(configs)}};
 }
 
 }  // namespace kontiki::metadata

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/limits.h"
+#include "metadata/queue_rules.h"
 #include "metadata/types.h"
 
 #include <cstddef>
@@ -54,18 +55,21 @@ std::optional<std::string> check_topic_configs(const Configs& configs);
 std::optional<std::string> check_replica_configs(const Configs& configs, std::size_t replicas);
 // The value of a setting of a topic: its own, or the default. The setting must be in the table.
 std::string_view topic_config_value(const Configs& configs, std::string_view name);
+// Likewise, but a value that this program cannot read (set by a newer one) counts as the default.
+std::string_view readable_topic_config(const Configs& configs, std::string_view name);
 
-// Whether only brokers of kLevelOfShareGroups act on the setting.
+// Whether only brokers of kLevelOfShareGroups, or of a higher level, act on the setting.
 bool is_queue_config(std::string_view name);
 inline constexpr std::string_view kDeliveryTopic = "delivery.topic";
 inline constexpr std::string_view kTakesDeadLetters = "errors.deadletterqueue.group.enable";
 
-// The settings that make a topic a queue.
+// The settings of a topic for share groups and delays.
 struct QueueSettings {
   std::string delivery_topic = {};  // empty: records stay here
   bool has_ttl = false;
   bool keeps_unfinished = false;
   std::int64_t retention_finished_ms = -1;
+  std::optional<QueueRules> rules = {};  // none: the topic is not a queue
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
 

@@ -91,7 +91,8 @@ inline constexpr std::uint32_t kLevelOfKeyPartitioner = 3;
 inline constexpr std::uint32_t kLevelOfSharedSessions = 3;  // brokers ask each other for a console's session
 inline constexpr std::uint32_t kLevelOfNoRoom = 3;          // brokers understand DiskRoom::kNone
 inline constexpr std::uint32_t kLevelOfRecordLists = 3;     // a call asks for several records at once
-inline constexpr std::uint32_t kLevelMax = kLevelOfHeldTopics;  // known to this program
+inline constexpr std::uint32_t kLevelOfQueues = 4;
+inline constexpr std::uint32_t kLevelMax = kLevelOfQueues;  // known to this program
 
 using Configs = std::map<std::string, std::string>;  // only what differs from the defaults
 

@@ -10,6 +10,7 @@
 #include "broker/queue/read_ahead.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/shard/deadlines.h"
+#include "metadata/group_configs.h"
 #include "partition/command.h"
 
 #include <cstdint>
@@ -73,6 +74,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
   void begin_due();
   void begin_dead_letters();
+  metadata::GroupSettings settings_of(const std::string& group) const;
   void begin_dead_letters(const std::string& group, const share::Window& window);
   // For the dead letters of a group, or without one for due records. None if there is none, or another move has it.
   std::optional<Target> free_target(const std::string& group);

@@ -132,13 +132,17 @@ void RecordMover::begin_dead_letters() {
   }
 }
 
+metadata::GroupSettings RecordMover::settings_of(const std::string& group) const {
+  return in_topic(group_settings(shard_.cluster(), group, shard_.options()), host_.queue_settings());
+}
+
 void RecordMover::begin_dead_letters(const std::string& group, const share::Window& window) {
   const auto target = free_target(group);
   if (!target) return;
   Move& move = moves_.emplace_back();
   move.plan.target = target->partition;
   move.plan.group = last_group_ = group;
-  move.plan.copies_records = group_settings(shard_.cluster(), group, shard_.options()).copies_dead_letters;
+  move.plan.copies_records = settings_of(group).copies_dead_letters;
   std::int64_t left = kLettersAtOnce;
   for (const Offset first : window.archiving()) {
     const share::Window::Range& range = window.ranges().at(first);
@@ -155,8 +159,8 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
 std::optional<RecordMover::Target> RecordMover::free_target(const std::string& group) {
   wake(kLookMs);
   const metadata::Cluster& cluster = shard_.cluster();
-  const std::string name = group.empty() ? host_.queue_settings().delivery_topic
-                                         : group_settings(cluster, group, shard_.options()).dead_letter_topic;
+  const std::string name =
+      group.empty() ? host_.queue_settings().delivery_topic : settings_of(group).dead_letter_topic;
   if (!group.empty() && metadata::is_made_on_demand(cluster, name, shard_.options().group_defaults)) {
     create_target(name);
     return std::nullopt;

@@ -51,7 +51,7 @@ std::int64_t ShareHost::now_ms() const {
 }
 
 metadata::GroupSettings ShareHost::settings_of(const std::string& group) const {
-  return group_settings(shard_.cluster(), group, shard_.options());
+  return in_topic(group_settings(shard_.cluster(), group, shard_.options()), host_.queue_settings());
 }
 
 share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {

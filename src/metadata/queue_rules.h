@@ -1,0 +1,35 @@
+// QueueRules: the settings of a topic that make it a queue. Each share group that reads the topic obeys them, whatever
+// its own settings say. A value.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace kontiki::metadata {
+
+inline constexpr std::string_view kQueueEnable = "queue.enable";
+inline constexpr std::string_view kQueueTries = "queue.tries";
+inline constexpr std::string_view kQueueBackoff = "queue.backoff.ms";
+inline constexpr std::string_view kQueueBackoffMax = "queue.backoff.max.ms";
+inline constexpr std::string_view kQueueLock = "queue.lock.ms";
+inline constexpr std::string_view kQueueOrdered = "queue.ordered";
+inline constexpr std::string_view kQueueUnique = "queue.unique.ms";
+inline constexpr std::string_view kQueuePaused = "queue.paused";
+inline constexpr std::string_view kQueueDeadLetters = "queue.dead.letters";
+
+inline constexpr std::int32_t kUnlimitedTries = -1;
+
+struct QueueRules {
+  std::int32_t tries = 5;           // or kUnlimitedTries
+  std::int32_t backoff_ms = 1'000;  // after the first failed try; 0: no wait
+  std::int32_t backoff_max_ms = 300'000;
+  std::int32_t lock_ms = 30'000;
+  bool is_ordered = false;
+  std::int32_t unique_ms = 0;  // 0: the queue takes repeats
+  bool is_paused = false;
+  std::string dead_letter_topic = {};  // empty: none
+  friend bool operator==(const QueueRules&, const QueueRules&) = default;
+};
+
+}  // namespace kontiki::metadata
