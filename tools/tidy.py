@@ -44,7 +44,8 @@ RULES = [
          "domain code is run by one shard's loop; threads and locks live in src/posix, others post messages",
          not_in=(*MACHINE, "tests/", "bench/", "tools/demo/")),
     Rule("coroutine", r"\bco_(await|return|yield)\b", "a function of domain code runs to its end; only clients wait",
-         not_in=(*MACHINE, "src/gateway/", "tests/", "bench/", "tools/demo/")),
+         not_in=(*MACHINE, "src/tasks/", "src/remote/", "src/client/", "src/gateway/", "tests/", "bench/",
+                 "tools/demo/")),
     Rule("clock",
          r"\b\w+_clock::now\b|\brandom_device\b|\b(gettimeofday|clock_gettime)\b|(?<![\w.>:])(std::)?s?rand(om)?\(\s*\w*\s*\)"
          r"|(?<![\w.>:])(std::|::)?time\(\s*(0|NULL|nullptr|&)",

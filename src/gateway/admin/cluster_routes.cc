@@ -3,8 +3,8 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
 #include "gateway/admin/survey.h"
-#include "gateway/cluster/offsets.h"
 #include "kafka/messages/list_partition_reassignments.h"
+#include "remote/offsets.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -2,8 +2,8 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
 #include "gateway/admin/survey.h"
-#include "gateway/cluster/groups.h"
 #include "gateway/messages/span.h"
+#include "remote/groups.h"
 
 #include <fmt/format.h>
 

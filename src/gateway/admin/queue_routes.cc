@@ -1,12 +1,12 @@
 // Queues from the operator's side: locked records, dead letters, and messages that wait for their time.
 #include "gateway/admin/handlers.h"
-#include "gateway/cluster/reader.h"
 #include "gateway/messages/search.h"
 #include "kafka/dead_letter.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/describe_share_records.h"
 #include "kafka/messages/list_delayed.h"
 #include "kafka/messages/redrive_dead_letters.h"
+#include "remote/reader.h"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "gateway/admin/removal.h"
 
-#include "gateway/cluster/groups.h"
-#include "gateway/cluster/offsets.h"
+#include "remote/groups.h"
+#include "remote/offsets.h"
 
 #include <utility>
 #include <vector>

@@ -1,8 +1,9 @@
 // Asks the cluster for the facts of a metadata::RemovalPreview. Arguments outlive the Task.
 #pragma once
 
-#include "gateway/cluster/settings.h"
+#include "gateway/cluster/clients.h"
 #include "metadata/removal_preview.h"
+#include "remote/settings.h"
 
 #include <string>
 

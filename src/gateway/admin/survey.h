@@ -4,7 +4,7 @@
 
 #include "broker/cluster/group_lags.h"
 #include "gateway/calls/call.h"
-#include "gateway/cluster/groups.h"
+#include "remote/groups.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,8 +3,8 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/removal.h"
 #include "gateway/admin/survey.h"
-#include "gateway/cluster/offsets.h"
-#include "gateway/cluster/settings.h"
+#include "remote/offsets.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 

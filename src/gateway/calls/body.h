@@ -7,8 +7,9 @@
 
 #include "gateway/calls/inflater.h"
 #include "gateway/calls/json_spans.h"
-#include "gateway/tasks/budget.h"
+#include "gateway/cluster/imports.h"
 #include "http/exchange.h"
+#include "tasks/budget.h"
 
 #include <cstddef>
 #include <optional>

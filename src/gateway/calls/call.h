@@ -5,10 +5,10 @@
 #include "gateway/calls/logins.h"
 #include "gateway/calls/options.h"
 #include "gateway/calls/questions.h"
-#include "gateway/cluster/client.h"
-#include "gateway/tasks/budget.h"
+#include "gateway/cluster/clients.h"
 #include "http/exchange.h"
 #include "records/json_fields.h"
+#include "tasks/budget.h"
 
 #include <cstdint>
 #include <functional>

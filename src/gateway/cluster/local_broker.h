@@ -2,8 +2,9 @@
 #pragma once
 
 #include "env/network.h"
-#include "gateway/tasks/loop.h"
+#include "gateway/cluster/imports.h"
 #include "model/scram_credential.h"
+#include "tasks/loop.h"
 
 #include <cstdint>
 #include <functional>

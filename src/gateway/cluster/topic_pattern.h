@@ -2,7 +2,7 @@
 // topics, and assign partitions that the member cannot read. Owned by a consumer.
 #pragma once
 
-#include "gateway/cluster/client.h"
+#include "gateway/cluster/clients.h"
 
 #include <cstdint>
 #include <string>

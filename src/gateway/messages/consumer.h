@@ -4,9 +4,10 @@
 // One request uses it at a time. Its own upkeep runs beside that.
 #pragma once
 
-#include "gateway/cluster/reader.h"
+#include "gateway/cluster/clients.h"
 #include "gateway/cluster/topic_pattern.h"
 #include "gateway/messages/embedded.h"
+#include "remote/reader.h"
 
 #include <cstdint>
 #include <memory>

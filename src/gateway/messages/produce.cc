@@ -1,11 +1,11 @@
 // Writes messages: the REST Proxy's v2 requests, and one message as `kontiki consume --json` writes it.
 #include "gateway/calls/json_spans.h"
-#include "gateway/cluster/producer.h"
-#include "gateway/cluster/settings.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
 #include "records/json_record.h"
+#include "remote/producer.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 

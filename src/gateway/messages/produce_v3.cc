@@ -2,10 +2,10 @@
 // for each, in their order. The records that have arrived together are written together.
 #include "cli/times.h"
 #include "gateway/calls/json_spans.h"
-#include "gateway/cluster/producer.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
+#include "remote/producer.h"
 
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 // The REST Proxy's requests about brokers, topics and partitions, of v2 and v3.
-#include "gateway/cluster/offsets.h"
-#include "gateway/cluster/settings.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
+#include "remote/offsets.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 

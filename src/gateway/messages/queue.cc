@@ -6,12 +6,12 @@
 #include "base/log.h"
 #include "base/printable.h"
 #include "cli/units.h"
-#include "gateway/cluster/offsets.h"
-#include "gateway/cluster/settings.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/taken.h"
 #include "gateway/messages/topic_mark.h"
 #include "kafka/messages/share_fetch.h"
+#include "remote/offsets.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 

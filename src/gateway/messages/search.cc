@@ -2,11 +2,11 @@
 // those with a text in their key or value. One request reads for a bounded time; a cursor says where the next goes on.
 #include "gateway/messages/search.h"
 
-#include "gateway/cluster/reader.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
 #include "records/json_escapes.h"
 #include "records/json_record.h"
+#include "remote/reader.h"
 
 #include <algorithm>
 #include <deque>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/calls/call.h"
-#include "gateway/cluster/offsets.h"
+#include "remote/offsets.h"
 
 #include <cstdint>
 #include <optional>

@@ -2,11 +2,11 @@
 //
 // A stream goes in steps. Streams that stand at the same offsets share a step, so a thousand listeners that have caught
 // up cost one fetch and one text. A slow one falls out of step, reads by itself, and joins again at the end.
-#include "gateway/cluster/reader.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
 #include "gateway/messages/topic_mark.h"
 #include "records/json_record.h"
+#include "remote/reader.h"
 
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 #include "gateway/messages/taken.h"
 
 #include "gateway/calls/call.h"
-#include "gateway/cluster/reader.h"
 #include "model/record_batch.h"
 #include "records/json_record.h"
+#include "remote/reader.h"
 
 #include <utility>
 

@@ -2,9 +2,10 @@
 // all that it has locked, however large that is unpacked. Owned by the take. Pure.
 #pragma once
 
+#include "gateway/cluster/imports.h"
 #include "gateway/messages/receipt.h"
-#include "gateway/tasks/problem.h"
 #include "kafka/messages/share_fetch.h"
+#include "tasks/problem.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -2,7 +2,7 @@
 // same name. They carry it in forms that older brokers take, too.
 #pragma once
 
-#include "gateway/cluster/client.h"
+#include "gateway/cluster/clients.h"
 
 #include <cstdint>
 #include <string>

@@ -1,9 +1,10 @@
 // The bounds on memory and on wrong passwords.
 #include "gateway/calls/guesses.h"
 #include "gateway/calls/json_spans.h"
-#include "gateway/tasks/budget.h"
+#include "gateway/cluster/imports.h"
 #include "sasl/scram.h"
 #include "sim/simulation.h"
+#include "tasks/budget.h"
 
 #include <gtest/gtest.h>
 

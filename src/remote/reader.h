@@ -4,16 +4,16 @@
 // batch, and only while the budget of answers is not overdrawn. The caller counts the result before it waits again.
 #pragma once
 
-#include "gateway/cluster/client.h"
-#include "gateway/cluster/offsets.h"
 #include "kafka/messages/fetch.h"
 #include "records/fetched_records.h"
+#include "remote/client.h"
+#include "remote/offsets.h"
 
 #include <cstdint>
 #include <map>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 // The records of one partition from `offset` on, without waiting. They point to `from`. An offset that retention has
 // removed gives no records, and the start of the partition as next_offset.
@@ -59,4 +59,4 @@ class Reader {
   std::size_t turn_ = 0;
 };
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,4 +1,4 @@
-#include "gateway/cluster/producer.h"
+#include "remote/producer.h"
 
 #include "base/limits.h"
 #include "kafka/messages/init_producer_id.h"
@@ -10,7 +10,7 @@
 #include <span>
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 constexpr std::size_t kRecordFramingBytes = 12;  // about; a batch that is too large is sent in halves
@@ -172,4 +172,4 @@ Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
   co_return std::move(outcomes_);
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,6 +1,6 @@
-#include "gateway/tasks/budget.h"
+#include "tasks/budget.h"
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 namespace {
 
 constexpr std::size_t kSmallHoldsPerBudget = 64;
@@ -63,4 +63,4 @@ Task<> Budget::wait_for_room(std::int64_t deadline_us) {
                     "Other HTTP requests use all the memory that they may have. Try again.");
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

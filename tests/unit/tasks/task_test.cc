@@ -1,12 +1,12 @@
-#include "gateway/tasks/budget.h"
-#include "gateway/tasks/loop.h"
 #include "sim/simulation.h"
+#include "tasks/budget.h"
+#include "tasks/loop.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 namespace {
 
 class TaskTest : public ::testing::Test {
@@ -74,4 +74,4 @@ TEST_F(TaskTest, ABudgetLetsARequestWaitForRoomButNotForEver) {
 }
 
 }  // namespace
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

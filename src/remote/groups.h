@@ -1,13 +1,13 @@
 // Lists and describes groups of all three kinds. Arguments outlive the Tasks.
 #pragma once
 
-#include "gateway/cluster/offsets.h"
+#include "remote/offsets.h"
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 struct Group {
   struct Member {
@@ -31,4 +31,4 @@ Task<std::vector<Group>> list_groups(Client& client, const std::string& filter);
 Task<Group> describe_group(Client& client, const std::string& name);
 Task<> delete_group(Client& client, const std::string& name);
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -3,14 +3,14 @@
 #pragma once
 
 #include "env/network.h"
-#include "gateway/tasks/loop.h"
 #include "kafka/codec.h"
+#include "remote/imports.h"
 
 #include <cstdint>
 #include <memory>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 template <class Request>
 using ResponseTo = typename kafka::MessageOf<Request>::Response;
@@ -60,4 +60,4 @@ class Link {
   Task<Read> next_size_;  // always under way, so that the end of an idle connection shows
 };
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,7 +1,5 @@
-#include "gateway/cluster/settings.h"
+#include "remote/settings.h"
 
-#include "broker/broker.h"
-#include "broker/shard/live_settings.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
 #include "kafka/messages/incremental_alter_configs.h"
@@ -10,7 +8,7 @@
 
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 constexpr std::int32_t kChangeMs = 30'000;
@@ -33,14 +31,6 @@ Task<std::vector<Setting>> read_settings(Client& client, std::int32_t node, Sett
   const auto& result = *co_await only_entry(response.results);
   co_await check(result.error_code, fmt::format("read the settings of '{}'", name), result.error_message);
   co_return result.configs;
-}
-
-Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic) {
-  using Applied = std::optional<metadata::TopicSettings>;
-  return client.local_broker().ask<Applied>([topic](broker::Broker& broker, const Setter<Applied>& set) {
-    const metadata::Topic* found = broker.shard(0).cluster().topic(topic);
-    set(found == nullptr ? Applied() : broker::topic_settings(found->configs, broker.shard(0).options()));
-  });
 }
 
 Task<> change_settings(Client& client, SettingsOf kind, const std::string& name,
@@ -80,4 +70,4 @@ Task<> delete_topic(Client& client, const std::string& name) {
     co_await check(one.error_code, fmt::format("delete the topic '{}'", name), one.error_message);
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

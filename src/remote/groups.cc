@@ -1,4 +1,4 @@
-#include "gateway/cluster/groups.h"
+#include "remote/groups.h"
 
 #include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/consumer_protocol.h"
@@ -12,7 +12,7 @@
 #include <cctype>
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 template <class Described>
@@ -155,4 +155,4 @@ Task<> delete_group(Client& client, const std::string& name) {
   co_await client.insist(step);
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

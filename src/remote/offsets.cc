@@ -1,4 +1,4 @@
-#include "gateway/cluster/offsets.h"
+#include "remote/offsets.h"
 
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/describe_log_dirs.h"
@@ -11,7 +11,7 @@
 
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 using kafka::ErrorCode;
@@ -211,4 +211,4 @@ Task<> set_share_offsets(Client& client, const std::string& group, const GroupOf
   co_await client.insist(step);
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,4 +1,4 @@
-#include "gateway/cluster/link.h"
+#include "remote/link.h"
 
 #include "kafka/frame.h"
 
@@ -6,7 +6,7 @@
 
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 constexpr std::int64_t kAnswerUs = 5 * kSecondUs;
@@ -55,4 +55,4 @@ Task<Slice> Link::read_answer(kafka::ApiKey key, std::int16_t version, std::int3
   co_return body;
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,14 +1,14 @@
 // The offsets of partitions and of groups. Arguments outlive the Tasks.
 #pragma once
 
-#include "gateway/cluster/client.h"
+#include "remote/client.h"
 
 #include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 // In place of a time.
 inline constexpr std::int64_t kEnd = -1;  // behind the last record that is not in an open transaction
@@ -50,4 +50,4 @@ Topic& entry_for(std::vector<Topic>& topics, Name Topic::* field, const std::str
   return topics.back();
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,4 +1,4 @@
-#include "gateway/cluster/reader.h"
+#include "remote/reader.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 constexpr std::int16_t kFetchVersion = 12;
@@ -228,4 +228,4 @@ Task<records::FetchedRecords> Reader::read(std::int64_t wait_us) {
   co_return fetched;
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,8 +1,8 @@
 // produce: writes records with acks=all, as an idempotent producer. A change of leaders repeats no record.
 #pragma once
 
-#include "gateway/cluster/client.h"
 #include "model/record_headers.h"
+#include "remote/client.h"
 
 #include <cstdint>
 #include <functional>
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 // Records for one topic, in order.
 class Outbox {
@@ -55,4 +55,4 @@ class Outbox {
   std::vector<Outcome<Written>> outcomes_;
 };
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

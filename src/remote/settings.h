@@ -1,9 +1,8 @@
 // Reads and changes the settings of topics and groups, and makes and deletes topics. Arguments outlive the Tasks.
 #pragma once
 
-#include "gateway/cluster/client.h"
 #include "kafka/messages/describe_configs.h"
-#include "metadata/topic_configs.h"
+#include "remote/client.h"
 
 #include <cstdint>
 #include <map>
@@ -11,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 enum class SettingsOf : std::int8_t { kTopic = 2, kGroup = 32 };  // the protocol's resource types
 using Setting = kafka::DescribeConfigsResponse::Config;
@@ -22,8 +21,6 @@ bool is_own(const Setting& setting);
 // As the broker `node` knows them.
 Task<std::vector<Setting>> read_settings(Client& client, std::int32_t node, SettingsOf kind,
                                          const std::string& name);
-// As this broker applies them, whatever the user may describe. None if it does not know the topic yet.
-Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic);
 Task<> change_settings(Client& client, SettingsOf kind, const std::string& name,
                        const SettingChanges& changes, bool only_checks = false);
 
@@ -38,4 +35,4 @@ struct NewTopic {
 Task<NewTopic> create_topic(Client& client, const NewTopic& topic);
 Task<> delete_topic(Client& client, const std::string& name);
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,4 +1,4 @@
-#include "gateway/cluster/client.h"
+#include "remote/client.h"
 
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_configs.h"
@@ -10,38 +10,13 @@
 #include <algorithm>
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 constexpr std::int64_t kInsistUs = 10 * kSecondUs;
-constexpr std::int64_t kSweepUs = 30 * kSecondUs;
 constexpr std::int16_t kMetadataVersion = 12;
 
 }  // namespace
-
-Client::Client(Clients& clients, Identity identity) : clients_(clients), identity_(std::move(identity)) {}
-
-const Loop& Client::loop() const {
-  return clients_.loop_;
-}
-
-Task<bool> Client::is_user_deleted() {
-  if (identity_.user.empty()) co_return false;
-  const ScramCredentials credentials = co_await clients_.broker_.credentials_of(identity_.user);
-  co_return credentials.empty();
-}
-
-std::int32_t Client::home() const {
-  return clients_.broker_.id();
-}
-
-LocalBroker& Client::local_broker() const {
-  return clients_.broker_;
-}
-
-Budget& Client::answers() const {
-  return clients_.answers_;
-}
 
 // ---- connections ----------------------------------------------------------------------------------------
 
@@ -51,16 +26,7 @@ Task<std::unique_ptr<Link>> Client::take_link(std::int32_t node) {
       auto link = std::move(links->extract(at).mapped());
       if (!link->is_closed()) co_return link;
     }
-  if (clients_.links_ >= clients_.links_max_)
-    for (const auto& [identity, client] : clients_.all_) {
-      client->idle_links_.clear();
-      client->stale_links_.clear();
-    }
-  if (clients_.links_ >= clients_.links_max_)
-    co_await refuse(Code::kUnavailable, "HTTP requests use all their connections to the brokers. Try again.");
-  auto connection = co_await clients_.broker_.connect(node, identity_);
-  if (connection == nullptr) co_await unanswered(node);
-  co_return std::make_unique<Link>(loop(), node, std::move(connection), clients_.links_);
+  co_return co_await dialer_->dial(node);
 }
 
 void Client::give_back(std::unique_ptr<Link> link) {
@@ -81,6 +47,11 @@ bool Client::sweep() {
   return !stale_links_.empty();
 }
 
+void Client::close_idle_links() {
+  idle_links_.clear();
+  stale_links_.clear();
+}
+
 // ---- topics and leaders ---------------------------------------------------------------------------------
 
 void Client::forget_topics() {
@@ -93,12 +64,7 @@ Task<kafka::MetadataResponse> Client::ask_metadata(const kafka::MetadataRequest&
   const auto asking = call(home(), request, kMetadataVersion);
   auto response = co_await attempt(asking);
   if (response) co_return std::move(*response);
-  Problem problem = response.error();
-  const bool is_cut_off = co_await clients_.broker_.is_cut_off();
-  if (is_cut_off)
-    problem.message = fmt::format(
-        "Broker {} reaches no majority of the brokers. Start the stopped brokers, or repair the network.",
-        home());
+  const Problem problem = co_await dialer_->explain(response.error());
   co_await unexpected(problem);
   co_return kafka::MetadataResponse();
 }
@@ -219,14 +185,14 @@ Task<std::int32_t> Client::coordinator_of(const std::string& group) {
 }
 
 Task<std::string> Client::cluster_id() {
-  if (clients_.cluster_id_.empty()) {
+  if (cluster_id_.empty()) {
     const kafka::DescribeClusterRequest request;
     const auto response = co_await call(home(), request, 0);
     if (response.cluster_id.empty())
       co_await refuse(Code::kUnavailable, "The cluster has no id yet. Try again.");
-    clients_.cluster_id_ = response.cluster_id;
+    cluster_id_ = response.cluster_id;
   }
-  co_return clients_.cluster_id_;
+  co_return cluster_id_;
 }
 
 std::vector<TopicPartition> partitions_of(const kafka::MetadataResponse::Topic& topic) {
@@ -242,18 +208,4 @@ Outcome<TopicPartition> partition_in(const kafka::MetadataResponse::Topic& topic
                                                 *topic.name, std::ssize(topic.partitions) - 1, number));
 }
 
-// ---- Clients --------------------------------------------------------------------------------------------
-
-ClientRef Clients::of(const Identity& identity) {
-  if (timer_ == env::TimerId::kNone) timer_ = loop_.executor.schedule(kSweepUs, [this] { sweep(); });
-  ClientRef& client = all_[identity];
-  if (client == nullptr) client = std::make_shared<Client>(*this, identity);
-  return client;
-}
-
-void Clients::sweep() {
-  std::erase_if(all_, [](const auto& one) { return !one.second->sweep() && one.second.use_count() == 1; });
-  timer_ = all_.empty() ? env::TimerId::kNone : loop_.executor.schedule(kSweepUs, [this] { sweep(); });
-}
-
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

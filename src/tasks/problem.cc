@@ -1,8 +1,8 @@
-#include "gateway/tasks/problem.h"
+#include "tasks/problem.h"
 
 #include <fmt/format.h>
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 namespace {
 
 struct Meaning {
@@ -84,4 +84,4 @@ Outcome<> check(kafka::ErrorCode error, std::string_view action) {
   return check(error, action, std::nullopt);
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

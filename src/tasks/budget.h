@@ -5,12 +5,12 @@
 // Holds that have memory and need more would wait for each other, so one of them at a time may overdraw the budget.
 #pragma once
 
-#include "gateway/tasks/loop.h"
+#include "tasks/loop.h"
 
 #include <cstddef>
 #include <list>
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 
 class Budget {
  public:
@@ -54,4 +54,4 @@ class Budget {
   Signal freed_;
 };
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

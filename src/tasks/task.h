@@ -1,4 +1,4 @@
-// Task: a coroutine that ends with a value or a Problem. It starts when it is called, runs on the gateway's executor, and
+// Task: a coroutine that ends with a value or a Problem. It starts when it is called, runs on one executor, and
 // is cancelled when its Task is destroyed. Only the owner of a Task awaits it.
 //
 //   T value = co_await task;                      // a Problem ends the awaiting coroutine with that Problem
@@ -11,7 +11,7 @@
 #pragma once
 
 #include "env/executor.h"
-#include "gateway/tasks/problem.h"
+#include "tasks/problem.h"
 
 #include <coroutine>
 #include <exception>
@@ -19,7 +19,7 @@
 #include <type_traits>
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 
 class Progress {
  public:
@@ -137,4 +137,4 @@ inline OutcomeAwaiter<void> operator co_await(unexpected<Problem>&& failure) {
   return OutcomeAwaiter<void>(std::move(failure));
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

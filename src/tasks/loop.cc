@@ -1,9 +1,9 @@
-#include "gateway/tasks/loop.h"
+#include "tasks/loop.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 
 Task<bool> Loop::pause(std::int64_t duration_us) const {
   Future<bool> over(executor);
@@ -34,4 +34,4 @@ Task<bool> Signal::wait_until(std::int64_t deadline_us) {
   co_return co_await waiting;
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

@@ -1,9 +1,9 @@
-// Future: joins a callback with a Task. The callback may run on any thread; the Task goes on in a task of its own on the
-// gateway's executor, so it may destroy the object that called back.
+// Future: joins a callback with a Task. The callback may run on any thread; the Task goes on in a task of its own on its
+// executor, so it may destroy the object that called back.
 #pragma once
 
 #include "env/executor.h"
-#include "gateway/tasks/task.h"
+#include "tasks/task.h"
 
 #include <coroutine>
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include <optional>
 #include <utility>
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 
 template <class T>
 using Setter = std::function<void(T)>;
@@ -72,4 +72,4 @@ Task<T> wait_for(Future<T> future) {
   return Future<T>::wait(std::move(future));
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

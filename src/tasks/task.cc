@@ -1,6 +1,6 @@
-#include "gateway/tasks/task.h"
+#include "tasks/task.h"
 
-namespace kontiki::gateway {
+namespace kontiki::tasks {
 
 // A coroutine that fails stays suspended where it is, until its Task is destroyed.
 std::coroutine_handle<> Progress::finish() {
@@ -15,4 +15,4 @@ std::coroutine_handle<> Progress::fail(Problem&& why) {
   return finish();
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::tasks

@@ -1,12 +1,10 @@
-// Client: the Kafka client of one Identity. The gateway does all its work through it, so access rules, limits and
-// durability are those of any Kafka client. Owned by Clients, and shared with the requests that use it.
+// Client: the Kafka client of the gateway and of the commands. It keeps connections, and knows the leaders of topics. It
+// lives on the thread of its Loop, and outlives its Tasks.
 #pragma once
 
-#include "gateway/cluster/link.h"
-#include "gateway/cluster/local_broker.h"
-#include "gateway/tasks/budget.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/partitioner.h"
+#include "remote/dialer.h"
 
 #include <cstdint>
 #include <map>
@@ -15,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 struct TopicPartition {
   std::string topic;
@@ -33,18 +31,15 @@ struct ProducerState {
   std::map<std::string, Uuid> topics = {};                          // the ids of those topics, by name
 };
 
-class Clients;
-
 class Client {
  public:
-  Client(Clients& clients, Identity identity);
+  // `answers` bounds the memory of fetched records.
+  Client(const Loop& loop, std::unique_ptr<Dialer> dialer, Budget& answers)
+      : loop_(loop), dialer_(std::move(dialer)), answers_(answers) {}
 
-  const Identity& identity() const { return identity_; }
-  const Loop& loop() const;
-  Task<bool> is_user_deleted();
-  std::int32_t home() const;  // this broker's id
-  LocalBroker& local_broker() const;
-  Budget& answers() const;
+  const Loop& loop() const { return loop_; }
+  std::int32_t home() const { return dialer_->home(); }
+  Budget& answers() const { return answers_; }
 
   // One request on a connection that serves nothing else meanwhile. `request` outlives the Task.
   template <class Request>
@@ -99,14 +94,17 @@ class Client {
   std::vector<ProducerState>& idle_producers() { return idle_producers_; }
   // Closes the connections that were not used since the last call. False if none is left.
   bool sweep();
+  void close_idle_links();
 
  private:
   Task<kafka::MetadataResponse> ask_metadata(const kafka::MetadataRequest& request);
   Task<> load_topics(std::set<std::string> names, bool may_create);
   Task<TopicRef> find_topic(const std::string& name, bool may_create);
 
-  Clients& clients_;
-  const Identity identity_;
+  const Loop& loop_;
+  const std::unique_ptr<Dialer> dialer_;
+  Budget& answers_;
+  std::string cluster_id_;                                          // empty until it is known
   std::multimap<std::int32_t, std::unique_ptr<Link>> idle_links_;   // by broker
   std::multimap<std::int32_t, std::unique_ptr<Link>> stale_links_;  // idle since before the last sweep
   std::map<std::string, TopicRef, std::less<>> topics_;
@@ -119,27 +117,4 @@ using ClientRef = std::shared_ptr<Client>;
 std::vector<TopicPartition> partitions_of(const kafka::MetadataResponse::Topic& topic);
 Outcome<TopicPartition> partition_in(const kafka::MetadataResponse::Topic& topic, std::int64_t number);
 
-// All clients of a gateway. A client that is not used for a minute goes, with its connections.
-class Clients {
- public:
-  Clients(const Loop& loop, LocalBroker& broker, Budget& answers, std::size_t links_max)
-      : loop_(loop), broker_(broker), answers_(answers), links_max_(links_max) {}
-  ~Clients() { loop_.executor.cancel(timer_); }
-
-  ClientRef of(const Identity& identity);
-
- private:
-  friend class Client;
-  void sweep();
-
-  const Loop& loop_;
-  LocalBroker& broker_;
-  Budget& answers_;
-  const std::size_t links_max_;
-  std::size_t links_ = 0;
-  std::string cluster_id_;  // empty until it is known
-  std::map<Identity, ClientRef> all_;
-  env::TimerId timer_ = env::TimerId::kNone;  // set while there are clients
-};
-
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,0 +1,80 @@
+#include "gateway/cluster/clients.h"
+
+#include "broker/broker.h"
+#include "broker/shard/live_settings.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kontiki::gateway {
+namespace {
+
+constexpr std::int64_t kSweepUs = 30 * kSecondUs;
+
+}  // namespace
+
+class Clients::LocalDialer : public Dialer {
+ public:
+  LocalDialer(Clients& clients, Identity identity) : clients_(clients), identity_(std::move(identity)) {}
+
+  std::int32_t home() const override { return clients_.broker_.id(); }
+
+  Task<std::unique_ptr<Link>> dial(std::int32_t node) override {
+    if (clients_.links_ >= clients_.links_max_)
+      for (const auto& [identity, client] : clients_.all_) client->close_idle_links();
+    if (clients_.links_ >= clients_.links_max_)
+      co_await refuse(Code::kUnavailable,
+                      "HTTP requests use all their connections to the brokers. Try again.");
+    auto connection = co_await clients_.broker_.connect(node, identity_);
+    if (connection == nullptr) co_await unanswered(node);
+    co_return std::make_unique<Link>(clients_.loop_, node, std::move(connection), clients_.links_);
+  }
+
+  Task<Problem> explain(Problem problem) override {
+    const bool is_cut_off = co_await clients_.broker_.is_cut_off();
+    if (is_cut_off)
+      problem.message = fmt::format(
+          "Broker {} reaches no majority of the brokers. Start the stopped brokers, or repair the network.",
+          home());
+    co_return problem;
+  }
+
+ private:
+  Clients& clients_;
+  const Identity identity_;
+};
+
+Client::Client(Clients& clients, const Identity& identity)
+    : remote::Client(clients.loop_, std::make_unique<Clients::LocalDialer>(clients, identity),
+                     clients.answers_),
+      broker_(clients.broker_),
+      identity_(identity) {}
+
+Task<bool> Client::is_user_deleted() {
+  if (identity_.user.empty()) co_return false;
+  const ScramCredentials credentials = co_await broker_.credentials_of(identity_.user);
+  co_return credentials.empty();
+}
+
+Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic) {
+  using Applied = std::optional<metadata::TopicSettings>;
+  return client.local_broker().ask<Applied>([topic](broker::Broker& broker, const Setter<Applied>& set) {
+    const metadata::Topic* found = broker.shard(0).cluster().topic(topic);
+    set(found == nullptr ? Applied() : broker::topic_settings(found->configs, broker.shard(0).options()));
+  });
+}
+
+ClientRef Clients::of(const Identity& identity) {
+  if (timer_ == env::TimerId::kNone) timer_ = loop_.executor.schedule(kSweepUs, [this] { sweep(); });
+  ClientRef& client = all_[identity];
+  if (client == nullptr) client = std::make_shared<Client>(*this, identity);
+  return client;
+}
+
+void Clients::sweep() {
+  std::erase_if(all_, [](const auto& one) { return !one.second->sweep() && one.second.use_count() == 1; });
+  timer_ = all_.empty() ? env::TimerId::kNone : loop_.executor.schedule(kSweepUs, [this] { sweep(); });
+}
+
+}  // namespace kontiki::gateway

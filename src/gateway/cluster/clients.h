@@ -1,0 +1,58 @@
+// Client: the Kafka client of one Identity. The gateway does all its work through it, so access rules, limits and
+// durability are those of any Kafka client. Owned by Clients, and shared with the requests that use it.
+#pragma once
+
+#include "gateway/cluster/local_broker.h"
+#include "metadata/topic_configs.h"
+#include "remote/client.h"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace kontiki::gateway {
+
+class Clients;
+
+class Client : public remote::Client {
+ public:
+  Client(Clients& clients, const Identity& identity);
+
+  const Identity& identity() const { return identity_; }
+  LocalBroker& local_broker() const { return broker_; }
+  Task<bool> is_user_deleted();
+
+ private:
+  LocalBroker& broker_;
+  const Identity identity_;
+};
+using ClientRef = std::shared_ptr<Client>;
+
+// As this broker applies them, whatever the user may describe. None if it does not know the topic yet.
+Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic);
+
+// All clients of a gateway. A client that is not used for a minute goes, with its connections.
+class Clients {
+ public:
+  Clients(const Loop& loop, LocalBroker& broker, Budget& answers, std::size_t links_max)
+      : loop_(loop), broker_(broker), answers_(answers), links_max_(links_max) {}
+  ~Clients() { loop_.executor.cancel(timer_); }
+
+  ClientRef of(const Identity& identity);
+
+ private:
+  friend class Client;
+  class LocalDialer;
+  void sweep();
+
+  const Loop& loop_;
+  LocalBroker& broker_;
+  Budget& answers_;
+  const std::size_t links_max_;
+  std::size_t links_ = 0;
+  std::map<Identity, ClientRef> all_;
+  env::TimerId timer_ = env::TimerId::kNone;  // set while there are clients
+};
+
+}  // namespace kontiki::gateway

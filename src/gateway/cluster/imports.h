@@ -1,0 +1,55 @@
+// The names of src/tasks and src/remote that the gateway uses, as names of this module.
+#pragma once
+
+#include "remote/groups.h"
+#include "remote/producer.h"
+#include "remote/reader.h"
+#include "remote/settings.h"
+
+namespace kontiki::gateway {
+
+using tasks::Budget;
+using tasks::check;
+using tasks::Code;
+using tasks::Counted;
+using tasks::Future;
+using tasks::kMillisecondUs;
+using tasks::kMinuteUs;
+using tasks::kSecondUs;
+using tasks::Loop;
+using tasks::Outcome;
+using tasks::Problem;
+using tasks::refuse;
+using tasks::Setter;
+using tasks::Signal;
+using tasks::Task;
+using tasks::wait_for;
+
+using remote::Committed;
+using remote::Dialer;
+using remote::entry_for;
+using remote::Group;
+using remote::GroupOffsets;
+using remote::is_own;
+using remote::Isolation;
+using remote::kBeginning;
+using remote::kEnd;
+using remote::Link;
+using remote::Member;
+using remote::NewTopic;
+using remote::Offsets;
+using remote::only_entry;
+using remote::Outbox;
+using remote::partition_in;
+using remote::partitions_of;
+using remote::problem_of;
+using remote::Reader;
+using remote::ResponseTo;
+using remote::Setting;
+using remote::SettingChanges;
+using remote::SettingsOf;
+using remote::TopicPartition;
+using remote::TopicRef;
+using remote::unanswered;
+
+}  // namespace kontiki::gateway
