@@ -2,6 +2,7 @@
 // include the messages that they use.
 #pragma once
 
+#include "kafka/messages/access_keys.h"
 #include "kafka/messages/add_offsets_to_txn.h"
 #include "kafka/messages/add_partitions_to_txn.h"
 #include "kafka/messages/alter_client_quotas.h"

@@ -273,9 +273,13 @@ Error Cluster::check_command(const SetUserCredentials& command) const {
 }
 
 void Cluster::execute(const SetUserCredentials& command, ApplyResult& result) {
+  const bool is_new = !users_.contains(command.user);
   ScramCredentials& credentials = users_[command.user];
   for (const ScramMechanism mechanism : command.remove) credentials.erase(mechanism);
   for (const auto& [mechanism, credential] : command.set) credentials[mechanism] = credential;
+  // A new user gets no keys of an earlier user of that name, such as one of a --users file.
+  if (is_new || credentials.empty())
+    std::erase_if(access_keys_, [&](const auto& key) { return key.second.user == command.user; });
   if (!credentials.empty()) return;
   users_.erase(command.user);
   result.changes.emplace_back(AccessChanged{});

@@ -118,6 +118,7 @@ class Cluster {
   const std::set<LogId>& reassigning() const { return reassigning_; }
   // Who clients may log in as, beside those that each broker is told of at its start.
   const std::map<std::string, ScramCredentials, std::less<>>& users() const { return users_; }
+  const AccessKeys& access_keys() const { return access_keys_; }
   const Acls& acls() const { return acls_; }
   // What all registered brokers know; see kLevelOfShareGroups.
   std::uint32_t level() const { return level_; }
@@ -158,6 +159,7 @@ class Cluster {
   Error check_command(const ReassignPartition& command) const;
   Error check_command(const FinishReassignment& command) const;
   Error check_command(const SetUserCredentials& command) const;
+  Error check_command(const SetAccessKey& command) const;
   Error check_command(const RemoveNode& command) const;
   Error check_command(const ChangeAcls& command) const;
   Error check_command(const RaiseLevel& command) const;
@@ -178,6 +180,7 @@ class Cluster {
   void execute(const ReassignPartition& command, ApplyResult& result);
   void execute(const FinishReassignment& command, ApplyResult& result);
   void execute(const SetUserCredentials& command, ApplyResult& result);
+  void execute(const SetAccessKey& command, ApplyResult& result);
   void execute(const RemoveNode& command, ApplyResult& result);
   void execute(const ChangeAcls& command, ApplyResult& result);
   void execute(const RaiseLevel& command, ApplyResult& result);
@@ -201,6 +204,8 @@ class Cluster {
   bool read_topics(ByteReader& in);
   bool read_tokens(ByteReader& in);
   bool read_users_and_endpoints(ByteReader& in);
+  void write_access_keys(ByteWriter& out) const;
+  bool read_access_keys(ByteReader& in);
   bool read_rules(ByteReader& in);
   bool read_level_and_group_configs(ByteReader& in);
   bool read_broker_configs(ByteReader& in);
@@ -215,7 +220,8 @@ class Cluster {
   ProducerId next_producer_id_{0};
   std::deque<Uuid> tokens_;  // oldest first; bounded by limits::kMetadataTokensRemembered
   std::map<std::string, ScramCredentials, std::less<>>
-      users_;  // each with at least one; bounded by kUsersMax
+      users_;               // each with at least one; bounded by kUsersMax
+  AccessKeys access_keys_;  // bounded by kAccessKeysMax
   Acls acls_;
   std::uint32_t level_ = 0;
   // Invariant: none is without any; bounded by kGroupsWithConfigsMax.

@@ -30,6 +30,7 @@ enum class Kind : std::uint8_t {
   kSetBrokerConfigs = 17,
   kHoldTopic = 18,
   kReleaseTopics = 19,
+  kSetAccessKey = 30,
 };
 
 Kind kind_of(const SetClusterId&) {
@@ -62,6 +63,9 @@ Kind kind_of(const FinishReassignment&) {
 }
 Kind kind_of(const SetUserCredentials&) {
   return Kind::kSetUserCredentials;
+}
+Kind kind_of(const SetAccessKey&) {
+  return Kind::kSetAccessKey;
 }
 Kind kind_of(const RemoveNode&) {
   return Kind::kRemoveNode;
@@ -124,6 +128,11 @@ void write(ByteWriter& out, const SetTopicConfigs& command) {
   out.uuid(command.id);
   write_configs(out, command.set);
   write_texts(out, command.remove);
+}
+void write(ByteWriter& out, const SetAccessKey& command) {
+  out.text(command.id);
+  out.fixed(static_cast<std::uint8_t>(command.key.has_value()));
+  if (command.key) write_access_key(out, *command.key);
 }
 void write(ByteWriter& out, const RemoveNode& command) {
   out.fixed(command.node.value);
@@ -299,6 +308,11 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
       return read_register_node(in, true);
     case Kind::kSetUserCredentials:
       return read_set_user_credentials(in);
+    case Kind::kSetAccessKey: {
+      SetAccessKey command{in.text()};
+      if (in.fixed<std::uint8_t>() != 0) command.key = read_access_key(in);
+      return command;
+    }
     case Kind::kRemoveNode:
       return RemoveNode{NodeId(in.fixed<std::int32_t>())};
     case Kind::kChangeAcls: {

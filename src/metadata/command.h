@@ -136,6 +136,13 @@ struct ReleaseTopics {
   friend bool operator==(const ReleaseTopics&, const ReleaseTopics&) = default;
 };
 
+// Adds or deletes an access key. The proposer checks that the user exists, since apply does not know those of --users.
+struct SetAccessKey {
+  std::string id;
+  std::optional<AccessKey> key = {};  // none: delete it
+  friend bool operator==(const SetAccessKey&, const SetAccessKey&) = default;
+};
+
 inline constexpr NodeId kAllBrokers = kNoNode;
 
 // Settings of one registered broker, or the defaults of all brokers.
@@ -146,10 +153,10 @@ struct SetBrokerConfigs {
   friend bool operator==(const SetBrokerConfigs&, const SetBrokerConfigs&) = default;
 };
 
-using CommandBody =
-    std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions, SetTopicConfigs,
-                 AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, RemoveNode,
-                 ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic, ReleaseTopics>;
+using CommandBody = std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions,
+                                 SetTopicConfigs, AllocateProducerIds, ReassignPartition, FinishReassignment,
+                                 SetUserCredentials, SetAccessKey, RemoveNode, ChangeAcls, RaiseLevel,
+                                 SetGroupConfigs, SetBrokerConfigs, HoldTopic, ReleaseTopics>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

@@ -102,6 +102,20 @@ std::pair<std::string, ScramCredentials> read_user(ByteReader& in) {
   return user;
 }
 
+void write_access_key(ByteWriter& out, const AccessKey& key) {
+  out.text(key.user);
+  out.text(key.secret);
+  out.fixed(key.created_ms);
+}
+
+AccessKey read_access_key(ByteReader& in) {
+  AccessKey key;
+  key.user = in.text();
+  key.secret = in.text();
+  key.created_ms = in.fixed<std::int64_t>();
+  return key;
+}
+
 void write_acls(ByteWriter& out, const std::vector<Acl>& acls) {
   out.fixed(static_cast<std::uint32_t>(acls.size()));
   for (const Acl& acl : acls) {

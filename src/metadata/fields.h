@@ -31,6 +31,9 @@ std::vector<Replicas> read_replica_lists(ByteReader& in);
 void write_user(ByteWriter& out, const std::string& name, const ScramCredentials& credentials);
 std::pair<std::string, ScramCredentials> read_user(ByteReader& in);
 
+void write_access_key(ByteWriter& out, const AccessKey& key);
+AccessKey read_access_key(ByteReader& in);
+
 void write_acls(ByteWriter& out, const std::vector<Acl>& acls);
 std::vector<Acl> read_acls(ByteReader& in);
 

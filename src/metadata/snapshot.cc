@@ -20,7 +20,8 @@ constexpr std::uint16_t kVersionOfAcls = 4;
 constexpr std::uint16_t kVersionOfLevels = 5;  // and of the settings of share groups
 constexpr std::uint16_t kVersionOfBrokerConfigs = 6;
 constexpr std::uint16_t kVersionOfHolds = 7;  // and of deleted groups
-constexpr std::uint16_t kVersionMax = kVersionOfHolds;
+constexpr std::uint16_t kVersionOfAccessKeys = 8;
+constexpr std::uint16_t kVersionMax = kVersionOfAccessKeys;
 
 void write_partition(ByteWriter& out, const PartitionInfo& partition) {
   write_replicas(out, partition.replicas);
@@ -110,6 +111,7 @@ Outcome read_outcome(ByteReader& in) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (!access_keys_.empty()) return kVersionOfAccessKeys;
   if (!holds_.empty() || !deleted_groups_.empty()) return kVersionOfHolds;
   if (!broker_configs_.empty()) return kVersionOfBrokerConfigs;
   if (level_ > 0) return kVersionOfLevels;
@@ -164,6 +166,7 @@ void Cluster::write_state(ByteWriter& out) const {
     write_configs(out, configs);
   }
   if (needed_version() >= kVersionOfHolds) write_holds(out);
+  if (needed_version() >= kVersionOfAccessKeys) write_access_keys(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -188,6 +191,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfLevels || read_level_and_group_configs(in)) &&
          (version < kVersionOfBrokerConfigs || read_broker_configs(in)) &&
          (version < kVersionOfHolds || read_holds(in)) &&
+         (version < kVersionOfAccessKeys || read_access_keys(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

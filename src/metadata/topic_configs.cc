@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "metadata/key_partitioner.h"
 #include "metadata/queue_configs.h"
+#include "metadata/sqs_configs.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -301,6 +302,7 @@ const std::vector<TopicConfig>& table() {
     all.push_back(partitioner_setting());
     for (const TopicConfig& config : settings_of_queues()) all.push_back(config);
     for (const TopicConfig& config : queue_rule_configs()) all.push_back(config);
+    for (const TopicConfig& config : sqs_configs()) all.push_back(config);
     for (TopicConfig& config : settings_without_effect()) all.push_back(std::move(config));
     for (TopicConfig& config : settings_of_missing_features()) all.push_back(std::move(config));
     std::ranges::sort(all, {}, &TopicConfig::name);
@@ -383,7 +385,7 @@ const TopicConfig* find_topic_config(std::string_view name) {
 }
 
 bool is_queue_config(std::string_view name) {
-  return name.starts_with("queue.") ||
+  return name.starts_with("queue.") || name.starts_with("sqs.") ||
          std::ranges::find(settings_of_queues(), name, &TopicConfig::name) != settings_of_queues().end();
 }
 

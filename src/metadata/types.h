@@ -112,6 +112,15 @@ struct TopicHold {
 };
 using TopicHolds = std::map<std::string, TopicHold, std::less<>>;  // by group
 
+// A user signs requests of SQS with it. The secret is stored as it is, because a signature is checked by making it again.
+struct AccessKey {
+  std::string user = {};
+  std::string secret = {};
+  std::int64_t created_ms = 0;  // by the wall clock of the proposer
+  friend bool operator==(const AccessKey&, const AccessKey&) = default;
+};
+using AccessKeys = std::map<std::string, AccessKey, std::less<>>;  // by id
+
 struct ProducerIdBlock {
   ProducerId first = kNoProducer;
   std::int32_t count = 0;

@@ -36,6 +36,15 @@ std::string hash(ScramMechanism mechanism, std::string_view bytes) {
   return out;
 }
 
+std::string md5(std::string_view bytes) {
+  // OpenSSL in its FIPS mode offers MD5 only to callers that ask for it so.
+  static const EVP_MD* const kDigest = EVP_MD_fetch(nullptr, "MD5", "-fips");
+  std::string out(16, '\0');
+  CHECK(EVP_Digest(bytes.data(), bytes.size(), bytes_of(out), nullptr, kDigest, nullptr) == 1,
+        "OpenSSL has MD5");
+  return out;
+}
+
 std::string hmac(ScramMechanism mechanism, std::string_view key, std::string_view bytes) {
   std::string out(digest_bytes(mechanism), '\0');
   CHECK(HMAC(digest_of(mechanism), key.data(), static_cast<int>(key.size()), bytes_of(bytes), bytes.size(),
@@ -61,6 +70,17 @@ bool are_equal(std::string_view a, std::string_view b) {
 std::string random_bytes(std::size_t count) {
   std::string out(count, '\0');
   CHECK(RAND_bytes(bytes_of(out), static_cast<int>(count)) == 1, "the system has random bytes");
+  return out;
+}
+
+std::string to_hex(std::string_view bytes) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string out;
+  out.reserve(2 * bytes.size());
+  for (const char byte : bytes) {
+    out += kDigits[static_cast<unsigned char>(byte) / 16];
+    out += kDigits[static_cast<unsigned char>(byte) % 16];
+  }
   return out;
 }
 

@@ -12,6 +12,8 @@
 namespace kontiki::sasl {
 
 std::string hash(ScramMechanism mechanism, std::string_view bytes);
+// A checksum that SQS's clients compare. It protects nothing.
+std::string md5(std::string_view bytes);
 std::string hmac(ScramMechanism mechanism, std::string_view key, std::string_view bytes);
 // Hi() of RFC 5802. Takes about a millisecond for 4096 iterations.
 std::string stretch(ScramMechanism mechanism, std::string_view password, std::string_view salt,
@@ -20,6 +22,7 @@ std::string stretch(ScramMechanism mechanism, std::string_view password, std::st
 bool are_equal(std::string_view a, std::string_view b);
 std::string random_bytes(std::size_t count);
 
+std::string to_hex(std::string_view bytes);  // in small letters
 std::string to_base64(std::string_view bytes);
 std::optional<std::string> from_base64(std::string_view text);
 

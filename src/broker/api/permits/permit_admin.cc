@@ -1,6 +1,7 @@
 // The rights to change topics and the cluster, and to read their settings.
 #include "broker/admin/config_change.h"
 #include "broker/api/permits/permit_parts.h"
+#include "kafka/messages/access_keys.h"
 #include "kafka/messages/alter_client_quotas.h"
 #include "kafka/messages/alter_configs.h"
 #include "kafka/messages/alter_partition_reassignments.h"
@@ -267,6 +268,19 @@ Permit<kafka::AlterUserScramCredentialsResponse> permit(const CallerRef& caller,
   auto& results = permit.refusal.emplace().results;
   for (const std::string& user : users)
     results.push_back({user, ErrorCode::kClusterAuthorizationFailed, kRefused});
+  return permit;
+}
+
+// A key of a user of --users would give the caller all rights of that user, whatever the rules say.
+Permit<kafka::AccessKeysResponse> permit(const CallerRef& caller, kafka::AccessKeysRequest& request) {
+  const bool lists = request.action == kafka::AccessKeysRequest::kList;
+  Permit<kafka::AccessKeysResponse> permit;
+  if (!caller->may_cluster(lists ? AclOperation::kDescribe : AclOperation::kAlter))
+    permit.refusal = {ErrorCode::kClusterAuthorizationFailed, kRefused};
+  else if (request.action == kafka::AccessKeysRequest::kAdd &&
+           !caller->cluster().users().contains(request.user))
+    permit.refusal = {ErrorCode::kClusterAuthorizationFailed,
+                      "A user under access rules may add keys only for the users of `kontiki user list`."};
   return permit;
 }
 
