@@ -49,4 +49,12 @@ std::string as_utf8(std::string text) {
   return mended;
 }
 
+std::string short_text(std::string_view text, std::size_t bytes_max) {
+  constexpr std::size_t kCharacterBytesMax = 4;
+  std::string whole = as_utf8(std::string(text.substr(0, bytes_max + kCharacterBytesMax)));
+  if (whole.size() <= bytes_max) return whole;
+  while (bytes_max > 0 && (whole[bytes_max] & 0xc0) == 0x80) --bytes_max;
+  return whole.substr(0, bytes_max);
+}
+
 }  // namespace kontiki

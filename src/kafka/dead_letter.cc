@@ -1,6 +1,7 @@
 #include "kafka/dead_letter.h"
 
 #include "base/utf8.h"
+#include "kafka/job_headers.h"
 #include "model/record_headers.h"
 #include "model/topic_name.h"
 
@@ -69,7 +70,14 @@ DeadLetter read_dead_letter(const HeaderTexts& headers, bool has_content) {
     if (const std::string_view id = header_value(headers, kLetterTopicIdHeader); !id.empty())
       letter.topic_id = Uuid::parse(id).value_or(Uuid{});
     const std::string_view reason = header_value(headers, style.reason);
-    letter.reason = short_reason(reason.empty() ? header_value(headers, style.exception) : reason);
+    letter.reason = letter.cause =
+        short_reason(reason.empty() ? header_value(headers, style.exception) : reason);
+    if (style.origin_prefix == kShareLetterPrefix) {
+      letter.group = origin("group");
+      const std::string own = short_reason(header_value(headers, kLetterReasonHeader));
+      if (!own.empty()) letter.reason = own;
+    }
+    letter.redrives = std::max<std::int64_t>(header_number(header_value(headers, kRedrivesHeader), false), 0);
     letter.is_pointer =
         style.origin_prefix == kShareLetterPrefix && !has_content &&
         std::ranges::all_of(headers, [](const auto& header) { return is_dead_letter_header(header.first); });

@@ -15,7 +15,11 @@ namespace kontiki::kafka {
 
 inline constexpr std::string_view kShareLetterPrefix = "__dlq.errors.";
 inline constexpr std::string_view kLetterOffsetHeader = "__dlq.errors.offset";
-inline constexpr std::string_view kLetterTopicIdHeader = "__dlq.errors.topic.id";  // Kafka does not write it
+// Kafka does not write these.
+inline constexpr std::string_view kLetterTopicIdHeader = "__dlq.errors.topic.id";
+inline constexpr std::string_view kLetterReasonHeader = "__dlq.errors.reason";  // the worker's
+inline constexpr std::string_view kLetterHopsHeader =
+    "__dlq.errors.hops";  // letters before this one, in a chain
 
 struct DeadLetter {
   // The place of its record. Empty and -1 where the headers do not say.
@@ -23,7 +27,10 @@ struct DeadLetter {
   std::int32_t partition = -1;
   std::int64_t offset = -1;
   std::optional<Uuid> topic_id;  // none: the letter has no such header. Zero matches no topic.
-  std::string reason;            // one line of UTF-8
+  std::string group;             // the share group that gave the record up; empty if the headers do not say
+  std::string cause;             // one line of UTF-8
+  std::string reason;            // likewise: the worker's, or else the cause
+  std::int64_t redrives = 0;     // how often the record was sent back before; a pointer does not tell
   bool is_pointer = false;       // the content was not copied and is still at the origin
 };
 using HeaderTexts = std::vector<std::pair<std::string_view, std::optional<std::string_view>>>;

@@ -115,6 +115,13 @@ PlanForm Moves::shortest_form() const {
                                                                                    : PlanForm::kLong;
 }
 
+bool Moves::has_queue_plans() const {
+  return std::ranges::any_of(plans_, [](const MovePlan& plan) {
+    return std::ranges::any_of(
+        plan.letters, [&](const share::Part& part) { return plan.is_redrive() || !part.reason.empty(); });
+  });
+}
+
 void Moves::write(ByteWriter& out, PlanForm form) const {
   out.fixed(scheduled_end_.value);
   out.fixed(static_cast<std::uint32_t>(waiting_.size()));

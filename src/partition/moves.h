@@ -52,6 +52,7 @@ class Moves {
   bool is_empty() const { return *this == Moves(); }
   // The long form has redrives and the tokens of cancellations.
   PlanForm shortest_form() const;
+  bool has_queue_plans() const;  // open ones that only brokers of level 4 read
   void write(ByteWriter& out, PlanForm form) const;
   bool read(ByteReader& in,
             PlanForm form);  // false, and an unspecified value, on bytes that write() does not make

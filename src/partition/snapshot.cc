@@ -13,12 +13,15 @@ constexpr std::uint16_t kTransactionsVersion = 2;
 constexpr std::uint16_t kShareGroupsVersion = 3;
 constexpr std::uint16_t kMovesVersion = 4;
 constexpr std::uint16_t kRedriveVersion = 5;
+constexpr std::uint16_t kQueuesVersion = 6;
 
 }  // namespace
 
 Slice Partition::snapshot() const {
-  const PlanForm form = moves_->shortest_form();
-  const std::uint16_t version = form == PlanForm::kLong      ? kRedriveVersion
+  const bool has_queue_state = share_groups_->has_reasons() || moves_->has_queue_plans();
+  const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
+  const std::uint16_t version = has_queue_state              ? kQueuesVersion
+                                : form == PlanForm::kLong    ? kRedriveVersion
                                 : !moves_->is_empty()        ? kMovesVersion
                                 : !share_groups_->is_empty() ? kShareGroupsVersion
                                 : !transactions_->is_empty() ? kTransactionsVersion
@@ -37,7 +40,7 @@ Slice Partition::snapshot() const {
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot) {
-  auto saved = open_saved_state(snapshot, kMagic, kRedriveVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kQueuesVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   if (!restored.read_state(saved->in, saved->version)) return unexpected(RestoreError::kDamaged);

@@ -1,5 +1,7 @@
 #include "share/acknowledgement.h"
 
+#include "base/utf8.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -128,9 +130,15 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
                             "This share group does not renew locks (share.renew.acknowledge.enable=false)."});
 }
 
-Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings) {
+Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
+              std::string_view reason) {
   if (!settings.has_dead_letters) return {.first = first, .last = last, .state = State::kFinished};
-  return {.first = first, .last = last, .state = State::kArchiving, .deliveries = deliveries, .cause = cause};
+  return {.first = first,
+          .last = last,
+          .state = State::kArchiving,
+          .deliveries = deliveries,
+          .cause = cause,
+          .reason = short_text(reason, kReasonBytesMax)};
 }
 
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings) {

@@ -56,8 +56,10 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
                                                      std::span<const Acknowledgement> acknowledgements,
                                                      const Settings& settings, Offset log_start, bool renews);
 
-// These records are never delivered again: they become dead letters if the group has those.
-Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings);
+// These records are never delivered again: they become dead letters if the group has those. A letter gets
+// the worker's `reason` as UTF-8, cut to kReasonBytesMax. A reason needs level 4.
+Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
+              std::string_view reason = {});
 // All that the member holds is released, or archived if it was delivered as often as it may.
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings);
 // Likewise, what is held by locks that have ended by `now_ms`. Records whose back-off has ended become available.

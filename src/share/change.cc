@@ -12,7 +12,7 @@ bool read_part(ByteReader& in, Part& part) {
   if (state > static_cast<std::uint8_t>(State::kBackingOff)) return false;
   part.state = static_cast<State>(state);
   if (part.state != State::kFinished) part.deliveries = in.fixed<std::int16_t>();
-  if (part.state == State::kArchiving && !read_cause(in, part.cause)) return false;
+  if (part.state == State::kArchiving && !read_cause(in, part.cause, part.reason)) return false;
   if (part.state == State::kBackingOff) part.wait_ms = in.fixed<std::int32_t>();
   return in.ok() && part.first >= Offset(0) && part.last >= part.first && part.last <= kOffsetMax &&
          part.deliveries >= 0 && part.wait_ms >= 0;
@@ -36,7 +36,7 @@ void write(ByteWriter& out, const std::vector<Part>& parts) {
     out.fixed(part.last.value);
     out.fixed(static_cast<std::uint8_t>(part.state));
     if (part.state != State::kFinished) out.fixed(part.deliveries);
-    if (part.state == State::kArchiving) out.fixed(static_cast<std::uint8_t>(part.cause));
+    if (part.state == State::kArchiving) write_cause(out, part.cause, part.reason);
     if (part.state == State::kBackingOff) out.fixed(part.wait_ms);
   }
 }

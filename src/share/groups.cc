@@ -2,12 +2,17 @@
 
 #include "base/limits.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::share {
 namespace {
 
 constexpr std::size_t kRangeBytes = 32;  // about, when it is saved
+
+std::size_t ranges_in(const Window& window) {
+  return window.ranges().size() + window.reason_bytes() / kRangeBytes;
+}
 
 }  // namespace
 
@@ -23,9 +28,13 @@ const Window* Groups::find(std::string_view group) const {
 std::int64_t Groups::room_of(std::string_view group) const {
   constexpr auto kAcquiredMax = std::int64_t{limits::kShareRangesMax - limits::kShareRangesReserve};
   const Window* window = find(group);
-  const std::size_t own = window == nullptr ? ranges_for(group) : window->ranges().size();
+  const std::size_t own = window == nullptr ? ranges_for(group) : ranges_in(*window);
   // A new range adds to the group's own, and takes from those that are left.
   return (kAcquiredMax - static_cast<std::int64_t>(ranges_ + own)) / 2;
+}
+
+bool Groups::has_reasons() const {
+  return std::ranges::any_of(windows_, [](const auto& one) { return one.second.reason_bytes() > 0; });
 }
 
 bool Groups::has_room_for(const std::vector<Part>& parts) const {
@@ -35,17 +44,17 @@ bool Groups::has_room_for(const std::vector<Part>& parts) const {
 template <class Edit>
 void Groups::edit(Windows::iterator at, Edit change) {
   Window& window = at->second;
-  ranges_ -= window.ranges().size();
+  ranges_ -= ranges_in(window);
   archiving_ -= window.archiving_records();
   change(window);
   archiving_ += window.archiving_records();
-  ranges_ += window.ranges().size();
+  ranges_ += ranges_in(window);
 }
 
 void Groups::apply(const Change& change) {
   auto at = windows_.find(change.group);
   if (change.kind != Change::Kind::kParts && at != windows_.end()) {
-    ranges_ -= ranges_for(change.group) + at->second.ranges().size();
+    ranges_ -= ranges_for(change.group) + ranges_in(at->second);
     archiving_ -= at->second.archiving_records();
     windows_.erase(at);
     at = windows_.end();
@@ -94,7 +103,7 @@ bool Groups::read(ByteReader& in) {
     Window window;
     if (!window.read(in)) return false;
     if (!windows_.empty() && group <= windows_.rbegin()->first) return false;
-    ranges_ += ranges_for(group) + window.ranges().size();
+    ranges_ += ranges_for(group) + ranges_in(window);
     archiving_ += window.archiving_records();
     windows_.emplace_hint(windows_.end(), std::move(group), std::move(window));
   }

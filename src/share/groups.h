@@ -23,9 +23,10 @@ class Groups {
   const Window* find(std::string_view group) const;  // null: it has not begun here
   void apply(const Change& change);
   bool is_empty() const { return windows_.empty(); }
-  // How much of limits::kShareRangesMax is taken. A group counts as well, a long name as several.
+  // How much of limits::kShareRangesMax is taken. A group counts as well, and long names and reasons as several.
   std::size_t ranges() const { return ranges_; }
   std::int64_t archiving_records() const { return archiving_; }
+  bool has_reasons() const;  // of workers
   // How many more ranges the group may make by acquiring records; 0 or less: none. A group may have as many
   // as are left for all groups, so the back-offs of one group leave room for the others.
   std::int64_t room_of(std::string_view group) const;

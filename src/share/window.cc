@@ -6,24 +6,38 @@ namespace kontiki::share {
 namespace {
 
 constexpr std::size_t kRangeBytesMin = 8 + 1;
+constexpr std::uint8_t kCauseHasReason = 0x80;
 
 bool is_alike(const Window::Range& a, const Window::Range& b) {
   return a.state == b.state && a.deliveries == b.deliveries && a.lock_ms == b.lock_ms && a.cause == b.cause &&
-         a.member == b.member && a.until_ms == b.until_ms;
+         a.member == b.member && a.until_ms == b.until_ms && a.reason() == b.reason();
+}
+
+std::shared_ptr<const std::string> shared_reason(const std::string& reason) {
+  return reason.empty() ? nullptr : std::make_shared<const std::string>(reason);
 }
 
 }  // namespace
 
-bool read_cause(ByteReader& in, Cause& cause) {
-  cause = static_cast<Cause>(in.fixed<std::uint8_t>());
-  return cause <= Cause::kExpired;
+void write_cause(ByteWriter& out, Cause cause, std::string_view reason) {
+  const auto number = static_cast<std::uint8_t>(cause);
+  out.fixed(static_cast<std::uint8_t>(reason.empty() ? number : number | kCauseHasReason));
+  if (!reason.empty()) out.text(reason);
+}
+
+bool read_cause(ByteReader& in, Cause& cause, std::string& reason) {
+  const auto number = in.fixed<std::uint8_t>();
+  const bool has_reason = (number & kCauseHasReason) != 0;
+  cause = static_cast<Cause>(number & ~kCauseHasReason);
+  reason = has_reason ? in.text() : std::string();
+  return cause <= Cause::kExpired && has_reason != reason.empty();
 }
 
 void append(std::vector<Part>& parts, const Part& part) {
   if (!parts.empty()) {
     Part& before = parts.back();
     if (before.last + 1 == part.first && before.state == part.state && before.deliveries == part.deliveries &&
-        before.cause == part.cause && before.wait_ms == part.wait_ms) {
+        before.cause == part.cause && before.wait_ms == part.wait_ms && before.reason == part.reason) {
       before.last = part.last;
       return;
     }
@@ -72,7 +86,8 @@ void Window::put(const Part& part, const Lock& lock) {
               .deliveries = part.deliveries,
               .cause = part.cause,
               .lock_ms = part.wait_ms,
-              .member = {}};
+              .member = {},
+              .own_reason = part.state == State::kArchiving ? shared_reason(part.reason) : nullptr};
   if (part.state == State::kAcquired) {
     const auto held = held_.find(lock.member);
     range.member =
@@ -191,6 +206,7 @@ void Window::note(At at) {
     case State::kArchiving:
       archiving_.insert(first);
       archiving_records_ += records;
+      reason_bytes_ += range.reason().size();
       break;
     case State::kBackingOff:
       backing_off_ += records;
@@ -220,6 +236,7 @@ void Window::unnote(At at) {
     case State::kArchiving:
       archiving_.erase(first);
       archiving_records_ -= records;
+      reason_bytes_ -= range.reason().size();
       break;
     case State::kBackingOff:
       backing_off_ -= records;
@@ -236,7 +253,7 @@ bool operator==(const Window& a, const Window& b) {
         left.member == right.member || (left.member && right.member && *left.member == *right.member);
     return one.first == other.first && left.last == right.last && left.state == right.state &&
            left.deliveries == right.deliveries && left.lock_ms == right.lock_ms &&
-           left.cause == right.cause && is_held_alike;
+           left.cause == right.cause && left.reason() == right.reason() && is_held_alike;
   };
   return a.start_ == b.start_ && std::ranges::equal(a.ranges_, b.ranges_, is_same);
 }
@@ -256,7 +273,7 @@ void Window::write(ByteWriter& out) const {
     out.fixed(range.last.value);
     out.fixed(static_cast<std::uint8_t>(range.state));
     if (range.state != State::kFinished) out.fixed(range.deliveries);
-    if (range.state == State::kArchiving) out.fixed(static_cast<std::uint8_t>(range.cause));
+    if (range.state == State::kArchiving) write_cause(out, range.cause, range.reason());
     if (range.state == State::kBackingOff) out.fixed(range.lock_ms);
     if (range.state != State::kAcquired) continue;
     out.fixed(numbers.at(*range.member));
@@ -280,7 +297,9 @@ bool Window::read(ByteReader& in) {
     range.state = static_cast<State>(state);
     if (state > static_cast<std::uint8_t>(State::kBackingOff)) return false;
     if (range.state != State::kFinished) range.deliveries = in.fixed<std::int16_t>();
-    if (range.state == State::kArchiving && !read_cause(in, range.cause)) return false;
+    std::string reason;
+    if (range.state == State::kArchiving && !read_cause(in, range.cause, reason)) return false;
+    range.own_reason = shared_reason(reason);
     if (range.state == State::kBackingOff) range.lock_ms = in.fixed<std::int32_t>();
     if (range.state == State::kAcquired) {
       const auto number = in.fixed<std::uint32_t>();

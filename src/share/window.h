@@ -38,7 +38,11 @@ enum class Cause : std::uint8_t {  // never renumber
   kDeliveryLimit = 2,
   kExpired = 3,
 };
-bool read_cause(ByteReader& in, Cause& cause);  // false if it is unknown
+inline constexpr std::size_t kReasonBytesMax = 200;  // of a worker's own words
+// A cause with a reason needs level 4.
+void write_cause(ByteWriter& out, Cause cause, std::string_view reason);
+bool read_cause(ByteReader& in, Cause& cause,
+                std::string& reason);  // false on bytes that write_cause() does not make
 
 // The records from `first` to `last` are in this state from now on.
 struct Part {
@@ -48,6 +52,7 @@ struct Part {
   std::int16_t deliveries = 0;  // so far, this one included; 0 if finished
   Cause cause = Cause::kNone;   // kArchiving only
   std::int32_t wait_ms = 0;     // kBackingOff only
+  std::string reason = {};      // kArchiving only: the worker's, if it gave one
   friend bool operator==(const Part&, const Part&) = default;
 };
 // Adds a part behind the others, or makes the last one longer.
@@ -76,6 +81,12 @@ class Window {
     std::shared_ptr<const std::string> member;  // null unless it is acquired
     // The leader's own, by its steady clock: then the lock or the back-off ends. Not part of the state.
     std::int64_t until_ms = kNoDeadline;
+    std::shared_ptr<const std::string> own_reason =
+        {};  // null unless it is archiving, and the worker gave one
+
+    std::string_view reason() const {
+      return own_reason ? std::string_view(*own_reason) : std::string_view();
+    }
   };
   using Ranges = std::map<Offset, Range>;  // by their first offset
   // What one member has acquired.
@@ -100,6 +111,8 @@ class Window {
   std::int64_t backing_off_records() const { return backing_off_; }
   std::int64_t archiving_records() const { return archiving_records_; }
   const std::set<Offset>& archiving() const { return archiving_; }  // the first offsets of those ranges
+
+  std::size_t reason_bytes() const { return reason_bytes_; }  // of all ranges
 
   // Nothing below the start changes: what is finished there stays so. What lies between the end and a part
   // beyond it is available.
@@ -142,6 +155,7 @@ class Window {
   std::int64_t acquired_ = 0;
   std::int64_t backing_off_ = 0;
   std::int64_t archiving_records_ = 0;
+  std::size_t reason_bytes_ = 0;
 };
 
 }  // namespace kontiki::share

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
+#include "kafka/job_headers.h"
 #include "model/chosen_records.h"
 #include "partition/record_times.h"
 
@@ -28,6 +29,8 @@ NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms)
   for_each_header(original, [&](const RecordHeader& header) {
     const bool is_time =
         header.name == partition::kDeliveryTimeHeader || header.name == partition::kDeliveryDelayHeader;
+    // A client may have copied this header from a job. It would count in the moved batch.
+    if (header.name == kafka::kRedriveGroupHeader) return;
     if (!is_relative || !is_time) copy.add(header);
   });
   if (is_relative) copy.add({partition::kDeliveryTimeHeader, as_bytes(std::to_string(due_ms))});
@@ -66,7 +69,8 @@ MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, T
   std::ranges::sort(items_, {}, &Item::offset);
   for (const share::Part& part : plan.letters)
     for (Offset at = part.first; at <= part.last; ++at)
-      items_.push_back({.offset = at, .deliveries = part.deliveries, .cause = part.cause});
+      items_.push_back(
+          {.offset = at, .deliveries = part.deliveries, .cause = part.cause, .reason = part.reason});
   if (!plan.is_delay() && !plan.copies_records) skip_to(plan.last_offset() + 1);
 }
 
@@ -123,7 +127,8 @@ NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Recor
                                          : NewRecord(now_ms_, original->key, original->value);
   if (original != nullptr)
     for_each_header(*original, [&](const RecordHeader& header) {
-      if (!header.name.starts_with(kafka::kShareLetterPrefix)) letter.add(header);
+      if (!header.name.starts_with(kafka::kShareLetterPrefix) && header.name != kafka::kRedriveGroupHeader)
+        letter.add(header);
     });
   const auto add = [&](const char* name, std::string_view value) {
     letter.add({std::string(kafka::kShareLetterPrefix) + name, as_bytes(value)});
@@ -134,6 +139,7 @@ NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Recor
   add("group", replica_);
   add("delivery.count", std::to_string(item.deliveries));
   add("message", cause_text(item.cause));
+  if (!item.reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(item.reason)});
   if (!source_id_.is_zero()) letter.add({kafka::kLetterTopicIdHeader, as_bytes(source_id_.text())});
   return letter;
 }
@@ -141,7 +147,8 @@ NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Recor
 std::vector<share::Part> MovedBatch::letters() const {
   std::vector<share::Part> parts;
   for (const Item& item : items_)
-    share::append(parts, {item.offset, item.offset, share::State::kArchiving, item.deliveries, item.cause});
+    share::append(parts, {item.offset, item.offset, share::State::kArchiving, item.deliveries, item.cause, 0,
+                          item.reason});
   return parts;
 }
 

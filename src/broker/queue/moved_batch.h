@@ -51,6 +51,7 @@ class MovedBatch {
     std::int64_t due_ms = 0;
     std::int16_t deliveries = 0;
     share::Cause cause = share::Cause::kNone;
+    std::string reason = {};
     std::optional<NewRecord> record = {};
   };
   void fill(const RecordBatchView::Record* original);  // the next item; null: its record is gone

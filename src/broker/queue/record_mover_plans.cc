@@ -147,7 +147,8 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
   for (const Offset first : window.archiving()) {
     const share::Window::Range& range = window.ranges().at(first);
     const Offset last = std::min(range.last, first + left - 1);
-    move.plan.letters.push_back({first, last, range.state, range.deliveries, range.cause});
+    move.plan.letters.push_back(
+        {first, last, range.state, range.deliveries, range.cause, 0, std::string(range.reason())});
     left -= last - first + 1;
     if (left == 0) break;
   }

@@ -1,0 +1,29 @@
+// The headers of a job that make it unique, and those that a redrive gives it. Pure.
+#pragma once
+
+#include "model/record_batch.h"
+#include "model/record_headers.h"
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace kontiki::kafka {
+
+// A queue with queue.unique.ms stores one job for each value of this header.
+inline constexpr std::string_view kUniqueIdHeader = "x-opt-unique-id";
+// How often the job was sent back from its dead letters, as digits.
+inline constexpr std::string_view kRedrivesHeader = "__dlq.redrives";
+// The only share group that gets the job.
+inline constexpr std::string_view kRedriveGroupHeader = "__dlq.redrive.group";
+
+// Of several headers with the name. The result points into the record.
+std::optional<RecordHeader> last_header(const RecordBatchView::Record& record, std::string_view name);
+// The digits of such a header, up to a billion; 0 for anything else.
+std::int64_t count_in_header(const RecordBatchView::Record& record, std::string_view name);
+
+// False if a redrive sent the job back to another share group. Ask this only of a moved batch
+// (partition::move_number): clients pass headers on, and their batches are for all groups.
+bool is_for_group(const RecordBatchView::Record& record, std::string_view group);
+
+}  // namespace kontiki::kafka
