@@ -68,7 +68,9 @@ const std::vector<TopicConfig>& group_table() {
       {.name = kBackoffMax,
        .type = ConfigType::kInt,
        .default_value = "60000",
-       .documentation = "The longest wait between two deliveries of a record.",
+       .documentation =
+           "The longest wait between two deliveries of a record. Unless it is set, it is at least "
+           "share.release.backoff.ms.",
        .min = 0,
        .max = kHalfADayMs},
       {.name = "share.release.backoff.mode",
@@ -215,7 +217,8 @@ GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaul
       .start = start,
       .start_before_ms = before_ms,
       .backoff_ms = backoff == "off" ? 0 : number(kBackoff),
-      .backoff_max_ms = std::min(number(kBackoffMax), defaults.backoff_max_ms),
+      .backoff_max_ms = std::min(number_or(kBackoffMax, std::max(number(kBackoffMax), number(kBackoff))),
+                                 defaults.backoff_max_ms),
       .backoff_doubles = backoff == "exponential",
       .dead_letter_topic = std::string(value(kDeadLetterTopic)),
       .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true"};
