@@ -167,6 +167,7 @@ class Cluster {
   Error check_command(const SetBrokerConfigs& command) const;
   Error check_command(const HoldTopic& command) const;
   Error check_command(const ReleaseTopics& command) const;
+  Error check_command(const MakeQueue& command) const;
   Error check_replicas(const std::vector<Replicas>& partitions, std::size_t replication_factor) const;
 
   // Carry out a command that check_command() has passed.
@@ -188,6 +189,8 @@ class Cluster {
   void execute(const SetBrokerConfigs& command, ApplyResult& result);
   void execute(const HoldTopic& command, ApplyResult& result);
   void execute(const ReleaseTopics& command, ApplyResult& result);
+  void execute(const MakeQueue& command, ApplyResult& result);
+  void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
   void forget_oldest_deleted_group();
 
   const PartitionInfo* partition(const TopicId& id, std::int32_t partition) const;

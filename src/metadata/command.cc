@@ -30,6 +30,7 @@ enum class Kind : std::uint8_t {
   kSetBrokerConfigs = 17,
   kHoldTopic = 18,
   kReleaseTopics = 19,
+  kMakeQueue = 20,
   kSetAccessKey = 30,
 };
 
@@ -88,6 +89,9 @@ Kind kind_of(const HoldTopic&) {
 }
 Kind kind_of(const ReleaseTopics&) {
   return Kind::kReleaseTopics;
+}
+Kind kind_of(const MakeQueue&) {
+  return Kind::kMakeQueue;
 }
 
 void write_texts(ByteWriter& out, const std::vector<std::string>& texts) {
@@ -158,6 +162,17 @@ void write(ByteWriter& out, const ReleaseTopics& command) {
   out.text(command.group);
   out.fixed(static_cast<std::uint32_t>(command.ids.size()));
   for (const TopicId& id : command.ids) out.uuid(id);
+}
+void write(ByteWriter& out, const MakeQueue& command) {
+  out.fixed(static_cast<std::uint32_t>(command.created.size()));
+  for (const CreateTopic& topic : command.created) write(out, topic);
+  out.fixed(static_cast<std::uint32_t>(command.changed.size()));
+  for (const SetTopicConfigs& topic : command.changed) write(out, topic);
+  out.fixed(static_cast<std::uint32_t>(command.holds.size()));
+  for (const MakeQueue::Hold& hold : command.holds) {
+    out.text(hold.group);
+    out.uuid(hold.id);
+  }
 }
 void write(ByteWriter& out, const SetBrokerConfigs& command) {
   out.fixed(command.node.value);
@@ -249,6 +264,20 @@ ReleaseTopics read_release_topics(ByteReader& in) {
   return command;
 }
 
+MakeQueue read_make_queue(ByteReader& in) {
+  MakeQueue command;
+  command.created.resize(in.count(4 + 16 + 4 + 4));
+  for (CreateTopic& topic : command.created) topic = read_create_topic(in);
+  command.changed.resize(in.count(16 + 4 + 4));
+  for (SetTopicConfigs& topic : command.changed) topic = read_set_topic_configs(in);
+  command.holds.resize(in.count(4 + 16));
+  for (MakeQueue::Hold& hold : command.holds) {
+    hold.group = in.text();
+    hold.id = in.uuid();
+  }
+  return command;
+}
+
 AllocateProducerIds read_allocate_producer_ids(ByteReader& in) {
   AllocateProducerIds command;
   command.node = NodeId(in.fixed<std::int32_t>());
@@ -332,6 +361,8 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
       return read_hold_topic(in);
     case Kind::kReleaseTopics:
       return read_release_topics(in);
+    case Kind::kMakeQueue:
+      return read_make_queue(in);
   }
   return std::nullopt;
 }

@@ -143,6 +143,19 @@ struct SetAccessKey {
   friend bool operator==(const SetAccessKey&, const SetAccessKey&) = default;
 };
 
+// Makes all parts of a queue, or none: its topic, the topic of its dead letters, and the holds of their groups.
+struct MakeQueue {
+  struct Hold {  // The group reads the topic from its first record, unless it holds the topic already.
+    std::string group;
+    TopicId id;
+    friend bool operator==(const Hold&, const Hold&) = default;
+  };
+  std::vector<CreateTopic> created = {};      // the outcome has the id of the first
+  std::vector<SetTopicConfigs> changed = {};  // topics that exist, each once
+  std::vector<Hold> holds = {};
+  friend bool operator==(const MakeQueue&, const MakeQueue&) = default;
+};
+
 inline constexpr NodeId kAllBrokers = kNoNode;
 
 // Settings of one registered broker, or the defaults of all brokers.
@@ -156,7 +169,7 @@ struct SetBrokerConfigs {
 using CommandBody = std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions,
                                  SetTopicConfigs, AllocateProducerIds, ReassignPartition, FinishReassignment,
                                  SetUserCredentials, SetAccessKey, RemoveNode, ChangeAcls, RaiseLevel,
-                                 SetGroupConfigs, SetBrokerConfigs, HoldTopic, ReleaseTopics>;
+                                 SetGroupConfigs, SetBrokerConfigs, HoldTopic, ReleaseTopics, MakeQueue>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

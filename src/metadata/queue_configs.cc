@@ -30,7 +30,8 @@ std::span<const TopicConfig> queue_rule_configs() {
       {.name = kQueueBackoffMax,
        .type = ConfigType::kInt,
        .default_value = "300000",
-       .documentation = "The longest wait between two tries of a job.",
+       .documentation =
+           "The longest wait between two tries of a job. The wait before the last try is this long.",
        .min = 0,
        .max = kHalfADayMs},
       {.name = kQueueLock,
@@ -57,7 +58,9 @@ std::span<const TopicConfig> queue_rule_configs() {
       {.name = kQueueDeadLetters,
        .type = ConfigType::kString,
        .default_value = "",
-       .documentation = "The topic for copies of the jobs that were rejected, expired or tried too often."},
+       .documentation =
+           "The topic or queue for copies of the jobs that were rejected, expired or tried too often. A queue without "
+           "this setting gets dlq.NAME. Empty: such jobs are dropped."},
   };
   return kRows;
 }

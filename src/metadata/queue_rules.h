@@ -20,6 +20,11 @@ inline constexpr std::string_view kQueueDeadLetters = "queue.dead.letters";
 
 inline constexpr std::int32_t kUnlimitedTries = -1;
 
+// The topic for the dead letters of a queue that names no other.
+inline std::string own_dead_letter_topic(std::string_view queue) {
+  return "dlq." + std::string(queue);
+}
+
 struct QueueRules {
   std::int32_t tries = 5;           // or kUnlimitedTries
   std::int32_t backoff_ms = 1'000;  // after the first failed try; 0: no wait

@@ -472,7 +472,13 @@ TopicSettings topic_settings(const Configs& configs) {
   const auto integer = [&](std::string_view name) { return number(readable(name)).value_or(0); };
   const auto share = [&](std::string_view name) { return fraction(readable(name)).value_or(0); };
   const bool deletes = readable("cleanup.policy").contains("delete");
-  return {.retention_ms = deletes ? integer("retention.ms") : -1,
+  const std::optional<QueueRules> rules = queue_rules(configs);
+  // A new leader reads the ids of recent jobs from the log.
+  const auto kept_ms = [&](std::string_view name) -> std::int64_t {
+    const std::int64_t ms = deletes ? integer(name) : -1;
+    return ms >= 0 && rules ? std::max<std::int64_t>(ms, rules->unique_ms) : ms;
+  };
+  return {.retention_ms = kept_ms("retention.ms"),
           .retention_bytes = deletes ? integer("retention.bytes") : -1,
           .segment_bytes = std::max(integer("segment.bytes"), kSegmentBytesMin),
           .max_message_bytes = integer("max.message.bytes"),
@@ -488,8 +494,8 @@ TopicSettings topic_settings(const Configs& configs) {
           .queue = {.delivery_topic = std::string(readable(kDeliveryTopic)),
                     .has_ttl = readable("record.ttl.enable") == "true",
                     .keeps_unfinished = readable("retention.unfinished") == "true",
-                    .retention_finished_ms = deletes ? integer("retention.finished.ms") : -1,
-                    .rules = queue_rules(configs)}};
+                    .retention_finished_ms = kept_ms("retention.finished.ms"),
+                    .rules = rules}};
 }
 
 }  // namespace kontiki::metadata

@@ -1,6 +1,7 @@
-// Cluster: the topics that share groups read, and the settings that deleted groups leave behind.
+// Cluster: the topics that share groups read, the making of queues, and the settings that deleted groups leave behind.
 #include "base/limits.h"
 #include "metadata/cluster.h"
+#include "metadata/names.h"
 
 #include <algorithm>
 #include <iterator>
@@ -34,10 +35,48 @@ Error Cluster::check_command(const HoldTopic& command) const {
 
 void Cluster::execute(const HoldTopic& command, ApplyResult& result) {
   const TopicHold hold{static_cast<std::int32_t>(topic(command.id)->partitions.size()), command.now_ms};
-  if (!holds_[command.id].emplace(command.group, hold).second) return;
+  add_hold(command.group, command.id, hold, result);
+}
+
+void Cluster::add_hold(const std::string& group, const TopicId& id, const TopicHold& hold,
+                       ApplyResult& result) {
+  if (!holds_[id].emplace(group, hold).second) return;
   ++hold_count_;
-  deleted_groups_.erase(command.group);
-  result.changes.emplace_back(TopicHeld{command.id, command.group});
+  deleted_groups_.erase(group);
+  result.changes.emplace_back(TopicHeld{id, group});
+}
+
+Error Cluster::check_command(const MakeQueue& command) const {
+  if (level_ < kLevelOfQueues) return Error::kInvalidRequest;
+  std::set<std::string> names;
+  std::set<TopicId> ids;
+  std::size_t partitions = places_.size();
+  for (const CreateTopic& created : command.created) {
+    if (const Error error = check_command(created); error != Error::kNone) return error;
+    if (!names.insert(collision_key(created.name)).second || !ids.insert(created.id).second)
+      return Error::kInvalidRequest;
+    partitions += created.partitions.size();
+  }
+  for (const SetTopicConfigs& changed : command.changed) {
+    if (const Error error = check_command(changed); error != Error::kNone) return error;
+    if (!ids.insert(changed.id).second) return Error::kInvalidRequest;
+  }
+  std::size_t holds = hold_count_;
+  for (const MakeQueue::Hold& hold : command.holds) {
+    if (!is_name_of_a_group(hold.group)) return Error::kInvalidRequest;
+    if (!ids.contains(hold.id) && !names_.contains(hold.id)) return Error::kUnknownTopic;
+    if (!holds_of(hold.id).contains(hold.group)) ++holds;
+  }
+  return partitions <= limits::kPartitionsMax && holds <= limits::kTopicHoldsMax ? Error::kNone
+                                                                                 : Error::kLimit;
+}
+
+void Cluster::execute(const MakeQueue& command, ApplyResult& result) {
+  for (const CreateTopic& created : command.created) execute(created, result);
+  for (const SetTopicConfigs& changed : command.changed) execute(changed, result);
+  // With no partitions in the hold, each counts as added later, and is read from its start.
+  for (const MakeQueue::Hold& hold : command.holds) add_hold(hold.group, hold.id, TopicHold{}, result);
+  if (!command.created.empty()) result.outcome.topic_id = command.created.front().id;
 }
 
 Error Cluster::check_command(const ReleaseTopics& command) const {

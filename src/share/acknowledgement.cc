@@ -1,6 +1,7 @@
 #include "share/acknowledgement.h"
 
 #include "base/utf8.h"
+#include "share/backoff.h"
 
 #include <fmt/format.h>
 
@@ -17,9 +18,7 @@ using Refused = AcknowledgeRefusal;
 Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings) {
   if (deliveries >= settings.delivery_count_limit)
     return archived(first, last, deliveries, Cause::kDeliveryLimit, settings);
-  const int doublings = settings.backoff_doubles ? std::clamp(deliveries - 1, 0, 30) : 0;
-  const auto wait_ms = static_cast<std::int32_t>(
-      std::min<std::int64_t>(std::int64_t{settings.backoff_ms} << doublings, settings.backoff_max_ms));
+  const std::int32_t wait_ms = backoff_ms_after(deliveries, settings);
   if (wait_ms > 0)
     return {.first = first,
             .last = last,

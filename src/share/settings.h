@@ -14,7 +14,8 @@ struct Settings {
   bool has_dead_letters = false;                   // errors.deadletterqueue.topic.name is set
   std::int32_t backoff_ms = 0;                     // after the first failed delivery; 0: no back-off
   std::int32_t backoff_max_ms = 0;
-  bool backoff_doubles = false;  // with each further one
+  bool backoff_doubles = false;      // with each further one
+  bool backoff_reaches_max = false;  // before the last delivery, as in a queue
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 

@@ -4,6 +4,7 @@
 #include "metadata/group_configs.h"
 #include "metadata/key_partitioner.h"
 #include "metadata/move_targets.h"
+#include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -182,6 +183,8 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
     if (change.operation != static_cast<std::int8_t>(ConfigOperation::kSet)) return no_list(change);
     std::string value = metadata::tidy_value(config, *change.value);
     if (auto message = metadata::check_group_config(change.name, value))
+      return refused(ErrorCode::kInvalidConfig, std::move(*message));
+    if (auto message = metadata::check_group_of_queue(cluster, group, change.name, value))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (auto message = metadata::check_broker_rules(change.name, value, own.group_defaults))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));

@@ -4,6 +4,8 @@
 #include "metadata/key_partitioner.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
+#include "metadata/queue_configs.h"
+#include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -209,8 +211,10 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (auto message = metadata::check_queue_configs(view_.cluster, wanted.name, *configs))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());
-  auto placement = wanted.assignments.empty() ? place_counts(wanted.num_partitions, wanted.replication_factor)
-                                              : plan_assignments(view_, wanted);
+  const bool has_one = wanted.num_partitions == kDefault && metadata::is_queue(*configs);
+  auto placement = wanted.assignments.empty()
+                       ? place_counts(has_one ? 1 : wanted.num_partitions, wanted.replication_factor)
+                       : plan_assignments(view_, wanted);
   if (!placement) return unexpected(placement.error());
   if (auto message = metadata::check_replica_configs(*configs, placement->front().size()))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
@@ -247,6 +251,13 @@ AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
     return refused(ErrorCode::kInvalidPartitions,
                    fmt::format("The topic has {} partitions: it can get more, up to {}, but not {}.",
                                existing, limits::kPartitionsPerTopicMax, wanted.count));
+  if (const auto rules = metadata::queue_rules(topic->configs);
+      rules && (rules->is_ordered || rules->unique_ms > 0))
+    return refused(
+        ErrorCode::kInvalidPartitions,
+        fmt::format("A queue with {} cannot get more partitions, because jobs of one {} would reach two.",
+                    rules->is_ordered ? metadata::kQueueOrdered : metadata::kQueueUnique,
+                    rules->is_ordered ? "key" : "id"));
   const std::size_t replication_factor = topic->partitions.front().target().size();
   auto placement = wanted.assignments
                        ? plan_added(view_, *wanted.assignments,

@@ -14,6 +14,7 @@ namespace kontiki::broker {
 void PartitionHost::set_queue_settings(const metadata::QueueSettings& settings) {
   if (settings == rare_->queue) return;
   rare_.edit().queue = settings;
+  wake();  // the queue may have been paused
   wake_mover();
 }
 

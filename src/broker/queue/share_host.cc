@@ -55,9 +55,11 @@ metadata::GroupSettings ShareHost::settings_of(const std::string& group) const {
 }
 
 share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {
-  // The back-off varies by up to 20 % either way.
-  const std::int64_t percent =
-      settings.backoff_ms == 0 ? 0 : 80 + static_cast<std::int64_t>(shard_.prng().below(41));
+  // The back-off varies by up to 20 % either way, but the fixed one of a queue is exact.
+  const bool is_queue = host_.queue_settings().rules.has_value();
+  const bool is_exact =
+      settings.backoff_ms == 0 || (is_queue && settings.backoff_ms == settings.backoff_max_ms);
+  const std::int64_t percent = is_exact ? 100 : 80 + static_cast<std::int64_t>(shard_.prng().below(41));
   return {.record_lock_duration_ms = settings.record_lock_duration_ms,
           .delivery_count_limit = settings.delivery_count_limit,
           .partition_max_record_locks = settings.partition_max_record_locks,
@@ -65,7 +67,8 @@ share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {
           .has_dead_letters = !settings.dead_letter_topic.empty(),
           .backoff_ms = static_cast<std::int32_t>((settings.backoff_ms * percent + 99) / 100),
           .backoff_max_ms = settings.backoff_max_ms,
-          .backoff_doubles = settings.backoff_doubles};
+          .backoff_doubles = settings.backoff_doubles,
+          .backoff_reaches_max = is_queue};
 }
 
 bool ShareHost::may_propose() const {
@@ -169,6 +172,7 @@ share::Acknowledged ShareHost::acknowledge(const ShareRequest& request, const sh
 
 share::Change ShareHost::acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
                                  ShareAnswer& answer, Decided& decided) {
+  if (settings.is_paused) return change_of(request.group, {});
   const partition::Partition& partition = host_.partition();
   const Offset end = settings.reads_committed ? partition.last_stable_offset() : partition.high_watermark();
   share::Acquisition acquisition(leader_.live(), request.group,

@@ -31,6 +31,7 @@ bool ShareHost::hand_out(Waiting& waiting) {
   if (session == sessions_.end() || session->second != request.session) return true;  // its member is gone
   if (host_.queue_settings().has_ttl || !may_decide()) return false;
   const metadata::GroupSettings settings = settings_of(request.group);
+  if (settings.is_paused) return false;
   share::Acquisition acquisition(leader_.live(), request.group,
                                  {request.member, settings.record_lock_duration_ms}, rules_of(settings),
                                  request.records_max, host_.log_start());

@@ -6,6 +6,7 @@
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
 #include "broker/shard/remote_host.h"
+#include "metadata/queues.h"
 
 #include <algorithm>
 #include <utility>
@@ -73,6 +74,12 @@ void handle(const RequestContext& context, kafka::ConsumerGroupHeartbeatRequest 
             Respond<kafka::ConsumerGroupHeartbeatResponse> respond) {
   RequestShard& shard = context.shard;
   const std::string group = request.group_id;
+  if (request.member_epoch == 0 && metadata::queue_named(shard.cluster(), group) != nullptr) {
+    kafka::ConsumerGroupHeartbeatResponse refusal;
+    refusal.error_code = kafka::ErrorCode::kGroupIdNotFound;
+    refusal.error_message = "This is the share group of a queue: use a share consumer, or another group.id.";
+    return respond(refusal);
+  }
   ask_coordinator(shard, group, translate(context, request),
                   [&shard, respond = std::move(respond)](group::ConsumerAnswer answer) mutable {
                     const auto response = translate(answer);

@@ -7,6 +7,7 @@
 #include "broker/api/pending_response.h"
 #include "broker/queue/group_holds.h"
 #include "broker/queue/share_offsets.h"
+#include "metadata/queues.h"
 
 #include <algorithm>
 #include <functional>
@@ -51,6 +52,11 @@ void handle(const RequestContext& context, kafka::DeleteGroupsRequest request,
   for (const auto& name : names) run->response.results.push_back({name, kafka::ErrorCode::kNone});
   std::size_t place = 0;
   for (const auto& name : names) {
+    // The group of a queue knows which jobs are finished. It goes with the queue.
+    if (metadata::queue_named(context.shard.cluster(), name) != nullptr) {
+      run->response.results[place++].error_code = kafka::ErrorCode::kGroupSubscribedToTopic;
+      continue;
+    }
     run->add_part();
     const Deleted done = [run, at = place++](group::Error error) {
       run->response.results[at].error_code = code_of(error);

@@ -6,6 +6,7 @@
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
 #include "broker/shard/remote_host.h"
+#include "metadata/queues.h"
 
 #include <utility>
 
@@ -58,6 +59,12 @@ void handle(const RequestContext& context, kafka::JoinGroupRequest request,
             Respond<kafka::JoinGroupResponse> respond) {
   RequestShard& shard = context.shard;
   const std::string group = request.group_id;
+  // A consumer group would take the name from the queue's workers.
+  if (metadata::queue_named(shard.cluster(), group) != nullptr) {
+    group::JoinAnswer refusal;
+    refusal.error = group::Error::kInconsistentGroupProtocol;
+    return respond(translate(refusal, context.version()));
+  }
   ask_coordinator(
       shard, group, translate(context, request),
       [&shard, version = context.version(), respond = std::move(respond)](group::JoinAnswer answer) mutable {

@@ -63,12 +63,16 @@ bool may_deliver(const CallerRef& caller, const Topic& topic) {
   return true;
 }
 
-// Every writer needs key.partitioner. The right to write includes the right to describe.
+// Every writer needs key.partitioner, and every worker the rules of its queue. The rights to write and to read include
+// the right to describe.
 template <class Resource>
-bool may_know_partitioner(const CallerRef& caller, const Resource& topic) {
+bool may_know_rules(const CallerRef& caller, const Resource& topic) {
   if constexpr (requires { topic.configuration_keys; })
-    return topic.configuration_keys && topic.configuration_keys->size() == 1 &&
-           topic.configuration_keys->front() == metadata::kKeyPartitioner &&
+    return topic.configuration_keys && !topic.configuration_keys->empty() &&
+           std::ranges::all_of(*topic.configuration_keys,
+                               [](const std::string& key) {
+                                 return key == metadata::kKeyPartitioner || key.starts_with("queue.");
+                               }) &&
            caller->may(AclOperation::kDescribe, AclResource::kTopic, topic.resource_name);
   return false;
 }
@@ -80,7 +84,7 @@ Permit<Response> need_for_settings(const CallerRef& caller, Request& request, Ac
   return take_out(
       request.resources, results,
       [&](const auto& resource) {
-        if (resource.resource_type == kTopicResource && may_know_partitioner(caller, resource)) return true;
+        if (resource.resource_type == kTopicResource && may_know_rules(caller, resource)) return true;
         if (resource.resource_type == kTopicResource)
           return caller->may(operation, AclResource::kTopic, resource.resource_name) &&
                  may_deliver(caller, resource);

@@ -6,7 +6,9 @@
 #include "broker/api/handlers.h"
 #include "broker/queue/group_holds.h"
 #include "broker/queue/share_offsets.h"
+#include "metadata/queues.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -22,6 +24,8 @@ DeleteShareGroupOffsetsResponse refuse_to_forget(ErrorCode error) {
   response.error_code = error;
   if (error == ErrorCode::kNonEmptyGroup)
     response.error_message = "The share group has members: stop them first.";
+  if (error == ErrorCode::kGroupSubscribedToTopic)
+    response.error_message = "The group of a queue cannot forget its jobs: purge or delete the queue.";
   return response;
 }
 
@@ -80,6 +84,9 @@ void handle(const RequestContext& context, DeleteShareGroupOffsetsRequest reques
   if (shard.cluster().level() < metadata::kLevelOfShareGroups)
     return respond(refuse_to_forget(ErrorCode::kUnsupportedVersion));
   const std::string group = request.group_id;
+  if (metadata::queue_named(shard.cluster(), group) != nullptr &&
+      std::ranges::count(request.topics, group, &DeleteShareGroupOffsetsRequest::Topic::topic_name) > 0)
+    return respond(refuse_to_forget(ErrorCode::kGroupSubscribedToTopic));
   ask_coordinator(shard, group, FreeShareGroupAsk{group, false},
                   [&shard, request = std::move(request),
                    respond = std::move(respond)](group::ErrorAnswer answer) mutable {

@@ -1,5 +1,7 @@
 #include "broker/api/topics/alter_run.h"
 
+#include "broker/api/topics/topic_rights.h"
+#include "broker/cluster/cluster_view.h"
 #include "metadata/move_targets.h"
 
 #include <algorithm>
@@ -28,10 +30,11 @@ AdminResult<std::optional<metadata::CommandBody>> checked(const metadata::Cluste
 
 }  // namespace
 
-AdminResult<std::optional<metadata::CommandBody>> plan_resource(const ShardContext& shard, std::int8_t type,
-                                                                const std::string& name,
+AdminResult<std::optional<metadata::CommandBody>> plan_resource(const RequestContext& context,
+                                                                std::int8_t type, const std::string& name,
                                                                 std::span<const ConfigChange> changes,
                                                                 PlanTopic plan) {
+  auto& shard = context.shard;
   const metadata::Cluster& cluster = shard.cluster();
   if (type == kBrokerResource) {
     auto command = plan_broker_change(cluster, shard.options(), name, changes, plan == &plan_replacement);
@@ -59,7 +62,13 @@ AdminResult<std::optional<metadata::CommandBody>> plan_resource(const ShardConte
   if (!command) return unexpected(command.error());
   if (auto message = metadata::check_queue_configs(cluster, name, command->set))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
-  return checked(cluster, std::move(*command));
+  if (auto change = checked(cluster, *command); !change || !*change) return change;
+  const auto view = view_of(shard);
+  TopicPlanner topics(view, shard.options(), shard.prng());
+  auto whole = QueuePlanner(cluster, shard.options(), topics, topic_rights_of(context.caller))
+                   .change(std::move(*command));
+  if (!whole) return unexpected(whole.error());
+  return std::optional(std::move(*whole));
 }
 
 }  // namespace kontiki::broker

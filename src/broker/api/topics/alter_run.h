@@ -32,8 +32,8 @@ using PlanTopic = AdminResult<metadata::SetTopicConfigs> (*)(const metadata::Top
                                                              std::span<const ConfigChange>);
 
 // The command for one resource; none: there is nothing to do.
-AdminResult<std::optional<metadata::CommandBody>> plan_resource(const ShardContext& shard, std::int8_t type,
-                                                                const std::string& name,
+AdminResult<std::optional<metadata::CommandBody>> plan_resource(const RequestContext& context,
+                                                                std::int8_t type, const std::string& name,
                                                                 std::span<const ConfigChange> changes,
                                                                 PlanTopic plan);
 
@@ -59,8 +59,7 @@ void alter(const RequestContext& context, const Request& request, Respond<Respon
     }
     std::vector<ConfigChange> changes;
     for (const auto& config : resource.configs) changes.push_back(changes_of(config));
-    auto command =
-        plan_resource(context.shard, resource.resource_type, resource.resource_name, changes, plan);
+    auto command = plan_resource(context, resource.resource_type, resource.resource_name, changes, plan);
     if (!command)
       fail(run->response, place, command.error());
     else if (*command && !request.validate_only)

@@ -9,8 +9,10 @@
 #include "broker/admin/topic_plan.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
+#include "broker/api/topics/topic_rights.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/leader_wait.h"
+#include "metadata/topic_configs.h"
 
 #include <map>
 #include <memory>
@@ -51,16 +53,16 @@ void wait_for_leaders(const PendingTopics& run, std::int64_t deadline_us) {
     const auto* topic = run->shard.cluster().topic(made.topic_id);
     if (topic == nullptr) continue;  // deleted meanwhile
     for (const auto& partition : topic->partitions) log_ids.push_back(partition.log_id);
+    const auto letters = metadata::topic_config_value(topic->configs, metadata::kQueueDeadLetters);
+    if (const auto* first = run->shard.cluster().partition(letters, 0)) log_ids.push_back(first->log_id);
   }
   const auto left_us = deadline_us - run->shard.clock().monotonic_us();
   when_led(run->shard, std::move(log_ids), left_us, [run] { run->send(); });
 }
 
-void create(const PendingTopics& run, std::size_t place, metadata::CreateTopic command,
+void create(const PendingTopics& run, std::size_t place, metadata::CommandBody command,
             std::int64_t timeout_us) {
   run->add_part();
-  // Said of the command as it was planned: nothing in it changes when it is carried out.
-  succeed(run->response.topics[place], command, run->shard.options());
   run->shard.submit(std::move(command), timeout_us, [run, place](SubmitResult result) {
     auto& made = run->response.topics[place];
     if (const auto error = explain(result); error.code != ErrorCode::kNone) {
@@ -96,24 +98,27 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
       });
   const auto view = view_of(shard);
   TopicPlanner planner(view, shard.options(), shard.prng());
+  QueuePlanner queues(shard.cluster(), shard.options(), planner, topic_rights_of(context.caller));
   auto twice = repeated(request.topics);
   for (const auto& name : twice) {
     auto& made = run->response.topics.emplace_back();
     made.name = name;
     fail(made, {ErrorCode::kInvalidRequest, "The topic stands in the request more than once."});
   }
-  std::map<std::size_t, metadata::CreateTopic> commands;  // by place in the answer
+  std::map<std::size_t, metadata::CommandBody> commands;  // by place in the answer
   for (const auto& wanted : request.topics) {
     if (twice.contains(wanted.name)) continue;
     auto& made = run->response.topics.emplace_back();
     made.name = wanted.name;
     auto plan = planner.create(wanted);
-    if (!plan)
-      fail(made, plan.error());
-    else if (request.validate_only)
-      succeed(made, *plan, shard.options());
-    else
-      commands.emplace(run->response.topics.size() - 1, std::move(*plan));
+    auto command = plan ? queues.create(*plan) : unexpected(plan.error());
+    if (!command) {
+      fail(made, command.error());
+      continue;
+    }
+    // Nothing in the plan changes when it is carried out.
+    succeed(made, *plan, shard.options());
+    if (!request.validate_only) commands.emplace(run->response.topics.size() - 1, std::move(*command));
   }
   for (auto& [place, command] : commands) create(run, place, std::move(command), timeout_us);
   run->part_done();

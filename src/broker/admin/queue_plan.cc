@@ -1,0 +1,137 @@
+#include "broker/admin/queue_plan.h"
+
+#include "kafka/dead_letter.h"
+#include "metadata/names.h"
+#include "metadata/queues.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+using metadata::AclOperation;
+
+std::string letters_in(const metadata::Configs& configs) {
+  return std::string(metadata::topic_config_value(configs, metadata::kQueueDeadLetters));
+}
+
+auto bad_dead_letters(std::string_view why) {
+  return refused(ErrorCode::kInvalidConfig, fmt::format("{}: {}", metadata::kQueueDeadLetters, why));
+}
+
+}  // namespace
+
+AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& topic) {
+  if (auto message = metadata::check_queue(topic.configs, topic.configs, topic.partitions.size(),
+                                           options_.group_defaults))
+    return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  if (!metadata::is_queue(topic.configs)) return topic;
+  metadata::complete_queue(topic.name, topic.configs);
+  metadata::complete_new_queue_topic(topic.configs);
+  metadata::MakeQueue command{.created = {topic}, .holds = {{topic.name, topic.id}}};
+  const auto added =
+      add_dead_letters(topic.name, letters_in(topic.configs), topic.partitions.front().size(), command);
+  if (!added) return unexpected(added.error());
+  return checked(std::move(command));
+}
+
+AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfigs command) {
+  const metadata::Topic& topic = *cluster_.topic(command.id);
+  metadata::Configs after = command.set;
+  after.insert(topic.configs.begin(), topic.configs.end());
+  for (const std::string& name : command.remove) after.erase(name);
+  if (auto message =
+          metadata::check_queue(after, command.set, topic.partitions.size(), options_.group_defaults))
+    return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  if (!metadata::is_queue(after)) return command;
+
+  // A default of queues takes the place of a setting that is reset.
+  metadata::Configs defaults;
+  metadata::complete_queue(topic.name, defaults);
+  for (const auto& [name, value] : defaults) {
+    if (!after.emplace(name, value).second) continue;
+    command.set[name] = value;
+    std::erase(command.remove, name);
+  }
+  const std::string target = letters_in(after);
+  const bool is_new_target = !metadata::is_queue(topic.configs) || target != letters_in(topic.configs);
+  const bool is_restored =
+      command.set.contains(std::string(metadata::kQueueDeadLetters)) && cluster_.topic(target) == nullptr;
+  if (!is_new_target && !is_restored) return command;
+
+  metadata::MakeQueue made{.changed = {std::move(command)}, .holds = {{topic.name, topic.id}}};
+  // Dead letters are copies of the records that the topic has.
+  auto added = target.empty() ? AdminResult<void>() : need(AclOperation::kRead, "read", topic.name);
+  if (added) added = add_dead_letters(topic.name, target, topic.partitions.front().target().size(), made);
+  if (!added) return unexpected(added.error());
+  return checked(std::move(made));
+}
+
+AdminResult<void> QueuePlanner::add_dead_letters(const std::string& queue, const std::string& target,
+                                                 std::size_t replicas, metadata::MakeQueue& command) {
+  if (target.empty()) return {};
+  const bool is_own = target == metadata::own_dead_letter_topic(queue);
+  const metadata::Topic* topic = cluster_.topic(target);
+  if (topic == nullptr && is_own) return create_dead_letters(queue, replicas, command);
+  if (auto may = need(AclOperation::kWrite, "write to", target); !may) return may;
+  if (topic == nullptr)
+    return bad_dead_letters(fmt::format("there is no topic \"{}\": create it first", target));
+  if (const auto message = metadata::check_letters_of_queue(cluster_, queue, *topic))
+    return bad_dead_letters(*message);
+
+  metadata::SetTopicConfigs changed{.id = topic->id, .set = {}, .remove = {}};
+  if (metadata::topic_config_value(topic->configs, metadata::kTakesDeadLetters) != "true")
+    changed.set.emplace(metadata::kTakesDeadLetters, "true");
+  if (!topic->configs.contains("retention.unfinished")) changed.set.emplace("retention.unfinished", "true");
+  if (!changed.set.empty()) {
+    if (auto may = need(AclOperation::kAlterConfigs, "change the settings of", target); !may) return may;
+    command.changed.push_back(std::move(changed));
+  }
+  // The workers of a queue handle the letters in it.
+  if (!metadata::is_queue(topic->configs)) command.holds.push_back({kafka::redrive_group(target), topic->id});
+  return {};
+}
+
+AdminResult<void> QueuePlanner::create_dead_letters(const std::string& queue, std::size_t replicas,
+                                                    metadata::MakeQueue& command) {
+  kafka::CreateTopicsRequest::Topic wanted;
+  wanted.name = metadata::own_dead_letter_topic(queue);
+  wanted.num_partitions = 1;
+  wanted.replication_factor = static_cast<std::int16_t>(replicas);
+  if (!metadata::is_valid_topic_name(wanted.name))
+    return refused(
+        ErrorCode::kInvalidTopicException,
+        fmt::format("The name of a queue has at most 245 characters, not {}, because its dead letters "
+                    "are in the topic dlq.NAME.",
+                    queue.size()));
+  if (auto may = need(AclOperation::kCreate, "create", wanted.name); !may) return may;
+  auto topic = topics_.create(wanted);
+  if (!topic)
+    return refused(topic.error().code, fmt::format("The topic {} for dead letters cannot be created. {}",
+                                                   wanted.name, topic.error().message));
+  topic->configs.emplace(metadata::kTakesDeadLetters, "true");
+  topic->configs.emplace("retention.unfinished", "true");
+  metadata::complete_new_queue_topic(topic->configs);
+  command.holds.push_back({kafka::redrive_group(topic->name), topic->id});
+  command.created.push_back(std::move(*topic));
+  return {};
+}
+
+AdminResult<void> QueuePlanner::need(AclOperation operation, std::string_view verb,
+                                     const std::string& topic) const {
+  if (may_(operation, topic)) return {};
+  return refused(
+      ErrorCode::kTopicAuthorizationFailed,
+      fmt::format("The dead letters of the queue take the right to {} the topic {}.", verb, topic));
+}
+
+AdminResult<metadata::CommandBody> QueuePlanner::checked(metadata::MakeQueue command) const {
+  if (const auto error = cluster_.check(command); error != metadata::Error::kNone)
+    return unexpected(explain(error));
+  return command;
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,128 @@
+#include "metadata/queues.h"
+
+#include "metadata/move_targets.h"
+#include "metadata/queue_configs.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+namespace kontiki::metadata {
+namespace {
+
+constexpr std::string_view kFinishedOfQueuesMs = "60000";
+// A segment is deleted as a whole, so its size is what finished jobs take at most while new ones come.
+constexpr std::string_view kSegmentOfQueuesBytes = "67108864";
+
+std::optional<std::string> check_times(const QueueRules& rules, const Configs& set,
+                                       const GroupDefaults& bounds) {
+  const auto above = [&](std::string_view name, std::int32_t value, std::int32_t bound) {
+    return value > bound && set.contains(std::string(name));
+  };
+  constexpr std::string_view kTooLong = "{} must be at most {}, not {}. The brokers' {} sets this bound";
+  if (above(kQueueLock, rules.lock_ms, bounds.record_lock_duration_max_ms))
+    return fmt::format(kTooLong, kQueueLock, bounds.record_lock_duration_max_ms, rules.lock_ms,
+                       kRecordLockDurationMax);
+  if (above(kQueueBackoffMax, rules.backoff_max_ms, bounds.backoff_max_ms))
+    return fmt::format(kTooLong, kQueueBackoffMax, bounds.backoff_max_ms, rules.backoff_max_ms,
+                       kBackoffMaxOfBroker);
+  if (rules.backoff_ms > rules.backoff_max_ms)
+    return fmt::format("{} ({}) is longer than {} ({}): set both", kQueueBackoff, rules.backoff_ms,
+                       kQueueBackoffMax, rules.backoff_max_ms);
+  return std::nullopt;
+}
+
+// The queue's setting that takes the place of a group's, and the value that the group has by it.
+std::optional<std::pair<std::string_view, std::string>> rule_for(std::string_view setting,
+                                                                 const QueueRules& rules) {
+  if (setting == "share.auto.offset.reset") return std::pair(std::string_view(), "earliest");
+  if (setting == "share.isolation.level") return std::pair(std::string_view(), "read_committed");
+  if (setting == "errors.deadletterqueue.copy.record.enable") return std::pair(std::string_view(), "true");
+  if (setting == kDeadLetterTopic) return std::pair(kQueueDeadLetters, rules.dead_letter_topic);
+  if (setting == kRecordLockDuration) return std::pair(kQueueLock, std::to_string(rules.lock_ms));
+  if (setting == "share.delivery.count.limit") return std::pair(kQueueTries, std::to_string(rules.tries));
+  if (setting == "share.release.backoff.mode") return std::pair(kQueueBackoff, "exponential");
+  if (setting == "share.release.backoff.ms")
+    return std::pair(kQueueBackoff, std::to_string(rules.backoff_ms));
+  if (setting == kBackoffMax) return std::pair(kQueueBackoffMax, std::to_string(rules.backoff_max_ms));
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool is_queue(const Configs& configs) {
+  const auto enabled = configs.find(std::string(kQueueEnable));
+  return enabled != configs.end() && enabled->second == "true";
+}
+
+const Topic* queue_named(const Cluster& cluster, std::string_view name) {
+  const Topic* topic = cluster.topic(name);
+  return topic != nullptr && is_queue(topic->configs) ? topic : nullptr;
+}
+
+void complete_queue(const std::string& name, Configs& configs) {
+  configs.emplace(kQueueDeadLetters, own_dead_letter_topic(name));
+  configs.emplace("retention.unfinished", "true");
+}
+
+void complete_new_queue_topic(Configs& configs) {
+  // A retention that the user gives is the time for which finished records stay.
+  if (configs.emplace("retention.ms", "-1").second)
+    configs.emplace("retention.finished.ms", kFinishedOfQueuesMs);
+  configs.emplace("segment.bytes", kSegmentOfQueuesBytes);
+}
+
+std::optional<std::string> check_queue(const Configs& configs, const Configs& set, std::size_t partitions,
+                                       const GroupDefaults& bounds) {
+  const std::optional<QueueRules> rules = queue_rules(configs);
+  if (!rules) {
+    for (const TopicConfig& rule : queue_rule_configs())
+      if (topic_config_value(set, rule.name) != rule.default_value)
+        return fmt::format("{} has no effect, because the topic is not a queue: also set {}=true", rule.name,
+                           kQueueEnable);
+    return std::nullopt;
+  }
+  if (topic_config_value(configs, "cleanup.policy") != "delete")
+    return "a queue needs cleanup.policy=delete, because compaction would remove unfinished jobs";
+  if (!topic_config_value(configs, kDeliveryTopic).empty())
+    return fmt::format("a queue cannot have a {}, because its delayed jobs wait in the queue itself",
+                       kDeliveryTopic);
+  if (rules->unique_ms > 0 && partitions > 1)
+    return fmt::format("{} needs a queue of one partition, because a repeat could reach another of the {}",
+                       kQueueUnique, partitions);
+  return check_times(*rules, set, bounds);
+}
+
+std::optional<std::string> check_letters_of_queue(const Cluster& cluster, const std::string& name,
+                                                  const Topic& target) {
+  std::set<std::string_view> passed;
+  for (const Topic* at = &target; at != nullptr && passed.insert(at->name).second;) {
+    const std::string_view next =
+        is_queue(at->configs) ? topic_config_value(at->configs, kQueueDeadLetters) : "";
+    if (at->name == name || next == name)
+      return fmt::format("dead letters in \"{}\" would come back to \"{}\": name another topic", target.name,
+                         name);
+    at = cluster.topic(next);
+  }
+  if (topic_config_value(target.configs, "cleanup.policy").contains("compact"))
+    return fmt::format("the topic \"{}\" is compacted, and would lose dead letters: name another one",
+                       target.name);
+  const auto usable = is_queue(target.configs) ? delivery_target(cluster, target.name)
+                                               : dead_letter_target(cluster, target.name);
+  return usable ? std::nullopt : std::optional(usable.error());
+}
+
+std::optional<std::string> check_group_of_queue(const Cluster& cluster, const std::string& group,
+                                                std::string_view setting, std::string_view value) {
+  const Topic* queue = queue_named(cluster, group);
+  const auto rule = queue == nullptr ? std::nullopt : rule_for(setting, *queue_rules(queue->configs));
+  if (!rule || rule->second == value) return std::nullopt;
+  if (rule->first.empty())
+    return fmt::format("\"{}\" is the group of a queue, where {} is always {}", group, setting, rule->second);
+  return fmt::format(
+      "\"{}\" is the group of a queue, whose rules come before {}: use `kontiki queue alter`, or set {} on the topic",
+      group, setting, rule->first);
+}
+
+}  // namespace kontiki::metadata

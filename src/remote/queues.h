@@ -1,0 +1,84 @@
+// Creates, finds, counts, changes and deletes queues, for the commands and the HTTP API alike. Arguments outlive the
+// Tasks.
+#pragma once
+
+#include "metadata/queue_rules.h"
+#include "remote/settings.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace kontiki::remote {
+
+struct Queue {
+  std::string name = {};
+  std::int32_t partitions = 0;
+  metadata::QueueRules rules = {};
+};
+
+// What a user chooses. A field without a value keeps its default, or stays as it is.
+struct QueueChange {
+  std::optional<std::int32_t> tries = {};  // or metadata::kUnlimitedTries
+  std::optional<std::int64_t> backoff_ms = {};
+  std::optional<std::int64_t> backoff_max_ms = {};
+  std::optional<std::int64_t> lock_ms = {};
+  std::optional<bool> is_ordered = {};
+  std::optional<std::int64_t> unique_ms = {};
+  std::optional<std::int64_t> keep_ms = {};  // of finished jobs; -1: for ever
+  std::optional<bool> is_paused = {};
+  std::optional<std::string> dead_letter_topic = {};  // a topic or a queue; empty: none
+  std::optional<std::int32_t> partitions = {};
+  SettingChanges settings = {};  // further settings of the topic
+};
+
+struct NewQueue {
+  std::string name = {};
+  QueueChange change = {};
+  std::int16_t replication_factor = -1;  // -1: the broker's default
+  bool adopts = false;                   // the topic exists, and becomes a queue
+};
+
+// The change as settings of the topic. Fails if a field and `settings` name the same one.
+Outcome<SettingChanges> settings_of(const QueueChange& change);
+// Code::kTopicExists if there is a topic or queue of that name; Code::kConflict if a consumer group has it.
+Task<Queue> create_queue(Client& client, const NewQueue& wanted);
+Task<Queue> alter_queue(Client& client, const std::string& name, const QueueChange& change);
+
+// Both take only the right to describe the topic. Code::kNoTopic if there is none, or if it is not a queue.
+Task<Queue> find_queue(Client& client, const std::string& name);
+Task<std::vector<Queue>> find_queues(Client& client);  // by name
+// How long finished jobs stay; -1: for ever. It takes the right to describe the topic's settings.
+Task<std::int64_t> keep_ms_of(Client& client, const std::string& name);
+
+// -1: a partition has no leader, or the user may not describe the queue's group or its dead letters.
+struct JobCounts {
+  struct BlockingKey {
+    std::string key = {};
+    std::int32_t partition = 0;
+    std::int64_t jobs = 0;  // that wait behind its first job
+  };
+  std::int64_t ready = 0;
+  std::int64_t locked = 0;
+  std::int64_t waiting = 0;  // between two tries, or delayed
+  std::int64_t delayed = 0;  // a part of `waiting`
+  std::int64_t dead = 0;     // letters that nobody has redriven or dropped
+  std::int64_t oldest_ready_ms = 0;
+  std::int64_t written = 0;  // offsets since the queue began; it tells the rate of new jobs
+  std::optional<BlockingKey> blocking_key = {};  // the one that holds up most jobs
+};
+// Waits for missing leaders, and fails if `ready`, `locked` and `waiting` stay unknown.
+Task<JobCounts> count_jobs(Client& client, const Queue& queue);
+// Asks once. The counts of each of `queues`.
+Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> queues);
+
+// Deletes the ready, locked and waiting jobs, and returns their number. Dead letters stay.
+Task<std::int64_t> purge_queue(Client& client, const std::string& name);
+// Deletes the topic, its group, and dlq.NAME unless that is a queue or another queue uses it. Without `is_forced` it
+// refuses with Code::kConflict while that would lose jobs or letters.
+Task<> delete_queue(Client& client, const std::string& name, bool is_forced);
+
+}  // namespace kontiki::remote
