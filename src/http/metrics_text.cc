@@ -111,6 +111,29 @@ void show_topics(Page& page, const broker::Usage& usage) {
        &TopicMetrics::size_bytes);
 }
 
+void show_queues(Page& page, const broker::Usage& usage) {
+  using broker::QueueMetrics;
+  const auto show = [&](const char* name, const char* help, auto QueueMetrics::* field, double per_unit = 1) {
+    if (!usage.queues.empty()) page.family(name, help, MetricType::Gauge);
+    for (const auto& [queue, counted] : usage.queues)
+      page.series({{"queue", queue}}, static_cast<double>(counted.*field) / per_unit);
+  };
+  show("kontiki_queue_ready_jobs", "Jobs that wait for a worker, in the partitions that this broker leads.",
+       &QueueMetrics::ready);
+  show("kontiki_queue_locked_jobs", "Jobs that workers hold, in the partitions that this broker leads.",
+       &QueueMetrics::locked);
+  show("kontiki_queue_waiting_jobs",
+       "Jobs that are delayed or between two tries, in the partitions that this broker leads.",
+       &QueueMetrics::waiting);
+  show("kontiki_queue_dead_jobs",
+       "Dead letters that nobody has handled, in the partitions that this broker leads.",
+       &QueueMetrics::dead);
+  show("kontiki_queue_oldest_ready_seconds",
+       "Age of the oldest ready job in the partitions that this broker leads, or 0.",
+       &QueueMetrics::oldest_ready_ms, 1000);
+  show("kontiki_queue_paused", "1 if the queue hands out no jobs, else 0.", &QueueMetrics::is_paused);
+}
+
 void show_consumers(Page& page, const broker::Usage& usage) {
   const auto show = [&](const char* name, const char* help, std::int64_t broker::GroupLag::* field,
                         double per_unit) {
@@ -308,6 +331,7 @@ std::string metrics_text(const broker::Metrics& metrics, const Vitals& vitals) {
   show_traffic(page, metrics);
   show_storage(page, metrics);
   show_topics(page, metrics.usage);
+  show_queues(page, metrics.usage);
   show_consumers(page, metrics.usage);
   return page.text();
 }

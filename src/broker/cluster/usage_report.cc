@@ -2,6 +2,7 @@
 
 #include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/group_lags.h"
+#include "broker/queue/job_counts.h"
 #include "broker/queue/share_offsets.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/transaction_host.h"
@@ -172,6 +173,7 @@ void add_share_positions(ClusterShard& home, UsageReport unfinished) {
 void continue_report(ClusterShard& at, UsageReport report) {
   if (!at.is_stopped()) {
     add_topics(at, report.usage);
+    add_queue_usage(at, report.usage, kOthersLabel);
     add_coordinators(at, report);
   }
   at.post_to_shard((at.number() + 1) % at.shard_count(),

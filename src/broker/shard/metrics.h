@@ -48,6 +48,16 @@ struct TopicMetrics {
   void add(const TopicMetrics& other);
 };
 
+// The jobs of a queue in the partitions that this broker leads.
+struct QueueMetrics {
+  std::int64_t ready = 0;
+  std::int64_t locked = 0;
+  std::int64_t waiting = 0;
+  std::int64_t dead = 0;
+  std::int64_t oldest_ready_ms = 0;
+  bool is_paused = false;
+};
+
 // The lag of a consumer group in a topic. -1: no leader has answered.
 struct GroupLag {
   std::string group;
@@ -61,6 +71,7 @@ struct GroupLag {
 // The result of report_usage().
 struct Usage {
   std::map<std::string, TopicMetrics> topics;  // bounded by metrics.topics.max, and one for the rest
+  std::map<std::string, QueueMetrics> queues;  // likewise
   std::vector<GroupLag> lags;                  // bounded by metrics.groups.max, likewise
   std::uint64_t unknown_lags = 0;              // committed offsets whose lag is missing from `lags`
   std::int64_t oldest_transaction_ms = 0;

@@ -3,6 +3,7 @@
 // describe the group and each topic.
 #pragma once
 
+#include "base/slice.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
 #include "kafka/field.h"
@@ -82,6 +83,13 @@ struct DescribeShareRecordsResponse {
     std::vector<Range> ranges;
     // The first finished record whose dead letter its topic has not confirmed yet. -1: none, or an older broker.
     std::int64_t moving_offset = -1;
+    // The following are also told before the group has begun. `ready` is -1 from a broker without queues.
+    std::int64_t ready = -1;           // unfinished records that are due, and neither locked nor backing off
+    std::int64_t delayed = 0;          // not due yet
+    std::int64_t oldest_ready_ms = 0;  // since it is ready
+    std::int64_t end_offset = 0;
+    std::int64_t blocked = 0;  // ready records behind an earlier one of `blocking_key`; no other key has more
+    Slice blocking_key;        // its first bytes; empty unless the user may read the topic
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -97,6 +105,12 @@ struct DescribeShareRecordsResponse {
       v("has_more", has_more);
       v("ranges", ranges);
       v.tagged("moving_offset", moving_offset, 0, since(0), std::int64_t{-1});
+      v.tagged("ready", ready, 1, since(0), std::int64_t{-1});
+      v.tagged("delayed", delayed, 2, since(0), std::int64_t{0});
+      v.tagged("oldest_ready_ms", oldest_ready_ms, 3, since(0), std::int64_t{0});
+      v.tagged("end_offset", end_offset, 4, since(0), std::int64_t{0});
+      v.tagged("blocked", blocked, 5, since(0), std::int64_t{0});
+      v.tagged("blocking_key", blocking_key, 6, since(0));
     }
   };
 

@@ -4,6 +4,7 @@
 
 #include "broker/api/pending_response.h"
 #include "broker/api/queues/queue_request.h"
+#include "broker/queue/job_counts.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 
@@ -47,10 +48,22 @@ void describe_window(PartitionHost& host, const std::string& group, std::size_t 
   }
 }
 
+void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t wall_ms, bool shows_keys,
+                   ShareRecords::Partition& shown) {
+  const JobCounts counts = count_jobs(host, group, wall_ms);
+  shown.ready = counts.ready;
+  shown.delayed = counts.delayed;
+  shown.oldest_ready_ms = counts.oldest_ready_ms;
+  shown.end_offset = host.partition().high_watermark().value;
+  shown.blocked = counts.blocked;
+  if (shows_keys) shown.blocking_key = Slice::copy_of(counts.blocking_key);
+}
+
 struct WantedWindow {
   LogId log_id;
   std::size_t topic;      // place in the response
   std::size_t partition;  // likewise
+  bool shows_keys;
 };
 
 void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWindow& wanted,
@@ -66,6 +79,8 @@ void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWi
              answer = shown](PartitionHost* host) mutable {
               if (host == nullptr) answer.error_code = ErrorCode::kNotLeaderOrFollower;
               if (host != nullptr) describe_window(*host, *group, ranges_max, answer);
+              if (host != nullptr)
+                describe_jobs(*host, *group, at.clock().wall_ms(), wanted.shows_keys, answer);
               at.to_shard(
                   home, [run = std::move(run), wanted, answer = std::move(answer)](RequestShard&) mutable {
                     run->response.topics[wanted.topic].partitions[wanted.partition] = std::move(answer);
@@ -85,12 +100,15 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
   for (const auto& topic : request.topics) {
     auto& shown = run->response.topics.emplace_back();
     shown.name = topic.name;
+    const bool may_read =
+        context.caller == nullptr ||
+        context.caller->may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, topic.name);
     for (const std::int32_t number : topic.partitions) {
       auto& answer = shown.partitions.emplace_back();
       answer.partition_index = number;
       const auto partition = queue_partition(context.shard.cluster(), topic.name, number);
       if (partition && seen.insert(*partition).second)
-        found.push_back({*partition, run->response.topics.size() - 1, shown.partitions.size() - 1});
+        found.push_back({*partition, run->response.topics.size() - 1, shown.partitions.size() - 1, may_read});
       else
         answer.error_code = partition ? ErrorCode::kInvalidRequest : partition.error();
     }

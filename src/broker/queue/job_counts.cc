@@ -1,0 +1,74 @@
+#include "broker/queue/job_counts.h"
+
+#include "broker/cluster/cluster_shard.h"
+#include "broker/replicas/partition_host.h"
+#include "kafka/dead_letter.h"
+#include "metadata/queues.h"
+
+#include <algorithm>
+
+namespace kontiki::broker {
+namespace {
+
+std::int64_t unfinished_offsets(const PartitionHost& host, const std::string& group) {
+  const auto progress = host.share_progress(group);
+  return progress ? progress->lag : host.partition().high_watermark() - host.log_start();
+}
+
+// The window may still hold records that were deleted.
+void count_begun(const share::Window& window, Offset start, JobCounts& counts) {
+  counts.locked = window.acquired_records();
+  counts.backing_off = window.backing_off_records();
+  counts.given_up = window.archiving_records();
+  for (const auto& [first, range] : window.ranges()) {
+    if (first >= start) break;
+    const std::int64_t deleted = std::min(range.last + 1, start) - first;
+    if (range.state == share::State::kAcquired) counts.locked -= deleted;
+    if (range.state == share::State::kBackingOff) counts.backing_off -= deleted;
+    if (range.state == share::State::kArchiving) counts.given_up -= deleted;
+  }
+}
+
+template <class Visit>
+void for_each_led(ClusterShard& shard, const metadata::Topic& topic, Visit visit) {
+  for (const metadata::PartitionInfo& partition : topic.partitions)
+    if (PartitionHost* host = shard.host(partition.log_id); host != nullptr && host->serves()) visit(*host);
+}
+
+}  // namespace
+
+JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t wall_ms) {
+  JobCounts counts;
+  if (const share::Window* window = host.partition().share_groups().find(group))
+    count_begun(*window, host.share_start(group), counts);
+  counts.ready = unfinished_offsets(host, group) - counts.locked - counts.backing_off - counts.given_up;
+  (void)wall_ms;
+  return counts;
+}
+
+void add_queue_usage(ClusterShard& shard, Usage& usage, const std::string& others) {
+  const metadata::Cluster& cluster = shard.cluster();
+  for (const auto& entry : cluster.topics()) {
+    const metadata::Topic& queue = entry.second;
+    if (!metadata::is_queue(queue.configs)) continue;
+    QueueMetrics& series = usage.queues[usage.topics.contains(queue.name) ? queue.name : others];
+    series.is_paused |= metadata::topic_config_value(queue.configs, metadata::kQueuePaused) == "true";
+    for_each_led(shard, queue, [&](PartitionHost& host) {
+      const JobCounts counts = count_jobs(host, queue.name, shard.clock().wall_ms());
+      series.ready += counts.ready;
+      series.locked += counts.locked;
+      series.waiting += counts.backing_off + counts.delayed;
+      series.dead += counts.given_up;
+      series.oldest_ready_ms = std::max(series.oldest_ready_ms, counts.oldest_ready_ms);
+    });
+    const auto* letters =
+        cluster.topic(metadata::topic_config_value(queue.configs, metadata::kQueueDeadLetters));
+    if (letters == nullptr) continue;
+    const std::string group =
+        metadata::is_queue(letters->configs) ? letters->name : kafka::redrive_group(letters->name);
+    for_each_led(shard, *letters,
+                 [&](const PartitionHost& host) { series.dead += unfinished_offsets(host, group); });
+  }
+}
+
+}  // namespace kontiki::broker

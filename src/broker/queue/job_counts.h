@@ -1,0 +1,34 @@
+// The jobs of a share group in a partition, as its leader counts them for DescribeShareRecords and the metrics. Used on
+// the partition's shard.
+#pragma once
+
+#include "broker/shard/metrics.h"
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace kontiki::broker {
+
+class PartitionHost;
+class ClusterShard;
+
+// Each unfinished job is in one of the first five counts.
+struct JobCounts {
+  std::int64_t ready = 0;  // also those that wait only for an earlier job of their key
+  std::int64_t locked = 0;
+  std::int64_t backing_off = 0;
+  std::int64_t delayed = 0;
+  std::int64_t given_up = 0;  // their dead letters are not written yet
+  std::int64_t oldest_ready_ms = 0;
+  std::int64_t blocked = 0;  // behind the first job of `blocking_key`
+  std::string blocking_key = {};
+};
+
+// The host serves. A group that has not begun has finished nothing.
+JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t wall_ms);
+
+// Adds the partitions that the shard leads. A queue whose topic has no series in `usage` counts under `others`.
+void add_queue_usage(ClusterShard& shard, Usage& usage, const std::string& others);
+
+}  // namespace kontiki::broker
