@@ -2,10 +2,40 @@
 
 #include "metadata/group_configs.h"
 
+#include <limits>
 #include <string>
 #include <vector>
 
 namespace kontiki::metadata {
+
+std::span<const TopicConfig> settings_of_queues() {
+  static const std::vector<TopicConfig> kSettings = {
+      {.name = kDeliveryTopic,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "The topic to which each record is copied when it is due, by its header "
+                        "x-opt-delivery-time or x-opt-delivery-delay."},
+      {.name = kTakesDeadLetters,
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether share groups may write their dead letters to this topic."},
+      {.name = "record.ttl.enable",
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether share groups skip a record that is older than its header ttl, in ms."},
+      {.name = "retention.finished.ms",
+       .type = ConfigType::kLong,
+       .default_value = "-1",
+       .documentation = "Like retention.ms, for records that all share groups have finished. -1: not sooner.",
+       .min = -1,
+       .max = std::numeric_limits<std::int64_t>::max()},
+      {.name = "retention.unfinished",
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether retention stops at the first record that a share group has not finished."},
+  };
+  return kSettings;
+}
 
 std::span<const TopicConfig> queue_rule_configs() {
   static const std::vector<TopicConfig> kRows = {

@@ -134,35 +134,6 @@ TopicConfig partitioner_setting() {
           .allowed = {"crc32", kPartitionerOfNewTopics, kPerWriter}};
 }
 
-const std::vector<TopicConfig>& settings_of_queues() {
-  static const std::vector<TopicConfig> kSettings = {
-      {.name = kDeliveryTopic,
-       .type = ConfigType::kString,
-       .default_value = "",
-       .documentation = "The topic to which each record is copied when it is due, by its header "
-                        "x-opt-delivery-time or x-opt-delivery-delay."},
-      {.name = kTakesDeadLetters,
-       .type = ConfigType::kBoolean,
-       .default_value = "false",
-       .documentation = "Whether share groups may write their dead letters to this topic."},
-      {.name = "record.ttl.enable",
-       .type = ConfigType::kBoolean,
-       .default_value = "false",
-       .documentation = "Whether share groups skip a record that is older than its header ttl, in ms."},
-      {.name = "retention.finished.ms",
-       .type = ConfigType::kLong,
-       .default_value = "-1",
-       .documentation = "Like retention.ms, for records that all share groups have finished. -1: not sooner.",
-       .min = -1,
-       .max = kLongMax},
-      {.name = "retention.unfinished",
-       .type = ConfigType::kBoolean,
-       .default_value = "false",
-       .documentation = "Whether retention stops at the first record that a share group has not finished."},
-  };
-  return kSettings;
-}
-
 // They tune what works otherwise here. They are taken, kept and shown all the same: tools copy them from
 // topics of other clusters, and the topic does what it is for without them. What would be a broken promise is
 // refused.
