@@ -233,6 +233,15 @@ void show_shares(Page& page, const broker::ShareMetrics& share) {
              share.backing_off);
   page.counter("kontiki_share_expired_records_total", "Records that a share group skipped for their ttl.",
                share.expired);
+  page.counter("kontiki_queue_repeats_total", "Jobs that were not stored, because their id had come before.",
+               share.repeats);
+  if (!share.lost.counts.empty())
+    page.family("kontiki_share_lost_records_total",
+                "Records that a share group has neither accepted nor kept as dead letters.",
+                MetricType::Counter);
+  for (const auto& [series, count] : share.lost.counts)
+    page.series({{"group", printable(series.group)}, {"topic", series.topic}, {"cause", series.cause}},
+                static_cast<double>(count.records));
   page.counter("kontiki_dead_letters_total", "Dead letters that were written.", share.dead_letters);
   page.gauge("kontiki_dead_letters_pending", "Dead letters that are not written yet.",
              share.dead_letters_pending);

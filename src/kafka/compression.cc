@@ -251,4 +251,11 @@ Result<std::size_t, UnpackError> unpack_each(
   return records.size();
 }
 
+Slice compressed(Slice batch, Codec codec) {
+  if (codec == Codec::kNone) return batch;
+  const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
+  const auto packed = compress(codec, view.records());
+  return packed ? with_records(view, packed->bytes(), view.record_count(), codec) : batch;
+}
+
 }  // namespace kontiki::kafka

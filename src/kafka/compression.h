@@ -25,5 +25,7 @@ Result<std::size_t, UnpackError> unpack_each(
     const std::function<bool(const RecordBatchView::Record&)>& visit);
 // As every client reads it. None if the codec fails.
 std::optional<Slice> compress(Codec codec, Bytes bytes);
+// An uncompressed batch with its records compressed; the batch itself for Codec::kNone, or if the codec fails.
+Slice compressed(Slice batch, Codec codec);
 
 }  // namespace kontiki::kafka

@@ -15,7 +15,8 @@ enum class Kind : std::uint8_t {  // never renumber
   kPlanMove = 6,
   kEndMove = 7,
   kPlanRedrive = 8,
-  kCancelRecords = 9
+  kCancelRecords = 9,
+  kUniqueJobs = 20
 };
 
 void begin(ByteWriter& out, Kind kind) {
@@ -45,6 +46,9 @@ Slice encode(const Command& command) {
   } else if (const auto* cancel = std::get_if<CancelRecords>(&command)) {
     begin(out, Kind::kCancelRecords);
     write(out, *cancel);
+  } else if (const auto* jobs = std::get_if<UniqueJobs>(&command)) {
+    begin(out, Kind::kUniqueJobs);
+    write(out, *jobs);
   } else if (const auto* end = std::get_if<EndMove>(&command)) {
     begin(out, Kind::kEndMove);
     out.fixed(end->number);
@@ -88,6 +92,9 @@ std::optional<Command> decode(Bytes bytes) {
       break;
     case Kind::kCancelRecords:
       if (CancelRecords cancel; read(in, cancel)) command = std::move(cancel);
+      break;
+    case Kind::kUniqueJobs:
+      if (UniqueJobs jobs; read(in, jobs)) command = std::move(jobs);
       break;
     case Kind::kEndMove:
       command = EndMove{in.fixed<std::uint64_t>()};

@@ -11,6 +11,7 @@
 #include "model/ids.h"
 #include "model/transaction.h"
 #include "partition/move_commands.h"
+#include "partition/unique_ids.h"
 #include "share/change.h"
 
 #include <cstdint>
@@ -40,7 +41,7 @@ struct BeginTransaction {
 // share::Change and the commands after it are proposed only once all brokers know share groups.
 // CancelRecords and the plan of a redrive need level 2.
 using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords,
-                             MovePlan, EndMove, CancelRecords>;
+                             MovePlan, EndMove, CancelRecords, UniqueJobs>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

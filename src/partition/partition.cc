@@ -4,7 +4,27 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 namespace kontiki::partition {
+namespace {
+
+// With the sequences that its producer sent, if `jobs` has taken repeats out of it.
+ProducerBatch as_sent(const RecordBatchView& batch, Offset base_offset, const UniqueJobs* jobs) {
+  ProducerBatch sent = producer_batch(batch, base_offset);
+  if (jobs != nullptr && jobs->producer != kNoProducer) sent.last_sequence = jobs->last_sequence;
+  return sent;
+}
+
+ProducerBatch only_repeats(const UniqueJobs& jobs, Offset log_end) {
+  return {jobs.first_sequence, jobs.last_sequence, log_end, log_end - 1};
+}
+
+ProducerId transaction_of(const RecordBatchView& batch) {
+  return batch.is_transactional() ? batch.producer_id() : kNoProducer;
+}
+
+}  // namespace
 
 // ---- leader ---------------------------------------------------------------------------------------------
 
@@ -17,6 +37,7 @@ void Partition::step_down() {
   leader_term_.reset();
   pending_.clear();
   ahead_.clear();
+  if (Uniqueness* unique = uniqueness_.find()) unique->pending = {};
 }
 
 void Partition::stamp(std::span<std::byte> batch, const Admission& admission) const {
@@ -26,20 +47,34 @@ void Partition::stamp(std::span<std::byte> batch, const Admission& admission) co
   if (admission.log_append_time_ms >= 0) stamp_log_append_time(batch, admission.log_append_time_ms);
 }
 
-void Partition::appended(const RecordBatchView& batch, Offset base_offset, Term term) {
+void Partition::appended(const RecordBatchView& batch, Offset base_offset, Term term,
+                         const UniqueJobs* jobs) {
   CHECK(can_produce() && term == *leader_term_, "only the leader of the term appends");
   CHECK(base_offset == log_end_offset(), "batches are appended without gaps");
   const Offset next = base_offset + std::int64_t{batch.record_count()};
   const bool has_producer = batch.producer_id() > kNoProducer && !move_number(batch);
   pending_.push_back({has_producer ? batch.producer_id() : kNoProducer, base_offset, next});
+  if (jobs != nullptr) uniqueness_.edit().pending.add(*jobs, base_offset, transaction_of(batch));
   if (!has_producer) return;
-  const auto [it, is_new] = ahead_.try_emplace(batch.producer_id());
-  Ahead& ahead = it->second;
-  if (is_new)
-    if (const Producer* applied = producers_.find(batch.producer_id())) ahead.producer = *applied;
-  ++ahead.pending;
+  Ahead& ahead = ahead_of(batch.producer_id());
   ahead.ending_epoch = batch.is_control() ? std::optional(batch.producer_epoch()) : std::nullopt;
-  if (!batch.is_control()) ahead.producer.record(batch.producer_epoch(), producer_batch(batch, base_offset));
+  if (!batch.is_control()) ahead.producer.record(batch.producer_epoch(), as_sent(batch, base_offset, jobs));
+}
+
+void Partition::appended(const UniqueJobs& jobs) {
+  CHECK(can_produce() && !jobs.has_batch, "only the leader appends");
+  if (jobs.producer == kNoProducer) return;
+  const Offset end = log_end_offset();
+  pending_.push_back({jobs.producer, end, end});
+  ahead_of(jobs.producer).producer.record(jobs.epoch, only_repeats(jobs, end));
+}
+
+Partition::Ahead& Partition::ahead_of(ProducerId id) {
+  const auto [it, is_new] = ahead_.try_emplace(id);
+  if (is_new)
+    if (const Producer* applied = producers_.find(id)) it->second.producer = *applied;
+  ++it->second.pending;
+  return it->second;
 }
 
 const Producer* Partition::known(ProducerId id) const {
@@ -94,6 +129,9 @@ void Partition::apply(const Entry& entry) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
   CHECK(entry.header.base_offset == high_watermark_, "offsets have no holes");
   CHECK(entry.header.term >= started_term_, "terms never fall");
+  // An announcement counts for the next entry only.
+  std::optional<UniqueJobs> announced;
+  if (Uniqueness* unique = uniqueness_.find()) announced = std::exchange(unique->announced, std::nullopt);
   switch (entry.header.kind) {
     case EntryKind::kTermStart:
       // A leader may append further ones in its term; only the first opens it.
@@ -101,7 +139,7 @@ void Partition::apply(const Entry& entry) {
       started_term_ = entry.header.term;
       break;
     case EntryKind::kData:
-      apply_data(entry);
+      apply_data(entry, announced);
       break;
     case EntryKind::kCommand:
       apply_command(entry);
@@ -109,25 +147,45 @@ void Partition::apply(const Entry& entry) {
     case EntryKind::kConfiguration:
       break;
   }
+  if (uniqueness_.find() != nullptr && uniqueness_->is_empty() && uniqueness_->pending.size() == 0)
+    uniqueness_.reset();
   applied_ = entry.header.index;
 }
 
-void Partition::apply_data(const Entry& entry) {
+void Partition::apply_data(const Entry& entry, const std::optional<UniqueJobs>& jobs) {
   const auto batch = RecordBatchView::parse(entry.payload.bytes());
   // Compaction may have left fewer records.
   CHECK(batch && std::int64_t{batch->last_offset_delta()} + 1 == entry.header.offset_count,
         "an entry holds one whole batch");
   const ProducerId producer = batch->producer_id();
-  if (const auto end = read_end_marker(*batch))
+  if (const auto end = read_end_marker(*batch)) {
+    const auto first = transactions_->first_offset(producer);
     transactions_.edit().end(*end, entry.header.base_offset);
-  else if (const auto number = move_number(*batch))
+    if (Uniqueness* unique = uniqueness_.find();
+        unique != nullptr && first && !transactions_->first_offset(producer))
+      unique->applied.end_transaction(producer, *first, end->kind == TransactionEvent::Kind::kAbort);
+  } else if (const auto number = move_number(*batch)) {
     moves_.edit().arrived(producer, *number);
-  else if (producer > kNoProducer)
-    producers_.record(producer, batch->producer_epoch(), producer_batch(*batch, entry.header.base_offset));
+  } else if (producer > kNoProducer) {
+    producers_.record(producer, batch->producer_epoch(),
+                      as_sent(*batch, entry.header.base_offset, jobs ? &*jobs : nullptr));
+  }
+  if (jobs) {
+    uniqueness_.edit().applied.add(*jobs, entry.header.base_offset, transaction_of(*batch));
+    uniqueness_.edit().pending.forget_below(entry.header.next_offset());
+  }
   if (batch->is_transactional() && !batch->is_control())
     transactions_.edit().wrote(producer, entry.header.base_offset);
   high_watermark_ = entry.header.next_offset();
   pop_pending(entry.header);
+}
+
+void Partition::apply_unique(const UniqueJobs& jobs, const EntryHeader& header) {
+  uniqueness_.edit().applied.forget_below(jobs.forget_below);
+  if (jobs.has_batch) uniqueness_.edit().announced = jobs;
+  if (jobs.has_batch || jobs.producer == kNoProducer) return;
+  producers_.record(jobs.producer, jobs.epoch, only_repeats(jobs, high_watermark_));
+  pop_pending(header);
 }
 
 // The first pending batch is the one that was just applied: this leader's log holds nothing else after its
@@ -156,6 +214,7 @@ void Partition::apply_command(const Entry& entry) {
     log_start_ = std::max(log_start_, std::min(remove->offset, high_watermark_));
     epochs_.cut(log_start_);
     if (Moves* moves = moves_.find()) moves->delete_below(log_start_);
+    if (Uniqueness* unique = uniqueness_.find()) unique->applied.forget_below(log_start_);
     forget_fates(log_start_, limits::kFatesBytesKept);
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
     transactions_.edit().begin(opened->event);
@@ -174,6 +233,8 @@ void Partition::apply_command(const Entry& entry) {
     moves_.edit().apply(*end);
   } else if (const auto* cancel = std::get_if<CancelRecords>(&*command)) {
     moves_.edit().apply(*cancel);
+  } else if (const auto* jobs = std::get_if<UniqueJobs>(&*command)) {
+    apply_unique(*jobs, entry.header);
   } else {
     producers_.expire();
   }
@@ -223,7 +284,8 @@ bool Partition::same_state(const Partition& other) const {
   return *transactions_ == *other.transactions_ && *share_groups_ == *other.share_groups_ &&
          applied_ == other.applied_ && started_term_ == other.started_term_ &&
          high_watermark_ == other.high_watermark_ && log_start_ == other.log_start_ &&
-         epochs_ == other.epochs_ && producers_ == other.producers_ && moves_ == other.moves_;
+         epochs_ == other.epochs_ && producers_ == other.producers_ && moves_ == other.moves_ &&
+         uniqueness_ == other.uniqueness_;
 }
 
 }  // namespace kontiki::partition

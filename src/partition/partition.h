@@ -50,7 +50,7 @@ enum class TimestampType : std::uint8_t { kCreateTime, kLogAppendTime };
 // Used by the leader only, at admit() and due_command(): replicas with different configurations do not
 // diverge.
 struct PartitionConfig {
-  std::size_t max_message_bytes = limits::kMessageBytesMax;  // of a whole batch with its header
+  std::uint32_t max_message_bytes = limits::kMessageBytesMax;  // of a whole batch with its header
   TimestampType timestamp_type = TimestampType::kCreateTime;
   std::int64_t message_timestamp_after_max_ms = 3'600'000;  // ahead of the broker's clock
   std::int64_t message_timestamp_before_max_ms = std::numeric_limits<std::int64_t>::max();
@@ -119,7 +119,11 @@ class Partition {
   // append time. With the last it is not admitted a second time.
   void stamp(std::span<std::byte> batch, const Admission& admission) const;
   // The batch was proposed at log_end_offset() under the term of become_leader. Requires can_produce().
-  void appended(const RecordBatchView& batch, Offset base_offset, Term term);
+  // `jobs`: the command that was proposed together with it, and stands before it.
+  void appended(const RecordBatchView& batch, Offset base_offset, Term term,
+                const UniqueJobs* jobs = nullptr);
+  // This command, which has no batch, was proposed. Requires can_produce().
+  void appended(const UniqueJobs& jobs);
   // What a coordinator says of a transaction: whether it belongs into the log now. Requires can_produce().
   Participation::Verdict judge(const TransactionEvent& event) const;
   // Admits the control batch of an event that judge() calls new.
@@ -163,6 +167,7 @@ class Partition {
   const ProducerTable& producers() const { return producers_; }         // applied ones
   const share::Groups& share_groups() const { return *share_groups_; }  // applied changes of them
   const Moves& moves() const { return *moves_; }
+  const Uniqueness& uniqueness() const { return *uniqueness_; }
   std::size_t pending_batches() const { return pending_.size(); }
 
   // ---- snapshot ----
@@ -191,7 +196,9 @@ class Partition {
   std::optional<Admission> refused_by_transaction(const RecordBatchView& batch) const;
   std::optional<std::int16_t> ending_epoch(ProducerId id) const;  // of its control batch, if that is pending
   const Producer* known(ProducerId id) const;                     // overlay first
-  void apply_data(const Entry& entry);
+  Ahead& ahead_of(ProducerId id);                                 // with one more pending batch
+  void apply_data(const Entry& entry, const std::optional<UniqueJobs>& jobs);
+  void apply_unique(const UniqueJobs& jobs, const EntryHeader& header);
   void apply_command(const Entry& entry);
   void pop_pending(const EntryHeader& header);
   bool read_state(ByteReader& in, std::uint16_t version);
@@ -208,6 +215,7 @@ class Partition {
   Lazy<Transactions> transactions_;
   Lazy<share::Groups> share_groups_;
   Lazy<Moves> moves_;
+  Lazy<Uniqueness> uniqueness_;  // its pending ids are the leader's own
 
   // This replica's own.
   Offset local_start_{0};  // of the log that it keeps

@@ -54,11 +54,21 @@ const Producer* ProducerTable::find(ProducerId id) const {
   return it == producers_.end() ? nullptr : &it->second.producer;
 }
 
+bool ProducerTable::is_newest(const ProducerBatch& batch) const {
+  const bool is_empty = batch.last_offset < batch.base_offset;
+  const Offset before = by_age_.empty() ? kNoOffset : by_age_.rbegin()->first;
+  return by_age_.empty() || before < batch.last_offset || (is_empty && before == batch.last_offset);
+}
+
 void ProducerTable::record(ProducerId id, std::int16_t epoch, const ProducerBatch& batch) {
-  CHECK(by_age_.empty() || by_age_.rbegin()->first < batch.last_offset, "batches are recorded in log order");
+  CHECK(is_newest(batch), "batches are recorded in log order");
   const auto [it, is_new] = producers_.try_emplace(id);
   Known& known = it->second;
-  if (!is_new) by_age_.erase(known.producer.last().last_offset);
+  if (!is_new) {
+    auto age = by_age_.lower_bound(known.producer.last().last_offset);
+    while (age->second != id) ++age;
+    by_age_.erase(age);
+  }
   known.producer.record(epoch, batch);
   known.round = round_;
   by_age_.emplace(batch.last_offset, id);
@@ -118,7 +128,7 @@ bool ProducerTable::read(ByteReader& in) {
       known.producer.record(epoch, batch);
     }
     const Offset last = known.producer.last().last_offset;
-    const bool in_order = by_age_.empty() || by_age_.rbegin()->first < last;
+    const bool in_order = is_newest(known.producer.last());
     if (!in.ok() || !in_order || known.round < previous_round || known.round > round_) return false;
     previous_round = known.round;
     if (!producers_.emplace(id, known).second) return false;

@@ -20,6 +20,7 @@
 namespace kontiki::partition {
 
 // One batch of a producer. Sequences wrap from 2^31-1 to 0, so last_sequence may be below first_sequence.
+// A queue may have stored fewer records than there are sequences; if none, last_offset is base_offset - 1.
 struct ProducerBatch {
   std::int32_t first_sequence = -1;
   std::int32_t last_sequence = -1;
@@ -66,7 +67,7 @@ class ProducerTable {
   std::uint64_t round() const { return round_; }  // expiry rounds so far
   std::size_t size() const { return producers_.size(); }
   // Ids by age, the one silent for longest first.
-  const std::map<Offset, ProducerId>& by_age() const { return by_age_; }
+  const std::multimap<Offset, ProducerId>& by_age() const { return by_age_; }
 
   void write(ByteWriter& out) const;
   // False, and an unspecified table, if the bytes are not what write() makes.
@@ -79,12 +80,13 @@ class ProducerTable {
     std::uint64_t round = 0;  // of its last batch
     friend bool operator==(const Known&, const Known&) = default;
   };
+  bool is_newest(const ProducerBatch& batch) const;
   void forget_oldest();
 
   std::uint64_t round_ = 0;
   std::unordered_map<ProducerId, Known> producers_;
   // Invariant: exactly one element per producer: its last batch's last offset.
-  std::map<Offset, ProducerId> by_age_;
+  std::multimap<Offset, ProducerId> by_age_;
 };
 
 }  // namespace kontiki::partition

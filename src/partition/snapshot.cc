@@ -18,7 +18,8 @@ constexpr std::uint16_t kQueuesVersion = 6;
 }  // namespace
 
 Slice Partition::snapshot() const {
-  const bool has_queue_state = share_groups_->has_reasons() || moves_->has_queue_plans();
+  const bool has_queue_state =
+      !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
   const std::uint16_t version = has_queue_state              ? kQueuesVersion
                                 : form == PlanForm::kLong    ? kRedriveVersion
@@ -36,6 +37,7 @@ Slice Partition::snapshot() const {
   if (version >= kTransactionsVersion) transactions_->write(out);
   if (version >= kShareGroupsVersion) share_groups_->write(out);
   if (version >= kMovesVersion) moves_->write(out, form);
+  if (version >= kQueuesVersion) uniqueness_->write(out);
   return end_saved_state(std::move(out));
 }
 
@@ -59,6 +61,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version) {
   if (version >= kShareGroupsVersion && !share_groups_.edit().read(in)) return false;
   const PlanForm form = version >= kRedriveVersion ? PlanForm::kLong : PlanForm::kShort;
   if (version >= kMovesVersion && !moves_.edit().read(in, form)) return false;
+  if (version >= kQueuesVersion && !uniqueness_.edit().read(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

@@ -13,6 +13,8 @@
 namespace kontiki::remote {
 namespace {
 
+using Produced = kafka::ProduceResponse::Partition;
+
 constexpr std::size_t kRecordFramingBytes = 12;  // about; a batch that is too large is sent in halves
 constexpr std::size_t kPartsAtOnce = 16;
 constexpr std::size_t kSequencesMax = 10'000;  // a producer that has written to more partitions is replaced
@@ -45,6 +47,16 @@ std::size_t count_that_fits(std::span<const NewRecord> records, std::size_t coun
     if (count > 0 && bytes > limits::kMessageBytesMax) break;
   }
   return count;
+}
+
+Outbox::Written written_at(std::size_t place, const Produced& answer, const NewRecord& record) {
+  Outbox::Written written{answer.index, answer.base_offset, answer.log_append_time_ms};
+  if (written.offset >= 0) written.offset += static_cast<std::int64_t>(place);
+  if (written.timestamp_ms < 0) written.timestamp_ms = record.timestamp_ms();
+  if (place >= answer.records.size()) return written;
+  written.offset = answer.records[place].offset;
+  written.is_repeat = answer.records[place].is_repeat;
+  return written;
 }
 
 }  // namespace
@@ -97,8 +109,8 @@ Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, co
   co_return std::move(*outbox);
 }
 
-Task<Outbox::Written> Outbox::send_batch(Client& client, std::int32_t partition, const Slice& batch,
-                                         bool& may_be_written) {
+Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, const Slice& batch,
+                                  bool& may_be_written) {
   const TopicPartition to{*topic_->name, partition};
   kafka::ProduceRequest request;
   request.acks = -1;
@@ -109,14 +121,13 @@ Task<Outbox::Written> Outbox::send_batch(Client& client, std::int32_t partition,
   const auto response = co_await client.call(leader, request, 9, kProduceMs);
   const auto* of_topic = co_await only_entry(response.responses);
   const auto& answer = *co_await only_entry(of_topic->partition_responses);
-  if (answer.error_code == kafka::ErrorCode::kNone)
-    co_return Written{partition, answer.base_offset, answer.log_append_time_ms};
+  if (answer.error_code == kafka::ErrorCode::kNone) co_return answer;
   auto refusal =
       check(answer.error_code, fmt::format("write to partition {} of the topic '{}'", partition, to.topic),
             answer.error_message);
   if (!refusal.error().passes() && refusal.error().code != Code::kKafka) may_be_written = was_open;
   co_await std::move(refusal);
-  co_return Written();
+  co_return Produced();
 }
 
 // False: the producer's sequence for the partition is not known any more.
@@ -130,8 +141,8 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
     const Slice batch = batch_from(rest.first(count), {ProducerId(producer.id), producer.epoch, sequence});
     bool may_be_written = false;
     auto step = [&] { return send_batch(client, partition, batch, may_be_written); };
-    const Task<Written> sending = client.insist(step);
-    const Outcome<Written> written = co_await attempt(sending);
+    const Task<Produced> sending = client.insist(step);
+    const Outcome<Produced> written = co_await attempt(sending);
     if (!written && may_be_written) {
       for (; first < part.records.size(); ++first)
         outcomes_[part.places[first]] = refuse(Code::kUnavailable, written.error().message);
@@ -142,10 +153,11 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
       continue;
     }
     for (std::size_t i = 0; i < count; ++i) {
-      Outcome<Written>& outcome = outcomes_[part.places[first + i]] = written;
-      if (!outcome) continue;
-      if (outcome->offset >= 0) outcome->offset += static_cast<std::int64_t>(i);
-      if (outcome->timestamp_ms < 0) outcome->timestamp_ms = rest[i].timestamp_ms();
+      Outcome<Written>& outcome = outcomes_[part.places[first + i]];
+      if (written)
+        outcome = written_at(i, *written, rest[i]);
+      else
+        outcome = unexpected(written.error());
     }
     if (written)
       sequence = static_cast<std::int32_t>((static_cast<std::size_t>(sequence) + count) & INT32_MAX);

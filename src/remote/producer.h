@@ -1,6 +1,7 @@
 // produce: writes records with acks=all, as an idempotent producer. A change of leaders repeats no record.
 #pragma once
 
+#include "kafka/messages/produce.h"
 #include "model/record_headers.h"
 #include "remote/client.h"
 
@@ -19,6 +20,7 @@ class Outbox {
     std::int32_t partition = 0;
     std::int64_t offset = -1;
     std::int64_t timestamp_ms = -1;
+    bool is_repeat = false;  // a queue has not stored it, because of its id. `offset` is the original's
   };
 
   // Records without a key and a partition all go to one partition; `turn` chooses it.
@@ -45,7 +47,8 @@ class Outbox {
   };
   Task<> divide(Client& client);
   Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, const Part& part);
-  Task<Written> send_batch(Client& client, std::int32_t partition, const Slice& batch, bool& may_be_written);
+  Task<kafka::ProduceResponse::Partition> send_batch(Client& client, std::int32_t partition,
+                                                     const Slice& batch, bool& may_be_written);
 
   const TopicRef topic_;
   std::int32_t unkeyed_partition_ = 0;

@@ -158,11 +158,7 @@ std::optional<Slice> MovedBatch::build(ProducerStamp stamp) && {
   for (Item& item : items_)
     if (item.record) records.push_back(std::move(*item.record));
   if (records.empty()) return std::nullopt;
-  Slice plain = batch_from(records, stamp);
-  if (codec_ == Codec::kNone) return plain;
-  const RecordBatchView view = *RecordBatchView::parse(plain.bytes());
-  const auto packed = kafka::compress(codec_, view.records());
-  return packed ? with_records(view, packed->bytes(), view.record_count(), codec_) : plain;
+  return kafka::compressed(batch_from(records, stamp), codec_);
 }
 
 }  // namespace kontiki::broker

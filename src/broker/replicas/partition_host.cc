@@ -10,7 +10,7 @@ namespace {
 
 partition::PartitionConfig config_of(const metadata::TopicSettings& settings, const BrokerLimits& limits) {
   partition::PartitionConfig config;
-  config.max_message_bytes = static_cast<std::size_t>(settings.max_message_bytes);
+  config.max_message_bytes = static_cast<std::uint32_t>(settings.max_message_bytes);
   config.timestamp_type = settings.log_append_time ? partition::TimestampType::kLogAppendTime
                                                    : partition::TimestampType::kCreateTime;
   config.message_timestamp_after_max_ms = settings.message_timestamp_after_max_ms;
@@ -69,6 +69,7 @@ void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   if (rare_->is_empty()) rare_.reset();
   begin_holding_groups();  // for which there was no room before
+  forget_expired_ids();
   // Once it was asked for, a command is due again only a whole period later.
   if (partition_.can_produce() && (!serves() || replica_->is_busy())) return;
   const auto command = partition_.due_command(steady_ms);

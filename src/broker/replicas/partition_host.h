@@ -15,6 +15,7 @@
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/offset_for_leader_epoch.h"
+#include "kafka/messages/produce.h"
 #include "partition/partition.h"
 
 #include <cstdint>
@@ -43,6 +44,7 @@ struct ProduceResult {
   std::vector<std::int32_t> bad_records = {};  // by partition::Admission
   NodeId leader = kNoNode;
   std::int32_t leader_epoch = -1;
+  std::vector<kafka::ProduceResponse::Record> records = {};  // empty unless the batch had repeats
 };
 using ProduceDone = std::move_only_function<void(ProduceResult)>;
 
@@ -212,7 +214,14 @@ class PartitionHost final : public ReplicaHost {
   // The refusal, if a consumer could not read it or the topic does not take it; else sets what only the
   // records tell.
   std::optional<ProduceResult> look_into(const Slice& batch, partition::Admission& admission) const;
-  bool propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done);
+  bool propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
+               const partition::UniqueJobs* jobs = nullptr);
+  // partition_unique.cc. The values are as of try_produce().
+  std::int64_t unique_ms() const;                                     // 0: repeats are stored
+  bool produce_unique(Queued& next, partition::Admission admission);  // requires has_room()
+  bool answer_retry_with_repeats(Queued& next, const partition::Admission& stored);
+  bool answer_behind(const partition::UniqueJobs& jobs, Queued& next);  // when that command is committed
+  void forget_expired_ids();
   void enqueue(Queued next);
   bool has_queue_room(const Slice& batch) const;
   void drain();

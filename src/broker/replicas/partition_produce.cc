@@ -8,6 +8,7 @@
 #include "kafka/compression.h"
 
 #include <algorithm>
+#include <array>
 
 namespace kontiki::broker {
 namespace {
@@ -79,6 +80,9 @@ bool PartitionHost::try_produce(Queued& next) {
       refuse(admission, sequence_of(batch), std::move(done));
       return true;
     case partition::Admission::Verdict::kDuplicate:
+      if (admission.last_offset - admission.base_offset <
+          RecordBatchView::parse(batch.bytes())->last_offset_delta())
+        return answer_retry_with_repeats(next, admission);
       if (admission.pending && partition_.high_watermark() <= admission.last_offset)
         repeats_.push_back(
             {admission.base_offset, admission.last_offset, admission.log_append_time_ms, std::move(done)});
@@ -95,7 +99,7 @@ bool PartitionHost::try_produce(Queued& next) {
         done(std::move(*refusal));
         return true;
       }
-      return propose(batch, admission, done);
+      return unique_ms() > 0 ? produce_unique(next, admission) : propose(batch, admission, done);
   }
   return true;
 }
@@ -196,16 +200,20 @@ std::optional<ProduceResult> PartitionHost::look_into(const Slice& batch,
                      "the topic is compacted, so every record needs a key: cleanup.policy says so");
 }
 
-bool PartitionHost::propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done) {
+bool PartitionHost::propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
+                            const partition::UniqueJobs* jobs) {
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return false;
   partition_.stamp(batch.writable(), admission);
-  const multiraft::Proposal proposal{.kind = EntryKind::kData,
-                                     .payload = batch,
-                                     .offset_count = admission.offset_count,
-                                     .max_timestamp = admission.max_timestamp};
+  const std::array<multiraft::Proposal, 2> both{
+      {{.kind = EntryKind::kCommand, .payload = jobs == nullptr ? Slice() : partition::encode(*jobs)},
+       {.kind = EntryKind::kData,
+        .payload = batch,
+        .offset_count = admission.offset_count,
+        .max_timestamp = admission.max_timestamp}}};
+  const auto proposals = std::span(both).last(jobs == nullptr ? 1 : 2);
   const Term term = replica_->term();
-  const auto index = replica_->propose({&proposal, 1});
+  const auto index = replica_->propose(proposals);
   if (!index) {
     note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
@@ -213,8 +221,9 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   }
   const auto view = RecordBatchView::parse(batch.bytes());
   CHECK(view.has_value(), "an admitted batch parses");
-  partition_.appended(*view, admission.base_offset, term);
-  pending_.push_back({*index, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),
+  partition_.appended(*view, admission.base_offset, term, jobs);
+  const Index of_batch = *index + (proposals.size() - 1);
+  pending_.push_back({of_batch, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),
                       std::move(done)});
   shard_.early_expiry().note(name_.topic, admission.max_timestamp, replica_->retention().time_ms);
   shard_.metrics().produce_bytes += batch.size();

@@ -4,6 +4,11 @@
 
 namespace kontiki::broker {
 
+LostRecords::Count& LostRecords::of(Series series) {
+  if (counts.size() >= kSeriesMax && !counts.contains(series)) series.group = series.topic = "(other)";
+  return counts[series];
+}
+
 void ShareMetrics::add(const ShareMetrics& other) {
   for (std::size_t type = 0; type < acknowledged.size(); ++type)
     acknowledged[type] += other.acknowledged[type];
@@ -12,7 +17,9 @@ void ShareMetrics::add(const ShareMetrics& other) {
   locks_expired += other.locks_expired;
   without_room += other.without_room;
   expired += other.expired;
+  repeats += other.repeats;
   dead_letters += other.dead_letters;
+  for (const auto& [series, count] : other.lost.counts) lost.of(series).records += count.records;
   delayed += other.delayed;
   moves_failed += other.moves_failed;
   locked += other.locked;

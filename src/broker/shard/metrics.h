@@ -5,6 +5,8 @@
 #include "base/histogram.h"
 
 #include <array>
+#include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -17,6 +19,25 @@ struct ApiMetrics {
   Histogram latency;  // from the whole request read to its answer handed to the connection
 };
 
+// Records that a share group has neither accepted nor kept as dead letters.
+struct LostRecords {
+  static constexpr std::size_t kSeriesMax = 1000;  // beyond, group and topic are "(other)"
+  struct Series {
+    std::string group;
+    std::string topic;
+    std::string cause;
+    friend auto operator<=>(const Series&, const Series&) = default;
+  };
+  struct Count {
+    std::uint64_t records = 0;
+    std::uint64_t logged = 0;         // of these, how many the log has told of
+    std::int64_t quiet_until_us = 0;  // monotonic; for the log
+  };
+  std::map<Series, Count> counts = {};
+
+  Count& of(Series series);
+};
+
 // Of share groups and delayed records, counted in records.
 struct ShareMetrics {
   std::array<std::uint64_t, 5> acknowledged{};  // by share::AcknowledgeType
@@ -25,7 +46,9 @@ struct ShareMetrics {
   std::uint64_t locks_expired = 0;
   std::uint64_t without_room = 0;  // requests that got less than there was: limits::kShareRangesMax
   std::uint64_t expired = 0;       // by their ttl
+  std::uint64_t repeats = 0;       // that a queue has not stored
   std::uint64_t dead_letters = 0;
+  LostRecords lost;
   std::uint64_t delayed = 0;       // copied to their delivery.topic
   std::uint64_t moves_failed = 0;  // attempts
   Histogram lateness;              // from the due time of a delayed record to the commit of its copy

@@ -78,6 +78,19 @@ struct ProduceResponse {
     }
   };
 
+  // Kontiki's own. Other clients skip its tag.
+  struct Record {
+    std::int64_t offset = -1;  // of a repeat: the original's. -1: not known any more
+    bool is_repeat = false;    // a queue has not stored it, because a job with its id came before
+
+    friend bool operator==(const Record&, const Record&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("offset", offset);
+      v("is_repeat", is_repeat);
+    }
+  };
+
   struct Partition {
     std::int32_t index = 0;
     ErrorCode error_code = ErrorCode::kNone;
@@ -87,6 +100,8 @@ struct ProduceResponse {
     std::vector<RecordError> record_errors;
     std::optional<std::string> error_message;
     Leader current_leader;
+    // Empty unless the batch had repeats; then one for each record. base_offset is -1 unless their offsets are in a row.
+    std::vector<Record> records = {};
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -99,6 +114,7 @@ struct ProduceResponse {
       v("record_errors", record_errors, since(8));
       v("error_message", error_message, since(8));
       v.tagged("current_leader", current_leader, 0, since(10));
+      v.tagged("records", records, 32000, since(9));
     }
   };
 

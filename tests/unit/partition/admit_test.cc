@@ -84,10 +84,10 @@ TEST_F(AdmitTest, AProducerIdNeedsEpochAndSequence) {
 TEST_F(AdmitTest, ABatchMayBeAsLargeAsMaxMessageBytesAndNoLarger) {
   const Slice batch = bytes_of({});
   PartitionConfig config;
-  config.max_message_bytes = batch.size();
+  config.max_message_bytes = static_cast<std::uint32_t>(batch.size());
   replica.partition.set_config(config);
   EXPECT_EQ(error_of(batch), AdmitError::kNone);
-  config.max_message_bytes = batch.size() - 1;
+  config.max_message_bytes = static_cast<std::uint32_t>(batch.size() - 1);
   replica.partition.set_config(config);
   EXPECT_EQ(error_of(batch), AdmitError::kTooLarge);
 }

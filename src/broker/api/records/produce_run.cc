@@ -50,6 +50,7 @@ void ProduceRun::answer(std::size_t place, ProduceResult result) {
   partition.base_offset = result.base_offset;
   partition.log_append_time_ms = result.log_append_time_ms;
   partition.log_start_offset = result.log_start_offset;
+  partition.records = std::move(result.records);
   for (const std::int32_t record : result.bad_records)
     partition.record_errors.push_back({record, result.message});
   if (!result.message.empty()) partition.error_message = std::move(result.message);
