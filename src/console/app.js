@@ -16,9 +16,9 @@ const SECTIONS = new Map([
   ["consumers", { title: "Consumers", list: () => import("./groups.js"), item: () => import("./group.js") }],
   [
     "dead-letters",
-    { title: "Dead letters", list: () => import("./queues.js"), item: () => import("./dead-letters.js") },
+    { title: "Dead letters", list: () => import("./topic-kinds.js"), item: () => import("./dead-letters.js") },
   ],
-  ["waiting", { title: "Waiting", list: () => import("./queues.js"), item: () => import("./waiting.js") }],
+  ["waiting", { title: "Delayed", list: () => import("./topic-kinds.js"), item: () => import("./waiting.js") }],
   ["access", { title: "Access", list: () => import("./access.js") }],
   ["connect", { title: "Connect", list: () => import("./connect.js") }],
 ]);

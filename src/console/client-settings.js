@@ -151,4 +151,18 @@ export const LANGUAGES = [
       ];
     },
   },
+  {
+    path: "sqs",
+    title: "Amazon SQS",
+    client: "an SQS client",
+    lines: ({ url, login }) => [
+      `export AWS_ENDPOINT_URL_SQS='${url.replaceAll("'", "%27").replace(/\/$/, "")}'`,
+      "export AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1",
+      login
+        ? 'export AWS_ACCESS_KEY_ID="$KEY_ID" AWS_SECRET_ACCESS_KEY="$KEY_SECRET"'
+        : "export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any",
+      "export AWS_EC2_METADATA_DISABLED=true",
+      'aws --endpoint-url "$AWS_ENDPOINT_URL_SQS" sqs list-queues',
+    ],
+  },
 ];

@@ -6,6 +6,21 @@ import { copyButton, heading, muted, notice, section, tabs } from "./widgets.js"
 
 /** @import {Cluster} from "#api" */
 
+/** @param {Cluster["clients"]} clients */
+const kafkaHints = ({ login, tls }) => [
+  login && "Put the name and the password of a user into KAFKA_USER and KAFKA_PASSWORD. ",
+  tls && "ca.pem holds the authority that signed the brokers' certificates. ",
+  h("a", { href: "api/openapi.json" }, "The OpenAPI file"),
+  " describes the HTTP API.",
+];
+
+/** @param {Cluster["clients"]} clients */
+const sqsHints = ({ login }) => [
+  "The endpoint is the --http port of any broker, and any region works. ",
+  "Older SDKs ignore AWS_ENDPOINT_URL_SQS and would call Amazon, so also give the endpoint in your code. ",
+  login ? [h("code", {}, "kontiki user key add USER"), " shows KEY_ID and KEY_SECRET."] : "This cluster takes any key.",
+];
+
 /** @param {Cluster} cluster @param {typeof LANGUAGES[number]} language */
 function settings({ brokers, clients }, language) {
   /** @param {string} title @param {string[]} addresses */
@@ -31,21 +46,12 @@ function settings({ brokers, clients }, language) {
       `With ${language.client}`,
       brokers.map(({ address }) => address),
     ),
-    language.path !== "http" &&
+    !["http", "sqs"].includes(language.path) &&
       network(
         "From the external network",
         brokers.flatMap(({ external_address }) => external_address ?? []),
       ),
-    h(
-      "p",
-      {},
-      muted(
-        clients.login && "Put the name and the password of a user into KAFKA_USER and KAFKA_PASSWORD. ",
-        clients.tls && "ca.pem holds the authority that signed the brokers' certificates. ",
-        h("a", { href: "api/openapi.json" }, "The OpenAPI file"),
-        " describes the HTTP API.",
-      ),
-    ),
+    h("p", {}, muted(...(language.path === "sqs" ? sqsHints(clients) : kafkaHints(clients)))),
   ];
 }
 

@@ -4,7 +4,7 @@ import { Chart } from "./chart.js";
 import { h, replace, update } from "./dom.js";
 import { TIME_UNITS, UNKNOWN, count, duration, rounded } from "./format.js";
 import { ask, openDialog } from "./forms.js";
-import { GROUP_TYPES, stateBadge } from "./groups.js";
+import { GROUP_TYPES, REDRIVE_PREFIX, stateBadge } from "./groups.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { rewind } from "./rewind.js";
@@ -27,14 +27,13 @@ import {
 const GAP_MS = 150_000; // the broker takes a sample each minute
 const POLLS_KEPT = 720; // an hour
 const MEMBERS_SHOWN_MAX = 200;
-const REDRIVE_PREFIX = "kontiki-dlq.";
 
 /** The charts of the broker's samples and of this page's polls. */
 class Lag {
   /** @type {LagSample[]} */
   #polled = [];
-  #messages = new Chart("Lag in messages", rounded, GAP_MS);
-  #time = new Chart("Lag in time", duration, GAP_MS, TIME_UNITS);
+  #messages = new Chart("Messages behind", rounded, GAP_MS);
+  #time = new Chart("Time behind", duration, GAP_MS, TIME_UNITS);
   element = h("div", { class: "charts" }, this.#messages.element, this.#time.element);
 
   /** @param {Group} group */
@@ -66,7 +65,7 @@ async function showLocks(group, { topic, partition }) {
   /** @type {Locks} */
   const { ranges } = await get("api/group/locks", { name: group.name, topic, partition });
   openDialog(
-    `Messages in work: ${topic}, partition ${partition}`,
+    `Locks: ${topic}, partition ${partition}`,
     "drawer",
     table(
       ranges,
@@ -83,21 +82,22 @@ async function showLocks(group, { topic, partition }) {
           title: "State",
           cell: ({ state }) => badge(state === "locked" ? "good" : state === "available" ? "plain" : "warn", state),
         },
-        { title: "Held by", kind: "grow", cell: ({ member }) => memberName(group, member) },
+        { title: "Locked by", kind: "grow", cell: ({ member }) => memberName(group, member) },
         { title: "Deliveries", kind: "number", cell: ({ deliveries }) => deliveries },
       ],
-      "No message of this partition is in work.",
+      "No worker has a message of this partition.",
     ),
   );
 }
 
-/** @param {Group} group */
-function positionTable(group) {
+/** @param {Group} group @param {import("./widgets.js").Order} order */
+function positionTable(group, order) {
   return table(
     group.partitions,
     [
       {
         title: "Topic",
+        sort: "topic",
         kind: "key",
         cell: ({ topic, partition, offset }) =>
           link(
@@ -105,23 +105,25 @@ function positionTable(group) {
             topic,
           ),
       },
-      { title: "Partition", kind: "number", cell: ({ partition }) => partition },
-      { title: "Offset", kind: "number wide", cell: ({ offset }) => count(offset) },
-      { title: "End", kind: "number wide", cell: ({ end }) => count(end) },
+      { title: "Partition", sort: "partition", kind: "number", cell: ({ partition }) => partition },
+      { title: "Group's offset", sort: "offset", kind: "number wide", cell: ({ offset }) => count(offset) },
+      { title: "End offset", sort: "end", kind: "number wide", cell: ({ end }) => count(end) },
       {
-        title: "Lag",
+        title: "Behind",
+        sort: "lag_messages",
         kind: "number",
         cell: ({ lag_messages }) => (lag_messages ? h("strong", {}, count(lag_messages)) : muted(count(lag_messages))),
       },
       group.type === "share"
         ? {
-            title: "Held by",
+            title: "Locked by",
             kind: "grow",
             cell: (position) => button("Show locks", () => showLocks(group, position), "small"),
           }
-        : { title: "Held by", kind: "wide grow", cell: ({ member }) => memberName(group, member) },
+        : { title: "Read by", kind: "wide grow", cell: ({ member }) => memberName(group, member) },
     ],
     "The group has no position in any topic.",
+    order,
   );
 }
 
@@ -159,8 +161,14 @@ function deleteGroup(name) {
       name.startsWith(REDRIVE_PREFIX) &&
         notice(
           "warn",
-          h("strong", {}, "All dead letters of ", named(name.slice(REDRIVE_PREFIX.length)), " will be open again. "),
-          "This group records which letters were put back or dropped. Putting them back a second time repeats their jobs.",
+          h(
+            "strong",
+            {},
+            "All dead letters of ",
+            named(name.slice(REDRIVE_PREFIX.length)),
+            " will count as not handled again. ",
+          ),
+          "This group records which letters were redriven or dropped. A second redrive repeats their jobs.",
         ),
     ],
     action: "Delete",
@@ -176,7 +184,7 @@ export function show(page) {
   const [summary, members, lag] = [h("div"), h("div"), new Lag()];
   /** @type {Group | null} */
   let latest = null;
-  const list = pagedList(page, null, async (slice, signal) => {
+  const list = pagedList(page, null, async (slice, signal, order) => {
     /** @type {Group} */
     const group = (latest = await get("api/group", { name, ...slice }, signal));
     update(
@@ -190,7 +198,7 @@ export function show(page) {
     );
     update(members, memberSection(group.members));
     lag.add(group);
-    return { total: group.total, content: positionTable(group) };
+    return { total: group.total, content: positionTable(group, order) };
   });
   replace(
     page.root,

@@ -8,6 +8,8 @@ import { badge, heading, link, table } from "./widgets.js";
 
 /** @import {Groups} from "#api" */
 
+/** The names of the groups that record which dead letters are handled begin with this. */
+export const REDRIVE_PREFIX = "kontiki-dlq.";
 export const GROUP_TYPES = { classic: "consumer (classic)", consumer: "consumer", share: "share" };
 
 /** Kafka's state of a group, such as "PreparingRebalance", in plain words. @param {string} state */
@@ -17,27 +19,45 @@ export function stateBadge(state) {
   return badge(words === "stable" ? "good" : "warn", words);
 }
 
-/** @param {import("./page.js").Page} page */
-export function show(page) {
-  const list = pagedList(page, "Filter groups", async (slice, signal) => {
+/**
+ * All groups, or those that read one topic, with their lag in it.
+ * @param {import("./page.js").Page} page @param {string} [topic]
+ */
+export function groupList(page, topic) {
+  return pagedList(page, "Filter groups", async (slice, signal, order) => {
     /** @type {Groups} */
-    const { total, groups } = await get("api/groups", slice, signal);
+    const { total, groups } = await get("api/groups", { topic, ...slice }, signal);
+    const none = topic ? "No group reads this topic." : "There are no groups yet.";
     return {
       total,
       content: table(
         groups,
         [
-          { title: "Group", kind: "grow", cell: ({ name }) => link(routes.group(name), name) },
-          { title: "Type", kind: "wide", cell: ({ type }) => GROUP_TYPES[type] },
-          { title: "State", kind: "wide", cell: ({ state }) => stateBadge(state) },
-          { title: "Lag in messages", kind: "number", cell: ({ lag_messages }) => count(lag_messages) },
-          { title: "Lag in time", kind: "number", cell: ({ lag_ms }) => duration(lag_ms) },
+          { title: "Group", sort: "name", kind: "grow", cell: ({ name }) => link(routes.group(name), name) },
+          { title: "Type", sort: "type", kind: "wide", cell: ({ type }) => GROUP_TYPES[type] },
+          { title: "State", sort: "state", kind: "wide", cell: ({ state }) => stateBadge(state) },
+          {
+            title: "Members",
+            sort: "member_count",
+            kind: "number wide",
+            cell: ({ member_count }) => count(member_count),
+          },
+          {
+            title: "Messages behind",
+            sort: "lag_messages",
+            kind: "number",
+            cell: ({ lag_messages }) => count(lag_messages),
+          },
+          { title: "Time behind", sort: "lag_ms", kind: "number", cell: ({ lag_ms }) => duration(lag_ms) },
         ],
-        slice.filter
-          ? "No group has this text in its name."
-          : "There are no groups yet. A group appears when its first consumer joins.",
+        slice.filter ? "No group has this text in its name." : `${none} A group appears when its first consumer joins.`,
+        order,
       ),
     };
-  });
-  replace(page.root, heading("Consumers", null), list.element);
+  }).element;
+}
+
+/** @param {import("./page.js").Page} page */
+export function show(page) {
+  replace(page.root, heading("Consumers", null), groupList(page));
 }

@@ -1,12 +1,13 @@
-// Long lists. The broker filters them and sends one page, so the browser never holds more than that.
+// Long lists. The broker filters and sorts them and sends one page, so the browser never holds more than that.
 import { h, update } from "./dom.js";
 import { count } from "./format.js";
 import { actions, muted } from "./widgets.js";
 
 /** @import {Child} from "./dom.js" */
 /** @import {Page} from "./page.js" */
-/** @typedef {{filter: string, skip: number, limit: number}} Slice */
-/** @typedef {(slice: Slice, signal: AbortSignal) => Promise<{total: number, content: Child}>} Load */
+/** @import {Order} from "./widgets.js" */
+/** @typedef {{filter: string, skip: number, limit: number, sort: string}} Slice */
+/** @typedef {(slice: Slice, signal: AbortSignal, order: Order) => Promise<{total: number, content: Child}>} Load */
 
 const ROWS = 100;
 const TYPING_MS = 200;
@@ -16,7 +17,13 @@ const TYPING_MS = 200;
  * @param {Page} page @param {string | null} filterLabel null for a list without a filter @param {Load} load
  */
 export function pagedList(page, filterLabel, load) {
-  const slice = { filter: page.query.get("filter") ?? "", skip: 0, limit: ROWS };
+  const slice = { filter: page.query.get("filter") ?? "", skip: 0, limit: ROWS, sort: page.query.get("sort") ?? "" };
+  /** The address keeps the change. @param {Partial<Slice>} change */
+  const choose = (change) => {
+    Object.assign(slice, change, { skip: 0 });
+    page.remember({ ...Object.fromEntries(page.query), filter: slice.filter, sort: slice.sort });
+    refresh();
+  };
   const body = h("div", { class: "stack" }, h("p", { class: "card empty loading" }, "Loading…"));
 
   /** @param {string} text @param {number} skip @param {boolean} disabled */
@@ -36,7 +43,7 @@ export function pagedList(page, filterLabel, load) {
     );
 
   const refresh = page.poll(async (signal) => {
-    const { total, content } = await load(slice, signal);
+    const { total, content } = await load(slice, signal, { by: slice.sort, choose: (sort) => choose({ sort }) });
     const { skip } = slice;
     if (skip > 0 && skip >= total) {
       // the list has shrunk
@@ -68,11 +75,7 @@ export function pagedList(page, filterLabel, load) {
       "aria-keyshortcuts": "/",
       oninput: (/** @type {{target: HTMLInputElement}} */ { target }) => {
         clearTimeout(typing);
-        typing = window.setTimeout(() => {
-          Object.assign(slice, { filter: target.value, skip: 0 });
-          page.remember({ filter: slice.filter });
-          refresh();
-        }, TYPING_MS);
+        typing = window.setTimeout(() => choose({ filter: target.value }), TYPING_MS);
       },
     });
   return { element: h("div", { class: "stack" }, filter, body), refresh };

@@ -47,7 +47,7 @@ function searchForm(query, submit) {
         submit();
       },
     },
-    field("From", from),
+    field("Start at", from),
     onlyFor(from, "time", field("Time", timeInput("time", { required: true, ...kept("time") }))),
     onlyFor(from, "time", field("Until", timeInput("until", kept("until")))),
     onlyFor(
@@ -58,13 +58,21 @@ function searchForm(query, submit) {
     field("Partition", input("partition", { type: "number", min: 0, placeholder: "all", ...kept("partition") })),
     field("Key contains", input("key", kept("key"))),
     field("Value contains", input("text", { "aria-keyshortcuts": "/", ...kept("text") })),
+    field("Header contains", input("header", { placeholder: "name: value", ...kept("header") })),
     h("button", { class: "primary" }, "Search"),
   );
 }
 
 /** @param {Values} values */
-function queryOf({ from, time, until, offset, partition, key, text }) {
-  return { from: time ? apiTime(time) : (offset ?? from), until: until && apiTime(until), partition, key, text };
+function queryOf({ from, time, until, offset, partition, key, text, header }) {
+  return {
+    from: time ? apiTime(time) : (offset ?? from),
+    until: until && apiTime(until),
+    partition,
+    key,
+    text,
+    header,
+  };
 }
 
 /** The newest of the messages that fit the bounds of a live table. @param {Message[]} messages newest first */
@@ -190,7 +198,7 @@ class Messages {
         this.#draw(
           [summary(), cursor === null ? " That is the whole range." : " The range has more."],
           cursor === null ? "No message in this range matches." : "No message has matched so far.",
-          cursor !== null && button("Read further", step),
+          cursor !== null && button("Search further", step),
         );
       });
     this.#held = [];
@@ -199,10 +207,14 @@ class Messages {
   }
 
   #follow() {
-    const { partition, key, text } = valuesOf(this.form);
+    const { partition, key, text, header } = valuesOf(this.form);
     const matches = (/** @type {Message} */ one) =>
       (one.key ?? atob(one.key_base64 ?? "")).includes(key) &&
-      (text === "" || (one.value ?? atob(one.value_base64 ?? "")).includes(text));
+      (text === "" || (one.value ?? atob(one.value_base64 ?? "")).includes(text)) &&
+      (header === "" ||
+        one.headers.some(({ name, value, value_base64 }) =>
+          `${name}: ${value ?? atob(value_base64 ?? "")}`.includes(header),
+        ));
     let arrived = 0;
     let timer = 0;
     this.#held = [];

@@ -2,16 +2,19 @@
 import { ApiError, get } from "./api.js";
 import { Chart } from "./chart.js";
 import { h, replace, update } from "./dom.js";
-import { SIZE_UNITS, UNKNOWN, bytes, count, duration, rounded } from "./format.js";
+import { SIZE_UNITS, UNKNOWN, bytes, count, duration, plural, rounded } from "./format.js";
+import { REDRIVE_PREFIX } from "./groups.js";
 import { routes } from "./page.js";
 import { Rates } from "./rates.js";
 import { badge, bar, figures, heading, link, muted, named, notice, section, table } from "./widgets.js";
 
-/** @import {Broker, Cluster, History, Reassignment, Reassignments, Sample} from "#api" */
+/** @import {Broker, Cluster, Groups, History, Reassignment, Reassignments, Sample} from "#api" */
 
 const HOUR_MS = 3_600_000;
 const GAP_MS = 16_000; // three samples
 const DISK_WARNING = 0.85;
+const FAR_BEHIND_MS = 15 * 60_000;
+const NAMED_GROUPS_MAX = 3;
 
 /** The samples of the last hour, and their charts. A poll fetches only the new ones. */
 class Traffic {
@@ -45,7 +48,7 @@ class Traffic {
 
     const series = (/** @type {keyof Sample} */ name) =>
       brokers.map(({ id, samples }) => ({
-        name: samples ? `Broker ${id}` : `Broker ${id} (not told)`,
+        name: samples ? `Broker ${id}` : `Broker ${id} (no data)`,
         points: (this.#samples.get(id) ?? []).map(
           /** @returns {import("./chart.js").Point} */ (sample) => [sample.time_ms, sample[name]],
         ),
@@ -70,13 +73,37 @@ class Traffic {
   }
 }
 
-/** @param {Cluster} cluster */
-function problems(cluster) {
+/** Warns of the groups without members that are far behind. @param {Groups["groups"]} idle the worst first */
+function groupProblems(idle) {
+  const far = idle.filter(({ name, lag_ms }) => (lag_ms ?? 0) >= FAR_BEHIND_MS && !name.startsWith(REDRIVE_PREFIX));
+  const first = far
+    .slice(0, NAMED_GROUPS_MAX)
+    .map(({ name, lag_ms, lag_messages }) =>
+      notice(
+        "warn",
+        h(
+          "strong",
+          {},
+          "The group ",
+          link(routes.group(name), name),
+          ` has no members, and is ${duration(lag_ms)} behind.`,
+        ),
+        ` It has ${plural(lag_messages ?? 0, "message")} to read. Start its consumers, or delete the group.`,
+      ),
+    );
+  if (far.length <= NAMED_GROUPS_MAX) return first;
+  return [
+    ...first,
+    notice("warn", link("#/consumers?sort=-lag_ms", "More groups"), " without members are far behind."),
+  ];
+}
+
+/** @param {Cluster} cluster @param {boolean} areGroupsWell */
+function problems(cluster, areGroupsWell) {
   if (cluster.problems.length === 0) {
-    return notice(
-      "good",
-      h("strong", {}, "The cluster is healthy."),
-      " All brokers run, and all replicas are in step.",
+    return (
+      areGroupsWell &&
+      notice("good", h("strong", {}, "The cluster is healthy."), " All brokers run, and all replicas are in sync.")
     );
   }
   return cluster.problems.map(({ level, what, advice }) =>
@@ -90,8 +117,8 @@ function withInternal(all, internal) {
 }
 
 /** @param {Broker} broker */
-function disk({ is_up, version, disk_total_bytes: total, disk_free_bytes: free }) {
-  if (total === null || free === null) return muted(is_up && version === null ? "not told" : UNKNOWN);
+function disk({ disk_total_bytes: total, disk_free_bytes: free }) {
+  if (total === null || free === null) return muted(UNKNOWN);
   return [
     bar(total - free, total, "Used part of the disk", total - free > DISK_WARNING * total ? "warn" : "plain"),
     `${bytes(free)} free`,
@@ -116,15 +143,15 @@ function brokerTable(cluster) {
         kind: "wide",
         cell: ({ address, rack }) => [h("code", {}, address), rack ? muted(" in ", named(rack)) : null],
       },
-      { title: "Leads", kind: "number", cell: ({ leads }) => count(leads) },
+      { title: "Leader of", kind: "number", cell: ({ leads }) => count(leads) },
       { title: "Replicas", kind: "number wide", cell: ({ replicas }) => count(replicas) },
       {
-        title: "Behind",
+        title: "Not in sync",
         kind: "number",
         cell: ({ behind }) => (behind > 0 ? badge("warn", count(behind)) : muted("0")),
       },
       { title: "Disk", cell: disk },
-      { title: "Version", kind: "wide", cell: ({ is_up, version }) => version ?? muted(is_up ? "not told" : UNKNOWN) },
+      { title: "Version", kind: "wide", cell: ({ version }) => version ?? muted(UNKNOWN) },
     ],
     "No broker has registered yet.",
   );
@@ -185,18 +212,27 @@ export function show(page) {
   const rates = new Rates();
   replace(page.root, heading("Overview", null), health, summary, moves, brokers, refusal, traffic.element);
 
+  /** @type {{cluster: Cluster | null, groups: HTMLElement[]}} */
+  const known = { cluster: null, groups: [] };
+  const drawHealth = () =>
+    update(
+      health,
+      known.cluster && problems(known.cluster, known.groups.length === 0),
+      known.groups.map((one) => one.cloneNode(true)),
+    );
+
   /** @param {AbortSignal} signal */
   const loadCluster = async (signal) => {
     /** @type {Cluster} */
-    const cluster = await get("api/cluster", {}, signal);
-    update(health, problems(cluster));
+    const cluster = (known.cluster = await get("api/cluster", {}, signal));
+    drawHealth();
     update(
       summary,
       figures([
         ["Brokers up", `${cluster.brokers.filter(({ is_up }) => is_up).length} of ${cluster.brokers.length}`],
         ["Topics", withInternal(cluster.topics, cluster.internal_topics)],
         ["Partitions", withInternal(cluster.partitions, cluster.internal_partitions)],
-        ["Replicas behind", count(cluster.brokers.reduce((sum, { behind }) => sum + behind, 0))],
+        ["Replicas not in sync", count(cluster.brokers.reduce((sum, { behind }) => sum + behind, 0))],
       ]),
     );
     update(brokers, section("Brokers", muted("Cluster ", h("code", {}, cluster.id)), brokerTable(cluster)));
@@ -212,7 +248,26 @@ export function show(page) {
       update(refusal, notice("plain", "Traffic, disks and reassignments need the right to describe the cluster."));
     }
   };
+  // Coordinators may be slow or away in an outage. The cluster's own problems say why, and do not wait for them.
+  let isAskingGroups = false;
+  const loadGroups = async () => {
+    isAskingGroups = true;
+    try {
+      /** @type {Groups} */
+      const { groups } = await get("api/groups", { without_members: true, sort: "-lag_ms" }, page.signal);
+      known.groups = groupProblems(groups);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      known.groups = known.cluster?.problems.length
+        ? []
+        : [notice("warn", `The groups cannot be checked. ${error.message}`)];
+    } finally {
+      isAskingGroups = false;
+    }
+    drawHealth();
+  };
   page.poll(async (signal) => {
+    if (!isAskingGroups) loadGroups();
     await Promise.all([loadCluster(signal), loadActivity(signal)]);
   });
 }

@@ -13,7 +13,7 @@ function role({ leader, replicas, in_sync }, broker) {
   if (!replicas.includes(broker)) return null;
   if (leader === null) return badge("bad", "no leader");
   if (leader === broker) return badge("good", "leader");
-  return in_sync.includes(broker) ? badge("plain", "in step") : badge("warn", "behind");
+  return in_sync.includes(broker) ? badge("plain", "in sync") : badge("warn", "behind");
 }
 
 /** @param {import("./page.js").Page} page @param {string} topic */

@@ -172,7 +172,7 @@ export function settingsTab(page, topic) {
         "Defaults",
         defaults.filter((one) => !isIdle(one)),
       ),
-      group("Kept for Kafka's tools", defaults.filter(isIdle)),
+      group("Accepted for Kafka's tools, without effect", defaults.filter(isIdle)),
     );
   });
   return h(

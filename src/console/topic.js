@@ -1,5 +1,6 @@
 // The frame of one topic: its name and its tabs.
 import { replace } from "./dom.js";
+import { groupList } from "./groups.js";
 import { messagesTab } from "./messages.js";
 import { routes } from "./page.js";
 import { partitionsTab } from "./partitions.js";
@@ -8,6 +9,7 @@ import { heading, tabs } from "./widgets.js";
 
 const TABS = [
   { path: "messages", title: "Messages", content: messagesTab },
+  { path: "consumers", title: "Consumers", content: groupList },
   { path: "partitions", title: "Partitions", content: partitionsTab },
   { path: "settings", title: "Settings", content: settingsTab },
 ];

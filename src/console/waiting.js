@@ -51,7 +51,7 @@ export function show(page) {
             kind: "wide",
             cell: ({ due_ms }) => h("time", { title: `${utcTime(due_ms)} UTC` }, localTime(due_ms)),
           },
-          { title: "In", kind: "number", cell: ({ due_ms }) => (due_ms > now ? duration(due_ms - now) : "now") },
+          { title: "Due in", kind: "number", cell: ({ due_ms }) => (due_ms > now ? duration(due_ms - now) : "now") },
           { title: "Partition", kind: "number wide", cell: ({ partition }) => partition },
           { title: "Offset", kind: "number wide", cell: ({ offset }) => offset },
           { title: "Id", kind: "grow", cell: ({ id }) => (id === null ? muted("none") : h("code", {}, id)) },
@@ -69,5 +69,5 @@ export function show(page) {
       ),
     );
   });
-  replace(page.root, heading(topic, ["#/waiting", "Waiting"]), body);
+  replace(page.root, heading(topic, ["#/waiting", "Delayed messages"]), body);
 }

@@ -7,8 +7,10 @@ import { toast } from "./page.js";
 /** @typedef {"good" | "warn" | "bad" | "plain"} Tone */
 /**
  * `kind` holds classes: "number" aligns right, "wide" hides on a phone, "grow" takes the room that is left.
- * @template Row @typedef {{title: string, cell: (row: Row) => Child, kind?: string}} Column
+ * `sort` is the field of the API by which a click on the title sorts.
+ * @template Row @typedef {{title: string, cell: (row: Row) => Child, kind?: string, sort?: string}} Column
  */
+/** `by` is a field, with a minus if the order falls. @typedef {{by: string, choose: (by: string) => void}} Order */
 
 /** A name that a user chose. Its writing direction cannot move the words around it. @param {string} text */
 export function named(text) {
@@ -120,8 +122,25 @@ function openRow({ target, currentTarget }) {
   if (opener instanceof HTMLElement && target !== opener && getSelection()?.type !== "Range") opener.click();
 }
 
-/** @template Row @param {Row[]} rows @param {Column<Row>[]} columns @param {Child} empty stands in place of no rows */
-export function table(rows, columns, empty) {
+/**
+ * The first click sorts numbers with the largest first, and names from A to Z.
+ * @param {Omit<Column<never>, "cell">} column @param {Order} [order]
+ */
+function columnHead({ title, kind, sort }, order) {
+  if (!sort || !order) return h(title ? "th" : "td", { class: kind }, title);
+  const [first, second] = kind?.includes("number") ? [`-${sort}`, sort] : [sort, `-${sort}`];
+  return h(
+    "th",
+    { class: kind, "aria-sort": order.by === sort ? "ascending" : order.by === `-${sort}` && "descending" },
+    button(title, () => order.choose(order.by === first ? second : first), "sort"),
+  );
+}
+
+/**
+ * @template Row @param {Row[]} rows @param {Column<Row>[]} columns @param {Child} empty stands in place of no rows
+ * @param {Order} [order]
+ */
+export function table(rows, columns, empty, order) {
   if (rows.length === 0) return h("p", { class: "card empty" }, empty);
   return h(
     "div",
@@ -135,7 +154,7 @@ export function table(rows, columns, empty) {
         h(
           "tr",
           {},
-          columns.map(({ title, kind }) => h(title ? "th" : "td", { class: kind }, title)),
+          columns.map((column) => columnHead(column, order)),
         ),
       ),
       h(

@@ -109,7 +109,7 @@ describe("the console with a login", () => {
       ]) {
         await tab.go(route);
         await tab.sees(text);
-        const buttons = await tab.page.locator("main button").allInnerTexts();
+        const buttons = await tab.page.locator("main button:not(.sort)").allInnerTexts();
         assert.deepEqual(
           buttons.filter((name) => !/^(Search|Save \w+|Follow live|\d+)$/.test(name)),
           [],

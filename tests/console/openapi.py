@@ -151,6 +151,9 @@ class OpenApi(ConsoleTest):
         self.assertTrue(self.filled("members", "GET /api/group", name="readers", skip=0, limit=1)[0]["partitions"])
         self.end_process(worker)
         self.filled("groups", "GET /api/groups", filter="work", skip=0, limit=1)
+        last = self.filled("groups", "GET /api/groups", topic="jobs", without_members=True, sort="-name", limit=1)
+        self.assertEqual([one["name"] for one in last], ["workers"])
+        self.call("GET /api/groups", sort="colour", status=400)
         rewind = {"topic": "jobs", "to": "beginning", "dry_run": True}
         self.assertTrue(self.call("POST /api/group/rewind", rewind, name="workers")["partitions"])
 

@@ -4,6 +4,7 @@ import { browser } from "./tasks/setup.js";
 try {
   await import("./tasks/topics.js");
   await import("./tasks/consumers.js");
+  await import("./tasks/lists.js");
   await import("./tasks/pages.js");
   await import("./tasks/cluster.js");
 } finally {

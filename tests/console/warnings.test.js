@@ -48,7 +48,7 @@ describe("the console", () => {
       await picture(tab, "reset");
       await tab.go("consumers/group?name=kontiki-dlq.dlq.jobs");
       await tab.press("Delete group");
-      await tab.sees("All dead letters of dlq.jobs will be open again.");
+      await tab.sees("All dead letters of dlq.jobs will count as not handled again.");
       await picture(tab, "delete-group");
     }));
 
@@ -62,7 +62,7 @@ describe("the console", () => {
       ]) {
         await tab.go(route);
         await tab.sees(text);
-        const buttons = await tab.page.locator("main button").allInnerTexts();
+        const buttons = await tab.page.locator("main button:not(.sort)").allInnerTexts();
         assert.deepEqual(
           buttons.filter((name) => name !== "Show locks"),
           [],

@@ -1,6 +1,7 @@
 // Consumer groups and share groups: their lag, their members, and moving their offsets.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
+#include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
 #include "gateway/messages/span.h"
 #include "remote/groups.h"
@@ -24,13 +25,33 @@ json::object group_json(const Group& group, const LagSum& lag) {
   return {{"name", group.name},
           {"type", group.type},
           {"state", group.state},
+          {"member_count", group.members.size()},
           {"lag_messages", number_json(lag.messages())},
           {"lag_ms", number_json(lag.age_ms())}};
 }
 
+// Leaves only that topic in the groups, and only the groups that read it.
+void keep_readers(std::vector<Group>& groups, const std::string& topic) {
+  std::erase_if(groups, [&](Group& group) {
+    std::erase_if(group.offsets, [&](const auto& one) { return one.first.topic != topic; });
+    bool reads = !group.offsets.empty();
+    for (Group::Member& member : group.members) {
+      std::erase_if(member.partitions, [&](const TopicPartition& one) { return one.topic != topic; });
+      reads = reads || !member.partitions.empty();
+    }
+    return !reads;
+  });
+}
+
 Task<Answer> show_groups(Call& call) {
-  Page page = co_await Page::of(call);
-  const std::vector<Group> groups = co_await list_groups(*call.client, page.filter);
+  const Page wanted = co_await Page::of(call);
+  const Sorting sorting = co_await Sorting::of(call, "name type state member_count lag_messages lag_ms");
+  const bool is_without_members = co_await call.flag("without_members");
+  const std::optional<std::string> topic = call.parameter("topic");
+  if (topic) co_await call.client->topic(*topic);  // the user may describe it
+  std::vector<Group> groups = co_await list_groups(*call.client, wanted.filter);
+  if (topic) keep_readers(groups, *topic);
+  if (is_without_members) std::erase_if(groups, [](const Group& group) { return group.state != "Empty"; });
   const auto found = co_await survey_lags(call, groups);
   std::vector<LagSum> lags;
   for (const broker::Readings& readings : found) lags.push_back(sum_of(readings));
@@ -40,14 +61,17 @@ Task<Answer> show_groups(Call& call) {
     return std::pair(lags[b].messages_at_least(), std::string_view(groups[a].name)) <
            std::pair(lags[a].messages_at_least(), std::string_view(groups[b].name));
   });
+  Page page = sorting.needed_for(wanted);
   json::array shown;
   for (const std::size_t i : order)
     if (page.takes_next()) shown.push_back(group_json(groups[i], lags[i]));
-  co_return Answer(json::object{{"total", page.total}, {"groups", std::move(shown)}});
+  co_return Answer(json::object{{"total", page.total}, {"groups", sorting.cut(std::move(shown), wanted)}});
 }
 
 Task<Answer> show_group(Call& call, History& history) {
-  Page page = co_await Page::of(call);
+  const Page wanted = co_await Page::of(call);
+  const Sorting sorting = co_await Sorting::of(call, "topic partition offset end lag_messages");
+  Page page = sorting.needed_for(wanted);
   const std::string name = co_await call.required("name");
   std::vector<Group> groups(1);
   groups[0] = co_await describe_group(*call.client, name);
@@ -93,7 +117,7 @@ Task<Answer> show_group(Call& call, History& history) {
   json::object shown = group_json(group, sum_of(found[0]));
   shown["members"] = std::move(members);
   shown["total"] = page.total;
-  shown["partitions"] = std::move(partitions);
+  shown["partitions"] = sorting.cut(std::move(partitions), wanted);
   shown["history"] = past && (*past)["lags"].is_array() ? (*past)["lags"] : json::array();
   co_return Answer(shown);
 }
@@ -141,8 +165,9 @@ Task<Answer> rewind_group(Call& call) {
 }  // namespace
 
 void add_group_routes(Routes& routes, History& history) {
-  routes.add({"GET", "/api/groups", Effect::kReads, Page::kParameters, show_groups});
-  routes.add({"GET", "/api/group", Effect::kReads, "name skip limit",
+  routes.add(
+      {"GET", "/api/groups", Effect::kReads, "filter skip limit sort topic without_members", show_groups});
+  routes.add({"GET", "/api/group", Effect::kReads, "name skip limit sort",
               [&history](Call& call) { return show_group(call, history); }});
   routes.add({"DELETE", "/api/group", Effect::kChanges, "name", remove_group});
   routes.add({"POST", "/api/group/rewind", Effect::kChanges, "name", rewind_group});

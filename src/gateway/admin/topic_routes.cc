@@ -2,6 +2,7 @@
 #include "cli/units.h"
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/removal.h"
+#include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
 #include "remote/offsets.h"
 #include "remote/settings.h"
@@ -52,7 +53,10 @@ Task<Answer> list_topics(Call& call) {
                                                 : TopicKind::kAny;
   if (kind == TopicKind::kAny && !name.empty())
     co_await refuse(Code::kBadRequest, "\"kind\" must be dead-letters or waiting.");
-  const TopicSurvey survey = co_await survey_topics(call, page, kind);
+  const Sorting sorting =
+      co_await Sorting::of(call, "name partitions replication_factor messages open size_bytes");
+  const Page needed = sorting.needed_for(page);
+  const TopicSurvey survey = co_await survey_topics(call, needed, kind);
   std::vector<TopicPartition> partitions;
   for (const auto& topic : survey.topics)
     for (std::int32_t number = 0; number < topic.partitions; ++number)
@@ -82,7 +86,7 @@ Task<Answer> list_topics(Call& call) {
                      {"delivery_topic",
                       topic.delivery_topic.empty() ? json::value() : json::value(topic.delivery_topic)}});
   }
-  co_return Answer(json::object{{"total", survey.total}, {"topics", std::move(topics)}});
+  co_return Answer(json::object{{"total", survey.total}, {"topics", sorting.cut(std::move(topics), page)}});
 }
 
 Task<Answer> show_topic(Call& call) {
@@ -197,7 +201,7 @@ Task<Answer> alter_settings(Call& call) {
 }  // namespace
 
 void add_topic_routes(Routes& routes) {
-  routes.add({"GET", "/api/topics", Effect::kReads, "filter skip limit kind", list_topics});
+  routes.add({"GET", "/api/topics", Effect::kReads, "filter skip limit sort kind", list_topics});
   routes.add({"POST", "/api/topics", Effect::kChanges, "", make_topic});
   routes.add({"GET", "/api/topics/{}", Effect::kReads, "skip limit", show_topic});
   routes.add({"DELETE", "/api/topics/{}", Effect::kChanges, "", remove_topic});

@@ -1,5 +1,5 @@
 // GET /api/topics/{topic}/messages: a page of messages from all partitions in the order of their times, optionally only
-// those with a text in their key or value. One request reads for a bounded time; a cursor says where the next goes on.
+// those with a text in their key, value or headers. One request reads for a bounded time; a cursor says where the next goes on.
 #include "gateway/messages/search.h"
 
 #include "gateway/messages/handlers.h"
@@ -52,6 +52,14 @@ struct Cursor {
 bool has_text(std::optional<std::string_view> bytes, std::string_view text) {
   if (bytes.value_or("").contains(text)) return true;
   return bytes && bytes->contains('\\') && records::unescaped(*bytes).contains(text);
+}
+
+// A header reads "name: value", as the console shows it.
+bool has_header(const records::RecordView& record, std::string_view text) {
+  return text.empty() || std::ranges::any_of(record.headers, [&](const auto& header) {
+           const auto& [name, value] = header;
+           return has_text(std::string(name).append(": ").append(value.value_or("")), text);
+         });
 }
 
 // Text stays text: it is cut between two characters.
@@ -119,7 +127,8 @@ class Search {
   }
 
   bool is_wanted(const records::RecordView& record) const {
-    return times_.contain(record.timestamp_ms) && has_text(record.key, key_) && has_text(record.value, text_);
+    return times_.contain(record.timestamp_ms) && has_text(record.key, key_) &&
+           has_text(record.value, text_) && has_header(record, header_);
   }
 
   // Keeps the matches that come first in the answer, and leaves the others unread.
@@ -172,6 +181,7 @@ class Search {
   const bool is_whole_;
   const std::string key_ = call_.parameter("key").value_or("");
   const std::string text_ = call_.parameter("text").value_or("");
+  const std::string header_ = call_.parameter("header").value_or("");
   std::size_t found_bytes_ = 0;
   std::size_t read_messages_ = 0;
   std::size_t read_bytes_ = 0;
@@ -240,7 +250,7 @@ json::object shown_message(records::RecordView record, bool is_whole) {
 
 void add_search_route(Routes& routes) {
   routes.add({"GET", "/api/topics/{}/messages", Effect::kReads,
-              "from until partition key text limit cursor whole",
+              "from until partition key text header limit cursor whole",
               [cursors = std::deque<Cursor>()](Call& call) mutable { return search(call, cursors); }});
 }
 

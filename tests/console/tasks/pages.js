@@ -13,6 +13,7 @@ const PAGES = [
   ["", "3 of 3"],
   ["topics", "orders"],
   ["topics/orders/messages", "Found 50"],
+  ["topics/orders/consumers", "billing"],
   ["topics/orders/partitions", "leader"],
   ["topics/orders/settings", "cleanup.policy"],
   ["consumers", "billing"],
@@ -24,6 +25,7 @@ const PAGES = [
   ["access", "--users"],
   ["access/rules", "no effect"],
   ["connect", "bootstrap.servers"],
+  ["connect/sqs", "takes any key"],
 ];
 
 await taskInNewTab("each page fits a phone, and follows the system's light and dark", async (tab) => {
@@ -59,7 +61,7 @@ await task("the keyboard alone opens a message, and a poll keeps the focus", asy
   const focused = tab.page.locator(":focus");
   /** @param {RegExp} text */
   const tabTo = async (text) => {
-    for (let presses = 0; presses < 30; presses++) {
+    for (let presses = 0; presses < 40; presses++) {
       await keyboard.press("Tab");
       if (text.test(await focused.innerText())) return;
     }

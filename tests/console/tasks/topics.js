@@ -10,7 +10,7 @@ await task("a message is found by text, key, time and offset", async (tab) => {
   await tab.go("topics");
   await tab.page.getByRole("link", { name: "orders" }).click();
   await tab.sees('{"id":299,', tab.rows.first());
-  await tab.press("Read further");
+  await tab.press("Search further");
   await tab.sees("Found 100 messages.");
   /** @type {{partition: number, offset: number}[]} */
   const saved = JSON.parse(
@@ -21,7 +21,7 @@ await task("a message is found by text, key, time and offset", async (tab) => {
   const offsets = saved.filter((one) => one.partition === 1).map((one) => one.offset);
   assert.ok(offsets.length > 1 && offsets.every((offset, i) => offset === Math.min(...offsets) + i), String(offsets));
 
-  await tab.fill({ From: "beginning", "Value contains": "refunded" });
+  await tab.fill({ "Start at": "beginning", "Value contains": "refunded" });
   await tab.press("Search");
   await tab.sees(/Found 1 message\. Read 300 messages .* whole range/);
   await tab.page.reload(); // the address holds the search
@@ -38,7 +38,7 @@ await task("a message is found by text, key, time and offset", async (tab) => {
   await tab.press("Close");
 
   await tab.fill({
-    From: "time",
+    "Start at": "time",
     Time: inKolkata(FIRST_ORDER_MS + 100 * MINUTE_MS),
     Until: inKolkata(FIRST_ORDER_MS + 200 * MINUTE_MS),
     "Value contains": "",
@@ -48,16 +48,21 @@ await task("a message is found by text, key, time and offset", async (tab) => {
   await tab.sees("Found 2 messages.");
   assert.deepEqual((await tab.rows.allInnerTexts()).map((row) => row.match(/"id":(\d+)/)?.[1]).sort(), ["149", "199"]);
 
-  await tab.fill({ From: "offset", Offset: "99", Partition: "1", "Key contains": "" });
+  await tab.fill({ "Start at": "offset", Offset: "99", Partition: "1", "Key contains": "" });
   await tab.press("Search");
   await tab.sees("Found 1 message.");
   await tab.sees('{"id":298,');
+
+  await tab.fill({ "Start at": "beginning", Partition: "", "Header contains": "trace: t-123" });
+  await tab.press("Search");
+  await tab.sees(/Found 1 message\. Read 300/);
+  await tab.sees('{"id":123,');
 });
 
 await task("hostile keys, values and headers come back as text, also in files", async (tab) => {
   await tab.go("topics");
   await tab.press("Create topic");
-  await tab.fill({ Name: MARKUP }, tab.dialog);
+  await tab.fill({ Name: MARKUP, "Keep messages for": "default" }, tab.dialog);
   await tab.press("Create", tab.dialog);
   await tab.dialog.locator(".notice.bad").waitFor();
   await tab.confirm("Create", { Name: "hostile", Partitions: "1" });

@@ -11,15 +11,15 @@ import { heading, link, table } from "./widgets.js";
 const KINDS = {
   "dead-letters": {
     title: "Dead letters",
-    counted: "Open letters",
+    counted: "Not handled yet",
     purpose:
-      "A share group writes a dead letter for each message that is rejected, expired or delivered too often. " +
-      "A letter stays stored after it is put back or dropped.",
-    command: "kontiki topic create dlq.jobs -c errors.deadletterqueue.group.enable=true",
+      "A dead letter is the copy of a job that was rejected, expired or failed too often. " +
+      "Redrive sends it back to its workers.",
+    command: "kontiki queue create jobs",
   },
   waiting: {
-    title: "Waiting",
-    counted: "Waiting messages",
+    title: "Delayed messages",
+    counted: "Not due yet",
     purpose: "A topic with delivery.topic holds each message until it is due, and then copies it to that topic.",
     command: "kontiki topic create orders-later -c delivery.topic=orders",
   },
@@ -34,7 +34,7 @@ export function show(page) {
     kind: "wide",
     cell: (/** @type {Topic} */ { delivery_topic: name }) => name && link(routes.topic(name), name),
   };
-  const list = pagedList(page, "Filter topics", async (slice, signal) => {
+  const list = pagedList(page, "Filter topics", async (slice, signal, order) => {
     /** @type {Topics} */
     const { total, topics } = await get("api/topics", { kind, ...slice }, signal);
     return {
@@ -42,15 +42,16 @@ export function show(page) {
       content: table(
         topics,
         [
-          { title: "Topic", kind: "grow", cell: ({ name }) => link(routes.queue(kind, name), name) },
+          { title: "Topic", sort: "name", kind: "grow", cell: ({ name }) => link(routes.queue(kind, name), name) },
           ...(kind === "waiting" ? [target] : []),
-          { title: counted, kind: "number", cell: ({ open }) => count(open) },
-          { title: "Stored messages", kind: "number wide", cell: ({ messages }) => count(messages) },
-          { title: "Size", kind: "number wide", cell: ({ size_bytes }) => bytes(size_bytes) },
+          { title: counted, sort: "open", kind: "number", cell: ({ open }) => count(open) },
+          { title: "Stored messages", sort: "messages", kind: "number wide", cell: ({ messages }) => count(messages) },
+          { title: "Size", sort: "size_bytes", kind: "number wide", cell: ({ size_bytes }) => bytes(size_bytes) },
         ],
         slice.filter
           ? "No such topic has this text in its name."
           : ["There is no such topic yet. This command creates one:", h("br"), h("code", {}, command)],
+        order,
       ),
     };
   });
