@@ -75,6 +75,13 @@ Task<JobCounts> count_jobs(Client& client, const Queue& queue);
 // Asks once. The counts of each of `queues`.
 Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> queues);
 
+struct QueueReport {
+  Queue queue = {};
+  JobCounts counts = {};
+  std::optional<std::int64_t> keep_ms = {};  // none: the user may not describe the topic's settings
+};
+Task<QueueReport> describe_queue(Client& client, const std::string& name);
+
 // Deletes the ready, locked and waiting jobs, and returns their number. Dead letters stay.
 Task<std::int64_t> purge_queue(Client& client, const std::string& name);
 // Deletes the topic, its group, and dlq.NAME unless that is a queue or another queue uses it. Without `is_forced` it

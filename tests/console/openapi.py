@@ -88,7 +88,8 @@ class OpenApi(ConsoleTest):
     def test_every_operation_answers_as_the_file_says(self):
         self.secured_cluster()
         self.called = set()
-        for part in self.access, self.topics, self.queues, self.groups, self.dead_letters, self.waiting, self.whole:
+        for part in (self.access, self.topics, self.queues, self.groups, self.dead_letters, self.waiting,
+                     self.named_queues, self.whole):
             part()
         self.assertEqual(set(OPERATIONS) - self.called, set(), "these were never called")
 
@@ -128,6 +129,17 @@ class OpenApi(ConsoleTest):
         for accept in "application/x-ndjson", "text/event-stream":
             self.assertEqual(len(self.call("GET /topics/{topic}/messages", accept=accept, topic="jobs", follow=False,
                                            **{"from": "-1h"})), 2)
+
+    def named_queues(self):
+        self.call("POST /api/queues", {"name": "mail", "tries": None, "keep_ms": 5000, "replication_factor": 3})
+        self.call("PATCH /api/queues/{queue}", {"tries": 3, "settings": {"max.message.bytes": "2MiB"}}, queue="mail")
+        self.call("POST /api/topics/{topic}/messages", {"value": "text"}, topic="mail")
+        self.filled("queues", "GET /api/queues", filter="ma", skip=0, limit=1)
+        self.call("GET /api/queues/{queue}", queue="mail")
+        self.call("DELETE /api/queues/{queue}", queue="mail", status=409)
+        for verb in "pause", "resume", "purge":
+            self.call("POST /api/queues/{queue}/" + verb, queue="mail")
+        self.call("DELETE /api/queues/{queue}", queue="mail", force=True)
 
     def queues(self):
         queue = {"topic": "jobs", "group": "workers"}

@@ -16,6 +16,10 @@ void add_topic_routes(Routes& routes);
 void add_group_routes(Routes& routes, History& history);
 void add_security_routes(Routes& routes);
 void add_queue_admin_routes(Routes& routes);
+void add_named_queue_routes(Routes& routes);
+
+// The field "settings" of a body. Durations and sizes may have units, as in `kontiki topic alter`.
+SettingChanges settings_in(const JsonFields& fields);
 
 // The messages of a topic that still wait, or its dead letters that are neither put back nor dropped. It asks once.
 Task<std::int64_t> count_open(Client& client, bool is_delayed, const std::string& topic,

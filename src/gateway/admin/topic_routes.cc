@@ -111,27 +111,6 @@ Task<Answer> show_topic(Call& call) {
       json::object{{"name", *topic->name}, {"total", page.total}, {"partitions", std::move(shown)}});
 }
 
-// Durations and sizes may have units, as in `kontiki topic alter`.
-SettingChanges settings_in(const JsonFields& fields) {
-  SettingChanges changes;
-  const json::object* given = fields.field("settings").if_object();
-  if (given == nullptr) {
-    fields.reject("settings", "an object");
-    return changes;
-  }
-  for (const auto& one : *given) {
-    const std::string name(one.key());
-    std::optional<std::string>& value = changes[name];
-    if (one.value().is_null()) continue;
-    value = one.value().is_string() ? std::string(one.value().get_string()) : json_text(one.value());
-    if (!name.ends_with(".ms") && !name.ends_with(".bytes")) continue;
-    const auto number =
-        name.ends_with(".ms") ? cli::parse_duration_ms(*value) : cli::parse_size_bytes(*value);
-    if (number) value = std::to_string(*number);  // else the broker says what is wrong
-  }
-  return changes;
-}
-
 std::string text_of(const SettingChanges& changes) {
   std::string text;
   for (const auto& [name, value] : changes) text += fmt::format(" {}={}", name, value.value_or("(default)"));
@@ -199,6 +178,26 @@ Task<Answer> alter_settings(Call& call) {
 }
 
 }  // namespace
+
+SettingChanges settings_in(const JsonFields& fields) {
+  SettingChanges changes;
+  const json::object* given = fields.field("settings").if_object();
+  if (given == nullptr) {
+    fields.reject("settings", "an object");
+    return changes;
+  }
+  for (const auto& one : *given) {
+    const std::string name(one.key());
+    std::optional<std::string>& value = changes[name];
+    if (one.value().is_null()) continue;
+    value = one.value().is_string() ? std::string(one.value().get_string()) : json_text(one.value());
+    if (!name.ends_with(".ms") && !name.ends_with(".bytes")) continue;
+    const auto number =
+        name.ends_with(".ms") ? cli::parse_duration_ms(*value) : cli::parse_size_bytes(*value);
+    if (number) value = std::to_string(*number);  // else the broker says what is wrong
+  }
+  return changes;
+}
 
 void add_topic_routes(Routes& routes) {
   routes.add({"GET", "/api/topics", Effect::kReads, "filter skip limit sort kind", list_topics});

@@ -1,0 +1,209 @@
+// Counts the jobs of queues, and removes them.
+#include "kafka/dead_letter.h"
+#include "kafka/messages/delete_records.h"
+#include "kafka/messages/describe_share_records.h"
+#include "remote/groups.h"
+#include "remote/queues.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::remote {
+namespace {
+
+using PartitionCounts = kafka::DescribeShareRecordsResponse::Partition;
+
+constexpr std::size_t kCountedAtOnce = 8;  // queues; each takes a connection
+constexpr std::int32_t kPurgeMs = 10'000;
+
+// Of all partitions of the topic. It asks each leader once.
+Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& name,
+                                             const std::string& group) {
+  const std::string action = fmt::format("count the jobs of '{}'", name);
+  const TopicRef topic = co_await client.topic(name);
+  const auto partitions = partitions_of(*topic);
+  const auto led = co_await client.by_leader(partitions);
+  std::vector<PartitionCounts> all;
+  for (const auto& one : led) {
+    kafka::DescribeShareRecordsRequest request;
+    request.group_id = group;
+    request.ranges_max = 0;
+    request.topics.push_back({name, {}});
+    for (const TopicPartition& partition : one.second)
+      request.topics[0].partitions.push_back(partition.partition);
+    auto response = co_await client.call(one.first, request, 0);
+    co_await check(response.error_code, action);
+    const auto* answered = co_await only_entry(response.topics);
+    for (const PartitionCounts& counts : answered->partitions) {
+      co_await check(counts.error_code, action);
+      all.push_back(counts);
+    }
+  }
+  if (all.size() != partitions.size()) co_await check(kafka::ErrorCode::kLeaderNotAvailable, action);
+  co_return all;
+}
+
+// A topic that is gone has none.
+Task<std::int64_t> count_letters(Client& client, const std::string& topic) {
+  if (topic.empty()) co_return 0;
+  const std::string group = kafka::redrive_group(topic);
+  const auto counting = counts_in(client, topic, group);
+  auto counted = co_await attempt(counting);
+  if (!counted && counted.error().code == Code::kNoTopic && counted.error().error == kafka::ErrorCode::kNone)
+    co_return 0;
+  const std::vector<PartitionCounts> partitions = co_await std::move(counted);
+  std::int64_t letters = 0;
+  for (const PartitionCounts& one : partitions)
+    letters += one.ready + one.locked + one.backing_off + one.delayed;
+  co_return letters;
+}
+
+// The letters are counted first, so that a job which becomes one meanwhile is not counted twice.
+Task<JobCounts> count_once(Client& client, const Queue& queue) {
+  const auto counting = count_letters(client, queue.rules.dead_letter_topic);
+  const Outcome<std::int64_t> letters = co_await attempt(counting);
+  const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, queue.name);
+  JobCounts counts;
+  bool is_moving = false;
+  for (const PartitionCounts& one : partitions) {
+    counts.ready += one.ready;
+    counts.locked += one.locked;
+    counts.waiting += one.backing_off + one.delayed;
+    counts.delayed += one.delayed;
+    counts.dead += one.dead_letters_pending;
+    counts.oldest_ready_ms = std::max(counts.oldest_ready_ms, one.oldest_ready_ms);
+    counts.written += one.end_offset;
+    is_moving = is_moving || one.moving_offset >= 0;
+    if (one.blocked > (counts.blocking_key ? counts.blocking_key->jobs : 0))
+      counts.blocking_key = {std::string(one.blocking_key.text()), one.partition_index, one.blocked};
+  }
+  // A letter on its way may be in its topic already, or not yet.
+  counts.dead = letters ? std::max<std::int64_t>(counts.dead + *letters, is_moving ? 1 : 0) : -1;
+  co_return counts;
+}
+
+Task<> delete_jobs(Client& client, const Offsets& ends) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& end : ends) partitions.push_back(end.first);
+  for (const TopicPartition& one : partitions) co_await client.leader_of(one);
+  const auto led = co_await client.by_leader(partitions);
+  for (const auto& one : led) {
+    kafka::DeleteRecordsRequest request;
+    request.timeout_ms = kPurgeMs;
+    for (const TopicPartition& partition : one.second)
+      entry_for(request.topics, &kafka::DeleteRecordsRequest::Topic::name, partition.topic)
+          .partitions.push_back({partition.partition, ends.at(partition)});
+    const auto response = co_await client.call(one.first, request, 2, kPurgeMs);
+    for (const auto& topic : response.topics)
+      for (const auto& partition : topic.partitions)
+        co_await check(partition.error_code, fmt::format("purge the queue '{}'", topic.name));
+  }
+}
+
+// Whether the queue's dead letters are in a topic that exists for it alone.
+Task<bool> owns_letters(Client& client, const Queue& queue) {
+  const std::string& target = queue.rules.dead_letter_topic;
+  if (target != metadata::own_dead_letter_topic(queue.name)) co_return false;
+  const auto finding = client.current_topic(target);
+  const auto topic = co_await attempt(finding);
+  if (!topic && topic.error().code == Code::kNoTopic) co_return false;
+  const std::vector<Queue> queues = co_await find_queues(client);
+  co_return std::ranges::none_of(queues, [&](const Queue& other) {
+    return other.name == target || (other.name != queue.name && other.rules.dead_letter_topic == target);
+  });
+}
+
+Task<> refuse_loss(Client& client, const Queue& queue, bool loses_letters) {
+  const JobCounts counts = co_await count_jobs(client, queue);
+  const std::int64_t jobs = counts.ready + counts.locked + counts.waiting;
+  const std::int64_t letters = loses_letters ? counts.dead : 0;
+  if (jobs == 0 && letters == 0) co_return;
+  const std::string dead = letters < 0 ? "unknown" : std::to_string(letters);
+  co_await refuse(
+      Code::kConflict,
+      fmt::format("The queue '{}' is not empty (unfinished jobs: {}, dead letters: {}). To delete them "
+                  "too, add --force, or ?force=true over HTTP.",
+                  queue.name, jobs, dead));
+}
+
+// The group stays if it reads other topics, if workers are still connected, or if the user may not delete it.
+Task<> delete_unused_group(Client& client, const std::string& name) {
+  auto step = [&]() -> Task<> {
+    const GroupOffsets offsets = co_await offsets_of_group(client, name, true);
+    if (offsets.empty()) co_await delete_group(client, name);
+  };
+  const Task<> deleting = step();
+  Outcome<> deleted = co_await attempt(deleting);
+  if (deleted) co_return;
+  const Code code = deleted.error().code;
+  if (code != Code::kNoGroup && code != Code::kConflict && code != Code::kForbidden)
+    co_await std::move(deleted);
+}
+
+}  // namespace
+
+Task<JobCounts> count_jobs(Client& client, const Queue& queue) {
+  auto step = [&] { return count_once(client, queue); };
+  co_return co_await client.insist(step);
+}
+
+Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> queues) {
+  const JobCounts unknown{.ready = -1,
+                          .locked = -1,
+                          .waiting = -1,
+                          .delayed = -1,
+                          .dead = -1,
+                          .oldest_ready_ms = -1,
+                          .written = -1};
+  std::vector<JobCounts> all;
+  while (all.size() < queues.size()) {
+    std::vector<Task<JobCounts>> asked;
+    for (const Queue& queue :
+         queues.subspan(all.size(), std::min(kCountedAtOnce, queues.size() - all.size())))
+      asked.push_back(count_once(client, queue));
+    for (const Task<JobCounts>& one : asked) {
+      const Outcome<JobCounts> counts = co_await attempt(one);
+      all.push_back(counts.value_or(unknown));
+    }
+  }
+  co_return all;
+}
+
+Task<QueueReport> describe_queue(Client& client, const std::string& name) {
+  QueueReport report;
+  report.queue = co_await find_queue(client, name);
+  report.counts = co_await count_jobs(client, report.queue);
+  const auto reading = keep_ms_of(client, name);
+  auto keep_ms = co_await attempt(reading);
+  if (keep_ms || keep_ms.error().code != Code::kForbidden) report.keep_ms = co_await std::move(keep_ms);
+  co_return report;
+}
+
+Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
+  const Queue queue = co_await find_queue(client, name);
+  const JobCounts counts = co_await count_jobs(client, queue);
+  const TopicRef topic = co_await client.topic(name);
+  const auto partitions = partitions_of(*topic);
+  // A repeat after a change of leaders names the same ends, and so deletes no newer job.
+  const Offsets ends = co_await offsets_at(client, partitions, kEnd);
+  auto step = [&] { return delete_jobs(client, ends); };
+  co_await client.insist(step);
+  co_return counts.ready + counts.locked + counts.waiting;
+}
+
+Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
+  const Queue queue = co_await find_queue(client, name);
+  const bool has_own_letters = co_await owns_letters(client, queue);
+  if (!is_forced) co_await refuse_loss(client, queue, has_own_letters);
+  co_await delete_topic(client, name);
+  if (has_own_letters) {
+    const std::string redrive = kafka::redrive_group(queue.rules.dead_letter_topic);
+    co_await delete_topic(client, queue.rules.dead_letter_topic);
+    co_await delete_unused_group(client, redrive);
+  }
+  co_await delete_unused_group(client, name);
+}
+
+}  // namespace kontiki::remote
