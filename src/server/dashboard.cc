@@ -17,6 +17,7 @@ struct Panel {
 
 constexpr const char* kByBroker = "{{instance}}";
 constexpr const char* kByTopic = "{{topic}}";
+constexpr const char* kByQueue = "{{queue}}";
 constexpr const char* kByGroup = "{{group}} in {{topic}}";
 constexpr Panel kPanels[] = {
     {"Brokers ready", "none", "ready", "sum(kontiki_ready{0})"},
@@ -27,6 +28,12 @@ constexpr Panel kPanels[] = {
     {"Consumer lag in messages", "short", kByGroup,
      "topk(10, max by (group, topic) (kontiki_consumer_lag_messages{0}))"},
     {"Oldest open transaction", "s", "age", "max(kontiki_oldest_open_transaction_seconds{0})"},
+    {"Oldest ready job", "s", kByQueue, "topk(10, max by (queue) (kontiki_queue_oldest_ready_seconds{0}))"},
+    {"Ready jobs", "short", kByQueue, "topk(10, sum by (queue) (kontiki_queue_ready_jobs{0}))"},
+    {"Dead letters", "short", kByQueue, "topk(10, sum by (queue) (kontiki_queue_dead_jobs{0}))"},
+    {"Locked jobs", "short", kByQueue, "topk(10, sum by (queue) (kontiki_queue_locked_jobs{0}))"},
+    {"Waiting jobs", "short", kByQueue, "topk(10, sum by (queue) (kontiki_queue_waiting_jobs{0}))"},
+    {"Paused queues", "none", "paused", "sum(max by (queue) (kontiki_queue_paused{0}))"},
     {"Messages in", "cps", kByTopic,
      "topk(10, sum by (topic) (rate(kontiki_topic_produced_messages_total{1})))"},
     {"Bytes in", "Bps", kByTopic, "topk(10, sum by (topic) (rate(kontiki_topic_produced_bytes_total{1})))"},

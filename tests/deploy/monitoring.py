@@ -67,6 +67,17 @@ class Monitoring(DeployTest):
                 producer.produce("orders", b"x" * 100, partition=number % 6)
             producer.poll(0)
 
+    def neglect_queue(self, addresses):
+        self.kontiki("produce", "jobs", "-b", addresses, stdin="poison\n")
+        self.kontiki("queue", "work", "jobs", "--exec", "exit 65", "-e", "-b", addresses)
+        producer = Producer({"bootstrap.servers": addresses, "log_level": 0})
+        producer.produce("jobs", b"old", timestamp=int(time.time() - 3600) * 1000)
+        producer.flush(HANG_SECONDS)
+        self.expect_firing("DeadLetters", "QueueBehind")
+        self.kontiki("queue", "pause", "jobs", "-b", addresses)
+        self.expect_firing("QueuePaused")
+        wait_until("QueueBehind ends", lambda: "QueueBehind" not in self.firing(), 60, POLL_SECONDS)
+
     def check_dashboard(self, began):
         panels = json.loads(self.kontiki("metrics", "dashboard"))["panels"]
         queries = [panel["targets"][0]["expr"].replace("$job", "queue").replace("$__rate_interval", "5s")
@@ -96,6 +107,7 @@ class Monitoring(DeployTest):
         self.create_topic(brokers, "orders", partitions=6, replication_factor=3, max_message_bytes=100_000)
         self.create_topic(brokers, "payments", replication_factor=3)
         self.create_topic(brokers, "pairs", partitions=3, replication_factor=2)
+        self.kontiki("queue", "create", "jobs", "-b", everyone)
         self.start_prometheus()
         began, stopped = time.time(), threading.Event()
         self.addCleanup(stopped.set)
@@ -114,6 +126,7 @@ class Monitoring(DeployTest):
         self.try_kontiki("produce", "orders", "-b", everyone, stdin="x" * 200_000)
         made.make("peer", "ca", days=5)
         self.expect_firing("ConsumerBehind", "MessagesRefused", "CertificateExpires")
+        self.neglect_queue(everyone)
         for broker in brokers:
             self.assertNotIn("error while linting", attempt("promtool", "check", "metrics",
                                                             input=broker.get("/metrics")[1]).stderr)
@@ -145,7 +158,7 @@ class Monitoring(DeployTest):
 
 def plot(panels, began, path):
     from matplotlib.figure import Figure
-    figure = Figure(figsize=(15, 16), layout="constrained")
+    figure = Figure(figsize=(15, 20), layout="constrained")
     for panel, axes in zip(panels, figure.subplots(math.ceil(len(panels) / 3), 3, sharex=True).flat):
         for line in panel["lines"]:
             values = {round(x - began): float(y) for x, y in line["values"]}

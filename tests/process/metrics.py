@@ -83,6 +83,8 @@ class Metrics(ProcessTest):
             self.commit(group, 1)
         self.expect(LAG, {r'group="a\"\\x0a",topic="t"': 2, 'group="(others)",' + others: 4})
 
+        self.kontiki("queue", "create", "jobs", "-b", broker.kafka)
+        self.expect("kontiki_queue_ready_jobs", {'queue="(others)"': 0})
         asked = self.kontiki("metrics", "rules") + str(json.loads(self.kontiki("metrics", "dashboard")))
         shown = set(re.findall(r"^\w+", broker.get("/metrics")[1], re.M))
         self.assertEqual(set(re.findall(r"(?:kontiki|process)_\w+", asked)) - shown, {"kontiki_certificate_days"})
