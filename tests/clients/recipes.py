@@ -46,9 +46,8 @@ class Recipes(ProcessTest):
 
         def is_finished():
             assert worker.poll() is None, worker.stderr.read()
-            found = self.try_kontiki("group", "describe", "workers", "--json", *at)[0] == 0 and \
-                self.look_up(self.brokers, "group", "describe", "workers")[0]["partitions"]
-            return found and sum(max(one["committed"], 0) for one in found) == len(JOBS)
+            queue = self.look_up(self.brokers, "queue", "describe", "jobs")
+            return [queue[count] for count in ("ready", "locked", "waiting", "dead")] == [0, 0, 0, 0]
         wait_until("the group has finished all jobs", is_finished)
         worker.kill()
         self.assertEqual(sorted(worker.communicate()[0].split()), JOBS)
