@@ -43,11 +43,18 @@ std::vector<Partitions> assign_shared(std::span<const Consumer* const> members,
   for (std::size_t i = 0; i < members.size(); ++i)
     for (const std::string& topic : members[i]->topics) subscribers[topic].push_back(i);
   std::vector<Partitions> targets(members.size());
-  std::size_t turn = 0;
+  std::size_t turn = 0, pairs_left = kSharedPairsMax;
   for (const auto& [name, subscribed] : subscribers) {
     const auto topic = topics.find(name);
     if (!topic || topic->partitions <= 0) continue;
     const auto partitions = static_cast<std::size_t>(topic->partitions);
+    if (const std::size_t pairs = partitions * subscribed.size(); pairs <= pairs_left) {
+      pairs_left -= pairs;
+      for (const std::size_t member : subscribed)
+        for (std::int32_t number = 0; number < topic->partitions; ++number)
+          targets[member][topic->id].push_back(number);
+      continue;
+    }
     const bool has_more_members = subscribed.size() > partitions;
     std::vector<std::vector<std::size_t>> before(std::max(subscribed.size(), partitions));
     for (std::size_t i = 0; i < subscribed.size(); ++i) {

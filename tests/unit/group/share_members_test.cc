@@ -50,9 +50,8 @@ TEST_F(ShareMembersTest, EachGoesStraightToWhatItShallHave) {
   EXPECT_EQ(first.assignment, (Partitions{{topic_id(1), {0, 1, 2}}}));
   EXPECT_EQ(beat("a", first.epoch).assignment, std::nullopt) << "as before";
   const ConsumerAnswer second = join("b");
-  EXPECT_EQ(second.assignment->at(topic_id(1)).size(), 1u) << "though the other has not given it up";
+  EXPECT_EQ(second.assignment, first.assignment) << "an idle member gets the records of any partition";
   const ConsumerAnswer told = beat("a", first.epoch);
-  EXPECT_EQ(told.assignment->at(topic_id(1)).size(), 2u);
   EXPECT_EQ(told.epoch, second.epoch);
 }
 
@@ -81,7 +80,7 @@ TEST_F(ShareMembersTest, WhoLeavesOrFallsSilentIsOut) {
   join("b");
   const std::int32_t epoch = beat("a", first).epoch;
   EXPECT_EQ(beat("b", kLeaveEpoch).epoch, kLeaveEpoch);
-  EXPECT_EQ(beat("a", epoch).assignment.value().at(topic_id(1)).size(), 3u);
+  EXPECT_GT(beat("a", epoch).epoch, epoch);
   world.wait(46'000);
   EXPECT_EQ(world.coordinator->describe("g").state, State::kEmpty);
   EXPECT_EQ(beat("a", epoch + 1).error, Error::kUnknownMemberId) << "not GROUP_ID_NOT_FOUND, which ends it";
@@ -132,16 +131,16 @@ TEST_F(ShareMembersTest, OnlyAGroupWithoutMembersBeginsAnew) {
   EXPECT_EQ(free("g", true), Error::kNonEmptyGroup);
 }
 
-TEST_F(ShareMembersTest, EveryPartitionHasAMemberAndNobodyHasTwoMoreThanAnother) {
+TEST_F(ShareMembersTest, BeyondTheBoundEveryPartitionHasAMemberAndNobodyHasTwoMoreThanAnother) {
   Prng prng(1);
-  for (int round = 0; round < 300; ++round) {
-    const auto partitions = static_cast<std::int32_t>(1 + prng.below(12));
+  for (int round = 0; round < 30; ++round) {
+    const auto partitions = static_cast<std::int32_t>(91 + prng.below(120));
     world.topics.set("t", {topic_id(1), partitions});
-    std::vector<Consumer> members(1 + prng.below(12));
+    std::vector<Consumer> members(91 + prng.below(120));
     for (Consumer& member : members) {
       member.topics = {"t"};
-      for (std::int32_t i = 0; i < 14; ++i)
-        if (prng.chance(1, 6)) member.target[topic_id(1)].push_back(i);
+      for (std::int32_t i = 0; i < 220; ++i)
+        if (prng.chance(1, 60)) member.target[topic_id(1)].push_back(i);
     }
     std::vector<const Consumer*> all;
     for (const Consumer& member : members) all.push_back(&member);
@@ -152,6 +151,7 @@ TEST_F(ShareMembersTest, EveryPartitionHasAMemberAndNobodyHasTwoMoreThanAnother)
       for (const std::int32_t number : target.at(topic_id(1)))
         ++of_partitions[static_cast<std::size_t>(number)];
     }
+    EXPECT_LE(std::ranges::max(of_members), 3u);
     for (const auto& counts : {of_members, of_partitions}) {
       const auto [least, most] = std::ranges::minmax(counts);
       EXPECT_GE(least, 1u);
