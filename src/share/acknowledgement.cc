@@ -15,19 +15,6 @@ constexpr std::size_t kExpiredAtOnce = 10'000;  // ranges; the rest follows at o
 
 using Refused = AcknowledgeRefusal;
 
-Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings) {
-  if (deliveries >= settings.delivery_count_limit)
-    return archived(first, last, deliveries, Cause::kDeliveryLimit, settings);
-  const std::int32_t wait_ms = backoff_ms_after(deliveries, settings);
-  if (wait_ms > 0)
-    return {.first = first,
-            .last = last,
-            .state = State::kBackingOff,
-            .deliveries = deliveries,
-            .wait_ms = wait_ms};
-  return {.first = first, .last = last, .state = State::kAvailable, .deliveries = deliveries};
-}
-
 Refused invalid(const Acknowledgement& one, std::string_view why) {
   return {AcknowledgeError::kInvalidRequest,
           fmt::format("The acknowledgement of offsets {} to {} {}.", one.first.value, one.last.value, why)};
@@ -140,14 +127,36 @@ Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, c
           .reason = short_text(reason, kReasonBytesMax)};
 }
 
+bool is_last_try(std::int16_t deliveries, const Settings& settings) {
+  return settings.delivery_count_limit >= 0 && deliveries >= settings.delivery_count_limit;
+}
+
+Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings) {
+  if (is_last_try(deliveries, settings))
+    return archived(first, last, deliveries, Cause::kDeliveryLimit, settings);
+  const std::int32_t wait_ms = backoff_ms_after(deliveries, settings);
+  if (wait_ms > 0)
+    return {.first = first,
+            .last = last,
+            .state = State::kBackingOff,
+            .deliveries = deliveries,
+            .wait_ms = wait_ms};
+  return {.first = first, .last = last, .state = State::kAvailable, .deliveries = deliveries};
+}
+
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings) {
   std::vector<Part> parts;
-  const Window::Held* held = window.held_by(member);
-  if (held == nullptr) return parts;
-  for (const Offset first : held->ranges) {
-    const Window::Range& range = window.ranges().at(first);
-    append(parts, released(first, range.last, range.deliveries, settings));
-  }
+  const auto release = [&](const Window::Held& held) {
+    for (const Offset first : held.ranges) {
+      const Window::Range& range = window.ranges().at(first);
+      append(parts, released(first, range.last, range.deliveries, settings));
+    }
+  };
+  if (const Window::Held* held = window.held_by(member)) release(*held);
+  const std::string takes = std::string(member) + kTakeSeparator;
+  for (auto at = window.held().lower_bound(takes); at != window.held().end() && at->first.starts_with(takes);
+       ++at)
+    release(at->second);
   return parts;
 }
 

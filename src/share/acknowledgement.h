@@ -60,7 +60,13 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
 // the worker's `reason` as UTF-8, cut to kReasonBytesMax. A reason needs level 4.
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
               std::string_view reason = {});
-// All that the member holds is released, or archived if it was delivered as often as it may.
+// Never, if the limit is negative.
+bool is_last_try(std::int16_t deliveries, const Settings& settings);
+// These records back off or are available again, or they are archived after their last try.
+Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings);
+// The takes of a member without a session have ids of their own: the member's, this character, and anything.
+inline constexpr char kTakeSeparator = '~';
+// All that the member and its takes hold is released.
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings);
 // Likewise, what is held by locks that have ended by `now_ms`. Records whose back-off has ended become available.
 std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settings& settings);

@@ -24,7 +24,7 @@ struct Change {
   std::string group;
   Kind kind = Kind::kParts;
   Offset start;             // kBegin only
-  Lock lock;                // of the parts that are acquired; otherwise empty
+  Lock lock;                // of the parts that are acquired; otherwise empty, or a signature_of()
   std::vector<Part> parts;  // in this order: what is released may be acquired again
 
   bool is_empty() const { return kind == Kind::kParts && parts.empty(); }

@@ -64,6 +64,7 @@ void Groups::apply(const Change& change) {
     ranges_ += ranges_for(change.group);
   }
   if (at == windows_.end()) return;
+  recent_verdicts_.note(change);
   edit(at, [&](Window& window) {
     for (const Part& part : change.parts) window.put(part, change.lock);
   });

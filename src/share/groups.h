@@ -4,6 +4,7 @@
 
 #include "base/bytes_io.h"
 #include "share/change.h"
+#include "share/recent_verdicts.h"
 #include "share/window.h"
 
 #include <cstddef>
@@ -22,6 +23,7 @@ class Groups {
   const Windows& windows() const { return windows_; }
   const Window* find(std::string_view group) const;  // null: it has not begun here
   void apply(const Change& change);
+  const RecentVerdicts& recent_verdicts() const { return recent_verdicts_; }
   bool is_empty() const { return windows_.empty(); }
   // How much of limits::kShareRangesMax is taken. A group counts as well, and long names and reasons as several.
   std::size_t ranges() const { return ranges_; }
@@ -49,8 +51,9 @@ class Groups {
   void edit(Windows::iterator at, Edit change);
 
   Windows windows_;
-  std::size_t ranges_ = 0;      // Derived.
-  std::int64_t archiving_ = 0;  // Derived.
+  std::size_t ranges_ = 0;          // Derived.
+  std::int64_t archiving_ = 0;      // Derived.
+  RecentVerdicts recent_verdicts_;  // Not part of the state.
 };
 
 // Of a group of that name without ranges; see Groups::ranges().

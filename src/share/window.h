@@ -105,7 +105,8 @@ class Window {
   Ranges::const_iterator find(Offset offset) const;
   // The first available range that does not end before `from`; end() of ranges() if there is none.
   Ranges::const_iterator next_available(Offset from) const;
-  const Held* held_by(std::string_view member) const;  // null if nothing
+  const Held* held_by(std::string_view member) const;                             // null if nothing
+  const std::map<std::string, Held, std::less<>>& held() const { return held_; }  // by member
   std::int64_t finished_records() const { return finished_; }
   std::int64_t acquired_records() const { return acquired_; }
   std::int64_t backing_off_records() const { return backing_off_; }

@@ -2,6 +2,7 @@
 // use it.
 #pragma once
 
+#include "broker/api/queues/batch_cutter.h"
 #include "broker/api/queues/share_sessions.h"
 #include "broker/api/records/fetch_sessions.h"
 #include "broker/cluster/cluster_shard.h"
@@ -37,6 +38,7 @@ class RequestShard : public ClusterShard {
   std::size_t partitions_fetched() const { return partitions_fetched_; }  // by all of them
   FetchSessions& sessions() { return sessions_; }
   ShareSessions& share_sessions() { return share_sessions_; }
+  BatchCutter& batch_cutter() { return batch_cutter_; }
   virtual AnswerBudget& answer_budget() = 0;
 
  protected:
@@ -54,6 +56,7 @@ class RequestShard : public ClusterShard {
   std::size_t partitions_fetched_ = 0;  // Invariant: the sum of their partitions.
   FetchSessions sessions_;
   ShareSessions share_sessions_{*this};
+  BatchCutter batch_cutter_{*this};
 };
 
 }  // namespace kontiki::broker

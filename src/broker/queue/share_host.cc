@@ -121,7 +121,8 @@ ShareHost::Decided ShareHost::decide(const ShareRequest& request, Done done) {
   share::Change change = change_of(request.group, std::move(said.parts));
   leader_.proposed(change);
   if (request.records_max > 0) {
-    sessions_[{request.group, request.member}] = request.session;
+    if (request.session != ShareRequest::kNoSession)
+      sessions_[{request.group, request.member}] = request.session;
     begin_for_fetch(request.group, change, decided);
     if (has_window(request.group)) {
       share::Change acquired = acquire(request, settings, answer, decided);
@@ -176,8 +177,8 @@ share::Change ShareHost::acquire(const ShareRequest& request, const metadata::Gr
   const partition::Partition& partition = host_.partition();
   const Offset end = settings.reads_committed ? partition.last_stable_offset() : partition.high_watermark();
   share::Acquisition acquisition(leader_.live(), request.group,
-                                 {request.member, settings.record_lock_duration_ms}, rules_of(settings),
-                                 request.records_max, host_.log_start());
+                                 {request.member, request.lock_ms.value_or(settings.record_lock_duration_ms)},
+                                 rules_of(settings), request.records_max, host_.log_start());
   const auto is_record = [&](const RecordBatchView& batch) {
     return settings.reads_committed ? partition.has_committed_records(batch) : !batch.is_control();
   };

@@ -16,6 +16,7 @@
 #include "partition/partition.h"
 #include "share/acquisition.h"
 #include "share/leader.h"
+#include "share/verdict.h"
 
 #include <cstdint>
 #include <deque>
@@ -34,14 +35,19 @@ class ReplicaShard;
 
 // What a member of a share group asks of one partition at once.
 struct ShareRequest {
+  static constexpr std::int64_t kNoSession = -1;
+
   std::string group = {};
   std::string member = {};
-  std::int64_t session = 0;  // its number; that of a later session is larger
+  std::int64_t session = kNoSession;  // its number; that of a later session is larger
   std::vector<share::Acknowledgement> acknowledgements = {};
   bool renews = false;           // some of them may
   std::int64_t records_max = 0;  // that it would take; 0: none, it does not begin to read here either
   std::size_t bytes_max = 0;     // in whole batches
   bool is_first = true;          // of a member's partitions: one batch may be larger than bytes_max
+  std::optional<std::int32_t> lock_ms = {};  // none: as the settings say
+  bool several_of_a_key = false;             // of an ordered group: several of a key at once
+  bool only_looks = false;                   // it acquires nothing; see ShareHost::has_jobs()
 };
 
 struct ShareAnswer {
@@ -50,6 +56,7 @@ struct ShareAnswer {
   std::string acknowledge_message = {};
   std::vector<Slice> batches = {};  // with other records among them
   std::vector<share::Part> acquired = {};
+  bool has_jobs = false;  // for a request without a session that got none: it should ask again
 };
 
 // A request that waits for records is served once: by the first partition that has a new batch for it, or by its own
@@ -86,6 +93,14 @@ class ShareHost {
   // A session goes on without this partition. Its member keeps its records until their locks end.
   void leave_session(const std::string& group, const std::string& member, std::int64_t session);
   std::size_t session_count() const { return sessions_.size(); }
+
+  // Like serve(), for a request without a session.
+  Decided take(const ShareRequest& request, Done done);
+  // Whether a take may get a record now. Waiting requests are woken when that becomes true.
+  bool has_jobs(const std::string& group);
+  // `done` runs as for serve(): without an error it has a ruling for each record.
+  using RuledDone = std::move_only_function<void(kafka::ErrorCode, std::vector<share::Ruling>)>;
+  void rule(std::string group, share::Verdicts verdicts, RuledDone done);
 
   // Gives the group a window, if it holds the topic and has none here.
   void begin(const std::string& group);
@@ -139,6 +154,7 @@ class ShareHost {
   void defer(Deferred task);
   void run_deferred();
   Decided decide(const ShareRequest& request, Done done);
+  void rule_now(const std::string& group, const share::Verdicts& verdicts, RuledDone done);
   bool hand_out(Waiting& waiting);  // true: it waits no longer
   void count_delivered(const std::vector<share::Part>& acquired);
   std::int64_t now_ms() const;

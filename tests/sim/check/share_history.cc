@@ -3,6 +3,7 @@
 #include "kafka/dead_letter.h"
 #include "model/record_headers.h"
 #include "partition/command.h"
+#include "share/recent_verdicts.h"
 
 #include <fmt/format.h>
 
@@ -18,12 +19,19 @@ struct State {
 };
 using States = std::map<std::int64_t, State>;  // of the records that a group has touched
 
-std::string check_part(const States& states, const share::Part& part, std::int64_t at) {
+std::string check_part(const States& states, const share::Part& part, std::int64_t at,
+                       const share::Lock& lock) {
   using enum share::State;
   const auto known = states.find(at);
   const State before = known == states.end() ? State() : known->second;
   if ((before.state == kFinished || before.state == kArchiving) && part.state != kFinished)
     return "comes back though it was finished";
+  // A verdict without a session may be late, extend a lock, or take a delivery back. See judge_takers().
+  const bool is_given_back =
+      part.state == kAvailable && lock == share::signature_of(lock.member, share::VerdictKind::kGiveBack);
+  if (lock.member.starts_with(kTakerPrefix) &&
+      part.deliveries == before.deliveries - (is_given_back ? 1 : 0) && before.deliveries > 0)
+    return {};
   if (part.state == kAcquired && before.state == kAcquired) return "is given to a second member";
   if (part.state == kAcquired && part.deliveries != before.deliveries + 1) return "is not counted rightly";
   if (part.deliveries > kShareDeliveriesMax) return "is delivered too often";
@@ -128,6 +136,7 @@ std::string ShareHistory::delivered(const std::string& group, const PartitionKey
 
 std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, const Losses& losses) const {
   if (log.start.index != Index(0)) return {};
+  if (std::string what = judge_takers(key, log); !what.empty()) return what;
   std::map<std::string, States> groups;
   RecordFacts records;
   HeldRecords held(losses);
@@ -155,7 +164,8 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, co
           return fmt::format("{}: offset {} {}, in group {} by entry {}", key.text(), at, what, change->group,
                              entry.header.index.value);
         };
-        if (const std::string what = check_part(states, part, at); !what.empty()) return complain(what);
+        if (const std::string what = check_part(states, part, at, change->lock); !what.empty())
+          return complain(what);
         State& state = states[at];
         const bool ends = (part.state == share::State::kFinished || part.state == share::State::kArchiving) &&
                           state.state != share::State::kFinished;

@@ -12,11 +12,13 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 
 namespace kontiki::sim {
 
-inline constexpr int kShareDeliveriesMax = 4;  // the setting of the groups
+inline constexpr int kShareDeliveriesMax = 4;              // the setting of the groups
+inline constexpr std::string_view kTakerPrefix = "take-";  // of the members that have no session
 
 class ShareHistory {
  public:
@@ -37,6 +39,12 @@ class ShareHistory {
   // A member got it, with this count, having asked at `asked`. Empty, or what is wrong.
   std::string delivered(const std::string& group, const PartitionKey& key, std::int64_t offset, int count,
                         Moment asked);
+  // A member got this record in a batch that was cut. Empty, or what is wrong.
+  std::string got(const PartitionKey& key, std::int64_t offset, Bytes record);
+  // A member without a session was told that its verdict counts.
+  void counted(const PartitionKey& key, const std::string& member, std::int64_t offset) {
+    counted_[key].emplace(member, offset);
+  }
   // The whole log of a partition. Empty, or what is wrong.
   std::string judge(const PartitionKey& key, const FoundLog& log, const Losses& losses = {}) const;
 
@@ -50,12 +58,16 @@ class ShareHistory {
     Moment at = 0;
   };
 
+  std::string judge_takers(const PartitionKey& key, const FoundLog& log) const;
+
   Moment now_ = 0;
   std::uint64_t deliveries_ = 0;
   std::set<Record> ending_;
   std::set<Record> accepting_;
   std::map<Record, Moment> ended_;
   std::map<Record, Delivery> newest_;
+  std::map<PartitionKey, std::map<std::int64_t, std::uint64_t>> cut_;  // digests of records, by offset
+  std::map<PartitionKey, std::set<std::pair<std::string, std::int64_t>>> counted_;
 };
 
 }  // namespace kontiki::sim

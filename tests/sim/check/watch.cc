@@ -1,5 +1,7 @@
 #include "sim/check/watch.h"
 
+#include "model/record_batch.h"
+
 #include <fmt/format.h>
 
 namespace kontiki::sim {
@@ -16,6 +18,27 @@ void Watch::seen(const PartitionKey& key, const BatchFacts& facts, const std::st
   judge("offset ledger", ledger.observe(key, facts, who));
   if (!facts.is_control && !facts.is_moved() && !once.was_sent(facts.records))
     judge("exactly once", fmt::format("{}: {} saw {}, which nobody has sent", key.text(), who, facts.text()));
+}
+
+std::set<std::int64_t> Watch::shared(const PartitionKey& key, Bytes batches, const std::string& who) {
+  std::set<std::int64_t> offsets;
+  const auto all = all_facts_of(batches);
+  if (!all) garbled(who, "records that are not batches");
+  for (const BatchFacts& facts : all.value_or(std::vector<BatchFacts>())) {
+    const RecordBatchView batch = *RecordBatchView::parse(batches);
+    batches = batches.subspan(batch.size());
+    if (batch.record_count() == facts.count) {
+      seen(key, facts, who);
+      for (Offset at = facts.base; at < facts.end(); ++at) offsets.insert(at.value);
+      continue;
+    }
+    batch.for_each([&](const RecordBatchView::Record& record) {
+      offsets.insert(facts.base.value + record.offset_delta);
+      judge("share groups", shares.got(key, facts.base.value + record.offset_delta, record.whole));
+      return true;
+    });
+  }
+  return offsets;
 }
 
 }  // namespace kontiki::sim

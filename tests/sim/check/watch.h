@@ -55,6 +55,8 @@ class Watch {
   void consumed(int consumer, const PartitionKey& key, const Consumed& answer);
   // A batch seen in a partition, by a consumer or in a broker's committed log.
   void seen(const PartitionKey& key, const BatchFacts& facts, const std::string& who);
+  // Likewise for the batches that a worker of a share group gets, which may be cut. Returns the offsets in them.
+  std::set<std::int64_t> shared(const PartitionKey& key, Bytes batches, const std::string& who);
   void garbled(const std::string& who, const std::string& what) {
     verdicts.unsafe("wire", who + ": " + what);
   }

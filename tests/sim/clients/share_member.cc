@@ -23,12 +23,25 @@ constexpr std::int8_t kAccept = 1, kRelease = 2, kReject = 3;
 
 ShareMember::ShareMember(SimNode& node, std::vector<env::Address> bootstrap, std::uint64_t seed, Watch& watch,
                          Options options)
-    : client_(node, std::move(bootstrap), seed,
-              [this](const std::string& what) { watch_.garbled(who(), what); }),
+    : client_(node, bootstrap, seed, [this](const std::string& what) { watch_.garbled(who(), what); }),
       watch_(watch),
       options_(std::move(options)) {
   for (const std::string& topic : options_.topics) client_.follow(topic);
   start_over();
+  JobTaker::Options taker{options_.number, options_.group, options_.topics, 2 * options_.pause_us};
+  std::erase(taker.topics, options_.read_last);
+  if (options_.has_taker && !taker.topics.empty())
+    taker_.emplace(node, std::move(bootstrap), ~seed, watch, taker);
+}
+
+void ShareMember::begin() {
+  next();
+  if (taker_) taker_->begin();
+}
+
+void ShareMember::finish() {
+  finishing_ = true;
+  if (taker_) taker_->finish();
 }
 
 std::string ShareMember::state() const {
@@ -245,14 +258,8 @@ void ShareMember::answered(std::int32_t broker, const Request& request, ShareHis
 
 void ShareMember::take(Session& session, const PartitionKey& key, const Response::Partition& got,
                        ShareHistory::Moment asked) {
-  const auto batches = all_facts_of(got.records.value_or(kafka::Pieces()).whole().bytes());
-  if (!batches) return watch_.garbled(who(), "records that are not batches");
+  const auto offsets = watch_.shared(key, got.records.value_or(kafka::Pieces()).whole().bytes(), who());
   if (!got.acquired_records.empty()) watch_.whole_logs.reads(options_.group, key.topic);
-  std::set<std::int64_t> offsets;
-  for (const BatchFacts& batch : *batches) {
-    watch_.seen(key, batch, who());
-    for (Offset at = batch.base; at < batch.end(); ++at) offsets.insert(at.value);
-  }
   for (const auto& acquired : got.acquired_records)
     for (std::int64_t at = acquired.first_offset; at <= acquired.last_offset; ++at) {
       watch_.judge("share groups",

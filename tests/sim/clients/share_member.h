@@ -8,6 +8,7 @@
 #include "kafka/messages/share_acknowledge.h"
 #include "kafka/messages/share_fetch.h"
 #include "sim/check/watch.h"
+#include "sim/clients/job_taker.h"
 #include "sim/clients/kafka_client.h"
 
 #include <cstdint>
@@ -29,14 +30,15 @@ class ShareMember {
     std::string read_last = {};          // of this topic, it reads only partition 0 until finish()
     bool has_second_connection = false;  // to each broker, for its acknowledgements
     bool rejects_first = false;          // the record at offset 0
+    bool has_taker = false;              // a JobTaker competes with it
   };
 
   ShareMember(SimNode& node, std::vector<env::Address> bootstrap, std::uint64_t seed, Watch& watch,
               Options options);
 
-  void begin() { next(); }
+  void begin();
   // From now on the member accepts every record, and hurries.
-  void finish() { finishing_ = true; }
+  void finish();
   std::string state() const;
 
  private:
@@ -86,6 +88,7 @@ class ShareMember {
   std::vector<PartitionKey> assigned_;
   std::map<std::int32_t, Session> sessions_;  // by broker
   bool finishing_ = false;
+  std::optional<JobTaker> taker_;
 };
 
 }  // namespace kontiki::sim

@@ -149,6 +149,7 @@ void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) 
     // The first group finishes records in partitions from which the second has never fetched.
     if (plan_.jobs && options.group != "s0") options.read_last = kJobsTopic;
     options.has_second_connection = prng.chance(1, 3);
+    options.has_taker = i % plan_.share_members == 0;
     share_members_.push_back(
         std::make_unique<ShareMember>(**host++, bootstrap(), prng.next(), watch_, options));
     share_members_.back()->begin();

@@ -4,10 +4,12 @@
 #include "kafka/messages/delete_share_group_offsets.h"
 #include "kafka/messages/describe_share_group_offsets.h"
 #include "kafka/messages/list_config_resources.h"
+#include "kafka/messages/settle_jobs.h"
 #include "kafka/messages/share_acknowledge.h"
 #include "kafka/messages/share_fetch.h"
 #include "kafka/messages/share_group_describe.h"
 #include "kafka/messages/share_group_heartbeat.h"
+#include "kafka/messages/take_jobs.h"
 #include "metadata/cluster.h"
 
 #include <algorithm>
@@ -17,6 +19,19 @@
 
 namespace kontiki::broker {
 
+namespace {
+
+// The handler refuses a topic that does not exist.
+template <class Response, class Request>
+Permit<Response> permit_to_work(const CallerRef& caller, const Request& request) {
+  const metadata::Topic* topic = caller->cluster().topic(request.topic_id);
+  if (topic != nullptr && !caller->may(AclOperation::kRead, AclResource::kTopic, topic->name))
+    return refuse_all<Response>(ErrorCode::kTopicAuthorizationFailed);
+  return need_group<Response>(caller, AclOperation::kRead, request.group_id);
+}
+
+}  // namespace
+
 // run_share() checks the topics of these two, with the others of their session.
 Permit<kafka::ShareFetchResponse> permit(const CallerRef& caller, kafka::ShareFetchRequest& request) {
   return need_group<kafka::ShareFetchResponse>(caller, AclOperation::kRead, request.group_id.value_or(""));
@@ -25,6 +40,13 @@ Permit<kafka::ShareAcknowledgeResponse> permit(const CallerRef& caller,
                                                kafka::ShareAcknowledgeRequest& request) {
   return need_group<kafka::ShareAcknowledgeResponse>(caller, AclOperation::kRead,
                                                      request.group_id.value_or(""));
+}
+
+Permit<kafka::TakeJobsResponse> permit(const CallerRef& caller, kafka::TakeJobsRequest& request) {
+  return permit_to_work<kafka::TakeJobsResponse>(caller, request);
+}
+Permit<kafka::SettleJobsResponse> permit(const CallerRef& caller, kafka::SettleJobsRequest& request) {
+  return permit_to_work<kafka::SettleJobsResponse>(caller, request);
 }
 
 Permit<kafka::ShareGroupHeartbeatResponse> permit(const CallerRef& caller,

@@ -42,9 +42,10 @@ void describe_window(PartitionHost& host, const std::string& group, std::size_t 
                                                 : shown.released) += range.last - first + 1;
     shown.has_more = shown.ranges.size() == ranges_max;
     if (!shown.has_more)
-      shown.ranges.push_back({first.value, range.last.value, static_cast<std::int8_t>(range.state),
-                              range.deliveries, range.member == nullptr ? "" : *range.member,
-                              host.share()->ends_in_ms(group, first)});
+      shown.ranges.push_back(
+          {first.value, range.last.value, static_cast<std::int8_t>(range.state), range.deliveries,
+           range.member == nullptr ? "" : range.member->substr(0, range.member->find(share::kTakeSeparator)),
+           host.share()->ends_in_ms(group, first)});
   }
 }
 

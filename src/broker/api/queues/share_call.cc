@@ -39,6 +39,17 @@ void refuse_forbidden(const Caller& caller, std::vector<SharePlace>& places) {
   }
 }
 
+// An answer names one lock time for the records of all its topics.
+std::optional<std::int32_t> shortest_lock_ms(const RequestShard& shard, const std::string& group,
+                                             const std::vector<SharePlace>& places) {
+  std::optional<std::int32_t> shortest;
+  for (const SharePlace& place : places)
+    if (!place.answer.acquired.empty())
+      shortest = std::min(shortest.value_or(INT32_MAX),
+                          lock_ms_in(shard, group, shard.cluster().topic(place.partition.topic)));
+  return shortest;
+}
+
 }  // namespace
 
 bool ShareCall::acknowledges() const {
@@ -54,11 +65,29 @@ kafka::ErrorCode check_share_call(const RequestShard& shard, const ShareCall& ca
   return is_named && is_in_bounds ? kafka::ErrorCode::kNone : kafka::ErrorCode::kInvalidRequest;
 }
 
+std::int32_t lock_ms_in(const RequestShard& shard, const std::string& group, const metadata::Topic* topic) {
+  const metadata::GroupSettings settings = group_settings(shard.cluster(), group, shard.options());
+  if (topic == nullptr || !topic->configs.contains(std::string(metadata::kQueueEnable)))
+    return settings.record_lock_duration_ms;
+  return in_topic(settings, topic_settings(topic->configs, shard.options()).queue).record_lock_duration_ms;
+}
+
+void ready_batches(RequestShard& shard, SharePlace& place) {
+  for (Slice& batch : place.answer.batches) {
+    batch = shard.batch_cutter().cut(place.partition, batch, place.answer.acquired);
+    shard.metrics().fetch_bytes += batch.size();
+    shard.count_fetched(shard.cluster().topic(place.partition.topic), batch.size());
+  }
+}
+
 void run_share(const RequestContext& context, ShareCall call, ShareRun::Options options,
                std::function<bool()> is_wanted, std::move_only_function<void(ShareOutcome)> done) {
   RequestShard& shard = context.shard;
+  // A request names no topic while its session stays as it is. A queue has the name of its group.
   const std::int32_t lock_ms =
-      group_settings(shard.cluster(), call.group, shard.options()).record_lock_duration_ms;
+      lock_ms_in(shard, call.group,
+                 call.named.empty() ? shard.cluster().topic(call.group)
+                                    : shard.cluster().topic(call.named.begin()->first.topic));
   const std::uint64_t id = shard.new_run_id();
   ShareSessions::Step step{
       .member = {call.group, call.member},
@@ -85,7 +114,8 @@ void run_share(const RequestContext& context, ShareCall call, ShareRun::Options 
                  is_final = call.is_final(),
                  done = std::move(done)](std::vector<SharePlace> answered) mutable {
       if (is_final) shard.share_sessions().end(member, session);
-      done({.lock_ms = lock_ms, .places = std::move(answered)});
+      const std::int32_t told_ms = shortest_lock_ms(shard, member.first, answered).value_or(lock_ms);
+      done({.lock_ms = told_ms, .places = std::move(answered)});
     };
     shard.add(id, std::make_unique<ShareRun>(shard, std::move(options), std::move(places),
                                              std::move(is_wanted), std::move(then)));

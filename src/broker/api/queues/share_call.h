@@ -49,6 +49,12 @@ std::pair<ShareCall, kafka::ErrorCode> share_call(const RequestShard& shard, Req
   return {std::move(call), error};
 }
 
+// How long the group locks a record of the topic, which may be null.
+std::int32_t lock_ms_in(const RequestShard& shard, const std::string& group, const metadata::Topic* topic);
+
+// Cuts the batches of the place's answer down to its records, and counts them as sent.
+void ready_batches(RequestShard& shard, SharePlace& place);
+
 // Finds the session and runs the request in it. If the call is the session's last, all that its member still holds is
 // given to others before `done`. `is_wanted`: whether the client is still there.
 struct ShareOutcome {

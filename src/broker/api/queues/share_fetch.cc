@@ -48,10 +48,7 @@ ShareFetchResponse fetch_answer(RequestShard& shard, metadata::Listener listener
   for (SharePlace& place : places) {
     if (response.responses.empty() || response.responses.back().topic_id != place.partition.topic)
       response.responses.push_back({place.partition.topic, {}});
-    for (const Slice& batch : place.answer.batches) {
-      shard.metrics().fetch_bytes += batch.size();
-      shard.count_fetched(shard.cluster().topic(place.partition.topic), batch.size());
-    }
+    ready_batches(shard, place);
     const auto& shown = response.responses.back().partitions.emplace_back(show(place));
     shard.count_error(shown.error_code);
     shard.count_error(shown.acknowledge_error_code);

@@ -60,7 +60,8 @@ void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
     const bool is_loading = host != nullptr && host->leads();
     const auto leader = is_loading ? ShardContext::Leader() : shard.other_leader_of(visit.log_id);
     return answer_home(shard, pass, visit.place,
-                       is_loading ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower, leader, {});
+                       is_loading ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower, leader,
+                       {.has_jobs = is_loading && !pass.request.only_looks});
   }
   ShareRequest request = pass.request;
   request.acknowledgements = late.acknowledgements;
@@ -75,7 +76,9 @@ void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
     const auto leader = error == ErrorCode::kNone ? ShardContext::Leader() : shard.other_leader_of(group);
     answer_home(shard, to, place, error, leader, std::move(answer));
   };
-  ShareHost::Decided decided = share->serve(request, std::move(done));
+  ShareHost::Decided decided = request.session == ShareRequest::kNoSession
+                                   ? share->take(request, std::move(done))
+                                   : share->serve(request, std::move(done));
   pass.request.records_max -= decided.records;
   pass.request.bytes_max -= std::min(pass.request.bytes_max, decided.bytes);
   pass.taken += decided.records;
@@ -257,7 +260,8 @@ void ShareRun::send(SharePass::Kind kind) {
   if (kind == SharePass::Kind::kServe || kind == SharePass::Kind::kWithdraw)
     pass->claim = std::exchange(claim_, nullptr);
   // Batches that are not committed yet are in memory anyway, so they take nothing of the budget for answers.
-  if (kind == SharePass::Kind::kWatch && !options_.is_behind) {
+  const bool has_session = options_.request.session != ShareRequest::kNoSession;
+  if (kind == SharePass::Kind::kWatch && !options_.is_behind && has_session) {
     if (claim_ == nullptr) claim_ = std::make_shared<bool>(false);
     pass->claim = claim_;
   }

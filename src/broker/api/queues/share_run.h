@@ -1,4 +1,4 @@
-// ShareRun: one ShareFetch or ShareAcknowledge under way. It visits the shards of its partitions one after the
+// ShareRun: one ShareFetch, ShareAcknowledge or TakeJobs under way. It visits the shards of its partitions one after the
 // other, since what one gives leaves less to be taken from the next. Acknowledgements go with the first visit.
 // What the partitions decide is answered when it is committed, which they wait for side by side. While there is
 // nothing to be had, the run waits in their purgatories. A partition of its first shard that gets a batch meanwhile

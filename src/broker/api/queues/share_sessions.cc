@@ -21,6 +21,12 @@ void ShareSessions::enter(std::uint64_t connection, Step step, std::move_only_fu
   enter_newest(std::move(step), std::move(done));
 }
 
+ErrorCode ShareSessions::tether(std::uint64_t connection, Step step) {
+  step.epoch = kFinal;  // which every session takes, and which counts none on
+  return (sessions_.contains({step.member, connection}) ? advance(connection, step) : open(connection, step))
+      .error;
+}
+
 // The member keeps the records of its earlier sessions.
 ShareSessions::Turn ShareSessions::open(std::uint64_t connection, const Step& step) {
   Session session;

@@ -63,6 +63,9 @@ class ShareSessions {
   // Finds the session of a request that came by this connection, and counts it on. A request that still waits for
   // records in the session is answered. `done` runs on this shard; at once if the connection has opened the session.
   void enter(std::uint64_t connection, Step step, std::move_only_function<void(Turn)> done);
+  // Adds partitions to the member's session on this connection, which is opened if need be. The session serves no request:
+  // it only releases the records of the member's takes when it ends.
+  kafka::ErrorCode tether(std::uint64_t connection, Step step);
   // Ends the session, on whichever shard it is. The member's records go to other members.
   void end(const Member& member, const Id& id);
 

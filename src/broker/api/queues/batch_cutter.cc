@@ -1,0 +1,87 @@
+#include "broker/api/queues/batch_cutter.h"
+
+#include "broker/shard/shard_context.h"
+#include "kafka/compression.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kKeptMax = 64;
+constexpr std::int64_t kKeptUs = 10'000'000;
+
+}  // namespace
+
+Slice BatchCutter::cut(const SharePartition& partition, const Slice& batch,
+                       std::span<const share::Part> acquired) {
+  const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
+  const Offset first = view.base_offset(), last = first + std::int64_t{view.last_offset_delta()};
+  std::vector<std::pair<std::int64_t, std::int64_t>> wanted;  // offset deltas
+  std::int64_t count = 0;
+  for (const share::Part& part : acquired) {
+    if (part.last < first || part.first > last) continue;
+    wanted.emplace_back(std::max(part.first, first) - first, std::min(part.last, last) - first);
+    count += wanted.back().second - wanted.back().first + 1;
+  }
+  if (count > last - first) return batch;
+  std::ranges::sort(wanted);
+
+  const Unpacked& all = unpacked(partition, view);
+  const Bytes from = view.codec() == Codec::kNone ? view.records() : all.bytes.bytes();
+  std::vector<std::byte> records;
+  std::int32_t found = 0;
+  for (const auto& [low, high] : wanted)
+    for (auto at = std::ranges::lower_bound(all.records, low, {}, &Unpacked::Record::offset_delta);
+         at != all.records.end() && at->offset_delta <= high; ++at, ++found) {
+      if (records.size() + at->size >= view.records().size()) return batch;
+      const Bytes one = from.subspan(at->begin, at->size);
+      records.insert(records.end(), one.begin(), one.end());
+    }
+  return found == 0 ? batch : with_records(view, records, found, Codec::kNone);
+}
+
+const BatchCutter::Unpacked& BatchCutter::unpacked(const SharePartition& partition,
+                                                   const RecordBatchView& batch) {
+  const auto known = std::ranges::find_if(kept_, [&](const Unpacked& one) {
+    return one.base_offset == batch.base_offset() && one.partition == partition && one.crc == batch.crc();
+  });
+  if (known != kept_.end()) {
+    kept_.splice(kept_.begin(), kept_, known);
+    return kept_.front();
+  }
+  if (kept_.empty())
+    shard_.deadlines().after(kKeptUs, [this] {
+      kept_.clear();
+      kept_bytes_ = 0;
+    });
+  kept_.push_front({.partition = partition, .base_offset = batch.base_offset(), .crc = batch.crc()});
+  unpack(batch, kept_.front());
+  kept_bytes_ += kept_.front().memory();
+  const std::size_t bytes_max = 2 * shard_.options().limits.decompressed_bytes_max;
+  for (; kept_.size() > kKeptMax || (kept_.size() > 1 && kept_bytes_ > bytes_max); kept_.pop_back())
+    kept_bytes_ -= kept_.back().memory();
+  return kept_.front();
+}
+
+void BatchCutter::unpack(const RecordBatchView& batch, Unpacked& into) const {
+  Bytes records = batch.records();
+  if (batch.codec() != Codec::kNone) {
+    auto bytes = kafka::decompress(batch.codec(), records, shard_.options().limits.decompressed_bytes_max);
+    if (!bytes) return;
+    into.bytes = std::move(*bytes);
+    records = into.bytes.bytes();
+  }
+  const bool is_sound = batch.for_each(records, [&](const RecordBatchView::Record& record) {
+    into.records.push_back({record.offset_delta,
+                            static_cast<std::uint32_t>(record.whole.data() - records.data()),
+                            static_cast<std::uint32_t>(record.whole.size())});
+    return true;
+  });
+  // The broker does not check the offsets inside of a compressed batch when it arrives.
+  if (!is_sound || !std::ranges::is_sorted(into.records, {}, &Unpacked::Record::offset_delta))
+    into.records = {};
+}
+
+}  // namespace kontiki::broker

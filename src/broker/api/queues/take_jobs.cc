@@ -1,0 +1,124 @@
+// TakeJobs (API key 32020): gives records to a worker without a session, or waits until it could. See share_run.h.
+
+#include "kafka/messages/take_jobs.h"
+
+#include "broker/api/queues/job_request.h"
+#include "broker/api/queues/share_call.h"
+#include "broker/replicas/partition_host.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+using kafka::TakeJobsRequest;
+using kafka::TakeJobsResponse;
+
+ErrorCode check_take(const metadata::Cluster& cluster, const TakeJobsRequest& request) {
+  const auto topic = topic_of_jobs(cluster, request.group_id, request.topic_id);
+  if (!topic) return topic.error();
+  const bool is_sound =
+      request.action >= TakeJobsRequest::kTake && request.action <= TakeJobsRequest::kTether &&
+      (request.action == TakeJobsRequest::kWatch || is_taker(request.member_id)) && request.max_records > 0 &&
+      request.max_bytes > 0 && is_job_time(request.lock_ms) &&
+      request.partitions.size() <= ShareSessions::kPartitionsMax &&
+      std::set(request.partitions.begin(), request.partitions.end()).size() == request.partitions.size();
+  if (!is_sound) return ErrorCode::kInvalidRequest;
+  const bool may_take = request.may_begin || cluster.holds_of(request.topic_id).contains(request.group_id);
+  return may_take ? ErrorCode::kNone : ErrorCode::kGroupIdNotFound;
+}
+
+ErrorCode tether(const RequestContext& context, const TakeJobsRequest& request) {
+  ShareSessions::Step step{.member = {request.group_id, request.member_id},
+                           .locks_end_us = context.shard.clock().monotonic_us() +
+                                           std::int64_t{TakeJobsRequest::kLockMsMax} * 1000};
+  for (const std::int32_t partition : request.partitions) step.added.push_back({request.topic_id, partition});
+  return context.shard.share_sessions().tether(context.connection, std::move(step));
+}
+
+TakeJobsResponse answer_to_take(RequestShard& shard, std::int32_t lock_ms, std::vector<SharePlace> places) {
+  TakeJobsResponse response{.lock_ms = lock_ms};
+  for (SharePlace& place : places) {
+    response.has_jobs |= place.answer.has_jobs;
+    if (place.error == ErrorCode::kNone && place.answer.acquired.empty()) continue;
+    auto& shown = response.partitions.emplace_back();
+    shown.partition_index = place.partition.partition;
+    shown.error_code = place.error;
+    shard.count_error(place.error);
+    if (place.error != ErrorCode::kNone) continue;  // what was acquired is not committed
+    ready_batches(shard, place);
+    shown.records.emplace(std::move(place.answer.batches));
+    for (const share::Part& part : place.answer.acquired)
+      shown.acquired_records.push_back({part.first.value, part.last.value, part.deliveries});
+  }
+  return response;
+}
+
+// The client has left while its acquisition was committed. If this fails, the locks end by themselves.
+void give_back_unsent(RequestShard& shard, const TakeJobsRequest& request, const SharePlace& place) {
+  const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
+  if (topic == nullptr || place.error != ErrorCode::kNone || place.answer.acquired.empty()) return;
+  share::Verdicts verdicts{.member = request.member_id, .kind = share::VerdictKind::kGiveBack};
+  for (const share::Part& part : place.answer.acquired)
+    for (Offset offset = part.first; offset <= part.last; offset = offset + 1)
+      verdicts.records.push_back({offset, part.deliveries});
+  std::ranges::sort(verdicts.records, {}, &share::Verdicts::Record::offset);
+  const LogId id = topic->partitions.at(static_cast<std::size_t>(place.partition.partition)).log_id;
+  shard.post_to_shard(shard.shard_of(id), [id, group = request.group_id,
+                                           verdicts = std::move(verdicts)](RequestShard& at) mutable {
+    PartitionHost* host = at.host(id);
+    if (ShareHost* share = host == nullptr ? nullptr : host->share())
+      share->rule(std::move(group), std::move(verdicts), [](ErrorCode, const std::vector<share::Ruling>&) {});
+  });
+}
+
+}  // namespace
+
+void handle(const RequestContext& context, TakeJobsRequest request, Respond<TakeJobsResponse> respond) {
+  RequestShard& shard = context.shard;
+  ErrorCode error = check_take(shard.cluster(), request);
+  const bool is_tether = request.action == TakeJobsRequest::kTether;
+  if (error == ErrorCode::kNone && is_tether) error = tether(context, request);
+  if (error != ErrorCode::kNone || is_tether) {
+    shard.count_error(error);
+    return respond({.error_code = error});
+  }
+  const BrokerLimits& limits = shard.options().limits;
+  const bool is_watch = request.action == TakeJobsRequest::kWatch;
+  const std::int32_t lock_ms =
+      request.lock_ms >= 0 ? request.lock_ms
+                           : lock_ms_in(shard, request.group_id, shard.cluster().topic(request.topic_id));
+  const auto waiting = std::make_shared<Respond<TakeJobsResponse>>(std::move(respond));
+  ShareRun::Options options{
+      .request = {.group = request.group_id,
+                  .member = request.member_id,
+                  .records_max = request.max_records,
+                  .bytes_max = is_watch ? 1
+                                        : std::min(static_cast<std::size_t>(request.max_bytes),
+                                                   limits.fetch_response_bytes_max),
+                  .lock_ms = lock_ms,
+                  .several_of_a_key = request.several_of_a_key,
+                  .only_looks = is_watch},
+      .wait_us =
+          std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000, 0, limits.fetch_wait_us_max),
+      .is_behind = waiting->is_behind()};
+  std::vector<SharePlace> places;
+  for (const std::int32_t partition : request.partitions)
+    places.push_back({.partition = {request.topic_id, partition}});
+  auto done = [&shard, waiting, lock_ms, request = std::move(request)](std::vector<SharePlace> answered) {
+    if (!waiting->wanted())
+      for (const SharePlace& place : answered) give_back_unsent(shard, request, place);
+    (*waiting)(answer_to_take(shard, lock_ms, std::move(answered)));
+  };
+  const std::uint64_t id = shard.new_run_id();
+  shard.add(id, std::make_unique<ShareRun>(
+                    shard, std::move(options), std::move(places), [waiting] { return waiting->wanted(); },
+                    std::move(done)));
+  shard.share_run(id)->start(id);
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,89 @@
+// ShareHost: takes and verdicts of workers that have no session.
+
+#include "broker/queue/share_host.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/replicas/replica_shard.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+
+// Answers when two things are sure, or one of them has failed.
+struct RulingsUnderWay {
+  std::vector<share::Ruling> rulings;
+  ShareHost::RuledDone done;
+  int open = 2;
+
+  void step(ErrorCode error) {
+    if (done && (error != ErrorCode::kNone || --open == 0))
+      std::exchange(done, nullptr)(error, std::move(rulings));
+  }
+};
+
+void count_verdicts(ShareMetrics& metrics, share::VerdictKind kind, const share::Change& change) {
+  if (kind == share::VerdictKind::kGiveBack) kind = share::VerdictKind::kRelease;
+  metrics.acknowledged.at(static_cast<std::size_t>(kind)) +=
+      static_cast<std::uint64_t>(share::records_in(change.parts));
+}
+
+}  // namespace
+
+ShareHost::Decided ShareHost::take(const ShareRequest& request, Done done) {
+  if (request.only_looks) {
+    const bool is_ready = has_jobs(request.group);
+    done(ErrorCode::kNone, {.has_jobs = is_ready});
+    return {.records = is_ready ? 1 : 0, .missing = {}};
+  }
+  // A take can come back empty from a backlog: the replica is busy, or it has read enough that is not for the group.
+  const bool had_jobs = request.records_max > 0 && has_jobs(request.group);
+  return serve(request, [had_jobs, done = std::move(done)](ErrorCode error, ShareAnswer answer) mutable {
+    answer.has_jobs = had_jobs;
+    done(error, std::move(answer));
+  });
+}
+
+bool ShareHost::has_jobs(const std::string& group) {
+  const metadata::GroupSettings settings = settings_of(group);
+  if (settings.is_paused) return false;
+  if (!has_window(group)) return leader_.live().room_of(group) > 0;  // a take begins it
+  const partition::Partition& partition = host_.partition();
+  const share::Acquisition acquisition(leader_.live(), group, {}, rules_of(settings), 1, host_.log_start());
+  return acquisition
+      .next(settings.reads_committed ? partition.last_stable_offset() : partition.high_watermark())
+      .has_value();
+}
+
+void ShareHost::rule(std::string group, share::Verdicts verdicts, RuledDone done) {
+  defer([this, group = std::move(group), verdicts = std::move(verdicts),
+         done = std::move(done)](bool may) mutable {
+    may ? rule_now(group, verdicts, std::move(done)) : done(ErrorCode::kNotLeaderOrFollower, {});
+  });
+}
+
+void ShareHost::rule_now(const std::string& group, const share::Verdicts& verdicts, RuledDone done) {
+  const share::Settings settings = rules_of(settings_of(group));
+  if (verdicts.kind == share::VerdictKind::kExtend && !settings.renew_acknowledge_enable)
+    return done(ErrorCode::kInvalidRecordState, {});
+  share::Ruled ruled = share::rule(leader_.live(), group, verdicts, settings, host_.log_start());
+  const bool changes = !ruled.change.is_empty();
+  if (changes && !leader_.live().has_room_for(ruled.change.parts))
+    return done(ErrorCode::kRequestTimedOut, {});
+  count_verdicts(shard_.metrics().share, verdicts.kind, ruled.change);
+  leader_.proposed(ruled.change);
+  const auto answer =
+      std::make_shared<RulingsUnderWay>(RulingsUnderWay{std::move(ruled.rulings), std::move(done)});
+  // A leader that was replaced does not know the takes of the next one, and would call their verdicts conflicts.
+  if (changes)
+    answer->step(ErrorCode::kNone);
+  else
+    host_.replica()->confirm_lead(
+        [answer](bool leads) { answer->step(leads ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower); });
+  settle(std::move(ruled.change), {}, [answer](ErrorCode error) { answer->step(error); });
+}
+
+}  // namespace kontiki::broker

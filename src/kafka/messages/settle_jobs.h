@@ -1,0 +1,83 @@
+// SettleJobs (Kontiki's API key 32021, version 0): verdicts on records that TakeJobs has acquired. Each counts by itself.
+// Send it to the leader of the partitions. It takes the rights to read the group and the topic.
+#pragma once
+
+#include "base/uuid.h"
+#include "kafka/api.h"
+#include "kafka/error.h"
+#include "kafka/field.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace kontiki::kafka {
+
+struct SettleJobsRequest {
+  static constexpr std::size_t kVerdictsMax = 10'000;
+  static constexpr std::size_t kReasonBytesMax = 1024;
+
+  struct Verdict {
+    std::int32_t partition_index = 0;
+    std::int64_t offset = 0;
+    std::int16_t delivery_count = 0;
+    std::string member_id = {};
+    std::int8_t kind = 1;     // 1 accept, 2 release, 3 reject, 4 extend, 5 release at no cost of a try
+    std::int32_t ms = -1;     // the new lock, or the wait of a release; -1: as the group or the queue says
+    std::string reason = {};  // for a dead letter
+
+    friend bool operator==(const Verdict&, const Verdict&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("partition_index", partition_index);
+      v("offset", offset);
+      v("delivery_count", delivery_count);
+      v("member_id", member_id);
+      v("kind", kind);
+      v("ms", ms);
+      v("reason", reason);
+    }
+  };
+
+  std::string group_id = {};
+  Uuid topic_id = {};
+  std::vector<Verdict> verdicts = {};
+
+  friend bool operator==(const SettleJobsRequest&, const SettleJobsRequest&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("group_id", group_id);
+    v("topic_id", topic_id);
+    v("verdicts", verdicts);
+  }
+};
+
+struct SettleJobsResponse {
+  struct Result {
+    // INVALID_RECORD_STATE: the group does not renew locks. INVALID_REQUEST: a field of the verdict is out of bounds.
+    ErrorCode error_code = ErrorCode::kNone;
+    // Without an error: 0 done; 1 done after the lock had ended; 2 done before; 3 not done, since another take has got
+    // the record; 4 not done, since the delivery has ended in another way.
+    std::int8_t ruling = 0;
+
+    friend bool operator==(const Result&, const Result&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("error_code", error_code);
+      v("ruling", ruling);
+    }
+  };
+
+  ErrorCode error_code = ErrorCode::kNone;
+  std::vector<Result> results = {};  // one for each verdict, unless the request has an error
+
+  friend bool operator==(const SettleJobsResponse&, const SettleJobsResponse&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("error_code", error_code);
+    v("results", results);
+  }
+};
+
+}  // namespace kontiki::kafka

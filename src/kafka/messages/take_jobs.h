@@ -1,0 +1,95 @@
+// TakeJobs (Kontiki's API key 32020, version 0): acquires records for a share group, without a session. Send it to the
+// leader of the partitions. It takes the rights to read the group and the topic.
+//
+// GROUP_ID_NOT_FOUND: the group does not hold the topic, and may_begin is false.
+#pragma once
+
+#include "base/uuid.h"
+#include "kafka/api.h"
+#include "kafka/error.h"
+#include "kafka/field.h"
+#include "kafka/messages/share_fetch.h"
+#include "kafka/pieces.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::kafka {
+
+struct TakeJobsRequest {
+  // The values of `action`.
+  static constexpr std::int8_t kTake = 0;
+  static constexpr std::int8_t kWatch = 1;  // acquires nothing, and answers once a take would get something
+  // Acquires nothing. When the client closes this connection, the partitions release all that the members hold whose ids
+  // begin with member_id and '~'.
+  static constexpr std::int8_t kTether = 2;
+
+  static constexpr std::size_t kMemberBytesMax = 64;
+  static constexpr std::int32_t kLockMsMax = 12 * 3600 * 1000;
+
+  std::string group_id = {};
+  Uuid topic_id = {};
+  std::vector<std::int32_t> partitions = {};  // they are served in this order
+  std::int8_t action = kTake;
+  std::string member_id = {};  // a new one for each take
+  bool may_begin = true;
+  std::int32_t max_wait_ms = 0;
+  std::int32_t max_records = 1;
+  std::int32_t max_bytes = 1 << 20;  // the first batch may be larger
+  std::int32_t lock_ms = -1;         // -1: as the group or the queue says
+  bool several_of_a_key = false;     // of an ordered queue
+
+  friend bool operator==(const TakeJobsRequest&, const TakeJobsRequest&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("group_id", group_id);
+    v("topic_id", topic_id);
+    v("partitions", partitions);
+    v("action", action);
+    v("member_id", member_id);
+    v("may_begin", may_begin);
+    v("max_wait_ms", max_wait_ms);
+    v("max_records", max_records);
+    v("max_bytes", max_bytes);
+    v("lock_ms", lock_ms);
+    v("several_of_a_key", several_of_a_key);
+  }
+};
+
+struct TakeJobsResponse {
+  struct Partition {
+    std::int32_t partition_index = 0;
+    ErrorCode error_code = ErrorCode::kNone;
+    std::optional<Pieces> records = Pieces();  // batches, as in ShareFetch; never null
+    std::vector<ShareFetchResponse::AcquiredRecords> acquired_records = {};
+
+    friend bool operator==(const Partition&, const Partition&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("partition_index", partition_index);
+      v("error_code", error_code);
+      v("records", records);
+      v("acquired_records", acquired_records);
+    }
+  };
+
+  ErrorCode error_code = ErrorCode::kNone;
+  std::int32_t lock_ms = 0;
+  // Of a watch, or of a take that got nothing: a take may get something now.
+  bool has_jobs = false;
+  std::vector<Partition> partitions = {};  // those with records or an error
+
+  friend bool operator==(const TakeJobsResponse&, const TakeJobsResponse&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("error_code", error_code);
+    v("lock_ms", lock_ms);
+    v("has_jobs", has_jobs);
+    v("partitions", partitions);
+  }
+};
+
+}  // namespace kontiki::kafka

@@ -1,0 +1,42 @@
+#include "share/recent_verdicts.h"
+
+#include "base/fnv.h"
+
+#include <algorithm>
+#include <span>
+
+namespace kontiki::share {
+namespace {
+
+std::uint64_t hash_of_taker(std::string_view group, std::string_view member) {
+  return fnv1a(std::as_bytes(std::span(member)), fnv1a(std::as_bytes(std::span(group))));
+}
+
+}  // namespace
+
+void RecentVerdicts::note(const Change& change) {
+  const auto acquires = [](const Part& part) { return part.state == State::kAcquired; };
+  if (change.lock.member.empty() || std::ranges::any_of(change.parts, acquires)) return;
+  const std::uint64_t taker = hash_of_taker(change.group, change.lock.member);
+  for (const Part& part : change.parts) {
+    const Key key{taker, part.first};
+    if (!ranges_.emplace(key, Range{part.last, static_cast<VerdictKind>(change.lock.ms)}).second) continue;
+    if (ring_.size() < kRangesMax) {
+      ring_.push_back(key);
+    } else {
+      ranges_.erase(std::exchange(ring_[oldest_], key));
+      oldest_ = (oldest_ + 1) % kRangesMax;
+    }
+  }
+}
+
+std::optional<VerdictKind> RecentVerdicts::find(std::string_view group, std::string_view member,
+                                                Offset offset) const {
+  const std::uint64_t taker = hash_of_taker(group, member);
+  const auto next = ranges_.upper_bound({taker, offset});
+  if (next == ranges_.begin()) return std::nullopt;
+  const auto& [key, range] = *std::prev(next);
+  return key.first == taker && range.last >= offset ? std::optional(range.kind) : std::nullopt;
+}
+
+}  // namespace kontiki::share

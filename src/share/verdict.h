@@ -1,0 +1,48 @@
+// Verdicts of workers that have no session. A verdict names one delivery, and counts if nobody has got the record since.
+// These functions change nothing; what they return is a change to be proposed.
+#pragma once
+
+#include "model/ids.h"
+#include "share/change.h"
+#include "share/groups.h"
+#include "share/settings.h"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace kontiki::share {
+
+// What one take's worker says of some of its records.
+struct Verdicts {
+  struct Record {
+    Offset offset;
+    std::int16_t deliveries = 0;  // as the take has told them
+    std::string reason = {};      // for a dead letter
+  };
+  std::string member = {};  // each take has its own
+  VerdictKind kind = VerdictKind::kAccept;
+  std::optional<std::int32_t> ms = {};  // the new lock, or the wait; none: as the settings say
+  std::vector<Record> records = {};     // their offsets do not fall
+};
+
+enum class Ruling : std::int8_t {  // the numbers of SettleJobs
+  kDone = 0,
+  kDoneLate = 1,   // the lock had ended
+  kRepeated = 2,   // this verdict was done before
+  kOvertaken = 3,  // another take has got the record since
+  kClosed = 4,     // the delivery has ended in another way
+};
+
+struct Ruled {
+  std::vector<Ruling> rulings = {};  // one for each record
+  Change change = {};                // is_empty(): nothing to propose
+};
+
+// Records below `log_start` are gone, and can only be accepted.
+Ruled rule(const Groups& groups, const std::string& group, const Verdicts& verdicts, const Settings& settings,
+           Offset log_start);
+
+}  // namespace kontiki::share
