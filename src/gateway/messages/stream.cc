@@ -4,9 +4,9 @@
 // up cost one fetch and one text. A slow one falls out of step, reads by itself, and joins again at the end.
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
-#include "gateway/messages/topic_mark.h"
 #include "records/json_record.h"
 #include "remote/reader.h"
+#include "remote/topic_mark.h"
 
 #include <fmt/format.h>
 
@@ -147,7 +147,7 @@ class Streams {
                 std::move(span.starts),
                 std::move(span.ends),
                 span.times};
-    first.mark = mark_of(topic->topic_id);
+    first.mark = remote::mark_of(topic->topic_id);
     if (follows) first.ends.reset();
     if (const auto id = call.request.field("last-event-id"); id && (follows || first.is_events))
       co_await resume(*id, first);

@@ -2,16 +2,16 @@
 // same name. They carry it in forms that older brokers take, too.
 #pragma once
 
-#include "gateway/cluster/clients.h"
+#include "remote/client.h"
 
 #include <cstdint>
 #include <string>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 std::int64_t mark_of(const Uuid& topic_id);
 
 // Fails with kConflict unless the topic has this mark. `pointer`: "The receipt".
 Task<> require_mark(Client& client, const std::string& topic, std::int64_t mark, const char* pointer);
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

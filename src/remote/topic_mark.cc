@@ -1,10 +1,10 @@
-#include "gateway/messages/topic_mark.h"
+#include "remote/topic_mark.h"
 
 #include <fmt/format.h>
 
 #include <span>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 std::int64_t mark_of(const Uuid& topic_id) {
   return static_cast<std::int64_t>(fnv1a(std::as_bytes(std::span(topic_id.bytes))) >> 16);
@@ -22,4 +22,4 @@ Task<> require_mark(Client& client, const std::string& topic, std::int64_t mark,
                     pointer, topic));
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,0 +1,25 @@
+// The errors of TakeJobs and SettleJobs, as Problems.
+#pragma once
+
+#include "kafka/messages/take_jobs.h"
+#include "remote/imports.h"
+
+#include <string_view>
+
+namespace kontiki::remote {
+
+// The cluster is known to be at level 4, so a broker that refuses the version has yet to apply that.
+inline Outcome<> check_jobs(kafka::ErrorCode error, std::string_view action) {
+  return check(error == kafka::ErrorCode::kUnsupportedVersion ? kafka::ErrorCode::kLeaderNotAvailable : error,
+               action);
+}
+
+// The error of the request, or of its first partition that has one.
+inline kafka::ErrorCode first_error(const kafka::TakeJobsResponse& response) {
+  kafka::ErrorCode error = response.error_code;
+  for (const auto& partition : response.partitions)
+    if (error == kafka::ErrorCode::kNone) error = partition.error_code;
+  return error;
+}
+
+}  // namespace kontiki::remote

@@ -1,0 +1,259 @@
+// Takers of jobs.h. A take asks the leaders of its queues one after the other, so that it never gets too much. If none has a
+// job, it waits at the queues' watches, and asks only the leader to which one of them sends it.
+
+#include "remote/jobs.h"
+
+#include "base/prng.h"
+#include "kafka/messages/api_versions.h"
+#include "metadata/types.h"
+#include "remote/job_errors.h"
+#include "remote/job_watch.h"
+#include "remote/jobs_by_session.h"
+#include "remote/new_group.h"
+#include "remote/taken.h"
+#include "remote/tether.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+namespace kontiki::remote {
+namespace {
+
+constexpr std::int64_t kBacklogUs =
+    2 * kSecondUs;  // for which a take asks a leader that has jobs and gives none
+constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
+constexpr std::int64_t kSessionTurnMs = 50;       // below level 4, a take waits at one leader at a time
+constexpr std::size_t kTurnsMax = 10'000;
+
+Outcome<> check_wanted(const Wanted& wanted) {
+  const auto weighed =
+      std::ranges::count_if(wanted.queues, [](const Wanted::Queue& one) { return one.weight > 0; });
+  if (wanted.queues.empty()) return refuse(Code::kBadRequest, "Name a queue to take from.");
+  if (weighed != 0 && weighed != std::ssize(wanted.queues))
+    return refuse(Code::kBadRequest, "Give a weight to all queues, or to none.");
+  if (wanted.jobs_max < 1 || wanted.jobs_max > kJobsAtOnceMax)
+    return refuse(Code::kBadRequest, fmt::format("Take 1 to {} jobs at once.", kJobsAtOnceMax));
+  if (wanted.lock_ms && (*wanted.lock_ms < 0 || *wanted.lock_ms > kLockMsMax))
+    return refuse(Code::kBadRequest, "A lock lasts 12 hours at most.");
+  return {};
+}
+
+// The places of the queues. With weights, each comes next with a chance that is proportional to its weight.
+std::vector<std::size_t> order_of(const std::vector<Wanted::Queue>& queues, Prng& prng) {
+  std::vector<std::size_t> order(queues.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  const auto weight = [&](std::size_t at) {
+    return static_cast<std::uint64_t>(std::max(queues[order[at]].weight, 0));
+  };
+  std::uint64_t total = 0;
+  for (std::size_t at = 0; at < order.size(); ++at) total += weight(at);
+  for (std::size_t next = 0; total > 0; total -= weight(next++)) {
+    std::size_t chosen = next;
+    for (std::uint64_t lot = prng.below(total); lot >= weight(chosen); ++chosen) lot -= weight(chosen);
+    std::swap(order[next], order[chosen]);
+  }
+  return order;
+}
+
+// The leaders with their partitions, in the order in which they come from the partition `turn` on.
+using Led = std::vector<std::pair<std::int32_t, std::vector<std::int32_t>>>;
+Led leaders_in_turn(const kafka::MetadataResponse::Topic& topic, std::size_t turn) {
+  Led led;
+  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+    const auto& partition = topic.partitions[(turn + i) % topic.partitions.size()];
+    if (partition.leader_id < 0) continue;
+    auto at = std::ranges::find(led, partition.leader_id, &Led::value_type::first);
+    if (at == led.end()) at = led.insert(at, {partition.leader_id, {}});
+    at->second.push_back(partition.partition_index);
+  }
+  return led;
+}
+
+// Of several places that a take asks: the search ends at jobs or at a lasting Problem, and fails only if none answers.
+class Search {
+ public:
+  bool ends_with(Outcome<Taken> taken) {
+    const bool is_final = taken ? taken->has_more() : !taken.error().passes();
+    if (is_final || !best_) best_ = std::move(taken);
+    return is_final;
+  }
+  Outcome<Taken> result() && { return std::move(best_); }
+
+ private:
+  Outcome<Taken> best_ = unexpected(check(kafka::ErrorCode::kLeaderNotAvailable, "take jobs").error());
+};
+
+}  // namespace
+
+Task<bool> serves_jobs(Client& client) {
+  const kafka::ApiVersionsRequest request{"kontiki", "1"};
+  const auto response = co_await client.call(client.home(), request, 3);
+  co_await check(response.error_code, "ask the broker for its features");
+  const auto is_own = [](const auto& feature) { return feature.name == kafka::kOwnApisFeature; };
+  co_return std::ranges::any_of(response.finalized_features, is_own) &&
+      response.finalized_features_epoch >= metadata::kLevelOfQueues;
+}
+
+class Takers::State {
+ public:
+  explicit State(const Loop& loop) : loop_(loop), prng_(static_cast<std::uint64_t>(loop.now_us())) {}
+
+  Task<Taken> take(ClientRef client, const Wanted& wanted) {
+    co_await check_wanted(wanted);
+    const std::int64_t deadline_us = loop_.now_us() + wanted.wait_ms * kMillisecondUs;
+    // A queue behind one with a backlog would not be looked at.
+    for (const Wanted::Queue& queue : wanted.queues) {
+      auto find = [&] { return client->topic(queue.name.topic); };
+      co_await client->insist(find);
+    }
+    if (!is_served_) {
+      auto ask = [&] { return serves_jobs(*client); };
+      const bool is_served = co_await client->insist(ask);
+      is_served_ = is_served_ || is_served;
+    }
+    if (!is_served_) co_return co_await take_in_sessions(*client, wanted, deadline_us);
+
+    auto round = [&] { return take_from_any(*client, wanted, 0); };
+    Taken taken = co_await client->insist(round);
+    while (!taken.has_more() && loop_.now_us() < deadline_us) {
+      const auto watches = watches_of(*client, wanted);
+      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, deadline_us);
+      if (woken.summons == nullptr) break;
+      const Task<Taken> taking = take_from(*client, wanted, woken.watch, woken.summons->leader, 0);
+      Outcome<Taken> outcome = co_await attempt(taking);
+      if (outcome && outcome->has_more()) ++woken.summons->served;
+      woken.summons.reset();
+      if (outcome || !outcome.error().passes()) taken = co_await std::move(outcome);
+    }
+    co_return taken;
+  }
+
+ private:
+  std::vector<std::shared_ptr<JobWatch>> watches_of(const Client& client, const Wanted& wanted) {
+    std::vector<std::shared_ptr<JobWatch>> all;
+    for (const Wanted::Queue& queue : wanted.queues) {
+      const std::pair key(&client, queue.name);
+      if (!watches_.contains(key)) {
+        std::erase_if(watches_, [](const auto& one) {
+          return !one.second->is_running() && one.second.use_count() == 1;
+        });
+        watches_[key] = std::make_shared<JobWatch>(loop_, queue.name);
+      }
+      all.push_back(watches_[key]);
+    }
+    return all;
+  }
+
+  Task<Taken> take_in_sessions(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
+    if (wanted.lock_ms || wanted.tether != nullptr)
+      co_await refuse(Code::kUnavailable, "A take can choose its lock once every broker runs this version.");
+    for (const Wanted::Queue& queue : wanted.queues) co_await prepare_group(client, queue.name);
+    std::int64_t wait_ms = 0;
+    auto round = [&] { return take_from_any(client, wanted, wait_ms); };
+    while (true) {
+      Taken taken = co_await client.insist(round);
+      wait_ms = std::min((deadline_us - loop_.now_us()) / kMillisecondUs, kSessionTurnMs);
+      if (taken.has_more() || wait_ms <= 0) co_return taken;
+    }
+  }
+
+  Task<Taken> take_from_any(Client& client, const Wanted& wanted, std::int64_t wait_ms) {
+    const std::vector<std::size_t> order = order_of(wanted.queues, prng_);
+    Search search;
+    for (const std::size_t queue : order) {
+      const Task<Taken> taking = take_from(client, wanted, queue, -1, wait_ms);
+      Outcome<Taken> taken = co_await attempt(taking);
+      if (search.ends_with(std::move(taken))) break;
+    }
+    Outcome<Taken> result = std::move(search).result();
+    co_return co_await std::move(result);
+  }
+
+  // `only_leader`: -1 for all of them.
+  Task<Taken> take_from(Client& client, const Wanted& wanted, std::size_t queue, std::int32_t only_leader,
+                        std::int64_t wait_ms) {
+    const QueueName& name = wanted.queues[queue].name;
+    const TopicRef topic = co_await client.topic(name.topic);
+    if (turns_.size() >= kTurnsMax) turns_.clear();
+    const Led led = leaders_in_turn(*topic, turns_.try_emplace(name, prng_.below(kTurnsMax)).first->second++);
+    Search search;
+    for (const auto& one : led) {
+      if (only_leader >= 0 && one.first != only_leader) continue;
+      const kafka::TakeJobsRequest request{
+          .group_id = name.group,
+          .topic_id = topic->topic_id,
+          .partitions = one.second,
+          .may_begin = false,
+          .max_wait_ms = static_cast<std::int32_t>(wait_ms),
+          .max_records = wanted.jobs_max,
+          .max_bytes = static_cast<std::int32_t>(std::clamp<std::size_t>(wanted.bytes_max, 1, INT32_MAX)),
+          .lock_ms = wanted.lock_ms.value_or(-1),
+          .several_of_a_key = wanted.takes_several_of_a_key};
+      const Task<Taken> taking = take_at(client, wanted, queue, one.first, request);
+      Outcome<Taken> taken = co_await attempt(taking);
+      if (!taken) client.forget_topics();
+      if (search.ends_with(std::move(taken))) break;
+    }
+    Outcome<Taken> result = std::move(search).result();
+    co_return co_await std::move(result);
+  }
+
+  Task<Taken> take_at(Client& client, const Wanted& wanted, std::size_t queue, std::int32_t leader,
+                      const kafka::TakeJobsRequest& first) {
+    const QueueName& name = wanted.queues[queue].name;
+    const std::int64_t since_us = loop_.now_us();
+    kafka::TakeJobsRequest request = first;
+    if (wanted.tether != nullptr) co_await wanted.tether->tie(leader, request);
+    while (true) {
+      co_await client.answers().wait_while_overdrawn();
+      request.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
+                                 name.group, request.topic_id);
+      const Receipt take{.member = request.member_id, .is_of_session = !is_served_};
+      const auto asking =
+          is_served_ ? client.call(leader, request, 0) : take_by_session(client, leader, request);
+      const kafka::TakeJobsResponse response = co_await asking;
+      if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
+        co_await prepare_group(client, name);
+        request.may_begin = true;
+        continue;
+      }
+      Taken taken(queue, name, take, response);
+      if (taken.has_more()) co_return taken;
+      const bool had_gaps = taken.has_leftovers();
+      co_await taken.settle_leftovers(client);
+      co_await check_jobs(first_error(response), fmt::format("take jobs of the topic '{}'", name.topic));
+      const std::int64_t spent_us = loop_.now_us() - since_us;
+      if (spent_us >= (had_gaps ? kGapsUs : response.has_jobs ? kBacklogUs : 0)) co_return taken;
+      if (!had_gaps) co_await loop_.pause(std::min(spent_us / 4, 50 * kMillisecondUs));
+    }
+  }
+
+  const Loop& loop_;
+  Prng prng_;
+  bool is_served_ = false;                  // a cluster's level never falls
+  std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
+  // A watch that runs keeps its client. Those that have ended go when a new one is made.
+  std::map<std::pair<const Client*, QueueName>, std::shared_ptr<JobWatch>> watches_;
+};
+
+Takers::Takers(const Loop& loop) : state_(std::make_unique<State>(loop)) {}
+
+Takers::~Takers() = default;
+
+Task<Taken> Takers::take_packed(ClientRef client, const Wanted& wanted) {
+  return state_->take(std::move(client), wanted);
+}
+
+Task<Jobs> Takers::take(ClientRef client, const Wanted& wanted) {
+  Taken taken = co_await take_packed(client, wanted);
+  Jobs jobs{taken.queue(), taken.lock_ms()};
+  while (taken.has_more())
+    for (Job& job : taken.unpack_next(client->answers().bytes_max())) jobs.jobs.push_back(std::move(job));
+  co_await taken.settle_leftovers(*client);
+  co_return jobs;
+}
+
+}  // namespace kontiki::remote

@@ -1,0 +1,72 @@
+#include "remote/receipt.h"
+
+#include "base/fnv.h"
+#include "remote/topic_mark.h"
+#include "sasl/crypto.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <span>
+
+namespace kontiki::remote {
+namespace {
+
+constexpr std::size_t kTakerPrefixBytes = 5;  // "http-", "work-"
+constexpr std::size_t kTakeMemberBytesMax = 64;
+
+std::string group_mark(const std::string& group) {
+  return fmt::format("{:06x}", fnv1a(std::as_bytes(std::span(group))) % 0xfffffd);
+}
+
+bool is_member_of_take(std::string_view member) {
+  const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '~'; };
+  return (member.starts_with("http-") || member.starts_with("work-")) &&
+         member.size() <= kTakeMemberBytesMax && std::ranges::all_of(member, is_allowed);
+}
+
+}  // namespace
+
+std::string Receipt::text() const {
+  const std::string place = fmt::format("{}.{}.{}", member, partition, offset);
+  return is_of_session ? place : fmt::format("{}.{}", place, deliveries);
+}
+
+std::optional<Receipt> Receipt::parse(std::string_view text) {
+  const std::size_t dot = text.find('.');
+  if (dot == text.npos || !is_member_of_take(text.substr(0, dot))) return std::nullopt;
+  Receipt receipt{std::string(text.substr(0, dot))};
+  const char* end = text.data() + text.size();
+  const char* at = std::from_chars(text.data() + dot + 1, end, receipt.partition).ptr;
+  if (at < end) at = std::from_chars(at + 1, end, receipt.offset).ptr;
+  if (at < end) std::from_chars(at + 1, end, receipt.deliveries);
+  receipt.is_of_session = receipt.deliveries <= 0;
+  return receipt.offset >= 0 && receipt.text() == text ? std::optional(receipt) : std::nullopt;
+}
+
+std::string new_taker(std::string_view prefix) {
+  std::string taker(prefix);
+  for (const char byte : sasl::random_bytes(6))
+    taker += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+  return taker;
+}
+
+// Older brokers read the topic's mark behind the second dash, and take 36 characters at most.
+std::string marked(std::string_view taker, const std::string& group, const Uuid& topic_id) {
+  return fmt::format("{}{}-{:012x}", taker, group_mark(group), mark_of(topic_id));
+}
+
+Task<> require_own(Client& client, const QueueName& queue, const Receipt& receipt) {
+  const std::string_view member = receipt.member;
+  const std::size_t dash = member.find('-', kTakerPrefixBytes);
+  if (dash == member.npos && receipt.is_of_session) co_return;
+  std::int64_t mark = -1;
+  if (dash != member.npos) std::from_chars(member.data() + dash + 1, member.data() + member.size(), mark, 16);
+  co_await require_mark(client, queue.topic, mark, "The receipt");
+  if (!receipt.is_of_session && !member.substr(0, dash).ends_with(group_mark(queue.group)))
+    co_await refuse(Code::kConflict, fmt::format("The receipt is not of the group '{}'.", queue.group));
+}
+
+}  // namespace kontiki::remote

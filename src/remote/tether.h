@@ -1,0 +1,42 @@
+// Tether: see jobs.h. Its connections carry nothing but the requests that tie partitions to them, so a take that is
+// cancelled closes none of them.
+#pragma once
+
+#include "remote/jobs.h"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <tuple>
+
+namespace kontiki::remote {
+
+class Tether {
+ public:
+  explicit Tether(ClientRef client) : client_(std::move(client)), tied_(client_->loop()) {}
+
+  const std::string& member() const { return member_; }
+  std::string next_taker();
+  // Before the request `take` goes to `leader`.
+  Task<> tie(std::int32_t leader, const kafka::TakeJobsRequest& take);
+
+ private:
+  struct Line {
+    std::unique_ptr<Link> link = {};
+    std::set<std::tuple<std::string, Uuid, std::int32_t>> partitions = {};  // with group and topic
+    bool is_busy = false;
+    Task<> tying = {};
+  };
+  Task<> send(Line& line, std::int32_t leader, kafka::TakeJobsRequest request, Setter<Outcome<>> tell);
+  Task<kafka::TakeJobsResponse> call(Line& line, std::int32_t leader, const kafka::TakeJobsRequest& request);
+
+  const ClientRef client_;
+  const std::string member_ = new_taker("work-");
+  std::uint64_t takes_ = 0;
+  Signal tied_;
+  std::map<std::int32_t, Line> lines_;  // by broker
+};
+
+}  // namespace kontiki::remote
