@@ -8,6 +8,7 @@
 
 #include <cerrno>
 #include <chrono>
+#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <utility>
@@ -126,6 +127,7 @@ class Connecting : public std::enable_shared_from_this<Connecting> {
     auto done = std::move(done_);
     if (!error) {
       end_when_nothing_arrives(socket_, unheard_us_);
+      ::fcntl(socket_.native_handle(), F_SETFD, FD_CLOEXEC);  // a child of a command must not keep it open
       return done(std::make_unique<AsioConnection>(std::move(socket_)));
     }
     error_code ignored;

@@ -83,6 +83,11 @@ void AsioExecutor::run() {
   impl_->context.run();
 }
 
+void AsioExecutor::run_until(const std::function<bool()>& is_over) {
+  if (!std::exchange(has_run_, true)) impl_->mailbox.open();
+  while (!is_over()) impl_->context.run_one();
+}
+
 void AsioExecutor::stop() {
   impl_->context.stop();
 }

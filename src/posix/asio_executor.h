@@ -5,6 +5,7 @@
 
 #include "env/executor.h"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -24,6 +25,8 @@ class AsioExecutor : public env::Executor {
 
   // Runs tasks on the calling thread until stop().
   void run();
+  // The same until `is_over`, which is asked between tasks. It may be called again, but not by a task.
+  void run_until(const std::function<bool()>& is_over);
   // The task that runs now is the last one. From any thread.
   void stop();
   // run() on a thread of its own, which shows under `name` (15 characters) in ps and top.
@@ -36,6 +39,7 @@ class AsioExecutor : public env::Executor {
  private:
   std::unique_ptr<Impl> impl_;
   std::thread thread_;
+  bool has_run_ = false;
 };
 
 }  // namespace kontiki::posix

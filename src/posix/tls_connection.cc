@@ -169,8 +169,8 @@ void TlsConnection::ask_for_more() {
 }
 
 void TlsConnection::fail() {
-  const std::string reason = reason_of(ssl_.get());
-  if (may_tell(reason)) log(LogLevel::kWarning, "TLS with {} failed: {}", remote(), reason);
+  failure_ = reason_of(ssl_.get());
+  if (may_tell(failure_)) log(LogLevel::kWarning, "TLS with {} failed: {}", remote(), failure_);
   flush();  // which tells the other side
   end();
 }

@@ -1,4 +1,4 @@
-// TlsConnection: one encrypted stream over another Connection, which it owns. For the *.cc files of posix/.
+// TlsConnection: one encrypted stream over another Connection, which it owns.
 // Only a little is encrypted ahead of what the network takes; the rest waits as it came.
 #pragma once
 
@@ -35,6 +35,8 @@ class TlsConnection : public env::Connection {
   bool is_encrypted() const override { return true; }
   bool may_still_receive() const override { return !over_ && plain_->may_still_receive(); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
+
+  const std::string& failure() const { return failure_; }  // of TLS itself; empty: none
 
  private:
   TlsConnection(std::unique_ptr<env::Connection> plain, env::Executor& executor, TlsContext::Ssl ssl,
@@ -78,6 +80,7 @@ class TlsConnection : public env::Connection {
   bool waiting_ = false;           // for the network to take what is encrypted
   std::size_t empty_records_ = 0;  // that came since the last one with data
   std::size_t unasked_bytes_ = 0;  // that they made us answer
+  std::string failure_;
   std::optional<Read> read_;
   std::deque<Slice> queue_;  // not encrypted yet
   std::size_t queued_bytes_ = 0;
