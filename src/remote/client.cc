@@ -1,5 +1,6 @@
 #include "remote/client.h"
 
+#include "kafka/messages/api_versions.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/find_coordinator.h"
@@ -13,8 +14,11 @@
 namespace kontiki::remote {
 namespace {
 
-constexpr std::int64_t kInsistUs = 10 * kSecondUs;
-constexpr std::int16_t kMetadataVersion = 12;
+constexpr std::int64_t kHomeUs = 500 * kMillisecondUs;  // for which insist() stays with one home broker
+
+env::Address address_at(const std::string& host, std::int32_t port) {
+  return {host, static_cast<std::uint16_t>(port)};
+}
 
 }  // namespace
 
@@ -34,11 +38,30 @@ void Client::give_back(std::unique_ptr<Link> link) {
   idle_links_.emplace(node, std::move(link));
 }
 
-Task<> Client::before_next_try(const Problem& problem, std::int64_t since_us) {
+Task<std::unique_ptr<Link>> Client::take_link_for(std::int32_t node, kafka::ApiKey key) {
+  auto link = co_await take_link(node);
+  auto version = link->version_of(key);
+  if (!version) give_back(std::exchange(link, nullptr));
+  co_await std::move(version);
+  co_return link;
+}
+
+bool Client::change_home() {
+  home_since_us_ = loop().now_us();
+  if (!dialer_->change_home()) return false;
+  idle_links_.erase(kAnyBroker);
+  stale_links_.erase(kAnyBroker);
+  return true;
+}
+
+Task<> Client::before_next_try(const Problem& problem, std::int64_t since_us,
+                               std::optional<std::int64_t> patience_us) {
   const std::int64_t spent_us = loop().now_us() - since_us;
-  if (!problem.passes() || spent_us >= kInsistUs) co_await unexpected(problem);
+  if (!problem.passes() || spent_us >= patience_us.value_or(patience_us_)) co_await unexpected(problem);
   co_await loop().pause(std::clamp(spent_us / 2, 5 * kMillisecondUs, 200 * kMillisecondUs));
   forget_topics();
+  // A broker that is cut off answers with errors that pass. Another broker may know better.
+  if (loop().now_us() - std::max(since_us, home_since_us_) >= kHomeUs) change_home();
 }
 
 bool Client::sweep() {
@@ -52,6 +75,28 @@ void Client::close_idle_links() {
   stale_links_.clear();
 }
 
+// ---- features -------------------------------------------------------------------------------------------
+
+Task<kafka::ApiVersionsResponse> Client::ask_features() {
+  const kafka::ApiVersionsRequest request{"kontiki", "1"};
+  auto step = [&] { return checked(ask_any(request), "list the features of the cluster"); };
+  co_return co_await insist(step);
+}
+
+Task<bool> Client::serves(kafka::ApiKey key) {
+  const auto features = co_await ask_features();
+  for (const auto& api : features.api_keys)
+    if (static_cast<kafka::ApiKey>(api.api_key) == key)
+      co_return version_for(key, ServedVersions{{key, {api.min_version, api.max_version}}}).has_value();
+  co_return false;
+}
+
+Task<bool> Client::has_own_apis() {
+  const auto features = co_await ask_features();
+  co_return std::ranges::count(features.finalized_features, kafka::kOwnApisFeature,
+                               &kafka::ApiVersionsResponse::FinalizedFeatureKey::name) > 0;
+}
+
 // ---- topics and leaders ---------------------------------------------------------------------------------
 
 void Client::forget_topics() {
@@ -61,12 +106,20 @@ void Client::forget_topics() {
 
 // A broker that is cut off closes the connection instead of answering this request.
 Task<kafka::MetadataResponse> Client::ask_metadata(const kafka::MetadataRequest& request) {
-  const auto asking = call(home(), request, kMetadataVersion);
+  using Response = kafka::MetadataResponse;
+  const auto asking = ask_any(request);
   auto response = co_await attempt(asking);
-  if (response) co_return std::move(*response);
-  const Problem problem = co_await dialer_->explain(response.error());
-  co_await unexpected(problem);
-  co_return kafka::MetadataResponse();
+  if (!response) {
+    const Problem problem = co_await dialer_->explain(response.error());
+    co_await unexpected(problem);
+  }
+  for (const auto& broker : response->brokers)
+    dialer_->learn(broker.node_id, address_at(broker.host, broker.port));
+  std::ranges::sort(response->brokers, {}, &Response::Broker::node_id);
+  std::ranges::sort(response->topics, {}, &Response::Topic::name);
+  for (auto& topic : response->topics)
+    std::ranges::sort(topic.partitions, {}, &Response::Partition::partition_index);
+  co_return std::move(*response);
 }
 
 Task<> Client::load_topics(std::set<std::string> names, bool may_create) {
@@ -160,27 +213,32 @@ Task<std::map<std::int32_t, std::vector<TopicPartition>>> Client::by_leader(
   co_return led;
 }
 
-Task<kafka::Partitioner> Client::partitioner_of(const kafka::MetadataResponse::Topic& topic) {
+Task<std::optional<kafka::Partitioner>> Client::key_rule_of(const std::string& topic) {
   constexpr std::int8_t kOfTopic = 2;
-  if (const auto known = partitioners_.find(topic.topic_id); known != partitioners_.end())
-    co_return known->second;
   kafka::DescribeConfigsRequest request;
-  request.resources.push_back({kOfTopic, *topic.name, std::vector{std::string(metadata::kKeyPartitioner)}});
-  const auto response = co_await call(home(), request, 4);
+  request.resources.push_back({kOfTopic, topic, std::vector{std::string(metadata::kKeyPartitioner)}});
+  const auto response = co_await ask_any(request);
   const auto& result = *co_await only_entry(response.results);
-  co_await check(result.error_code, fmt::format("use the topic '{}'", *topic.name), result.error_message);
-  const auto& setting = *co_await only_entry(result.configs);
-  const auto partitioner =
-      kafka::partitioner_named(setting.value.value_or("")).value_or(kafka::Partitioner::kMurmur2);
-  partitioners_[topic.topic_id] = partitioner;
-  co_return partitioner;
+  co_await check(result.error_code, fmt::format("use the topic '{}'", topic), result.error_message);
+  for (const auto& setting : result.configs)
+    if (setting.name == metadata::kKeyPartitioner)
+      co_return kafka::partitioner_named(setting.value.value_or(""));
+  co_return std::nullopt;
 }
 
-Task<std::int32_t> Client::coordinator_of(const std::string& group) {
-  kafka::FindCoordinatorRequest request;
-  request.key = group;
-  const auto response = co_await call(home(), request, 3);
-  co_await check(response.error_code, fmt::format("use the group '{}'", group));
+Task<kafka::Partitioner> Client::partitioner_of(const kafka::MetadataResponse::Topic& topic) {
+  if (const auto known = partitioners_.find(topic.topic_id); known != partitioners_.end())
+    co_return known->second;
+  const auto rule = co_await key_rule_of(*topic.name);
+  co_return partitioners_[topic.topic_id] = rule.value_or(kafka::Partitioner::kMurmur2);
+}
+
+Task<std::int32_t> Client::coordinator_of(const std::string& key, CoordinatorOf kind) {
+  const kafka::FindCoordinatorRequest request{key, static_cast<std::int8_t>(kind), {}};
+  const auto response = co_await ask_any(request);
+  const char* noun = kind == CoordinatorOf::kGroup ? "group" : "transactional id";
+  co_await check(response.error_code, fmt::format("use the {} '{}'", noun, key));
+  dialer_->learn(response.node_id, address_at(response.host, response.port));
   co_return response.node_id;
 }
 

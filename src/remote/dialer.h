@@ -8,16 +8,23 @@
 
 namespace kontiki::remote {
 
+// In place of a broker's id: a broker that the dialer chooses.
+inline constexpr std::int32_t kAnyBroker = -1;
+
 class Dialer {
  public:
   virtual ~Dialer() = default;
 
   // The broker for requests that any broker takes.
-  virtual std::int32_t home() const = 0;
+  virtual std::int32_t home() const { return kAnyBroker; }
+  // The home broker has failed. True if the next connection to kAnyBroker prefers another one.
+  virtual bool change_home() { return false; }
   // A new connection, on which the client is logged in.
   virtual Task<std::unique_ptr<Link>> dial(std::int32_t node) = 0;
+  // An answer has named the address of a broker.
+  virtual void learn(std::int32_t, const env::Address&) {}
   // The home broker has not answered a request for metadata. Returns `problem`, with the cause if the dialer knows it.
-  virtual Task<Problem> explain(Problem problem) = 0;
+  virtual Task<Problem> explain(Problem problem) { co_return problem; }
 };
 
 }  // namespace kontiki::remote

@@ -1,6 +1,7 @@
 #include "remote/link.h"
 
 #include "kafka/frame.h"
+#include "kafka/messages/api_versions.h"
 
 #include <fmt/format.h>
 
@@ -23,12 +24,29 @@ unexpected<Problem> unanswered(std::int32_t node) {
 }
 
 Link::Link(const Loop& loop, std::int32_t node, std::unique_ptr<env::Connection> connection,
-           std::size_t& links)
+           const char* client_id, std::size_t& links)
     : loop_(loop),
       node_(node),
+      client_id_(client_id),
       counted_(links),
       connection_(std::move(connection)),
       next_size_(read(kafka::kFrameSizeBytes)) {}
+
+// Every broker answers version 0, also before a login.
+Task<> Link::negotiate() {
+  served_ = ServedVersions{{kafka::ApiKey::kApiVersions, {0, 0}}};
+  const kafka::ApiVersionsRequest request;
+  const auto response = co_await call(request);
+  co_await check(response.error_code, "list the features of the cluster");
+  for (const auto& api : response.api_keys)
+    (*served_)[static_cast<kafka::ApiKey>(api.api_key)] = {api.min_version, api.max_version};
+}
+
+Outcome<std::int16_t> Link::version_of(kafka::ApiKey key) const {
+  if (const auto version = version_for(key, served_)) return *version;
+  const std::string reason = fmt::format("this cluster does not offer the request {}", kafka::to_string(key));
+  return unexpected(check(kafka::ErrorCode::kUnsupportedVersion, "send the request", reason).error());
+}
 
 Task<Link::Read> Link::read(std::size_t bytes) {
   Future<Read> done(loop_.executor);
@@ -38,11 +56,14 @@ Task<Link::Read> Link::read(std::size_t bytes) {
   return wait_for(std::move(done));
 }
 
-Task<Slice> Link::read_answer(kafka::ApiKey key, std::int16_t version, std::int32_t wait_ms) {
+Task<Slice> Link::read_answer(kafka::ApiKey key, std::int16_t version, Wait wait) {
   // These are locals, so that a cancelled call leaves nothing that would resume it.
   const Task<Read> size_read = std::move(next_size_);
-  Task<bool> late = loop_.pause(kAnswerUs + wait_ms * kMillisecondUs);
-  late.when_done([this] { connection_->close(); });
+  Task<bool> late = loop_.pause(kAnswerUs + wait.ms * kMillisecondUs);
+  late.when_done([this] {
+    has_timed_out_ = true;
+    connection_->close();
+  });
 
   const Read size_field = co_await size_read;
   if (!size_field) co_await unanswered(node_);

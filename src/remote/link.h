@@ -5,6 +5,7 @@
 #include "env/network.h"
 #include "kafka/codec.h"
 #include "remote/imports.h"
+#include "remote/versions.h"
 
 #include <cstdint>
 #include <memory>
@@ -15,8 +16,17 @@ namespace kontiki::remote {
 template <class Request>
 using ResponseTo = typename kafka::MessageOf<Request>::Response;
 
+// The time for which a request itself asks the broker to wait. The client waits five seconds longer.
+struct Wait {
+  constexpr explicit Wait(std::int32_t its_ms = 0) : ms(its_ms) {}
+  std::int32_t ms;
+};
+
 // The failure of a request that has no answer. It passes.
 unexpected<Problem> unanswered(std::int32_t node);
+inline bool is_unanswered(const Problem& problem) {
+  return problem.error == kafka::ErrorCode::kNetworkException;
+}
 
 // The entry of an answer to a request about one thing.
 template <class Entry>
@@ -28,33 +38,48 @@ Outcome<const Entry*> only_entry(const std::vector<Entry>& entries) {
 class Link {
  public:
   // `links` counts it while it lives.
-  Link(const Loop& loop, std::int32_t node, std::unique_ptr<env::Connection> connection, std::size_t& links);
+  Link(const Loop& loop, std::int32_t node, std::unique_ptr<env::Connection> connection,
+       const char* client_id, std::size_t& links);
 
   std::int32_t node() const { return node_; }
   bool is_closed() const { return next_size_.is_done(); }  // between two calls
+  bool has_timed_out() const { return has_timed_out_; }
 
-  // `wait_ms`: the time for which the request itself asks the broker to wait.
+  // Asks the broker for the versions that it serves. Until then the link sends the newest of remote/versions.h.
+  Task<> negotiate();
+  // Fails with kUnsupportedVersion if the broker serves none that this client sends.
+  Outcome<std::int16_t> version_of(kafka::ApiKey key) const;
+
   template <class Request>
-  Task<ResponseTo<Request>> call(const Request& request, std::int16_t version, std::int32_t wait_ms = 0) {
-    connection_->send(kafka::encode_request(0, "kontiki-http", request, version));
-    return answer<ResponseTo<Request>>(version, wait_ms);
+  Task<ResponseTo<Request>> call(const Request& request, Wait wait = Wait()) {
+    const auto version = version_of(kafka::MessageOf<Request>::kKey);
+    if (version) connection_->send(kafka::encode_request(0, client_id_, request, *version));
+    return answer<ResponseTo<Request>>(version, wait);
+  }
+  template <class Request>
+  Task<ResponseTo<Request>> call(const Request& request, std::int16_t, std::int32_t wait_ms = 0) {
+    return call(request, Wait(wait_ms));
   }
 
  private:
   using Read = std::optional<Slice>;  // none: closed or late
 
   template <class Response>
-  Task<Response> answer(std::int16_t version, std::int32_t wait_ms) {
-    const Slice body = co_await read_answer(kafka::MessageOf<Response>::kKey, version, wait_ms);
+  Task<Response> answer(Outcome<std::int16_t> chosen, Wait wait) {
+    const std::int16_t version = co_await std::move(chosen);
+    const Slice body = co_await read_answer(kafka::MessageOf<Response>::kKey, version, wait);
     auto response = kafka::decode<Response>(body, version);
     if (!response) co_await unanswered(node_);
     co_return std::move(*response);
   }
-  Task<Slice> read_answer(kafka::ApiKey key, std::int16_t version, std::int32_t wait_ms);
+  Task<Slice> read_answer(kafka::ApiKey key, std::int16_t version, Wait wait);
   Task<Read> read(std::size_t bytes);
 
   const Loop& loop_;
   const std::int32_t node_;
+  const char* const client_id_;
+  std::optional<ServedVersions> served_;
+  bool has_timed_out_ = false;
   const Counted counted_;
   const std::unique_ptr<env::Connection> connection_;
   Task<Read> next_size_;  // always under way, so that the end of an idle connection shows

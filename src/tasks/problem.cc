@@ -76,8 +76,11 @@ Outcome<> check(kafka::ErrorCode error, std::string_view action, const std::opti
   const Meaning meaning = meaning_of(error);
   std::string_view why = reason && !reason->empty() ? std::string_view(*reason) : meaning.reason;
   if (why.ends_with('.')) why.remove_suffix(1);
-  return unexpected(
-      Problem(meaning.code, fmt::format("Cannot {}: {} ({}).", action, why, kafka::to_string(error)), error));
+  Problem problem(meaning.code, fmt::format("Cannot {}: {} ({}).", action, why, kafka::to_string(error)),
+                  error);
+  problem.action = action;
+  problem.reason = reason.value_or("");
+  return unexpected(std::move(problem));
 }
 
 Outcome<> check(kafka::ErrorCode error, std::string_view action) {

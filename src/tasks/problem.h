@@ -1,4 +1,4 @@
-// Problem: the reason why a request failed, as the HTTP API reports it. A value.
+// Problem: the reason why a request failed, as the HTTP API reports it. A command words it anew. A value.
 #pragma once
 
 #include "base/result.h"
@@ -46,6 +46,8 @@ struct Problem {
   Code code;
   std::string message;
   kafka::ErrorCode error;  // kNone: no broker has reported it
+  std::string action;      // of check()
+  std::string reason;      // the broker's own words, if it gave any
 
   int status() const { return static_cast<int>(code) / 100; }
   // Whether the same request may succeed a moment later, as after an election.

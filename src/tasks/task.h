@@ -103,6 +103,8 @@ class [[nodiscard]] Task {
   Awaiter<true> operator co_await() const { return {*progress_}; }
   friend Awaiter<false> attempt(const Task& task) { return {*task.progress_}; }
   bool is_done() const { return progress_->is_done; }
+  // For code that is no coroutine. Requires: is_done(). It moves the result out.
+  Outcome<T> outcome() const { return Awaiter<false>{*progress_}.await_resume(); }
   // `done` runs inside the coroutine's last step, or at once. It must not destroy the Task.
   void when_done(env::Task done) {
     if (is_done()) return done();

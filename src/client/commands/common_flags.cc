@@ -49,6 +49,11 @@ int run_connected(Io& io, Connect connect, const std::function<Outcome<void>(Rou
   return exit_with(io, run(routes));
 }
 
+int run_in_session(Io& io, const std::function<Outcome<void>(Session&)>& run, const std::string& brokers) {
+  const auto session = Session::connect(brokers, io.err);
+  return session ? exit_with(io, run(**session)) : fail(io, session.error());
+}
+
 Outcome<void> confirm(Io& io, const std::string& action) {
   const ClientConfig& config = client_config();
   if (config.profile.empty()) return {};

@@ -3,6 +3,7 @@
 
 #include "client/connection/client.h"
 #include "client/connection/routes.h"
+#include "client/connection/session.h"
 #include "client/requests/offsets.h"
 #include "client/terminal/shared.h"
 
@@ -38,6 +39,20 @@ Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Routes&, const
   const auto options = std::make_shared<Options>();
   runs_with_cluster_flags(command, [options, run, connect](Io& io) {
     return run_connected(io, connect, [&](Routes& routes) { return run(io, routes, *options); });
+  });
+  return *options;
+}
+
+// Connects, runs, and prints a failure. Returns the exit code. `brokers` is as for Session::open().
+int run_in_session(Io& io, const std::function<Outcome<void>(Session&)>& run,
+                   const std::string& brokers = "");
+
+// Like runs_on_cluster(), and it connects first.
+template <class Options>
+Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Session&, const Options&)) {
+  const auto options = std::make_shared<Options>();
+  runs_with_cluster_flags(command, [options, run](Io& io) {
+    return run_in_session(io, [&](Session& session) { return run(io, session, *options); });
   });
   return *options;
 }

@@ -50,10 +50,11 @@ Outcome<void> list_profiles(Io& io, const ProfileOptions& options) {
   for (const std::string& name : *names) {
     const auto config = read_profile(name);
     if (!config) return unexpected(config.error());
-    table.add({name, config->brokers, config->logs_in ? config->user : "-", name == *usual ? "default" : ""});
+    table.add(
+        {name, config->brokers, config->logs_in ? config->login.user : "-", name == *usual ? "default" : ""});
     all.push_back({{"profile", name},
                    {"brokers", config->brokers},
-                   {"user", config->user},
+                   {"user", config->login.user},
                    {"is_default", name == *usual}});
   }
   print_rows(io.out, options.json, all, table, "no profiles");

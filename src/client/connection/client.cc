@@ -1,20 +1,14 @@
 #include "client/connection/client.h"
 
-#include "cli/suggestion.h"
 #include "client/connection/client_config.h"
-#include "client/connection/raw_call.h"
-#include "client/connection/reach.h"
 #include "client/terminal/times.h"
 #include "env/network.h"
-#include "kafka/messages/describe_cluster.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <future>
 #include <mutex>
-#include <sstream>
 #include <thread>
 
 namespace kontiki::client {
@@ -25,7 +19,6 @@ constexpr std::chrono::milliseconds kRetryPause{100};
 constexpr std::chrono::milliseconds kReachAttempts[] = {std::chrono::milliseconds(1000), kReachTimeout / 2,
                                                         std::chrono::milliseconds(1500)};
 constexpr std::chrono::seconds kEndTimeout{3};
-constexpr std::string_view kUsualBrokers = "localhost:9092";
 
 TopicInfo read_topic(const rd_kafka_metadata_topic_t& from) {
   TopicInfo topic{from.topic, {}};
@@ -50,31 +43,8 @@ std::vector<BrokerInfo> read_brokers(const rd_kafka_metadata_t& from) {
   return brokers;
 }
 
-// Brokers that are cut off from the majority answer nothing of what librdkafka asks; this they do answer.
-// Empty if it is not that.
-std::string why_nothing_is_known(const std::string& brokers) {
-  std::istringstream addresses(brokers);
-  for (std::string text; std::getline(addresses, text, ',');) {
-    const auto address = env::parse_address(text);
-    if (!address) continue;
-    kafka::DescribeClusterRequest request;
-    request.include_fenced_brokers = true;
-    const auto answer = raw_call(*address, request, 2);
-    if (!answer) continue;
-    std::vector<std::int32_t> missing;
-    for (const auto& broker : answer->brokers)
-      if (broker.is_fenced) missing.push_back(broker.broker_id);
-    if (missing.empty() || 2 * missing.size() < answer->brokers.size()) continue;
-    return fmt::format(
-        "{} answers, but does not reach broker{} {}, and the cluster cannot elect leaders without a majority",
-        text, missing.size() == 1 ? "" : "s", fmt::join(missing, ", "));
-  }
-  return {};
-}
-
 }  // namespace
 
-constexpr std::string_view kWrongProtocol = "security.protocol";
 constexpr std::string_view kWrongLogin = "authentication error";
 constexpr std::string_view kBatchRefused = "encountered error: Broker: ";
 
@@ -98,8 +68,7 @@ struct Client::Log {
       log->last_refusal = line.substr(0, line.find(" (actions "));
       return;
     }
-    // That a broker may want TLS or a login is told as news only.
-    if (log == nullptr || (level > kError && !line.contains(kWrongProtocol))) return;
+    if (log == nullptr || level > kError) return;
     // "[thrd:...]: name#consumer-1: host:port/bootstrap: Connect to ... failed: Connection refused (after
     // ...)"
     if (const auto at = line.find("/bootstrap: "); at != line.npos) line.remove_prefix(at + 12);
@@ -112,8 +81,8 @@ struct Client::Log {
   }
 };
 
-Client::Client(std::string brokers, std::unique_ptr<Log> log)
-    : brokers_(std::move(brokers)), log_(std::move(log)) {}
+Client::Client(std::unique_ptr<Session> session)
+    : session_(std::move(session)), log_(std::make_unique<Log>()) {}
 
 // librdkafka does not end where a topic was deleted that it has read. Then its threads stay until the process ends.
 Client::~Client() {
@@ -133,9 +102,10 @@ Client::~Client() {
 
 Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std::string& named,
                                                  const Settings& settings, DeliveryCallback delivered) {
-  std::string brokers = named.empty() ? client_config().brokers : named;
-  if (brokers.empty()) brokers = kUsualBrokers;
-  std::unique_ptr<Client> client(new Client(brokers, std::make_unique<Log>()));
+  auto session = Session::open(named);
+  if (!session) return unexpected(session.error());
+  const std::string brokers = (*session)->brokers();
+  std::unique_ptr<Client> client(new Client(std::move(*session)));
   char error[kClientErrorTextBytes];
   Conf conf(rd_kafka_conf_new());
   Settings all{{"client.id", "kontiki"},
@@ -178,7 +148,7 @@ Outcome<void> Client::reach() {
       known_ = read_brokers(*MetadataHandle(found));
       return {};
     }
-    if (error == RD_KAFKA_RESP_ERR__TRANSPORT && nobody_listens(brokers_)) break;
+    if (error == RD_KAFKA_RESP_ERR__TRANSPORT && session_->nobody_listens()) break;
   }
   return unexpected(failure(error, "reach the cluster"));
 }
@@ -222,16 +192,6 @@ Outcome<ClusterInfo> Client::cluster() {
   return info;
 }
 
-Failure Client::unknown_topic(const std::string& name) {
-  std::vector<std::string> names;
-  if (const auto all = metadata(true, nullptr, "list the topics"))
-    for (int i = 0; i < (*all)->topic_cnt; ++i) names.emplace_back((*all)->topics[i].topic);
-  return {ExitCode::kNotFound,
-          fmt::format("topic '{0}' does not exist{1}; see `kontiki topic list`, or create it with "
-                      "`kontiki topic create {0}`",
-                      name, cli::did_you_mean(name, names))};
-}
-
 Outcome<TopicInfo> Client::topic(const std::string& name) {
   const TopicHandle topic(rd_kafka_topic_new(handle(), name.c_str(), nullptr));
   if (!topic) return unexpected(failure(rd_kafka_last_error(), fmt::format("use topic '{}'", name)));
@@ -241,13 +201,13 @@ Outcome<TopicInfo> Client::topic(const std::string& name) {
   while (true) {
     auto found = metadata(false, topic.get(), fmt::format("look up topic '{}'", name));
     if (!found) return unexpected(found.error());
-    if ((*found)->topic_cnt != 1) return unexpected(unknown_topic(name));
+    if ((*found)->topic_cnt != 1) return unexpected(session_->unknown_topic(name));
     const rd_kafka_metadata_topic_t& answer = (*found)->topics[0];
     if (answer.err == RD_KAFKA_RESP_ERR_NO_ERROR && answer.partition_cnt > 0) return read_topic(answer);
     const bool is_unknown = answer.err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
     const bool may_change = answer.err == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE || (is_unknown && creates);
     if (!may_change || SteadyClock::now() >= deadline) {
-      if (is_unknown) return unexpected(unknown_topic(name));
+      if (is_unknown) return unexpected(session_->unknown_topic(name));
       return unexpected(failure(answer.err, fmt::format("use topic '{}'", name)));
     }
     std::this_thread::sleep_for(kRetryPause);
@@ -257,21 +217,8 @@ Outcome<TopicInfo> Client::topic(const std::string& name) {
 Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what) const {
   const ExitCode code = exit_code_of(error);
   if (code != ExitCode::kUnreachable) return {code, fmt::format("cannot {}: {}", what, describe(error))};
-  if (const std::string why = why_nothing_is_known(brokers_); !why.empty())
-    return {code, fmt::format("cannot {}: {}", what, why)};
   const std::string last_error = log_->latest();
-  const std::string cause = last_error.empty() ? describe(error) : last_error;
-  if (cause.contains(kWrongLogin))
-    return {ExitCode::kRefused, fmt::format("cannot {}: {} (see --client-config)", what, cause)};
-  if (cause.contains(kWrongProtocol))
-    return {code, fmt::format("cannot {}: {} closes the connection at once; if it requires TLS or a login, "
-                              "give those settings with --client-config FILE",
-                              what, brokers_)};
-  if (const std::string closed = out_of_reach(); !closed.empty())
-    return {code, fmt::format("cannot {}: {}", what, closed)};
-  return {code, fmt::format("cannot {}: no answer from {} ({}); check that a broker runs there, or give "
-                            "--brokers HOST:PORT,...",
-                            what, brokers_, cause)};
+  return session_->unreachable(what, last_error.empty() ? describe(error) : last_error, known_);
 }
 
 std::string Client::last_refusal() const {
@@ -285,7 +232,7 @@ std::string Client::refused_login() const {
 }
 
 std::string Client::out_of_reach() const {
-  return client::out_of_reach(known_);
+  return session_->out_of_reach(known_);
 }
 
 ExitCode exit_code_of(rd_kafka_resp_err_t error) {
@@ -313,18 +260,6 @@ std::string describe(rd_kafka_resp_err_t error) {
   const std::string_view name = rd_kafka_err2name(error);
   if (!name.ends_with("_AUTHORIZATION_FAILED")) return fmt::format("{} ({})", text, name);
   return fmt::format("{}: {} ({})", text, kLacksPermission, name);
-}
-
-Outcome<std::vector<std::int32_t>> choose_partitions(const TopicInfo& topic,
-                                                     std::vector<std::int32_t> wanted) {
-  if (wanted.empty())
-    for (const PartitionInfo& partition : topic.partitions) wanted.push_back(partition.id);
-  std::sort(wanted.begin(), wanted.end());
-  wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
-  if (wanted.empty() || wanted.back() < std::ssize(topic.partitions)) return wanted;
-  return failed(ExitCode::kNotFound,
-                fmt::format("topic '{}' has no partition {}; it has {}, from 0 to {}", topic.name,
-                            wanted.back(), topic.partitions.size(), topic.partitions.size() - 1));
 }
 
 }  // namespace kontiki::client

@@ -1,8 +1,10 @@
-// Client: a connection to a cluster for the client commands, with errors told in sentences. A thin layer over
-// librdkafka, the client that users have; used on the command's thread (librdkafka has threads of its own).
+// Client: a producer or consumer of librdkafka, with errors told in sentences. It serves produce, consume and bench, which
+// should behave as users' programs do. Used on the command's thread (librdkafka has threads of its own).
 #pragma once
 
+#include "client/connection/cluster_info.h"
 #include "client/connection/rdkafka.h"
+#include "client/connection/session.h"
 #include "client/terminal/shared.h"
 
 #include <chrono>
@@ -15,43 +17,8 @@
 
 namespace kontiki::client {
 
-inline constexpr std::chrono::milliseconds kReachTimeout{5000};  // until a cluster counts as not reachable
-
-inline constexpr const char* kLacksPermission = "this user lacks the permission; see `kontiki acl list`";
-
-struct PartitionInfo {
-  std::int32_t id = 0;
-  std::int32_t leader = -1;  // -1: none at the moment
-  std::vector<std::int32_t> replicas;
-  std::vector<std::int32_t> in_sync;
-};
-
-struct TopicInfo {
-  std::string name;
-  std::vector<PartitionInfo> partitions;  // by id
-  std::size_t replication_factor() const {
-    return partitions.empty() ? 0 : partitions.front().replicas.size();
-  }
-};
-
-// Returns `wanted` sorted and without repeats, or all partitions if it is empty. kNotFound if the topic lacks one.
-Outcome<std::vector<std::int32_t>> choose_partitions(const TopicInfo& topic,
-                                                     std::vector<std::int32_t> wanted);
-
 // A reader without an end looks for added partitions this often.
 inline constexpr std::chrono::milliseconds kNewPartitionsPeriod{5000};
-
-struct BrokerInfo {
-  std::int32_t id = 0;
-  std::string address;
-};
-
-struct ClusterInfo {
-  std::string cluster_id;
-  std::int32_t controller = -1;
-  std::vector<BrokerInfo> brokers;  // by id
-  std::vector<TopicInfo> topics;    // by name
-};
 
 class Client {
  public:
@@ -68,6 +35,9 @@ class Client {
   Client& operator=(const Client&) = delete;
 
   rd_kafka_t* handle() { return handle_.get(); }
+
+  // For all other requests to the same cluster. It connects at its first use.
+  Session& session() const { return *session_; }
 
   // The brokers, by id.
   Outcome<std::vector<BrokerInfo>> brokers();
@@ -90,12 +60,11 @@ class Client {
 
  private:
   struct Log;
-  Client(std::string brokers, std::unique_ptr<Log> log);
+  explicit Client(std::unique_ptr<Session> session);
   Outcome<void> reach();
-  Failure unknown_topic(const std::string& name);
   Outcome<MetadataHandle> metadata(bool all, rd_kafka_topic_t* only, std::string_view what);
 
-  std::string brokers_;
+  const std::unique_ptr<Session> session_;
   std::vector<BrokerInfo> known_;  // as the cluster last said
   std::unique_ptr<Log> log_;       // outlives handle_, whose threads write to it
   Handle handle_;

@@ -40,7 +40,8 @@ Set set_mechanism(ClientConfig& config, std::string& value) {
   const auto mechanism = sasl::find_mechanism(value);
   if (!mechanism)
     return unexpected(fmt::format("must be SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN, not '{}'", value));
-  config.mechanism = *mechanism;
+  config.login.mechanism = *mechanism;
+  config.names_mechanism = true;
   return {};
 }
 
@@ -69,14 +70,19 @@ Set apply(ClientConfig& config, const std::string& key, std::string& value) {
         "ssl.key.location");
   if (key == "security.protocol") return set_protocol(config, value);
   if (key == "sasl.mechanism" || key == "sasl.mechanisms") return set_mechanism(config, value);
-  if (key == "sasl.username") config.user = value;
-  if (key == "sasl.password") config.password = value;
-  if (key == "ssl.ca.location" && value != "probe") config.authorities = value;
-  if (key == "ssl.certificate.location") config.certificate = value;
-  if (key == "ssl.key.location") config.key = value;
-  if (key == "ssl.key.password") config.key_password = value;
-  if (key == "enable.ssl.certificate.verification") config.checks_certificate = !is_false(value);
-  if (key == "ssl.endpoint.identification.algorithm") config.checks_host = cli::lower_case(value) != "none";
+  if (key == "sasl.username") config.login.user = value;
+  if (key == "sasl.password") config.login.password = value;
+  if (key == "ssl.ca.location" && value != "probe") config.tls.authorities = value;
+  if (key == "ssl.crl.location") config.tls.revocations = value;
+  if (key == "ssl.cipher.suites") config.tls.ciphers = value;
+  if (key == "ssl.curves.list") config.tls.curves = value;
+  if (key == "ssl.sigalgs.list") config.tls.signatures = value;
+  if (key == "ssl.certificate.location") config.tls.certificate = value;
+  if (key == "ssl.key.location") config.tls.key = value;
+  if (key == "ssl.key.password") config.tls.key_password = value;
+  if (key == "enable.ssl.certificate.verification") config.tls.checks_certificate = !is_false(value);
+  if (key == "ssl.endpoint.identification.algorithm")
+    config.tls.checks_host = cli::lower_case(value) != "none";
   return {};
 }
 

@@ -5,7 +5,8 @@
 
 #include "base/result.h"
 #include "client/connection/java_properties.h"
-#include "sasl/mechanism.h"
+#include "posix/tls_client.h"
+#include "remote/login.h"
 
 #include <string>
 #include <utility>
@@ -19,18 +20,12 @@ struct ClientConfig {
       brokers;  // bootstrap.servers; --brokers wins over it, so that a command changes the cluster that it names
   std::string profile;  // its name, if the file is a profile
 
-  // The same for our own connections (raw_call.h).
+  // The same for a Session.
   bool is_encrypted = false;
-  bool checks_certificate = true;
-  bool checks_host = true;
-  std::string authorities;  // PEM; empty: the system's
-  std::string certificate;  // PEM, of this client; empty: none
-  std::string key;
-  std::string key_password;
+  posix::TlsClientOptions tls;
   bool logs_in = false;
-  sasl::Mechanism mechanism = sasl::Mechanism::kPlain;
-  std::string user;
-  std::string password;
+  bool names_mechanism = false;
+  remote::Credentials login;
 };
 
 // Lines "key=value"; blank ones and those that begin with # or ! are not read. An error is one sentence.

@@ -31,9 +31,9 @@ std::optional<typename kafka::MessageOf<Request>::Response> call(RawSocket& sock
 
 bool log_in(RawSocket& socket, const ClientConfig& config) {
   const auto chosen =
-      call(socket, kafka::SaslHandshakeRequest{std::string(sasl::to_string(config.mechanism))});
+      call(socket, kafka::SaslHandshakeRequest{std::string(sasl::to_string(config.login.mechanism))});
   if (!chosen || chosen->error_code != kafka::ErrorCode::kNone) return false;
-  sasl::LoginClient client(config.mechanism, config.user, config.password);
+  sasl::LoginClient client(config.login.mechanism, config.login.user, config.login.password);
   std::optional<std::string> message = client.first();
   while (message) {
     const auto answer = call(socket, kafka::SaslAuthenticateRequest{Slice::copy_of(*message)});

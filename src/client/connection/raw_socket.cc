@@ -51,22 +51,22 @@ bool RawSocket::encrypt(const std::string& host, const ClientConfig& config) {
   if (context == nullptr) return false;
   SSL_CTX* ctx = context.get();
   const bool has_authorities =
-      config.authorities.empty()
+      config.tls.authorities.empty()
           ? SSL_CTX_set_default_verify_paths(ctx) == 1
-          : SSL_CTX_load_verify_locations(ctx, config.authorities.c_str(), nullptr) == 1;
+          : SSL_CTX_load_verify_locations(ctx, config.tls.authorities.c_str(), nullptr) == 1;
   if (!has_authorities) return false;
   // Without one, a key that needs it would ask at the terminal.
-  SSL_CTX_set_default_passwd_cb_userdata(ctx, const_cast<char*>(config.key_password.c_str()));
-  if (!config.certificate.empty() &&
-      (SSL_CTX_use_certificate_chain_file(ctx, config.certificate.c_str()) != 1 ||
-       SSL_CTX_use_PrivateKey_file(ctx, config.key.c_str(), SSL_FILETYPE_PEM) != 1))
+  SSL_CTX_set_default_passwd_cb_userdata(ctx, const_cast<char*>(config.tls.key_password.c_str()));
+  if (!config.tls.certificate.empty() &&
+      (SSL_CTX_use_certificate_chain_file(ctx, config.tls.certificate.c_str()) != 1 ||
+       SSL_CTX_use_PrivateKey_file(ctx, config.tls.key.c_str(), SSL_FILETYPE_PEM) != 1))
     return false;
-  if (config.checks_certificate) SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, nullptr);
+  if (config.tls.checks_certificate) SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, nullptr);
   ssl_.reset(SSL_new(ctx));
   if (ssl_ == nullptr) return false;
   // The name of the certificate is the host's, or one of its addresses.
   X509_VERIFY_PARAM* expected = SSL_get0_param(ssl_.get());
-  if (config.checks_host && X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) != 1 &&
+  if (config.tls.checks_host && X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) != 1 &&
       X509_VERIFY_PARAM_set1_host(expected, host.c_str(), host.size()) != 1)
     return false;
   SSL_set_tlsext_host_name(ssl_.get(), host.c_str());

@@ -21,31 +21,7 @@ using kafka::ErrorCode;
 constexpr std::chrono::seconds kPatience{15};  // longer than an election
 constexpr std::chrono::milliseconds kInsistPause{100};
 
-std::string reason_of(ErrorCode error) {
-  switch (error) {
-    case ErrorCode::kGroupIdNotFound:
-      return "there is no such group; see `kontiki group list`";
-    case ErrorCode::kTransactionalIdNotFound:
-      return "there is no such transactional id; see `kontiki transaction list`";
-    case ErrorCode::kNonEmptyGroup:
-      return "it has members; stop its consumers first";
-    case ErrorCode::kUnknownMemberId:
-    case ErrorCode::kRebalanceInProgress:
-    case ErrorCode::kIllegalGeneration:
-      return "it is in use; stop its consumers first";
-    case ErrorCode::kInvalidGroupId:
-      return "the name of the group is not valid";
-    case ErrorCode::kTopicAuthorizationFailed:
-    case ErrorCode::kGroupAuthorizationFailed:
-    case ErrorCode::kClusterAuthorizationFailed:
-    case ErrorCode::kTransactionalIdAuthorizationFailed:
-      return kLacksPermission;
-    default:
-      return "the cluster answered with an error";
-  }
-}
-
-bool means_missing(ErrorCode error) {
+bool is_missing(ErrorCode error) {
   return error == ErrorCode::kGroupIdNotFound || error == ErrorCode::kUnknownTopicOrPartition ||
          error == ErrorCode::kTransactionalIdNotFound || error == ErrorCode::kResourceNotFound ||
          error == ErrorCode::kBrokerIdNotRegistered;
@@ -57,12 +33,6 @@ std::set<TopicPartition> all_partitions(const TopicInfo& topic) {
   std::set<TopicPartition> all;
   for (const PartitionInfo& partition : topic.partitions) all.insert({topic.name, partition.id});
   return all;
-}
-
-Failure refused(const std::string& what, ErrorCode error, const std::optional<std::string>& reason) {
-  return {means_missing(error) ? ExitCode::kNotFound : ExitCode::kRefused,
-          fmt::format("cannot {}: {} ({})", what, reason && !reason->empty() ? *reason : reason_of(error),
-                      kafka::to_string(error))};
 }
 
 Outcome<void> Routes::load() {
@@ -107,7 +77,7 @@ Outcome<void> Routes::insist(const std::string& what, const std::function<Answer
     const Answered error = attempt();
     if (error == ErrorCode::kNone) return {};
     const bool is_late = SteadyClock::now() >= deadline;
-    if (error && (is_late || !kafka::is_retriable(*error) || means_missing(*error)))
+    if (error && (is_late || !kafka::is_retriable(*error) || is_missing(*error)))
       return unexpected(refused(what, *error));
     if (is_late)
       return unexpected(unanswered(

@@ -16,21 +16,12 @@
 
 namespace kontiki::client {
 
-struct TopicPartition {
-  std::string topic;
-  std::int32_t partition = 0;
-  friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
-};
 std::set<TopicPartition> all_partitions(const TopicInfo& topic);
 
-enum class CoordinatorOf : std::int8_t { kGroup = 0, kTransaction = 1 };  // key types of FindCoordinator
+using remote::CoordinatorOf;
 
 // The error code of an answer. None: the broker did not answer.
 using Answered = std::optional<kafka::ErrorCode>;
-
-// "cannot <what>: <reason> (<error>)", with the exit code that fits the error.
-Failure refused(const std::string& what, kafka::ErrorCode error,
-                const std::optional<std::string>& reason = {});
 
 class Routes {
  public:

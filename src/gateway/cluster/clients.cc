@@ -28,7 +28,8 @@ class Clients::LocalDialer : public Dialer {
                       "HTTP requests use all their connections to the brokers. Try again.");
     auto connection = co_await clients_.broker_.connect(node, identity_);
     if (connection == nullptr) co_await unanswered(node);
-    co_return std::make_unique<Link>(clients_.loop_, node, std::move(connection), clients_.links_);
+    co_return std::make_unique<Link>(clients_.loop_, node, std::move(connection), "kontiki-http",
+                                     clients_.links_);
   }
 
   Task<Problem> explain(Problem problem) override {

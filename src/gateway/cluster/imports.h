@@ -51,5 +51,6 @@ using remote::SettingsOf;
 using remote::TopicPartition;
 using remote::TopicRef;
 using remote::unanswered;
+using remote::Wait;
 
 }  // namespace kontiki::gateway

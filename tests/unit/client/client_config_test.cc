@@ -40,7 +40,7 @@ TEST_F(ClientFile, SaysTheSameFromEveryEditor) {
                                    std::string("bootstrap.servers = a:1\r\nsasl.password=change me \r\n")}) {
     const ClientConfig config = read(saved);
     EXPECT_EQ(config.brokers, "a:1");
-    EXPECT_EQ(config.password, "change me");
+    EXPECT_EQ(config.login.password, "change me");
     EXPECT_EQ(config.settings.size(), 1u) << "the library gets its brokers from elsewhere";
   }
 }

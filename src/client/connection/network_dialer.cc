@@ -1,0 +1,213 @@
+#include "client/connection/network_dialer.h"
+
+#include "kafka/messages/describe_cluster.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+namespace kontiki::client {
+namespace {
+
+constexpr std::int64_t kConnectUs = 5 * tasks::kSecondUs;
+constexpr std::int64_t kHeadStartUs =
+    250 * tasks::kMillisecondUs;  // of each broker, before the next is dialled
+constexpr std::int64_t kProbeUs = 2 * tasks::kSecondUs;
+constexpr std::size_t kBrokersTried = 10;
+
+std::string network_error_text(env::NetworkError error) {
+  std::string text = env::to_string(error);
+  text.front() = static_cast<char>(std::toupper(text.front()));
+  return text;
+}
+
+Trouble trouble_of(const tasks::Problem& problem, const remote::Link& link, const std::string& tls_failure) {
+  using enum Trouble::Kind;
+  if (!tls_failure.empty()) return {kHandshake, "SSL handshake failed: " + tls_failure};
+  if (problem.code == tasks::Code::kNotLoggedIn)
+    return {kLogin, "SASL authentication error: " + problem.message};
+  if (!remote::is_unanswered(problem)) return {kHandshake, problem.message};
+  return link.has_timed_out() ? Trouble{kSilent, "Timed out"} : Trouble{kCloses, "Connection closed"};
+}
+
+}  // namespace
+
+NetworkDialer::NetworkDialer(const tasks::Loop& loop, env::Network& network, std::vector<env::Address> first,
+                             std::optional<posix::TlsClient> tls, std::optional<remote::Credentials> login)
+    : loop_(loop),
+      network_(network),
+      first_(std::move(first)),
+      tls_(std::move(tls)),
+      login_(std::move(login)) {}
+
+void NetworkDialer::learn(std::int32_t node, const env::Address& address) {
+  addresses_[node] = address;
+}
+
+std::vector<BrokerInfo> NetworkDialer::brokers() const {
+  std::vector<BrokerInfo> all;
+  for (const auto& [id, address] : addresses_) all.push_back({id, address.text()});
+  return all;
+}
+
+std::vector<env::Address> NetworkDialer::homes() const {
+  std::vector<env::Address> all = first_;
+  for (const auto& [id, address] : addresses_)
+    if (std::ranges::count(first_, address) == 0) all.push_back(address);
+  return all;
+}
+
+bool NetworkDialer::change_home() {
+  ++home_;
+  return homes().size() > 1;
+}
+
+// ---- connections ----------------------------------------------------------------------------------------
+
+tasks::Task<NetworkDialer::Connected> NetworkDialer::connect(const env::Address& address,
+                                                             std::int64_t timeout_us) {
+  tasks::Future<Connected> made(loop_.executor);
+  network_.connect(address, loop_.executor, timeout_us, made.setter());
+  return wait_for(std::move(made));
+}
+
+tasks::Task<> NetworkDialer::greet(remote::Link& link) {
+  co_await link.negotiate();
+  if (login_) co_await remote::log_in(link, *login_);
+}
+
+tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial_address(env::Address address,
+                                                                       std::int32_t node) {
+  Connected connected = co_await connect(address, kConnectUs);
+  if (!connected) {
+    const bool is_refused = connected.error() == env::NetworkError::kRefused;
+    troubles_[address] = {is_refused ? Trouble::Kind::kNobodyListens : Trouble::Kind::kSilent,
+                          network_error_text(connected.error())};
+    co_await remote::unanswered(node);
+  }
+  std::unique_ptr<env::Connection> connection = std::move(*connected);
+  const posix::TlsConnection* encrypted = nullptr;
+  if (tls_) {
+    auto made = tls_->encrypt(std::move(connection), loop_.executor, address.host);
+    encrypted = made.get();
+    connection = std::move(made);
+  }
+  auto link = std::make_unique<remote::Link>(loop_, node, std::move(connection), "kontiki", links_);
+  const tasks::Task<> greeting = greet(*link);
+  const tasks::Outcome<> greeted = co_await attempt(greeting);
+  if (!greeted) {
+    troubles_[address] = trouble_of(greeted.error(), *link, encrypted == nullptr ? "" : encrypted->failure());
+    co_await remote::unanswered(node);
+  }
+  troubles_.erase(address);
+  co_return link;
+}
+
+// The first broker that completes a login wins, so one that hangs costs only its head start.
+tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial_any() {
+  const std::vector<env::Address> all = homes();
+  const std::size_t first = home_;
+  tasks::Signal ended(loop_);
+  std::map<std::size_t, tasks::Task<std::unique_ptr<remote::Link>>> dialling;
+  for (std::size_t begun = 0; begun < all.size() || !dialling.empty();) {
+    if (begun < all.size()) {
+      const std::size_t next = (first + begun++) % all.size();
+      dialling[next] = dial_address(all[next], remote::kAnyBroker);
+      dialling[next].when_done([&ended] { ended.notify(); });
+    }
+    const std::int64_t until_us = begun < all.size() ? loop_.now_us() + kHeadStartUs : INT64_MAX;
+    co_await ended.wait_until(until_us);
+    for (const auto& [number, task] : dialling) {
+      if (!task.is_done()) continue;
+      auto link = task.outcome();
+      if (!link) continue;
+      home_ = number;
+      co_return std::move(*link);
+    }
+    std::erase_if(dialling, [](const auto& one) { return one.second.is_done(); });
+  }
+  co_await remote::unanswered(remote::kAnyBroker);
+  co_return nullptr;
+}
+
+tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial(std::int32_t node) {
+  if (node == remote::kAnyBroker) co_return co_await dial_any();
+  if (!addresses_.contains(node)) co_await remote::unanswered(node);
+  const auto dialling = dial_address(addresses_[node], node);
+  co_return co_await dialling;
+}
+
+// ---- why a cluster does not answer ----------------------------------------------------------------------
+
+std::optional<Trouble> NetworkDialer::trouble() const {
+  std::optional<Trouble> worst;
+  for (const auto& [address, one] : troubles_)
+    if (!worst || one.kind > worst->kind) worst = one;
+  return worst;
+}
+
+bool NetworkDialer::is_hopeless() const {
+  return std::ranges::all_of(first_, [&](const env::Address& address) {
+    const auto found = troubles_.find(address);
+    return found != troubles_.end() && found->second.kind != Trouble::Kind::kSilent &&
+           found->second.kind < Trouble::Kind::kNoMajority && found->second.kind != Trouble::Kind::kCloses;
+  });
+}
+
+tasks::Task<> NetworkDialer::probe_address(env::Address address) {
+  const auto dialling = dial_address(address, remote::kAnyBroker);
+  const auto link = co_await dialling;
+  kafka::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  const auto asking = link->call(request);
+  const auto answer = co_await attempt(asking);
+  if (!answer && remote::is_unanswered(answer.error()))
+    troubles_[address] = trouble_of(answer.error(), *link, "");
+  if (!answer) co_return;
+  std::vector<std::int32_t> missing;
+  for (const auto& broker : answer->brokers)
+    if (broker.is_fenced) missing.push_back(broker.broker_id);
+  if (missing.empty() || 2 * missing.size() < answer->brokers.size()) co_return;
+  troubles_[address] = {
+      Trouble::Kind::kNoMajority,
+      fmt::format(
+          "{} answers, but does not reach broker{} {}, and the cluster cannot elect leaders without a majority",
+          address.text(), missing.size() == 1 ? "" : "s", fmt::join(missing, ", "))};
+}
+
+tasks::Task<> NetworkDialer::probe() {
+  const std::int64_t deadline_us = loop_.now_us() + kProbeUs;
+  tasks::Signal ended(loop_);
+  std::vector<tasks::Task<>> probes;
+  troubles_.clear();
+  for (const env::Address& address : first_) {
+    probes.push_back(probe_address(address));
+    probes.back().when_done([&ended] { ended.notify(); });
+  }
+  for (const tasks::Task<>& one : probes)
+    while (!one.is_done() && loop_.now_us() < deadline_us) co_await ended.wait_until(deadline_us);
+}
+
+tasks::Task<std::string> NetworkDialer::out_of_reach(std::vector<BrokerInfo> brokers) {
+  brokers.resize(std::min(brokers.size(), kBrokersTried));
+  std::vector<tasks::Task<Connected>> tries;
+  for (const BrokerInfo& broker : brokers)
+    tries.push_back(connect(env::parse_address(broker.address).value_or(env::Address()), tasks::kSecondUs));
+  std::vector<std::string> closed;
+  for (std::size_t i = 0; i < brokers.size(); ++i) {
+    const Connected connected = co_await tries[i];
+    if (!connected)
+      closed.push_back(fmt::format("broker {} at {} ({})", brokers[i].id, brokers[i].address,
+                                   network_error_text(connected.error())));
+  }
+  if (closed.empty()) co_return "";
+  co_return fmt::format(
+      "this machine cannot connect to {}; the cluster gives this address to clients, so check that "
+      "the broker runs and that its --advertised is right",
+      fmt::join(closed, ", "));
+}
+
+}  // namespace kontiki::client

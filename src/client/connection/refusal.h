@@ -1,0 +1,20 @@
+// The words and exit codes with which commands report a request that has failed. Pure.
+#pragma once
+
+#include "client/terminal/shared.h"
+#include "tasks/problem.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kontiki::client {
+
+inline constexpr const char* kLacksPermission = "this user lacks the permission; see `kontiki acl list`";
+
+// "cannot <what>: <reason> (<error>)", with the exit code that fits the error.
+Failure refused(std::string_view what, kafka::ErrorCode error, const std::optional<std::string>& reason = {});
+// `what` replaces the action that the Problem names. Session::failure() also says why brokers do not answer.
+Failure failure_of(const tasks::Problem& problem, std::string_view what = {});
+
+}  // namespace kontiki::client
