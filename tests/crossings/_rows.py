@@ -153,6 +153,25 @@ class HttpQueue(Way):
         self.answer("release", held)
 
 
+class NamedQueue(HttpQueue):
+    """The same on a queue that `kontiki queue create` has made. Its own counts say when all is finished."""
+
+    def create(self, partitions=2, settings=""):
+        self.partitions = partitions
+        self.create_topic(self.topic, settings)
+
+    def create_topic(self, name, settings=""):
+        self.admin.do(f"queue create {name} -p {self.partitions} --lock 10m --backoff 0 "
+                      + " ".join(f"-c {one}" for one in settings.split()))
+
+    def set_group(self, *settings):
+        """The rules of a queue come before those of its group."""
+
+    def is_settled(self):
+        queue = self.admin.ask(f"queue describe {self.topic}")
+        return [queue[count] for count in ("ready", "locked", "waiting", "dead")] == [0, 0, 0, 0]
+
+
 class Stream(Way):
     """Server-sent events. Like a browser, the reader connects again with the last id when its connection ends."""
     writer = staticmethod(by_http_v2)
@@ -291,5 +310,5 @@ class Backup(Way):
 
 
 ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Commands, "follower": Follower,
-        "http-consumer": HttpConsumer, "http-queue": HttpQueue, "stream": Stream, "delay": Delay,
-        "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "backup": Backup}
+        "http-consumer": HttpConsumer, "http-queue": HttpQueue, "queue": NamedQueue, "stream": Stream,
+        "delay": Delay, "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "backup": Backup}

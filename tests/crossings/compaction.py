@@ -8,6 +8,8 @@ from _way import values_of
 
 
 class Compaction(Column):
+    cannot_occur = {"queue": "a queue refuses compaction"}
+
     def cell(self, way):
         way.create(settings="cleanup.policy=compact segment.ms=100 min.cleanable.dirty.ratio=0")
         way.pass_on("before")
