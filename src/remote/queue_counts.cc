@@ -33,7 +33,7 @@ Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& 
     request.topics.push_back({name, {}});
     for (const TopicPartition& partition : one.second)
       request.topics[0].partitions.push_back(partition.partition);
-    auto response = co_await client.call(one.first, request, 0);
+    auto response = co_await client.call(one.first, request);
     co_await check(response.error_code, action);
     const auto* answered = co_await only_entry(response.topics);
     for (const PartitionCounts& counts : answered->partitions) {
@@ -95,7 +95,7 @@ Task<> delete_jobs(Client& client, const Offsets& ends) {
     for (const TopicPartition& partition : one.second)
       entry_for(request.topics, &kafka::DeleteRecordsRequest::Topic::name, partition.topic)
           .partitions.push_back({partition.partition, ends.at(partition)});
-    const auto response = co_await client.call(one.first, request, 2, kPurgeMs);
+    const auto response = co_await client.call(one.first, request, Wait{kPurgeMs});
     for (const auto& topic : response.topics)
       for (const auto& partition : topic.partitions)
         co_await check(partition.error_code, fmt::format("purge the queue '{}'", topic.name));

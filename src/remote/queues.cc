@@ -27,7 +27,7 @@ Task<RulesByTopic> rules_at(Client& client, std::int32_t node, std::span<const T
   kafka::DescribeConfigsRequest request;
   for (const TopicRef& topic : topics)
     request.resources.push_back({static_cast<std::int8_t>(SettingsOf::kTopic), *topic->name, keys});
-  const auto response = co_await client.call(node, request, 4);
+  const auto response = co_await client.call(node, request);
   RulesByTopic found;
   for (const auto& result : response.results) {
     if (result.error_code == kafka::ErrorCode::kUnknownTopicOrPartition ||
@@ -84,7 +84,7 @@ Task<> add_partitions(Client& client, const std::string& name, std::int32_t coun
   kafka::CreatePartitionsRequest request;
   request.timeout_ms = kGrowQueueMs;
   request.topics.push_back({name, count, std::nullopt});
-  const auto response = co_await client.call(client.home(), request, 3, kGrowQueueMs);
+  const auto response = co_await client.call(client.home(), request, Wait{kGrowQueueMs});
   for (const auto& one : response.results)
     co_await check(one.error_code, fmt::format("change the partitions of '{}'", name), one.error_message);
 }

@@ -33,6 +33,8 @@ Meaning meaning_of(kafka::ErrorCode error) {
     case kUnknownMemberId:
     case kInconsistentGroupProtocol:
       return {Code::kConflict, "the group has other members; stop them first"};
+    case kGroupSubscribedToTopic:
+      return {Code::kConflict, "it is the group of a queue; purge or delete the queue"};
     case kInvalidRecordState:
       return {Code::kConflict, "its lock has ended, or it is acknowledged already"};
     case kUnsupportedVersion:

@@ -51,15 +51,19 @@ void add_queue_usage(ClusterShard& shard, Usage& usage, const std::string& other
   for (const auto& entry : cluster.topics()) {
     const metadata::Topic& queue = entry.second;
     if (!metadata::is_queue(queue.configs)) continue;
-    QueueMetrics& series = usage.queues[usage.topics.contains(queue.name) ? queue.name : others];
-    series.is_paused |= metadata::topic_config_value(queue.configs, metadata::kQueuePaused) == "true";
+    const bool has_series = usage.topics.contains(queue.name);
+    const bool is_paused = metadata::topic_config_value(queue.configs, metadata::kQueuePaused) == "true";
+    QueueMetrics& series = usage.queues[has_series ? queue.name : others];
+    series.is_paused = has_series && is_paused;
     for_each_led(shard, queue, [&](PartitionHost& host) {
       const JobCounts counts = count_jobs(host, queue.name, shard.clock().wall_ms());
       series.ready += counts.ready;
       series.locked += counts.locked;
       series.waiting += counts.backing_off + counts.delayed;
       series.dead += counts.given_up;
-      series.oldest_ready_ms = std::max(series.oldest_ready_ms, counts.oldest_ready_ms);
+      // A paused queue among the others would look as if it were behind.
+      if (has_series || !is_paused)
+        series.oldest_ready_ms = std::max(series.oldest_ready_ms, counts.oldest_ready_ms);
     });
     const auto* letters =
         cluster.topic(metadata::topic_config_value(queue.configs, metadata::kQueueDeadLetters));

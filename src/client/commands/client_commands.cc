@@ -7,6 +7,7 @@ void add_client_commands(Syntax kontiki) {
   add_produce_command(kontiki);
   add_consume_command(kontiki);
   add_group_commands(kontiki);
+  add_queue_commands(kontiki);
   add_dlq_commands(kontiki);
   add_transaction_commands(kontiki);
   add_user_commands(kontiki);

@@ -23,6 +23,8 @@ std::string reason_of(kafka::ErrorCode error) {
     case kafka::ErrorCode::kRebalanceInProgress:
     case kafka::ErrorCode::kIllegalGeneration:
       return "it is in use; stop its consumers first";
+    case kafka::ErrorCode::kGroupSubscribedToTopic:
+      return "it is the group of a queue; use `kontiki queue purge` or `kontiki queue delete`";
     case kafka::ErrorCode::kInvalidGroupId:
       return "the name of the group is not valid";
     case kafka::ErrorCode::kTopicAuthorizationFailed:
@@ -64,7 +66,9 @@ Failure failure_of(const tasks::Problem& problem, std::string_view what) {
             what.empty() ? "no broker answered" : fmt::format("cannot {}: no broker answered", what)};
   if (!problem.action.empty()) {
     // The words of the commands say what to do next.
-    const bool has_advice = problem.code == tasks::Code::kForbidden || problem.code == tasks::Code::kNoGroup;
+    const bool has_advice =
+        (problem.code == tasks::Code::kForbidden && !problem.reason.contains("the right to")) ||
+        problem.code == tasks::Code::kNoGroup;
     return refused(what, problem.error, has_advice ? "" : problem.reason);
   }
   std::string message = problem.message;

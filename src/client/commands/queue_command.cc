@@ -1,0 +1,223 @@
+// `kontiki queue`: creates, lists, describes, alters, purges, pauses, resumes and deletes queues.
+#include "base/limits.h"
+#include "base/printable.h"
+#include "cli/units.h"
+#include "client/commands/client_commands.h"
+#include "client/commands/queue_flags.h"
+#include "client/terminal/json.h"
+#include "client/terminal/table.h"
+#include "remote/queue_json.h"
+
+#include <fmt/format.h>
+
+#include <string>
+#include <vector>
+
+namespace kontiki::client {
+namespace {
+
+struct QueueOptions {
+  std::string name;
+  QueueFlags flags;
+  std::int16_t replication_factor = -1;
+  bool adopts = false;
+  bool is_forced = false;
+  bool json = false;
+};
+
+template <class T>
+Outcome<T> run_on_queue(Session& session, const tasks::Task<T>& task, std::string_view verb,
+                        const QueueOptions& options) {
+  auto outcome = session.run(task, fmt::format("{} queue '{}'", verb, options.name));
+  if (!outcome) return unexpected(with_setting_hint(outcome.error(), options.flags.settings));
+  return outcome;
+}
+
+std::string age_of_jobs(const remote::JobCounts& counts) {
+  return counts.ready > 0 ? cli::duration_text(counts.oldest_ready_ms / 1000 * 1000) : "-";
+}
+
+void print_rules(Io& io, const remote::Queue& queue) {
+  const metadata::QueueRules& rules = queue.rules;
+  const auto line = [&](std::string_view name, const std::string& value) {
+    fmt::print(io.out, "  {:<14}{}\n", name, value);
+  };
+  line("partitions", std::to_string(queue.partitions));
+  line("tries", rules.tries == metadata::kUnlimitedTries ? "unlimited" : std::to_string(rules.tries));
+  std::string backoff = rules.backoff_ms == 0 ? "none" : cli::duration_text(rules.backoff_ms);
+  if (rules.backoff_ms > 0 && rules.backoff_max_ms > rules.backoff_ms)
+    backoff += ".." + cli::duration_text(rules.backoff_max_ms);
+  line("backoff", backoff);
+  line("lock", cli::duration_text(rules.lock_ms));
+  line("dead letters",
+       rules.dead_letter_topic.empty() ? "none: failed jobs are dropped" : rules.dead_letter_topic);
+  if (rules.is_ordered) line("ordered", "by key");
+  if (rules.unique_ms > 0) line("unique for", cli::duration_text(rules.unique_ms));
+  if (rules.is_paused) line("paused", fmt::format("until `kontiki queue resume {}`", queue.name));
+}
+
+Outcome<void> print_change(Io& io, const Outcome<remote::Queue>& queue, std::string_view verb, bool as_json) {
+  if (!queue) return unexpected(queue.error());
+  if (as_json) {
+    print_json(io.out, remote::queue_json(*queue));
+    return {};
+  }
+  fmt::print(io.out, "{} queue {}\n", verb, queue->name);
+  print_rules(io, *queue);
+  return {};
+}
+
+Outcome<void> run_queue_create(Io& io, Session& session, const QueueOptions& options) {
+  const auto change = options.flags.change();
+  if (!change) return unexpected(change.error());
+  const remote::NewQueue wanted{options.name, *change, options.replication_factor, options.adopts};
+  return print_change(
+      io, run_on_queue(session, remote::create_queue(session.client(), wanted), "create", options), "created",
+      options.json);
+}
+
+Outcome<void> run_queue_alter(Io& io, Session& session, const QueueOptions& options) {
+  const auto change = options.flags.change();
+  if (!change) return unexpected(change.error());
+  if (const auto settings = remote::settings_of(*change);
+      settings && settings->empty() && !change->partitions)
+    return failed(ExitCode::kUsage, "nothing to change; see `kontiki queue alter --help`");
+  return print_change(
+      io,
+      run_on_queue(session, remote::alter_queue(session.client(), options.name, *change), "alter", options),
+      "altered", options.json);
+}
+
+template <bool kPauses>
+Outcome<void> run_queue_pause(Io& io, Session& session, const QueueOptions& options) {
+  const remote::QueueChange change{.is_paused = kPauses};
+  const auto queue = run_on_queue(session, remote::alter_queue(session.client(), options.name, change),
+                                  kPauses ? "pause" : "resume", options);
+  if (!queue || options.json) return print_change(io, queue, "", true);
+  fmt::print(io.out, "{} queue {}\n", kPauses ? "paused" : "resumed", options.name);
+  return {};
+}
+
+Outcome<void> run_queue_list(Io& io, Session& session, const QueueOptions& options) {
+  const auto queues = session.run(remote::find_queues(session.client()), "list the queues");
+  if (!queues) return unexpected(queues.error());
+  const auto counts = session.run(remote::count_jobs(session.client(), *queues), "count the jobs");
+  if (!counts) return unexpected(counts.error());
+  Table table({"queue", "ready", "locked", "waiting", "dead", "oldest ready", "state"});
+  json::array rows;
+  for (std::size_t i = 0; i < queues->size(); ++i) {
+    const remote::Queue& queue = (*queues)[i];
+    const remote::JobCounts& jobs = (*counts)[i];
+    rows.push_back(remote::queue_json(queue, jobs));
+    table.add({queue.name, number_text(jobs.ready), number_text(jobs.locked), number_text(jobs.waiting),
+               number_text(jobs.dead), age_of_jobs(jobs), queue.rules.is_paused ? "paused" : "running"});
+  }
+  print_rows(io.out, options.json, rows, table, "no queues; `kontiki queue create NAME` makes one");
+  return {};
+}
+
+Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& options) {
+  const auto report =
+      run_on_queue(session, remote::describe_queue(session.client(), options.name), "describe", options);
+  if (!report) return unexpected(report.error());
+  if (options.json) {
+    print_json(io.out, remote::queue_json(*report));
+    return {};
+  }
+  const remote::JobCounts& jobs = report->counts;
+  fmt::print(io.out, "{}: {} ready, {} locked, {} waiting ({} of them delayed), {} dead\n", options.name,
+             jobs.ready, jobs.locked, jobs.waiting, jobs.delayed, number_text(jobs.dead));
+  print_rules(io, report->queue);
+  if (report->keep_ms)
+    fmt::print(io.out, "  keep          {}\n",
+               *report->keep_ms < 0 ? "forever" : cli::duration_text(*report->keep_ms));
+  if (jobs.ready > 0) fmt::print(io.out, "  oldest ready  {}\n", age_of_jobs(jobs));
+  if (const auto& key = jobs.blocking_key)
+    fmt::print(io.out, "the key '{}' holds up {} in partition {}\n", kontiki::printable(key->key),
+               count_of(static_cast<std::size_t>(key->jobs), "job"), key->partition);
+  return {};
+}
+
+Outcome<void> run_queue_purge(Io& io, Session& session, const QueueOptions& options) {
+  if (auto confirmed = confirm(io, "delete all jobs of queue " + options.name); !confirmed) return confirmed;
+  const auto jobs =
+      run_on_queue(session, remote::purge_queue(session.client(), options.name), "purge", options);
+  if (!jobs) return unexpected(jobs.error());
+  if (options.json)
+    print_json(io.out, {{"name", options.name}, {"purged", *jobs}});
+  else
+    fmt::print(io.out, "deleted {} of queue {}\n", count_of(static_cast<std::size_t>(*jobs), "job"),
+               options.name);
+  return {};
+}
+
+Outcome<void> run_queue_delete(Io& io, Session& session, const QueueOptions& options) {
+  if (auto confirmed = confirm(io, "delete queue " + options.name); !confirmed) return confirmed;
+  auto deleted = run_on_queue(
+      session, remote::delete_queue(session.client(), options.name, options.is_forced), "delete", options);
+  if (!deleted) return deleted;
+  if (options.json)
+    print_json(io.out, json::object{{"name", options.name}});
+  else
+    fmt::print(io.out, "deleted queue {}\n", options.name);
+  return {};
+}
+
+QueueOptions& runs_on_queue(Syntax command, Outcome<void> (*run)(Io&, Session&, const QueueOptions&)) {
+  QueueOptions& options = runs_connected(command, run);
+  command.name("QUEUE", options.name, "name of the queue").required();
+  command.json(options.json);
+  return options;
+}
+
+}  // namespace
+
+void add_queue_commands(Syntax kontiki) {
+  const Syntax queue =
+      kontiki.family("queue", "Create, list, work off, purge, pause and delete queues of jobs");
+  const Syntax create = queue.command(
+      "create", "Create a queue with its group and its dead letters",
+      "kontiki queue create jobs\nkontiki queue create mail --tries 10 --backoff 10s..1h --ordered\n"
+      "kontiki queue create orders --adopt");
+  QueueOptions& creating = runs_on_queue(create, run_queue_create);
+  add_queue_flags(create, creating.flags);
+  const auto adopt = create.boolean(
+      "--adopt", creating.adopts,
+      "make an existing topic a queue; its messages become jobs, and its retention counts for finished ones");
+  create
+      .number("-r,--replication-factor N", creating.replication_factor, 1, limits::kReplicasMax,
+              "replicas of each partition (default: the brokers' default)")
+      .excludes(adopt);
+
+  const Syntax list = queue.command("list", "List all queues with their ready, locked, waiting and dead jobs",
+                                    "kontiki queue list\nkontiki queue list --json");
+  list.json(runs_connected(list, run_queue_list).json);
+  runs_on_queue(
+      queue.command("describe", "Show the jobs and the rules of a queue", "kontiki queue describe jobs"),
+      run_queue_describe);
+
+  const Syntax alter = queue.command(
+      "alter", "Change rules of a queue",
+      "kontiki queue alter jobs --tries unlimited --backoff 10m\nkontiki queue alter jobs --keep 7d");
+  add_queue_flags(alter, runs_on_queue(alter, run_queue_alter).flags);
+
+  const Syntax purge =
+      queue.command("purge", "Delete the ready, locked and waiting jobs of a queue; dead letters stay",
+                    "kontiki queue purge jobs");
+  runs_on_queue(purge, run_queue_purge);
+  add_yes_flag(purge);
+  runs_on_queue(queue.command("pause", "Stop handing out jobs; the queue still takes new ones",
+                              "kontiki queue pause jobs"),
+                run_queue_pause<true>);
+  runs_on_queue(queue.command("resume", "Hand out jobs again", "kontiki queue resume jobs"),
+                run_queue_pause<false>);
+
+  const Syntax remove =
+      queue.command("delete", "Delete an empty queue with its group and its dead-letter topic",
+                    "kontiki queue delete jobs\nkontiki queue delete jobs --force");
+  remove.boolean("--force", runs_on_queue(remove, run_queue_delete).is_forced,
+                 "also delete unfinished jobs and dead letters");
+  add_yes_flag(remove);
+}
+
+}  // namespace kontiki::client
