@@ -187,6 +187,11 @@ void Broker::begin() {
   shards_[0]->executor().post([this] { level_keeper_.begin(); });
 }
 
+void Broker::on_all_shards(const std::function<void(ShardBroker&)>& task) {
+  for (const auto& shard : owned_shards_)
+    shards_[0]->to_shard(shard->number(), [task, &at = *shard](ShardContext&) { task(at); });
+}
+
 void Broker::stop(env::Task done) {
   CHECK(!std::exchange(stopping_, true), "a broker is stopped once");
   listener_.reset();
@@ -194,7 +199,7 @@ void Broker::stop(env::Task done) {
   controller_->stop();
   folder_age_.stop();
   disk_watch_.stop();
-  for (auto& shard : shards_) shards_[0]->to_shard(shard->number(), [](ShardBroker& at) { at.stop(); });
+  on_all_shards([](ShardBroker& at) { at.stop(); });
   node_->close(std::move(done));
 }
 
@@ -214,16 +219,14 @@ bool Broker::ready() const {
 }
 
 void Broker::set_users(const GivenUsers& users) {
-  for (std::size_t i = 0; i < shards_.size(); ++i)
-    shards_[0]->to_shard(i, [users](ShardBroker& at) {
-      at.set_given_users(users);
-      at.follow_access();
-    });
+  on_all_shards([users](ShardBroker& at) {
+    at.set_given_users(users);
+    at.follow_access();
+  });
 }
 
 void Broker::set_live_settings(const BrokerOptions& options) {
-  for (std::size_t i = 0; i < shards_.size(); ++i)
-    shards_[0]->to_shard(i, [options](ShardBroker& at) { at.set_process_options(options); });
+  on_all_shards([options](ShardBroker& at) { at.set_process_options(options); });
 }
 
 void Broker::collect(std::move_only_function<void(Metrics)> done) {
@@ -242,13 +245,12 @@ void Broker::collect(std::move_only_function<void(Metrics)> done) {
   sum->metrics.partitions = cluster.partition_count();
   sum->metrics.is_disk_full = disk_watch_.room() != multiraft::DiskRoom::kEnough;
   sum->metrics.disk_floor_bytes = disk_watch_.floors().little_bytes;
-  for (std::size_t i = 0; i < shards_.size(); ++i)
-    shards_[0]->to_shard(i, [sum](ShardBroker& at) {
-      at.to_shard(0, [sum, of_shard = at.collect()](ShardBroker&) {
-        sum->metrics.add(of_shard);
-        if (--sum->open == 0) sum->done(std::move(sum->metrics));
-      });
+  on_all_shards([sum](ShardBroker& at) {
+    at.to_shard(0, [sum, of_shard = at.collect()](ShardContext&) {
+      sum->metrics.add(of_shard);
+      if (--sum->open == 0) sum->done(std::move(sum->metrics));
     });
+  });
 }
 
 // ---- NodeEvents -----------------------------------------------------------------------------------------

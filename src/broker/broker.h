@@ -9,6 +9,10 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/folder_age.h"
+#include "broker/cluster/level_keeper.h"
+#include "broker/cluster/roll_call.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
@@ -65,6 +69,13 @@ class Broker final : public ClusterNode {
   // Callers on shard 0 may use only shard 0's; the others are reached by to_shard.
   ShardBroker& shard(std::size_t number) { return *owned_shards_[number]; }
 
+  // ClusterNode
+  Controller& controller() override { return *controller_; }
+  RollCall& roll_call() override { return roll_call_; }
+  FolderAge& folder_age() override { return folder_age_; }
+  DiskWatch& disk_watch() override { return disk_watch_; }
+  LevelKeeper& level_keeper() override { return level_keeper_; }
+
   // multiraft::NodeEvents
   void leadership_changed(std::size_t shard, const multiraft::Leadership& leadership) override;
   void nodes_changed() override;
@@ -81,7 +92,14 @@ class Broker final : public ClusterNode {
                                                                    std::vector<env::Executor*> executors,
                                                                    metadata::Listener listener);
   void begin();
+  // Runs task(shard) on each shard: at once on shard 0, later on the others.
+  void on_all_shards(const std::function<void(ShardBroker&)>& task);
 
+  std::unique_ptr<Controller> controller_;
+  RollCall roll_call_{*this};
+  FolderAge folder_age_{*this};
+  DiskWatch disk_watch_{*this};
+  LevelKeeper level_keeper_{*this};
   ConnectionQuota quota_;
   std::vector<std::unique_ptr<ShardBroker>> owned_shards_;
   std::unique_ptr<env::Listener> listener_;

@@ -1,7 +1,7 @@
 #include "broker/replica_work.h"
 
 #include "broker/shard/live_settings.h"
-#include "broker/shard_broker.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
@@ -50,7 +50,7 @@ bool ReplicaWork::is_done_with(Job& job) {
 
 bool ReplicaWork::remove_some(std::vector<LogId>& log_ids) {
   for (; left_ > 0 && !log_ids.empty(); --left_) {
-    shard_.remove_partition(log_ids.back());
+    remove_(log_ids.back());
     log_ids.pop_back();
   }
   return log_ids.empty();
@@ -63,10 +63,10 @@ bool ReplicaWork::start_some(Job& job) {
   const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
   const std::int64_t until_us = shard_.clock().monotonic_us() + kElectingUs;
   for (; left_ > 0 && job.next < partitions; ++job.next) {
-    const auto started = shard_.ensure_partition(*topic, job.next, settings);
-    if (started == ShardBroker::Started::kNothing) continue;
+    const auto started = ensure_(*topic, job.next, settings);
+    if (started == Started::kNothing) continue;
     --left_;
-    if (started == ShardBroker::Started::kNew)
+    if (started == Started::kNew)
       electing_.emplace_back(topic->partitions[static_cast<std::size_t>(job.next)].log_id, until_us);
   }
   return job.next == partitions;
@@ -88,7 +88,7 @@ void ReplicaWork::go_on() {
 bool ReplicaWork::is_crowded() {
   const std::int64_t now = shard_.clock().monotonic_us();
   std::erase_if(electing_, [&](const auto& one) {
-    multiraft::Replica* replica = shard_.raft_.find(one.first);
+    multiraft::Replica* replica = shard_.raft().find(one.first);
     return replica == nullptr || replica->leader() != kNoNode || now >= one.second;
   });
   return electing_.size() >= kElectingMax * shard_.options().node.replicas_at_once;
@@ -96,7 +96,7 @@ bool ReplicaWork::is_crowded() {
 
 void ReplicaWork::later(std::int64_t delay_us) {
   const auto go = [this] {
-    if (!shard_.stopped_) go_on();
+    if (!shard_.is_stopped()) go_on();
   };
   if (delay_us == 0) return shard_.executor().post(go);
   shard_.deadlines().after(delay_us, go);

@@ -7,20 +7,31 @@
 
 #include "base/queue.h"
 #include "env/executor.h"
+#include "metadata/cluster.h"
+#include "metadata/topic_configs.h"
 #include "model/ids.h"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <utility>
 #include <vector>
 
 namespace kontiki::broker {
 
-class ShardBroker;
+class ShardContext;
 
 class ReplicaWork {
  public:
-  explicit ReplicaWork(ShardBroker& shard) : shard_(shard) {}
+  // Starts the replica of a partition, if there should be one here and is none. kNew: its group elects its first
+  // leader.
+  enum class Started : std::uint8_t { kNothing, kKnown, kNew };
+  using Ensure =
+      std::function<Started(const metadata::Topic&, std::int32_t partition, const metadata::TopicSettings&)>;
+  using Remove = std::function<void(LogId)>;
+
+  ReplicaWork(ShardContext& shard, Ensure ensure_one, Remove remove_one)
+      : shard_(shard), ensure_(std::move(ensure_one)), remove_(std::move(remove_one)) {}
 
   // Those of the topic's partitions that are missing here. The first few at once.
   void start(const TopicId& topic);
@@ -43,7 +54,9 @@ class ReplicaWork {
   bool is_crowded();
   void later(std::int64_t delay_us);
 
-  ShardBroker& shard_;
+  ShardContext& shard_;
+  const Ensure ensure_;
+  const Remove remove_;
   Queue<Job> jobs_;              // not done yet; while there are any, go_on() will run
   std::size_t left_ = 0;         // replicas for which there is time in the running task
   bool is_time_given_ = false;   // for the running task

@@ -1,21 +1,81 @@
 #include "broker/shard_broker.h"
 
+#include "base/limits.h"
+#include "broker/api/queues/share_run.h"
+#include "broker/api/records/fetch_run.h"
+#include "broker/api/records/produce_run.h"
+#include "broker/cluster/cluster_node.h"
+#include "broker/cluster/controller.h"
+#include "broker/cluster/participants.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/transaction_host.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
 namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kProducerIdsTimeoutUs = 5'000'000;
+
+}  // namespace
 
 ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_t number)
-    : ClientShard(broker, quota, number) {
+    : ShardContext(broker.options(), broker.clock(), broker.node(), number, broker.shards()),
+      broker_(broker),
+      quota_(quota),
+      producer_ids_([this](SubmitDone done) {
+        submit(metadata::AllocateProducerIds{self(), limits::kProducerIdBlock}, kProducerIdsTimeoutUs,
+               std::move(done));
+      }),
+      produces_(&ProduceRun::finish),
+      fetches_(&FetchRun::leave_purgatories),
+      share_runs_(&ShareRun::leave_purgatories),
+      sessions_(limits::kFetchSessionsMax, number, shard_count(), Prng(prng_.next())),
+      replica_work_(*this, std::bind_front(&ShardBroker::ensure_partition, this),
+                    std::bind_front(&ShardBroker::remove_partition, this)) {
   for (const LogId log_id : raft_.orphans()) recovered_.insert(log_id);
 }
 
 ShardBroker::~ShardBroker() = default;
+
+void ShardBroker::submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) {
+  metadata::Command whole{Uuid::random(prng_), std::move(command)};
+  to_shard(0, [home = number_, whole = std::move(whole), timeout_us,
+               done = std::move(done)](ShardContext& at) mutable {
+    // The controller answers when shard 0 has applied the command, and posts entries before answers: so the
+    // shard that asked has applied it too.
+    SubmitDone back = [&at, home, done = std::move(done)](SubmitResult result) mutable {
+      at.to_shard(home, [done = std::move(done), result](ShardContext&) mutable { done(result); });
+    };
+    at.broker().controller().submit(whole, timeout_us, std::move(back));
+  });
+}
+
+void ShardBroker::notify(std::shared_ptr<ParticipantNotice> notice) {
+  run(*this, std::move(notice));
+}
+
+void ShardBroker::wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) {
+  post_to_shard(number, [fetches = std::move(fetches)](ShardContext& at) {
+    for (const std::uint64_t id : fetches) {
+      if (FetchRun* run = at.fetches().find(id)) run->wake();
+      if (ShareRun* run = at.share_runs().find(id)) run->wake();
+    }
+  });
+}
+
+void ShardBroker::end_waiting() {
+  std::vector<std::uint64_t> ids = fetches_.ids();
+  std::ranges::copy(share_runs_.ids(), std::back_inserter(ids));
+  std::ranges::sort(ids);
+  for (const std::uint64_t id : ids) {
+    if (FetchRun* run = fetches_.find(id)) run->expire();
+    if (ShareRun* run = share_runs_.find(id)) run->expire();
+  }
+}
 
 void ShardBroker::set_alive(std::vector<NodeId> alive) {
   const bool is_loss = !std::ranges::includes(alive, alive_);
@@ -34,23 +94,22 @@ void ShardBroker::begin() {
 
 void ShardBroker::upkeep() {
   const std::int64_t steady_ms = clock().monotonic_us() / 1000;
-  for (const auto& [id, host] : hosts_) host.replica->upkeep(steady_ms);
+  for (const auto& [id, host] : replicas_.all()) host.replica->upkeep(steady_ms);
   deadlines_.after(60'000'000, [this] { upkeep(); });
 }
 
 Metrics ShardBroker::collect() {
   Metrics all = metrics_;
   connections().count(all);
-  all.fetch_waiters = fetches_under_way();
+  all.fetch_waiters = fetches_.size();
   all.fetch_sessions = sessions().size();
   all.groups = raft_.replica_count();
   all.replicas_in_doubt = raft_.replicas_in_doubt();
-  for (const auto& [id, host] : hosts_) {
+  for (const auto& [id, host] : replicas_.all()) {
     const multiraft::Leadership* known = leaders().find(id);
     if (leader_of(id).node == kNoNode) ++all.partitions_offline;
     if (!host.replica->leads()) continue;
-    if (const auto* coordinator = dynamic_cast<const CoordinatorHost*>(host.replica.get()))
-      all.consumer_groups += coordinator->groups().all().size();
+    if (host.coordinator != nullptr) all.consumer_groups += host.coordinator->groups().all().size();
     ++all.partitions_led;
     if (host.partition != nullptr) host.partition->count(all.share);
     const auto ref = cluster_.partition(id);
@@ -74,7 +133,9 @@ Metrics ShardBroker::collect() {
 void ShardBroker::stop() {
   if (std::exchange(stopped_, true)) return;
   connections().close_all();
-  drop_requests();
+  produces_.clear();
+  fetches_.clear();
+  share_runs_.clear();
   deadlines_.clear();
 }
 

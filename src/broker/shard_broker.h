@@ -1,15 +1,30 @@
-// ShardBroker: the part of the broker that lives on one shard. It puts together what the rooms keep there
-// (ShardContext, ReplicaShard, ClusterShard, RequestShard, ClientShard), and creates and removes replicas as
-// the cluster's metadata says.
+// ShardBroker: the part of the broker that lives on one shard. It owns what the rooms keep there, and creates and
+// removes replicas as the cluster's metadata says. The rooms see it as a ShardContext.
 //
 // Owned by Broker; after start, used only on the shard's executor. Outlives everything that runs there.
 #pragma once
 
+#include "broker/api/queues/batch_cutter.h"
+#include "broker/api/queues/share_sessions.h"
+#include "broker/api/records/fetch_sessions.h"
+#include "broker/api/run_table.h"
 #include "broker/cluster/catch_up.h"
+#include "broker/cluster/elections.h"
+#include "broker/cluster/metadata_members.h"
 #include "broker/cluster/preferred_leaders.h"
+#include "broker/cluster/producer_ids.h"
 #include "broker/cluster/reassigner.h"
-#include "broker/connections/client_shard.h"
+#include "broker/connections/connection_quota.h"
+#include "broker/connections/connections.h"
+#include "broker/queue/due_clock.h"
+#include "broker/queue/hold_requests.h"
+#include "broker/queue/queues.h"
+#include "broker/queue/read_ahead_budget.h"
+#include "broker/queue/share_index.h"
 #include "broker/replica_work.h"
+#include "broker/replicas/early_expiry.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/error.h"
 #include "metadata/cluster.h"
 #include "model/entry.h"
@@ -17,11 +32,12 @@
 #include <cstdint>
 #include <span>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 namespace kontiki::broker {
 
-class ShardBroker final : public ClientShard {
+class ShardBroker final : public ShardContext {
  public:
   ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_t number);
   ~ShardBroker();
@@ -36,23 +52,48 @@ class ShardBroker final : public ClientShard {
   void follow_access();
   void leadership_changed(const multiraft::Leadership& leadership);
 
-  // ReplicaShard
-  Result<void, std::string> create_dead_letter_topic(const std::string& name) override;
+  // ShardContext
+  Replicas& replicas() override { return replicas_; }
+  PartitionHost* host(LogId log_id) override { return replicas_.host(log_id); }
+  EarlyExpiry& early_expiry() override { return early_expiry_; }
+  QueueEvents& queue_events() override { return queues_; }
+  ClusterNode& broker() override { return broker_; }
+  Elections& elections() override { return elections_; }
+  ProducerIds& producer_ids() override { return producer_ids_; }
+  const MetadataQuorum& quorum() const override { return quorum_; }
+  Queues& queues() override { return queues_; }
+  DueClock& due_clock() override { return due_clock_; }
+  HoldRequests& hold_requests() override { return hold_requests_; }
+  ShareIndex& share_index() override { return share_index_; }
+  ReadAheadBudget& read_ahead_budget() override { return read_ahead_budget_; }
+  RunTable<ProduceRun>& produces() override { return produces_; }
+  RunTable<FetchRun>& fetches() override { return fetches_; }
+  RunTable<ShareRun>& share_runs() override { return share_runs_; }
+  FetchSessions& sessions() override { return sessions_; }
+  ShareSessions& share_sessions() override { return share_sessions_; }
+  BatchCutter& batch_cutter() override { return batch_cutter_; }
+  AnswerBudget& answer_budget() override { return connections_; }
+  Connections& connections() override { return connections_; }
+  ConnectionQuota& quota() override { return quota_; }
 
-  // ClusterShard
+  void wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) override;
+  void notify(std::shared_ptr<ParticipantNotice> notice) override;
+  Result<void, std::string> create_dead_letter_topic(const std::string& name) override;
+  void enqueue(env::Task task) override { connections_.request_queue().enter(std::move(task)); }
+  void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) override;
   void apply_metadata(std::span<const Entry> entries) override;
   void restore_metadata(const Slice& snapshot) override;
   void metadata_caught_up() override;
   void set_alive(std::vector<NodeId> alive) override;
+  void set_quorum(MetadataQuorum quorum) override { quorum_ = std::move(quorum); }
 
  private:
-  friend class ReplicaWork;
+  // Answers the fetches that wait for records. The next ones meet the access rules as they are then.
+  void end_waiting();
   void follow_later();
   void follow();
   void follow_settings();
-  // The replica of a partition, if there should be one here and is none. kNew: its group elects its first
-  // leader.
-  enum class Started : std::uint8_t { kNothing, kKnown, kNew };
+  using Started = ReplicaWork::Started;
   Started ensure_partition(const metadata::Topic& topic, std::int32_t partition,
                            const metadata::TopicSettings& settings);
   void ensure_later(LogId log_id, std::int64_t delay_us);
@@ -65,9 +106,31 @@ class ShardBroker final : public ClientShard {
   void reconcile();
   void remove_orphans();
   void upkeep();
-  Hosted make_host(const metadata::Topic& topic, std::int32_t partition, LogId log_id,
-                   const metadata::TopicSettings& settings);
+  Replicas::Hosted make_host(const metadata::Topic& topic, std::int32_t partition, LogId log_id,
+                             const metadata::TopicSettings& settings);
   void topic_deleted(const metadata::Topic& topic);
+
+  ClusterNode& broker_;
+  ConnectionQuota& quota_;
+
+  // The parts. Each may use those before it until it is destroyed.
+  ReadAheadBudget read_ahead_budget_;
+  Replicas replicas_{cluster_};
+  EarlyExpiry early_expiry_{*this};
+  DueClock due_clock_{*this};
+  HoldRequests hold_requests_{*this};
+  ShareIndex share_index_{*this};
+  MetadataQuorum quorum_;
+  ProducerIds producer_ids_;
+  Elections elections_{*this};
+  RunTable<ProduceRun> produces_;
+  RunTable<FetchRun> fetches_;
+  RunTable<ShareRun> share_runs_;
+  Queues queues_{*this};
+  FetchSessions sessions_;
+  ShareSessions share_sessions_{*this};
+  BatchCutter batch_cutter_{*this};
+  Connections connections_{*this};  // opened once the metadata has caught up
 
   BrokerOptions process_options_ = options_;  // without the settings that the cluster stores
   bool caught_up_ = false;
@@ -76,7 +139,7 @@ class ShardBroker final : public ClientShard {
   bool follow_posted_ = false;
   std::unordered_set<LogId> recovered_;  // groups of the store that nobody has started yet
   std::unordered_set<LogId> retries_;    // groups that could not be started, each with a deadline
-  ReplicaWork replica_work_{*this};
+  ReplicaWork replica_work_;
 
   CatchUp catch_up_{*this};
   Reassigner reassigner_{*this};

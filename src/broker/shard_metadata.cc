@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "broker/admin/topic_plan.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/transaction_host.h"
@@ -71,9 +72,9 @@ void ShardBroker::metadata_caught_up() {
     replica_work_.when_done([this] {
       connections().open();
       std::vector<LogId> replicas;
-      for (const auto& [id, host] : hosts_) replicas.push_back(id);
+      for (const auto& [id, host] : replicas_.all()) replicas.push_back(id);
       catch_up_.begin(std::move(replicas));
-      to_shard(0, [](ShardBroker& at) { at.broker().shard_opened(); });
+      to_shard(0, [](ShardContext& at) { at.broker().shard_opened(); });
     });
   });
 }
@@ -133,7 +134,7 @@ void ShardBroker::follow_hold(const metadata::TopicHeld& held) {
 void ShardBroker::configure(const metadata::Topic& topic) {
   const auto settings = topic_settings(topic.configs, options_);
   for (const auto& partition : topic.partitions)
-    if (ReplicaHost* host = replica(partition.log_id)) host->set_settings(settings);
+    if (ReplicaHost* host = replicas_.replica(partition.log_id)) host->set_settings(settings);
 }
 
 void ShardBroker::reconcile() {
@@ -143,10 +144,10 @@ void ShardBroker::reconcile() {
     configure(topic);
     replica_work_.start(topic.id);
   }
-  for (const LogId id : leads())
-    if (PartitionHost* led = host(id)) led->begin_holding_groups();
+  for (const LogId id : replicas_.leads())
+    if (PartitionHost* led = host(id)) queues_.begin_holding_groups(*led);
   std::vector<LogId> deleted, moved;
-  for (const auto& [id, host] : hosts_) {
+  for (const auto& [id, host] : replicas_.all()) {
     const auto ref = cluster_.partition(id);
     if (!ref)
       deleted.push_back(id);
@@ -169,7 +170,7 @@ void ShardBroker::remove_orphans() {
     recovered_.erase(id);
   }
   raft_.replicas_complete();
-  for (const LogId id : coordinators()) coordinator(id)->forget_deleted_topics();
+  for (const LogId id : replicas_.coordinators()) replicas_.coordinator(id)->forget_deleted_topics();
 }
 
 void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
@@ -181,8 +182,8 @@ void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
     return;
   }
   if (shard_of(info.log_id) != number_) return;
-  if (ReplicaHost* host = replica(info.log_id); host != nullptr && is_ahead(*host, info)) return;
-  if (hosts_.contains(info.log_id))
+  if (ReplicaHost* host = replicas_.replica(info.log_id); host != nullptr && is_ahead(*host, info)) return;
+  if (replicas_.all().contains(info.log_id))
     log(LogLevel::kInfo, "Partition {}-{} is on other brokers now: deleting its data here.", topic->name,
         change.partition);
   drop_replica(info.log_id, kafka::ErrorCode::kNotLeaderOrFollower);
@@ -191,7 +192,7 @@ void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
 ShardBroker::Started ShardBroker::ensure_partition(const metadata::Topic& topic, std::int32_t partition,
                                                    const metadata::TopicSettings& settings) {
   const metadata::PartitionInfo& info = topic.partitions[static_cast<std::size_t>(partition)];
-  if (shard_of(info.log_id) != number_ || hosts_.contains(info.log_id) || !is_replica(info))
+  if (shard_of(info.log_id) != number_ || replicas_.all().contains(info.log_id) || !is_replica(info))
     return Started::kNothing;
   if (raft_.is_leaving(info.log_id)) {
     // It was here until a moment ago, and that it left is not on the disk yet.
@@ -199,7 +200,7 @@ ShardBroker::Started ShardBroker::ensure_partition(const metadata::Topic& topic,
     return Started::kKnown;
   }
 
-  Hosted host = make_host(topic, partition, info.log_id, settings);
+  Replicas::Hosted host = make_host(topic, partition, info.log_id, settings);
   const metadata::Node* own = cluster_.node(self());
   const bool is_younger =
       own != nullptr && own->incarnation == node_.incarnation() && info.log_id >= own->first_log_id;
@@ -215,7 +216,7 @@ ShardBroker::Started ShardBroker::ensure_partition(const metadata::Topic& topic,
   const bool is_recovered = recovered_.erase(info.log_id) != 0;
   host.replica->set_replica(*created);
   host.replica->set_settings(settings);
-  hosts_.emplace(info.log_id, std::move(host));
+  replicas_.add(info.log_id, std::move(host));
   // The preferred leader of a new partition need not wait for the others to miss one.
   const bool is_alone = info.replicas.size() == 1;
   const bool is_preferred = !is_recovered && info.reassignments == 0 && info.replicas.front() == self();
@@ -233,15 +234,19 @@ void ShardBroker::ensure_later(LogId log_id, std::int64_t delay_us) {
   });
 }
 
-ShardBroker::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::int32_t partition, LogId log_id,
-                                           const metadata::TopicSettings& settings) {
+Replicas::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::int32_t partition, LogId log_id,
+                                        const metadata::TopicSettings& settings) {
   TopicPartition name{topic.name, partition};
-  Hosted hosted;
+  Replicas::Hosted hosted;
   if (topic.name == metadata::kGroupsTopic) {
-    hosted.replica = std::make_unique<CoordinatorHost>(*this, log_id, std::move(name), options().groups,
-                                                       Prng(prng_.next()));
+    auto made = std::make_unique<CoordinatorHost>(*this, log_id, std::move(name), options().groups,
+                                                  Prng(prng_.next()));
+    hosted.commands = hosted.coordinator = made.get();
+    hosted.replica = std::move(made);
   } else if (topic.name == metadata::kTransactionsTopic) {
-    hosted.replica = std::make_unique<TransactionHost>(*this, log_id, std::move(name));
+    auto made = std::make_unique<TransactionHost>(*this, log_id, std::move(name));
+    hosted.commands = hosted.transactions = made.get();
+    hosted.replica = std::move(made);
   } else {
     auto made = std::make_unique<PartitionHost>(*this, log_id, std::move(name), settings);
     hosted.partition = made.get();
@@ -255,7 +260,8 @@ void ShardBroker::topic_deleted(const metadata::Topic& topic) {
   std::vector<LogId> log_ids;
   for (const auto& partition : topic.partitions) log_ids.push_back(partition.log_id);
   replica_work_.remove(std::move(log_ids));
-  for (const LogId id : coordinators()) coordinator(id)->topic_deleted(topic.name, topic.id);
+  for (const LogId id : replicas_.coordinators())
+    replicas_.coordinator(id)->topic_deleted(topic.name, topic.id);
 }
 
 void ShardBroker::remove_partition(LogId log_id) {
@@ -266,13 +272,13 @@ void ShardBroker::remove_partition(LogId log_id) {
 // Deletes what this broker has of a partition.
 void ShardBroker::drop_replica(LogId log_id, kafka::ErrorCode why) {
   recovered_.erase(log_id);
-  auto host = hosts_.extract(log_id);
-  if (host.empty()) {
+  const std::unique_ptr<ReplicaHost> host = replicas_.take(log_id);
+  if (host == nullptr) {
     // Data of a partition that was not started; the store knows it as an orphan.
     if (raft_.is_orphan(log_id)) raft_.remove_replica(log_id);
     return;
   }
-  host.mapped().replica->gone(why);
+  host->gone(why);
   raft_.remove_replica(log_id);
 }
 

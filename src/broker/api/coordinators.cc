@@ -5,6 +5,7 @@
 #include "broker/admin/topic_plan.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/leader_wait.h"
+#include "broker/replicas/replicas.h"
 #include "metadata/names.h"
 
 namespace kontiki::broker {
@@ -12,7 +13,7 @@ namespace {
 
 constexpr std::int64_t kCoordinatorCreateWaitUs = 3'000'000;
 
-void wait_for_leaders(RequestShard& shard, std::string_view name, env::Task done) {
+void wait_for_leaders(ShardContext& shard, std::string_view name, env::Task done) {
   std::vector<LogId> log_ids;
   if (const auto* topic = shard.cluster().topic(name))
     for (const auto& partition : topic->partitions) log_ids.push_back(partition.log_id);
@@ -118,23 +119,23 @@ std::optional<LogId> coordinator_of(const metadata::Cluster& cluster, std::strin
   return topic->partitions[fnv1a(as_bytes(name)) % topic->partitions.size()].log_id;
 }
 
-void ask_transactions(RequestShard& home, transaction::Request request, TransactionHost::Done done) {
+void ask_transactions(ShardContext& home, transaction::Request request, TransactionHost::Done done) {
   static constexpr transaction::Answer kNobody{.token = {}, .error = transaction::Error::kNotCoordinator};
   const auto id = coordinator_of(home.cluster(), transaction::id_of(request), metadata::kTransactionsTopic);
   if (!id) return done(kNobody);
   // A task of its own also on this shard: who asks may be called while the metadata's group applies.
   home.post_to_shard(home.shard_of(*id), [from = home.number(), id = *id, request = std::move(request),
-                                          done = std::move(done)](RequestShard& at) mutable {
+                                          done = std::move(done)](ShardContext& at) mutable {
     auto back = [&at, from, done = std::move(done)](const transaction::Answer& answer) mutable {
-      at.to_shard(from, [answer, done = std::move(done)](RequestShard&) mutable { done(answer); });
+      at.to_shard(from, [answer, done = std::move(done)](ShardContext&) mutable { done(answer); });
     };
-    TransactionHost* host = at.transaction_host(id);
+    TransactionHost* host = at.replicas().transaction_host(id);
     if (host == nullptr) return back(kNobody);
     host->ask(std::move(request), std::move(back));
   });
 }
 
-void ensure_coordinators(RequestShard& shard, std::string_view internal_topic, env::Task done) {
+void ensure_coordinators(ShardContext& shard, std::string_view internal_topic, env::Task done) {
   if (shard.cluster().topic(internal_topic) != nullptr) return done();
   const auto view = view_of(shard);
   auto plan = TopicPlanner(view, shard.options(), shard.prng()).create_coordinators(internal_topic);

@@ -3,9 +3,10 @@
 // its own.
 #pragma once
 
-#include "broker/api/request_shard.h"
 #include "broker/replicas/coordinator_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/replicas/transaction_host.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/error.h"
 #include "metadata/names.h"
 
@@ -37,11 +38,11 @@ std::optional<LogId> coordinator_of(const metadata::Cluster& cluster, std::strin
 // Creates the coordinators of the internal topic if there are none yet; `done` runs on the shard, at once or
 // within a few seconds, whether that worked or not. `internal_topic`: a constant of metadata/names.h; it is
 // kept.
-void ensure_coordinators(RequestShard& shard, std::string_view internal_topic, env::Task done);
+void ensure_coordinators(ShardContext& shard, std::string_view internal_topic, env::Task done);
 
 // Brings a request to the coordinator of `group`, if it is on this broker, and the answer home.
 template <class Request>
-void ask_coordinator(RequestShard& home, const std::string& group, Request request,
+void ask_coordinator(ShardContext& home, const std::string& group, Request request,
                      std::move_only_function<void(typename AnswerTo<Request>::type)> done) {
   using Answer = typename AnswerTo<Request>::type;
   Answer nobody;
@@ -50,27 +51,27 @@ void ask_coordinator(RequestShard& home, const std::string& group, Request reque
   if (!id) return done(std::move(nobody));
   home.to_shard(
       home.shard_of(*id), [from = home.number(), id = *id, request = std::move(request),
-                           nobody = std::move(nobody), done = std::move(done)](RequestShard& at) mutable {
+                           nobody = std::move(nobody), done = std::move(done)](ShardContext& at) mutable {
         auto back = [&at, from, done = std::move(done)](Answer answer) mutable {
-          at.to_shard(from, [answer = std::move(answer), done = std::move(done)](RequestShard&) mutable {
+          at.to_shard(from, [answer = std::move(answer), done = std::move(done)](ShardContext&) mutable {
             done(std::move(answer));
           });
         };
-        CoordinatorHost* host = at.coordinator(id);
+        CoordinatorHost* host = at.replicas().coordinator(id);
         if (host == nullptr) return back(std::move(nobody));
         host->ask(request, std::move(back));
       });
 }
 
 // Brings a request to the coordinator of its transactional id, if it is on this broker, and the answer home.
-void ask_transactions(RequestShard& home, transaction::Request request, TransactionHost::Done done);
+void ask_transactions(ShardContext& home, transaction::Request request, TransactionHost::Done done);
 
 // Brings queries to their coordinators, and what they found home, in any order. Item has a member
 // `coordinator` (LogId), and `group` (a name) if it is about one. `look` runs on the coordinator's shard:
 // with the host and kNone once that is sure to say nothing stale, else with the reason why not, and perhaps
 // no host. A coordinator makes sure once, however many items it has.
 template <class Item, class Host = CoordinatorHost>
-void query_coordinators(RequestShard& home, std::vector<Item> items,
+void query_coordinators(ShardContext& home, std::vector<Item> items,
                         void (*look)(const Host*, typename Host::Error, Item&),
                         std::move_only_function<void(std::vector<Item>)> done) {
   struct State {
@@ -85,15 +86,15 @@ void query_coordinators(RequestShard& home, std::vector<Item> items,
   auto state = std::make_shared<State>(State{{}, by_coordinator.size(), std::move(done)});
   for (auto& [id, part] : by_coordinator) {
     home.to_shard(home.shard_of(id), [state, look, from = home.number(), id,
-                                      mine = std::move(part)](RequestShard& at) mutable {
-      Host* host = dynamic_cast<Host*>(at.command_host(id));
+                                      mine = std::move(part)](ShardContext& at) mutable {
+      Host* host = dynamic_cast<Host*>(at.replicas().command_host(id));
       std::vector<std::string> groups;
       if constexpr (requires(Item& item) { item.group; })
         for (const Item& item : mine) groups.push_back(item.group);
       auto looked = [&at, host, look, from, all = std::move(state),
                      found = std::move(mine)](typename Host::Error error) mutable {
         for (Item& item : found) look(host, error, item);
-        at.to_shard(from, [all = std::move(all), found = std::move(found)](RequestShard&) mutable {
+        at.to_shard(from, [all = std::move(all), found = std::move(found)](ShardContext&) mutable {
           std::ranges::move(found, std::back_inserter(all->items));
           if (--all->open == 0) all->done(std::move(all->items));
         });

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "broker/api/request.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <cstddef>
 #include <functional>
@@ -15,7 +15,7 @@ namespace kontiki::broker {
 
 // Counts the error codes of a response's elements, or of their partitions.
 template <class Response>
-void count_errors(RequestShard& shard, const Response& response) {
+void count_errors(ShardContext& shard, const Response& response) {
   const auto count = [&shard](const auto& elements) {
     for (const auto& element : elements)
       if constexpr (requires { element.partitions.front().error_code; })
@@ -42,10 +42,10 @@ class PendingResponse : public std::enable_shared_from_this<PendingResponse<Resp
   // `when_complete` runs in place of send() when the last part is there.
   using Then = std::move_only_function<void(const Shared&)>;
 
-  PendingResponse(RequestShard& at, Respond<Response> respond, Then when_complete = nullptr)
+  PendingResponse(ShardContext& at, Respond<Response> respond, Then when_complete = nullptr)
       : shard(at), respond_(std::move(respond)), when_complete_(std::move(when_complete)) {}
 
-  RequestShard& shard;
+  ShardContext& shard;
   Response response;
 
   // The caller holds one part itself until it has started all others: it ends with part_done(), too.
@@ -66,7 +66,7 @@ class PendingResponse : public std::enable_shared_from_this<PendingResponse<Resp
 };
 
 template <class Response>
-auto pending_response(RequestShard& shard, Respond<Response> respond,
+auto pending_response(ShardContext& shard, Respond<Response> respond,
                       typename PendingResponse<Response>::Then when_complete = nullptr) {
   return std::make_shared<PendingResponse<Response>>(shard, std::move(respond), std::move(when_complete));
 }

@@ -1,7 +1,7 @@
 #include "broker/api/permissions.h"
 
-#include "broker/api/request_shard.h"
 #include "broker/shard/remote_host.h"
+#include "broker/shard/shard_context.h"
 
 #include <utility>
 
@@ -10,12 +10,12 @@ namespace kontiki::broker {
 using metadata::AclOperation;
 using metadata::AclResource;
 
-CallerRef caller_of(const RequestShard& shard, const std::string& user, std::string_view remote) {
+CallerRef caller_of(const ShardContext& shard, const std::string& user, std::string_view remote) {
   if (!shard.options().acls || user.empty() || shard.given_users().contains(user)) return nullptr;
   return std::make_shared<const Caller>(shard, user, plain_host_of(remote));
 }
 
-Caller::Caller(const RequestShard& shard, std::string user, std::string host)
+Caller::Caller(const ShardContext& shard, std::string user, std::string host)
     : shard_(shard), user_(std::move(user)), host_(std::move(host)) {}
 
 bool Caller::may(AclOperation operation, AclResource resource, std::string_view name) const {

@@ -16,7 +16,7 @@
 
 namespace kontiki::broker {
 
-class RequestShard;
+class ShardContext;
 }
 namespace kontiki::metadata {
 class Cluster;
@@ -28,7 +28,7 @@ namespace kontiki::broker {
 // shard.
 class Caller {
  public:
-  Caller(const RequestShard& shard, std::string user, std::string host);
+  Caller(const ShardContext& shard, std::string user, std::string host);
 
   bool may(metadata::AclOperation operation, metadata::AclResource resource, std::string_view name) const;
   bool may_cluster(metadata::AclOperation operation) const;
@@ -40,13 +40,13 @@ class Caller {
   bool would_create(const std::string& name) const;
 
  private:
-  const RequestShard& shard_;
+  const ShardContext& shard_;
   const std::string user_;
   const std::string host_;
 };
 using CallerRef = std::shared_ptr<const Caller>;  // null: who may do everything
 // `user` is empty if the client needs no login; `remote` is its "host:port".
-CallerRef caller_of(const RequestShard& shard, const std::string& user, std::string_view remote);
+CallerRef caller_of(const ShardContext& shard, const std::string& user, std::string_view remote);
 
 template <class Response>
 struct Permit {

@@ -23,11 +23,11 @@
 
 namespace kontiki::broker {
 
-class RequestShard;
+class ShardContext;
 
 // Valid during the call of the handler only: copy what is needed later. `shard` outlives every handler.
 struct RequestContext {
-  RequestShard& shard;  // of the connection
+  ShardContext& shard;  // of the connection
   const kafka::RequestHeader& header;
   const std::string& remote;  // "host:port" of the client, for log lines
   std::size_t buffer_bytes;   // slices of the request keep so many in memory

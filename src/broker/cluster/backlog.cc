@@ -1,10 +1,10 @@
 #include "broker/cluster/backlog.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/gathered_list.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <map>
@@ -35,7 +35,7 @@ std::int64_t timestamp_at(const RecordBatchView& batch, std::int64_t offset_delt
 // Answers the questions for one shard, a few reads at a time.
 class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
  public:
-  BacklogReader(ClusterShard& shard, std::vector<Backlog> backlogs, BacklogsDone done)
+  BacklogReader(ShardContext& shard, std::vector<Backlog> backlogs, BacklogsDone done)
       : shard_(shard),
         deadline_us_(shard.clock().monotonic_us() + kBacklogReadUs),
         backlogs_(std::move(backlogs)),
@@ -92,7 +92,7 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
     return false;
   }
 
-  ClusterShard& shard_;
+  ShardContext& shard_;
   const std::int64_t deadline_us_;
   std::vector<Backlog> backlogs_;
   BacklogsDone done_;
@@ -104,21 +104,21 @@ using GatheredBacklogs = GatheredList<Backlog>;
 
 }  // namespace
 
-void find_backlogs_here(ClusterShard& home, const std::vector<Backlog>& backlogs, BacklogsDone done) {
+void find_backlogs_here(ShardContext& home, const std::vector<Backlog>& backlogs, BacklogsDone done) {
   if (backlogs.empty()) return done({});
   std::map<std::size_t, std::vector<Backlog>> by_shard;
   for (const Backlog& one : backlogs) by_shard[home.shard_of(one.partition)].push_back(one);
   const auto all = std::make_shared<GatheredBacklogs>(GatheredBacklogs{{}, by_shard.size(), std::move(done)});
   for (auto& [number, part] : by_shard)
-    home.post_to_shard(number, [all, mine = std::move(part)](ClusterShard& at) mutable {
+    home.post_to_shard(number, [all, mine = std::move(part)](ShardContext& at) mutable {
       std::make_shared<BacklogReader>(at, std::move(mine), [&at, all](std::vector<Backlog> found) {
         at.to_shard(0,
-                    [all, found = std::move(found)](ClusterShard&) mutable { all->add(std::move(found)); });
+                    [all, found = std::move(found)](ShardContext&) mutable { all->add(std::move(found)); });
       })->run();
     });
 }
 
-void find_backlogs(ClusterShard& home, const std::vector<Backlog>& backlogs, BacklogsDone done) {
+void find_backlogs(ShardContext& home, const std::vector<Backlog>& backlogs, BacklogsDone done) {
   const auto all = std::make_shared<GatheredBacklogs>(GatheredBacklogs{{}, 1, std::move(done)});
   const auto ask = [&](NodeId leader, std::vector<Backlog> part) {
     ++all->open;

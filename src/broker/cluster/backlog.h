@@ -11,7 +11,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 struct Backlog {
   static constexpr std::int64_t kUnknown = -1;
@@ -27,9 +27,9 @@ struct Backlog {
 using BacklogsDone = std::move_only_function<void(std::vector<Backlog>)>;
 
 // Asks the leaders. `done` gets all of them back, in any order. An answer stays unknown if its leader does not give it.
-void find_backlogs(ClusterShard& home, const std::vector<Backlog>& backlogs, BacklogsDone done);
+void find_backlogs(ShardContext& home, const std::vector<Backlog>& backlogs, BacklogsDone done);
 // The same for the partitions that this broker leads. Ages that are not read within a second stay unknown.
-void find_backlogs_here(ClusterShard& home, const std::vector<Backlog>& backlogs, BacklogsDone done);
+void find_backlogs_here(ShardContext& home, const std::vector<Backlog>& backlogs, BacklogsDone done);
 
 // As brokers ask and answer each other: docs/format/peer.md.
 void write(ByteWriter& out, const std::vector<Backlog>& backlogs);

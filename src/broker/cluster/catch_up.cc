@@ -1,7 +1,7 @@
 #include "broker/cluster/catch_up.h"
 
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/cluster_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>
@@ -28,7 +28,7 @@ void CatchUp::look() {
   const bool had_time = shard_.clock().monotonic_us() - began_us_ >= kLeadersElectedUs;
   if (behind_.empty() ||
       (had_time && std::ranges::none_of(behind_, [this](LogId log_id) { return can_catch_up(log_id); })))
-    return shard_.to_shard(0, [](ClusterShard& at) { at.broker().shard_caught_up(); });
+    return shard_.to_shard(0, [](ShardContext& at) { at.broker().shard_caught_up(); });
   const auto all = static_cast<std::int64_t>(behind_.size());
   shard_.deadlines().after(rest_us_ + all * kRestUsPerReplica, [this] { look(); });
   rest_us_ = std::min(rest_us_ * 2, kRestUsMax);

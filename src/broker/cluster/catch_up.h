@@ -11,11 +11,11 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 class CatchUp {
  public:
-  explicit CatchUp(ClusterShard& shard) : shard_(shard) {}
+  explicit CatchUp(ShardContext& shard) : shard_(shard) {}
   // With all replicas that the shard has started; tells the broker once they have caught up.
   void begin(std::vector<LogId> replicas);
 
@@ -25,7 +25,7 @@ class CatchUp {
   // It counts for the majority, and that has elected a leader. Waiting for others would help nobody.
   bool can_catch_up(LogId log_id) const;
 
-  ClusterShard& shard_;
+  ShardContext& shard_;
   std::vector<LogId> behind_;
   std::int64_t began_us_ = 0;
   std::int64_t rest_us_ = 0;  // before the next look

@@ -1,7 +1,6 @@
 #include "broker/cluster/cluster_node.h"
 
 #include "base/log.h"
-#include "broker/cluster/controller.h"
 
 #include <cstdint>
 #include <utility>

@@ -1,18 +1,15 @@
 // ClusterNode: this broker as a member of the cluster: its raft node, its member of the metadata log, what
 // its data folder says of the cluster, and its shards.
 //
-// The base of the Broker. Used on shard 0, but for what is constant: options, clock, disk, node().shard_of().
+// The Broker implements it and owns the parts, as the ShardBroker does for a ShardContext.
+// Used on shard 0, but for what is constant: options, clock, disk, node().shard_of().
 #pragma once
 
 #include "base/result.h"
-#include "broker/cluster/cluster_shard.h"
-#include "broker/cluster/disk_watch.h"
-#include "broker/cluster/folder_age.h"
 #include "broker/cluster/identity.h"
-#include "broker/cluster/level_keeper.h"
-#include "broker/cluster/roll_call.h"
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
+#include "broker/shard/shard_context.h"
 #include "env/clock.h"
 #include "env/disk.h"
 #include "metadata/seeds.h"
@@ -26,6 +23,10 @@
 namespace kontiki::broker {
 
 class Controller;
+class DiskWatch;
+class FolderAge;
+class LevelKeeper;
+class RollCall;
 
 class ClusterNode : public multiraft::NodeEvents {
  public:
@@ -33,17 +34,18 @@ class ClusterNode : public multiraft::NodeEvents {
   env::Clock& clock() { return clock_; }
   env::Disk& disk() { return disk_; }  // from every shard
   multiraft::Node& node() { return *node_; }
-  Controller& controller() { return *controller_; }
-  RollCall& roll_call() { return roll_call_; }
-  FolderAge& folder_age() { return folder_age_; }
-  DiskWatch& disk_watch() { return disk_watch_; }
+  virtual Controller& controller() = 0;
+  virtual RollCall& roll_call() = 0;
+  virtual FolderAge& folder_age() = 0;
+  virtual DiskWatch& disk_watch() = 0;
+  virtual LevelKeeper& level_keeper() = 0;
   const metadata::Seeds& seeds() const { return seeds_; }
   // It is none of the seeds: it learns of the metadata, and votes on it only where they are few.
   bool joins() const { return options_.node.self_slot == options_.node_id; }
 
   std::size_t shard_count() const { return shards_.size(); }
   // Callers on shard 0 may use only shard 0's; the others are reached by to_shard.
-  ClusterShard& shard(std::size_t number) { return static_cast<ClusterShard&>(*shards_[number]); }
+  ShardContext& shard(std::size_t number) { return *shards_[number]; }
   const std::vector<ShardContext*>& shards() const { return shards_; }
 
   // Every shard has started its partitions and reads requests.
@@ -79,12 +81,7 @@ class ClusterNode : public multiraft::NodeEvents {
   KnownCluster known_cluster_;
   metadata::Seeds seeds_;
   std::unique_ptr<multiraft::Node> node_;
-  std::unique_ptr<Controller> controller_;
   std::vector<ShardContext*> shards_;  // the Broker owns them
-  RollCall roll_call_{*this};
-  FolderAge folder_age_{*this};
-  DiskWatch disk_watch_{*this};
-  LevelKeeper level_keeper_{*this};
 
  private:
   void keep_cluster(KnownCluster cluster);

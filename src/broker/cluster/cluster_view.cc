@@ -1,6 +1,7 @@
 #include "broker/cluster/cluster_view.h"
 
-#include "broker/cluster/cluster_shard.h"
+#include "broker/cluster/metadata_members.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <algorithm>
@@ -88,7 +89,7 @@ kafka::MetadataResponse::Partition ClusterView::describe(std::int32_t number,
   return shown;
 }
 
-ClusterView view_of(const ClusterShard& shard) {
+ClusterView view_of(const ShardContext& shard) {
   return {shard.cluster(), shard.leaders(),       shard.alive(),
           shard.self(),    shard.quorum().leader, shard.quorum().voters};
 }

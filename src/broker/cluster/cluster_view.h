@@ -18,7 +18,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 struct ClusterView {
   const metadata::Cluster& cluster;
@@ -50,7 +50,7 @@ struct ClusterView {
   kafka::MetadataResponse::Partition describe(std::int32_t number, const metadata::PartitionInfo& info) const;
 };
 
-ClusterView view_of(const ClusterShard& shard);
+ClusterView view_of(const ShardContext& shard);
 
 // Adds where a client reaches a leader that it was told of, as Produce and Fetch say it, unless that is there
 // already.

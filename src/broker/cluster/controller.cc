@@ -3,6 +3,7 @@
 #include "base/bytes_io.h"
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/cluster/folder_age.h"
 #include "broker/cluster/metadata_members.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/usable_state.h"
@@ -159,8 +160,8 @@ void Controller::complete(const Uuid& token, const SubmitResult& result) {
 void Controller::apply(std::span<const Entry> entries) {
   for (std::size_t i = 1; i < broker_.shard_count(); ++i)
     broker_.shard(0).to_shard(i, [entries = std::vector<Entry>(entries.begin(), entries.end())](
-                                     ClusterShard& shard) { shard.apply_metadata(entries); });
-  ClusterShard& own = broker_.shard(0);
+                                     ShardContext& shard) { shard.apply_metadata(entries); });
+  ShardContext& own = broker_.shard(0);
   own.apply_metadata(entries);
   broker_.keep_cluster_id(own.cluster().cluster_id());
 
@@ -232,7 +233,7 @@ bool Controller::can_restore(const Slice& snapshot) const {
 bool Controller::restore(const Slice& snapshot) {
   if (!can_restore(snapshot)) return false;
   for (std::size_t i = 1; i < broker_.shard_count(); ++i)
-    broker_.shard(0).to_shard(i, [snapshot](ClusterShard& shard) { shard.restore_metadata(snapshot); });
+    broker_.shard(0).to_shard(i, [snapshot](ShardContext& shard) { shard.restore_metadata(snapshot); });
   broker_.shard(0).restore_metadata(snapshot);
   broker_.keep_cluster_id(broker_.shard(0).cluster().cluster_id());
   knows_brokers_ = false;
@@ -254,7 +255,7 @@ void Controller::log_start_moved(const LogStart&) {
 // ---- this node and the cluster --------------------------------------------------------------------------
 
 void Controller::nodes_changed() {
-  ClusterShard& own = broker_.shard(0);
+  ShardContext& own = broker_.shard(0);
   if (registered_ && own.cluster().node(own.self()) == nullptr)
     fatal(Reason::kDataMismatch,
           "This broker was removed from the cluster while it could not be reached. Its partitions are on "
@@ -263,7 +264,7 @@ void Controller::nodes_changed() {
   std::vector<NodeId> alive = broker_.node().alive();
   std::erase_if(alive, [this](NodeId id) { return !is_as_registered(broker_, id); });
   for (std::size_t i = 0; i < broker_.shard_count(); ++i)
-    own.to_shard(i, [alive](ClusterShard& shard) { shard.set_alive(alive); });
+    own.to_shard(i, [alive](ShardContext& shard) { shard.set_alive(alive); });
   publish_quorum();
   take_in();
 }
@@ -313,7 +314,7 @@ void Controller::publish_quorum() {
   if (now == published_) return;
   published_ = now;
   for (std::size_t i = 0; i < broker_.shard_count(); ++i)
-    broker_.shard(0).to_shard(i, [now](ClusterShard& shard) { shard.set_quorum(now); });
+    broker_.shard(0).to_shard(i, [now](ShardContext& shard) { shard.set_quorum(now); });
 }
 
 void Controller::register_node() {
@@ -364,7 +365,7 @@ void Controller::node_registered(const SubmitResult& result) {
 void Controller::open_shards() {
   if (broker_.shard(0).cluster().cluster_id().is_zero() || !std::exchange(may_open_, false)) return;
   for (std::size_t i = 0; i < broker_.shard_count(); ++i)
-    broker_.shard(0).to_shard(i, [](ClusterShard& shard) { shard.metadata_caught_up(); });
+    broker_.shard(0).to_shard(i, [](ShardContext& shard) { shard.metadata_caught_up(); });
 }
 
 }  // namespace kontiki::broker

@@ -42,7 +42,7 @@ class Controller final : public multiraft::StateMachine {
   // Fails everything under way.
   void stop();
 
-  // See ShardBroker::submit; `command` carries its token.
+  // See ShardContext::submit; `command` carries its token.
   void submit(const metadata::Command& command, std::int64_t timeout_us, SubmitDone done);
   // Another broker carries a command to us.
   void called(const Slice& request, multiraft::NodeEvents::Reply reply);

@@ -1,8 +1,9 @@
 #include "broker/cluster/elections.h"
 
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/roll_call.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>
@@ -81,14 +82,14 @@ std::vector<TopicId> Elections::topics() const {
   return ids;
 }
 
-void when_settled(ClusterShard& shard, std::optional<std::vector<TopicId>> topics, env::Task done) {
+void when_settled(ShardContext& shard, std::optional<std::vector<TopicId>> topics, env::Task done) {
   if (shard.alive().size() == 1 || (topics && topics->empty())) return done();
-  auto then = [topics = std::move(topics), done = std::move(done)](ClusterShard& home) mutable {
+  auto then = [topics = std::move(topics), done = std::move(done)](ShardContext& home) mutable {
     Elections& elections = home.elections();
     elections.when_over(topics ? std::move(*topics) : elections.topics(),
                         [&home, done = std::move(done)]() mutable { home.enqueue(std::move(done)); });
   };
-  shard.to_shard(0, [home = shard.number(), then = std::move(then)](ClusterShard& first) mutable {
+  shard.to_shard(0, [home = shard.number(), then = std::move(then)](ShardContext& first) mutable {
     first.broker().roll_call().hold(
         [&first, home, then = std::move(then)]() mutable { first.to_shard(home, std::move(then)); });
   });

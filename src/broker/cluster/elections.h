@@ -17,11 +17,11 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 class Elections {
  public:
-  explicit Elections(ClusterShard& shard) : shard_(shard) {}
+  explicit Elections(ShardContext& shard) : shard_(shard) {}
 
   // A broker is gone. What it led may elect, and is waited for: for kElectionsUs from now, or until no more
   // do.
@@ -46,7 +46,7 @@ class Elections {
   void give_up();
   void go_on(std::vector<Waiting> waiting);
 
-  ClusterShard& shard_;
+  ShardContext& shard_;
   std::unordered_map<LogId, TopicId> logs_;
   std::map<TopicId, Open> open_;  // by the topics of groups_
   Deadlines::Id next_look_ = Deadlines::Id::kNone;
@@ -58,6 +58,6 @@ class Elections {
 // For answers that tell clients where to go: many ask because a broker has just died. `done` on the shard, in
 // the lane, when no dead broker is taken for a leader any more (roll_call.h), and what can elect a new leader
 // has done so, in these topics or, without a list, in all. At once if this broker is alone.
-void when_settled(ClusterShard& shard, std::optional<std::vector<TopicId>> topics, env::Task done);
+void when_settled(ShardContext& shard, std::optional<std::vector<TopicId>> topics, env::Task done);
 
 }  // namespace kontiki::broker

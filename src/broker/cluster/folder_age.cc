@@ -6,10 +6,10 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/known_time.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/cluster/small_file.h"
+#include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>
 
@@ -271,7 +271,7 @@ void FolderAge::write() {
 
 void FolderAge::keep_time() {
   if (std::exchange(is_keeping_time_, true)) return;
-  ClusterShard& own = broker_.shard(0);
+  ShardContext& own = broker_.shard(0);
   const std::int64_t known_ms = own.clock().monotonic_us() / 1000 + own.wall_ahead().expiring_ms;
   write_known_time(broker_.disk(), broker_.options().data_dir, known_ms, own.executor(),
                    [this] { is_keeping_time_ = false; });

@@ -1,7 +1,7 @@
 #include "broker/cluster/group_lags.h"
 
 #include "broker/cluster/backlog.h"
-#include "broker/cluster/cluster_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <memory>
 #include <utility>
@@ -56,7 +56,7 @@ struct LagSearch {
 
 }  // namespace
 
-void find_lags(ClusterShard& home, std::vector<Readings> groups, std::size_t partitions_max,
+void find_lags(ShardContext& home, std::vector<Readings> groups, std::size_t partitions_max,
                std::move_only_function<void(std::vector<Readings>)> done) {
   auto search = std::make_unique<LagSearch>(LagSearch{.groups = std::move(groups)});
   std::vector<Backlog> questions;

@@ -12,7 +12,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 // A topic that a group reads.
 struct Reading {
@@ -30,7 +30,7 @@ struct Reading {
 using Readings = std::map<std::string, Reading>;  // of one group, by topic
 
 // Asks the leaders about `partitions_max` partitions at most. The lag in further topics is not known.
-void find_lags(ClusterShard& home, std::vector<Readings> groups, std::size_t partitions_max,
+void find_lags(ShardContext& home, std::vector<Readings> groups, std::size_t partitions_max,
                std::move_only_function<void(std::vector<Readings>)> done);
 
 }  // namespace kontiki::broker

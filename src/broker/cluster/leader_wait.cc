@@ -1,7 +1,7 @@
 #include "broker/cluster/leader_wait.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <memory>
@@ -13,7 +13,7 @@ namespace {
 constexpr std::int64_t kLeaderWaitLookEveryUs = 5'000;
 
 struct LeaderWait {
-  ClusterShard& shard;
+  ShardContext& shard;
   std::vector<LogId> missing;  // looked at from the end
   std::int64_t deadline_us;
   env::Task done;
@@ -29,7 +29,7 @@ void look(std::shared_ptr<LeaderWait> wait) {
 
 }  // namespace
 
-void when_led(ClusterShard& shard, std::vector<LogId> log_ids, std::int64_t timeout_us, env::Task done) {
+void when_led(ShardContext& shard, std::vector<LogId> log_ids, std::int64_t timeout_us, env::Task done) {
   const auto patience_us = std::min(timeout_us, kLeaderWaitUsMax);
   look(std::make_shared<LeaderWait>(
       LeaderWait{shard, std::move(log_ids), shard.clock().monotonic_us() + patience_us, std::move(done)}));

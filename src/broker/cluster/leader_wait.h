@@ -10,7 +10,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 // Longer is not worth waiting: a partition without a majority has no leader, and the client finds out.
 inline constexpr std::int64_t kLeaderWaitUsMax = 3'000'000;
@@ -22,6 +22,6 @@ inline constexpr std::int64_t kNewLeaderAskAgainUs = 5'000;
 inline constexpr std::int64_t kNewLeaderWaitUsMax = 1'000'000;
 
 // `done` runs on the shard, at once or later: when every group has a leader, or after `timeout_us`.
-void when_led(ClusterShard& shard, std::vector<LogId> log_ids, std::int64_t timeout_us, env::Task done);
+void when_led(ShardContext& shard, std::vector<LogId> log_ids, std::int64_t timeout_us, env::Task done);
 
 }  // namespace kontiki::broker

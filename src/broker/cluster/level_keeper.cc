@@ -2,9 +2,10 @@
 
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/metadata_members.h"
 #include "broker/cluster/peer_calls.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <vector>
@@ -65,7 +66,7 @@ void LevelKeeper::raise() {
 }
 
 void LevelKeeper::name_cluster() {
-  ClusterShard& shard = broker_.shard(0);
+  ShardContext& shard = broker_.shard(0);
   shard.submit(metadata::SetClusterId{Uuid::random(shard.prng())}, kRaiseTimeoutUs,
                [this](const SubmitResult&) { look_later(); });
 }
@@ -80,7 +81,7 @@ bool LevelKeeper::is_wait_over() const {
 
 // The founders of a new cluster are its seeds, and the brokers that have come to join it meanwhile.
 bool LevelKeeper::are_all_registered() const {
-  const ClusterShard& shard = broker_.shard(0);
+  const ShardContext& shard = broker_.shard(0);
   const auto is_registered = [&](NodeId broker) { return shard.cluster().nodes().contains(broker); };
   const std::vector<NodeId>& voters = shard.quorum().voters;
   return !voters.empty() && std::ranges::all_of(voters, is_registered) &&

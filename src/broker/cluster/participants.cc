@@ -1,9 +1,10 @@
 #include "broker/cluster/participants.h"
 
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/replica_host.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <map>
@@ -19,29 +20,29 @@ bool is_deleted(const metadata::Cluster& cluster, LogId log_id) {
   return log_id < cluster.next_log_id() && !cluster.partition(log_id);
 }
 
-void end_round(ClusterShard& home, const std::shared_ptr<ParticipantNotice>& notice) {
+void end_round(ShardContext& home, const std::shared_ptr<ParticipantNotice>& notice) {
   if (notice->participants.empty()) return notice->done(true);
   if (home.clock().monotonic_us() >= notice->until_us) return notice->done(false);
   home.deadlines().after(notice->pause_us, [&home, notice] { run(home, notice); });
   notice->pause_us = std::min(2 * notice->pause_us, kPauseUsMax);
 }
 
-void tell(ClusterShard& home, NodeId leader, const TransactionEvent& event, const std::vector<LogId>& log_ids,
+void tell(ShardContext& home, NodeId leader, const TransactionEvent& event, const std::vector<LogId>& log_ids,
           ToldAll done) {
   if (leader == home.self()) return tell_here(home, event, log_ids, std::move(done));
   home.to_shard(
-      0, [from = home.number(), leader, event, log_ids, done = std::move(done)](ClusterShard& at) mutable {
+      0, [from = home.number(), leader, event, log_ids, done = std::move(done)](ShardContext& at) mutable {
         tell_participants(at.broker(), leader, event, log_ids,
                           [&at, from, done = std::move(done)](std::vector<bool> told) mutable {
                             at.to_shard(from, [done = std::move(done), told = std::move(told)](
-                                                  ClusterShard&) mutable { done(std::move(told)); });
+                                                  ShardContext&) mutable { done(std::move(told)); });
                           });
       });
 }
 
 }  // namespace
 
-void run(ClusterShard& home, std::shared_ptr<ParticipantNotice> notice) {
+void run(ShardContext& home, std::shared_ptr<ParticipantNotice> notice) {
   if (!notice->is_wanted()) return;
   std::map<NodeId, std::vector<LogId>> by_leader;
   std::erase_if(notice->participants, [&](LogId log_id) { return is_deleted(home.cluster(), log_id); });
@@ -58,7 +59,7 @@ void run(ClusterShard& home, std::shared_ptr<ParticipantNotice> notice) {
     });
 }
 
-void tell_here(ClusterShard& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
+void tell_here(ShardContext& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
                ToldAll done) {
   struct State {
     std::vector<bool> told;
@@ -71,14 +72,14 @@ void tell_here(ClusterShard& home, const TransactionEvent& event, const std::vec
       std::make_shared<State>(State{std::vector<bool>(log_ids.size()), log_ids.size(), std::move(done)});
   for (std::size_t i = 0; i < log_ids.size(); ++i) {
     home.to_shard(home.shard_of(log_ids[i]),
-                  [state, i, from = home.number(), log_id = log_ids[i], event](ClusterShard& at) {
+                  [state, i, from = home.number(), log_id = log_ids[i], event](ShardContext& at) {
                     auto back = [&at, state, i, from](bool told) {
-                      at.to_shard(from, [state, i, told](ClusterShard&) {
+                      at.to_shard(from, [state, i, told](ShardContext&) {
                         state->told[i] = told;
                         if (--state->open == 0) state->done(std::move(state->told));
                       });
                     };
-                    ReplicaHost* host = at.replica(log_id);
+                    ReplicaHost* host = at.replicas().replica(log_id);
                     if (host == nullptr) return back(false);
                     host->tell(event, std::move(back));
                   });

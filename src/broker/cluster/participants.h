@@ -12,14 +12,14 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 // On the shard, which `done` runs on, too. Not while a group applies.
-void run(ClusterShard& home, std::shared_ptr<ParticipantNotice> notice);
+void run(ShardContext& home, std::shared_ptr<ParticipantNotice> notice);
 
 // Tells groups that this broker should lead. `done`, on the same shard: which of them have heard it.
 using ToldAll = std::move_only_function<void(std::vector<bool>)>;
-void tell_here(ClusterShard& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
+void tell_here(ShardContext& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
                ToldAll done);
 
 }  // namespace kontiki::broker

@@ -3,10 +3,14 @@
 #include "base/bytes_io.h"
 #include "base/limits.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/folder_age.h"
 #include "broker/cluster/participants.h"
+#include "broker/queue/moved_batches.h"
 #include "broker/replicas/replica_host.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>
@@ -34,9 +38,9 @@ Slice status_answer(CallStatus status) {
 }
 
 void hand_over(ClusterNode& broker, LogId log_id, NodeId to) {
-  ClusterShard& home = broker.shard(0);
-  home.to_shard(home.shard_of(log_id), [log_id, to](ClusterShard& at) {
-    ReplicaHost* host = at.replica(log_id);
+  ShardContext& home = broker.shard(0);
+  home.to_shard(home.shard_of(log_id), [log_id, to](ShardContext& at) {
+    ReplicaHost* host = at.replicas().replica(log_id);
     if (host != nullptr && host->leads()) host->replica()->transfer_leader(to);
   });
 }
@@ -158,14 +162,14 @@ bool answer_moved_batch(ClusterNode& broker, ByteReader& in, multiraft::NodeEven
   const LogId target(in.fixed<std::uint64_t>());
   const Bytes batch = in.sized();
   if (!in.at_end()) return false;
-  broker.shard(0).take_moved(target, Slice::copy_of(batch),
-                             [reply = std::move(reply)](MoveAnswer answer) mutable {
-                               ByteWriter out;
-                               begin(out, static_cast<std::uint8_t>(CallStatus::kTaken));
-                               out.fixed(static_cast<std::int16_t>(answer.error));
-                               out.fixed(answer.newest);
-                               reply(out.take());
-                             });
+  take_moved(broker.shard(0), target, Slice::copy_of(batch),
+             [reply = std::move(reply)](MoveAnswer answer) mutable {
+               ByteWriter out;
+               begin(out, static_cast<std::uint8_t>(CallStatus::kTaken));
+               out.fixed(static_cast<std::int16_t>(answer.error));
+               out.fixed(answer.newest);
+               reply(out.take());
+             });
   return true;
 }
 

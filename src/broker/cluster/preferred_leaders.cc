@@ -1,9 +1,10 @@
 #include "broker/cluster/preferred_leaders.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_host.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 
 #include <utility>
 
@@ -29,7 +30,7 @@ void PreferredLeaders::round_later() {
 
 void PreferredLeaders::look(std::optional<NodeId> preferred) {
   const bool is_idle = left_.empty();
-  for (const LogId log_id : shard_.leads())
+  for (const LogId log_id : shard_.replicas().leads())
     if (!preferred || preferred_of(log_id) == preferred) left_.push_back(log_id);
   if (is_idle && !left_.empty()) turn();
 }
@@ -48,7 +49,7 @@ std::optional<NodeId> PreferredLeaders::preferred_of(LogId log_id) const {
 }
 
 bool PreferredLeaders::offer(LogId log_id) {
-  ReplicaHost* host = shard_.replica(log_id);
+  ReplicaHost* host = shard_.replicas().replica(log_id);
   const auto preferred = preferred_of(log_id);
   if (host == nullptr || !host->leads() || !preferred) return false;
   if (*preferred == shard_.self() || quiet_.contains(*preferred) ||

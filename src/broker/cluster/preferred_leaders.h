@@ -19,7 +19,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 class PreferredLeaders {
  public:
@@ -28,7 +28,7 @@ class PreferredLeaders {
   static constexpr std::int64_t kTurnUs = 1'000'000;
   static constexpr std::size_t kPerTurnMax = 50;  // so that not all clients look for new leaders at once
 
-  explicit PreferredLeaders(ClusterShard& shard) : shard_(shard) {}
+  explicit PreferredLeaders(ShardContext& shard) : shard_(shard) {}
 
   void begin() { round_later(); }
   void brokers_changed(const std::vector<NodeId>& came_or_went);
@@ -41,7 +41,7 @@ class PreferredLeaders {
   bool is_held_back(LogId log_id);
   std::optional<NodeId> preferred_of(LogId log_id) const;
 
-  ClusterShard& shard_;
+  ShardContext& shard_;
   std::vector<LogId> left_;  // to be looked at; while there are any, a turn will come
   // Those with locked records, whose holders would lose what they have to say of them: they wait once, for as
   // long as a lock lasts.

@@ -1,8 +1,9 @@
 #include "broker/cluster/reassigner.h"
 
 #include "base/log.h"
-#include "broker/cluster/cluster_shard.h"
 #include "broker/replicas/replica_host.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -33,7 +34,7 @@ void Reassigner::turn() {
 }
 
 void Reassigner::drive(LogId log_id) {
-  ReplicaHost* host = shard_.replica(log_id);
+  ReplicaHost* host = shard_.replicas().replica(log_id);
   const auto ref = shard_.cluster().partition(log_id);
   if (host == nullptr || !host->leads() || !ref || !ref->info().reassignment) return;
   const std::uint64_t number = ref->info().reassignments;

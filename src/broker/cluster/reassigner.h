@@ -14,13 +14,13 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 class Reassigner {
  public:
   static constexpr std::int64_t kTurnUs = 100'000;
 
-  explicit Reassigner(ClusterShard& shard) : shard_(shard) {}
+  explicit Reassigner(ShardContext& shard) : shard_(shard) {}
 
   // The metadata changed: there may be something to do.
   void wake();
@@ -35,7 +35,7 @@ class Reassigner {
   void drive(LogId log_id);
   void report(LogId log_id, std::uint64_t number, Term term);
 
-  ClusterShard& shard_;
+  ShardContext& shard_;
   std::unordered_map<LogId, Change> changes_;  // Bound: the partitions that are being reassigned
   bool armed_ = false;
 };

@@ -1,11 +1,12 @@
 #include "broker/cluster/usage_report.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/group_lags.h"
 #include "broker/queue/job_counts.h"
 #include "broker/queue/share_offsets.h"
 #include "broker/replicas/coordinator_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/replicas/transaction_host.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/codec.h"
 #include "kafka/messages/consumer_protocol.h"
 #include "metadata/names.h"
@@ -32,7 +33,7 @@ struct UsageReport {
 };
 
 // The oldest topics have series of their own. So all brokers choose the same ones, and a new topic displaces none.
-void choose_topics(const ClusterShard& at, Usage& usage) {
+void choose_topics(const ShardContext& at, Usage& usage) {
   std::vector<std::pair<LogId, const std::string*>> by_age;
   for (const auto& [name, topic] : at.cluster().topics())
     if (!metadata::is_internal_topic(name)) by_age.emplace_back(topic.partitions.front().log_id, &name);
@@ -43,7 +44,7 @@ void choose_topics(const ClusterShard& at, Usage& usage) {
 
 // The counts of a topic without a series of its own move into the shard's sum. So that sum does not fall when the topic is
 // deleted or gets a series.
-void add_topics(ClusterShard& at, Usage& usage) {
+void add_topics(ShardContext& at, Usage& usage) {
   for (const auto& [name, topic] : at.cluster().topics()) {
     if (metadata::is_internal_topic(name)) continue;
     const auto own = usage.topics.find(name);
@@ -54,7 +55,7 @@ void add_topics(ClusterShard& at, Usage& usage) {
     else if (counted != at.topic_metrics().end())
       at.other_topics_metrics().add(std::exchange(counted->second, {}));
     for (const metadata::PartitionInfo& partition : topic.partitions)
-      if (ReplicaHost* host = at.replica(partition.log_id))
+      if (ReplicaHost* host = at.replicas().replica(partition.log_id))
         series.size_bytes += host->replica()->size_bytes();
   }
   const TopicMetrics& others = at.other_topics_metrics();
@@ -73,7 +74,7 @@ void add_assigned_topics(const metadata::Cluster& cluster, const group::Group& g
         if (!one.partitions.empty() && cluster.topic(one.topic) != nullptr) readings[one.topic];
 }
 
-void add_group(const ClusterShard& at, const std::string& name, const group::Group& group,
+void add_group(const ShardContext& at, const std::string& name, const group::Group& group,
                UsageReport& report) {
   const bool is_share = group.protocol_type == group::kShareProtocolType;
   const std::size_t offsets = is_share ? 1 : group.offsets.size();
@@ -91,18 +92,19 @@ void add_group(const ClusterShard& at, const std::string& name, const group::Gro
       readings[partition.topic].positions[partition.partition].offset = committed.offset.value;
 }
 
-std::span<const metadata::PartitionInfo> coordinators_in(const ClusterShard& at, std::string_view name) {
+std::span<const metadata::PartitionInfo> coordinators_in(const ShardContext& at, std::string_view name) {
   const metadata::Topic* topic = at.cluster().topic(name);
   return topic == nullptr ? std::span<const metadata::PartitionInfo>() : topic->partitions;
 }
 
-void add_coordinators(ClusterShard& at, UsageReport& report) {
+void add_coordinators(ShardContext& at, UsageReport& report) {
   for (const auto& partition : coordinators_in(at, metadata::kGroupsTopic))
-    if (const CoordinatorHost* host = at.coordinator(partition.log_id); host != nullptr && host->serves())
+    if (const CoordinatorHost* host = at.replicas().coordinator(partition.log_id);
+        host != nullptr && host->serves())
       for (const auto& [name, group] : host->groups().all()) add_group(at, name, group, report);
   std::int64_t& oldest_ms = report.usage.oldest_transaction_ms;
   for (const auto& partition : coordinators_in(at, metadata::kTransactionsTopic))
-    if (const TransactionHost* host = at.transaction_host(partition.log_id);
+    if (const TransactionHost* host = at.replicas().transaction_host(partition.log_id);
         host != nullptr && host->serves())
       for (const auto& [id, one] : host->transactions().all())
         if (one.state == transaction::State::kOngoing || is_decided(one.state))
@@ -127,7 +129,7 @@ void add_lags(const std::vector<std::string>& groups, const std::vector<Readings
   lags.push_back(std::move(others));
 }
 
-void finish_report(ClusterShard& home, UsageReport report) {
+void finish_report(ShardContext& home, UsageReport report) {
   std::vector<Readings> readings = std::move(report.readings);
   find_lags(home, std::move(readings), kReportedOffsetsMax,
             [&home, report = std::move(report)](const std::vector<Readings>& found) mutable {
@@ -137,7 +139,7 @@ void finish_report(ClusterShard& home, UsageReport report) {
 }
 
 // The positions of share groups stand in the partitions, so their leaders are asked first.
-void add_share_positions(ClusterShard& home, UsageReport unfinished) {
+void add_share_positions(ShardContext& home, UsageReport unfinished) {
   const auto report = std::make_shared<UsageReport>(std::move(unfinished));
   const auto open = std::make_shared<std::size_t>(report->share_groups.size() + 1);
   const auto one_done = [&home, report, open] {
@@ -170,21 +172,21 @@ void add_share_positions(ClusterShard& home, UsageReport unfinished) {
   one_done();
 }
 
-void continue_report(ClusterShard& at, UsageReport report) {
+void continue_report(ShardContext& at, UsageReport report) {
   if (!at.is_stopped()) {
     add_topics(at, report.usage);
     add_queue_usage(at, report.usage, kOthersLabel);
     add_coordinators(at, report);
   }
   at.post_to_shard((at.number() + 1) % at.shard_count(),
-                   [report = std::move(report)](ClusterShard& next) mutable {
+                   [report = std::move(report)](ShardContext& next) mutable {
                      (next.number() == 0 ? add_share_positions : continue_report)(next, std::move(report));
                    });
 }
 
 }  // namespace
 
-void report_usage(ClusterShard& home, std::move_only_function<void(Usage)> done) {
+void report_usage(ShardContext& home, std::move_only_function<void(Usage)> done) {
   UsageReport report{.usage = {}, .done = std::move(done)};
   choose_topics(home, report.usage);
   continue_report(home, std::move(report));

@@ -8,9 +8,9 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 // `done` runs on shard 0, after four seconds at most.
-void report_usage(ClusterShard& home, std::move_only_function<void(Usage)> done);
+void report_usage(ShardContext& home, std::move_only_function<void(Usage)> done);
 
 }  // namespace kontiki::broker

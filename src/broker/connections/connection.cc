@@ -3,9 +3,11 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "broker/api/dispatch.h"
+#include "broker/api/queues/share_sessions.h"
 #include "broker/api/request.h"
-#include "broker/connections/client_shard.h"
 #include "broker/connections/connection_quota.h"
+#include "broker/connections/connections.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/frame.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/produce_outline.h"
@@ -64,7 +66,7 @@ bool skips_the_queue(kafka::ApiKey key) {
 
 }  // namespace
 
-Connection::Connection(ClientShard& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
+Connection::Connection(ShardContext& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
                        ClientIdentity client, std::optional<Incoming> incoming)
     : shard_(shard),
       id_(id),

@@ -36,7 +36,7 @@ class ProduceOutline;
 
 namespace kontiki::broker {
 
-class ClientShard;
+class ShardContext;
 
 // A request whose size and API are known.
 struct Incoming {
@@ -51,7 +51,7 @@ struct Incoming {
 class Connection final : public ReplySink, public std::enable_shared_from_this<Connection> {
  public:
   // `incoming` is the request whose start was read on another shard, if it comes from there.
-  Connection(ClientShard& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
+  Connection(ShardContext& shard, std::uint64_t id, std::unique_ptr<env::Connection> connection,
              ClientIdentity client, std::optional<Incoming> incoming = std::nullopt);
   ~Connection() override;
 
@@ -122,7 +122,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   // Runs a read's outcome if the connection is still there; closes it on an error.
   env::Connection::ReadDone reader(void (Connection::*then)(const Slice&));
 
-  ClientShard& shard_;
+  ShardContext& shard_;
   const std::uint64_t id_;
   const std::string remote_;
   ClientIdentity client_;

@@ -1,7 +1,8 @@
 // Connection: reads and answers one small frame at a time until the client has logged in.
 
-#include "broker/connections/client_shard.h"
 #include "broker/connections/connection.h"
+#include "broker/connections/connections.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/frame.h"
 
 #include <utility>

@@ -2,11 +2,12 @@
 
 #include "base/check.h"
 #include "broker/api/records/fetch_run.h"
+#include "broker/api/run_table.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/connections/client_shard.h"
 #include "broker/connections/connection.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/shard/remote_host.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>
@@ -28,7 +29,7 @@ bool is_small(std::size_t bytes) {
 
 }  // namespace
 
-Connections::Connections(ClientShard& shard)
+Connections::Connections(ShardContext& shard)
     : shard_(shard),
       request_bytes_max_(
           std::max<std::size_t>(1, shard.options().limits.request_bytes_max / shard.shard_count())),
@@ -46,10 +47,10 @@ void Connections::accept(std::unique_ptr<env::Connection> connection, ClientIden
   const std::uint64_t id = next_id_++;
   std::string host = host_of(client.remote(*connection));
   awaiting_quota_.emplace(id, Newcomer{std::move(connection), std::move(client)});
-  shard_.to_shard(0, [home = shard_.number(), id, host = std::move(host)](ClientShard& at) {
+  shard_.to_shard(0, [home = shard_.number(), id, host = std::move(host)](ShardContext& at) {
     const bool may_enter = at.quota().enter(host);
-    at.to_shard(home,
-                [id, host, may_enter](ClientShard& back) { back.connections().let_in(id, host, may_enter); });
+    at.to_shard(
+        home, [id, host, may_enter](ShardContext& back) { back.connections().let_in(id, host, may_enter); });
   });
 }
 
@@ -96,7 +97,7 @@ void Connections::forget(std::uint64_t connection) {
 }
 
 void Connections::release_quota(const std::string& host) {
-  shard_.to_shard(0, [host](ClientShard& at) { at.quota().leave(host); });
+  shard_.to_shard(0, [host](ShardContext& at) { at.quota().leave(host); });
 }
 
 void Connections::hand_over(std::uint64_t connection, env::Connection& stream, const ClientIdentity& client,
@@ -108,7 +109,7 @@ void Connections::hand_over(std::uint64_t connection, env::Connection& stream, c
 void Connections::send(env::Connection& stream, const ClientIdentity& client, const Incoming& incoming,
                        std::size_t to, std::size_t home) {
   auto moved = stream.move_to(shard_.broker().shard(to).executor());
-  shard_.to_shard(to, [moved = std::move(moved), client, incoming, home](ClientShard& at) mutable {
+  shard_.to_shard(to, [moved = std::move(moved), client, incoming, home](ShardContext& at) mutable {
     at.connections().take_over(std::move(moved), client, incoming, home);
   });
 }
@@ -250,7 +251,7 @@ void Connections::serve_fetches() {
     newest ? fetches_waiting_.pop_back() : fetches_waiting_.pop_front();
     if (serve_fetch(id)) {
       is_turn_of_newest_ = !newest;
-    } else if (shard_.fetch_run(id)->is_behind()) {
+    } else if (shard_.fetches().find(id)->is_behind()) {
       fetches_behind_.push_back(id);
     } else {
       newest ? fetches_waiting_.push_back(id) : fetches_waiting_.push_front(id);
@@ -266,10 +267,10 @@ void Connections::serve_fetches() {
 
 // False: there is too little room for it.
 bool Connections::serve_fetch(std::uint64_t id) {
-  FetchRun* run = shard_.fetch_run(id);
+  FetchRun* run = shard_.fetches().find(id);
   if (run == nullptr) return true;
   if (!run->is_wanted()) {
-    shard_.end_fetch(id);
+    shard_.fetches().end(id);
     return true;
   }
   if (!run->can_wait()) {

@@ -25,12 +25,12 @@
 namespace kontiki::broker {
 
 class Connection;
-class ClientShard;
+class ShardContext;
 struct Incoming;
 
 class Connections final : public AnswerBudget {
  public:
-  explicit Connections(ClientShard& shard);
+  explicit Connections(ShardContext& shard);
   ~Connections();
 
   // A new one, from the listener. It is closed at once if there are too many.
@@ -92,7 +92,7 @@ class Connections final : public AnswerBudget {
   bool serve_fetch(std::uint64_t id);
   void watch_slow();
 
-  ClientShard& shard_;
+  ShardContext& shard_;
   const std::size_t request_bytes_max_;
   const std::size_t answer_bytes_max_;
   bool open_ = false;

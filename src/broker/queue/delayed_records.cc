@@ -1,8 +1,9 @@
 #include "broker/queue/delayed_records.h"
 
+#include "broker/queue/queues.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 #include "model/record_headers.h"
 #include "partition/record_times.h"
 
@@ -61,7 +62,7 @@ kafka::ListDelayedResponse delayed_page(const PartitionHost& host, const kafka::
 class Cancellation : public std::enable_shared_from_this<Cancellation> {
  public:
   using Done = std::move_only_function<void(kafka::CancelDelayedResponse)>;
-  Cancellation(ReplicaShard& shard, LogId partition, kafka::CancelDelayedRequest request,
+  Cancellation(ShardContext& shard, LogId partition, kafka::CancelDelayedRequest request,
                std::int64_t deadline_us, Done done)
       : shard_(shard),
         partition_(partition),
@@ -117,13 +118,13 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
   }
 
   void commit(PartitionHost& host) {
-    host.cancel_waiting({request_.token, found_}, deadline_us_,
-                        [self = shared_from_this()](ErrorCode error, std::size_t count) {
-                          if (error == ErrorCode::kRequestTimedOut)
-                            return self->again(&Cancellation::commit,
-                                               "the cancellation is not committed yet");
-                          self->done_({error, {}, static_cast<std::int32_t>(count)});
-                        });
+    shard_.queues().cancel_waiting(host, {request_.token, found_}, deadline_us_,
+                                   [self = shared_from_this()](ErrorCode error, std::size_t count) {
+                                     if (error == ErrorCode::kRequestTimedOut)
+                                       return self->again(&Cancellation::commit,
+                                                          "the cancellation is not committed yet");
+                                     self->done_({error, {}, static_cast<std::int32_t>(count)});
+                                   });
   }
 
   void again(void (Cancellation::*step)(PartitionHost&), const char* why) {
@@ -137,7 +138,7 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
 
   void fail(ErrorCode error, std::string message = {}) { done_({error, std::move(message), 0}); }
 
-  ReplicaShard& shard_;
+  ShardContext& shard_;
   const LogId partition_;
   const kafka::CancelDelayedRequest request_;
   const std::int64_t deadline_us_;
@@ -150,7 +151,7 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
 
 }  // namespace
 
-void list_delayed(ReplicaShard& shard, LogId partition, kafka::ListDelayedRequest request,
+void list_delayed(ShardContext& shard, LogId partition, kafka::ListDelayedRequest request,
                   std::int64_t deadline_us, std::move_only_function<void(kafka::ListDelayedResponse)> done) {
   with_confirmed_lead(shard, partition,
                       [&shard, partition, request = std::move(request), deadline_us,
@@ -186,7 +187,7 @@ void list_delayed(ReplicaShard& shard, LogId partition, kafka::ListDelayedReques
                       });
 }
 
-void cancel_delayed(ReplicaShard& shard, LogId partition, kafka::CancelDelayedRequest request,
+void cancel_delayed(ShardContext& shard, LogId partition, kafka::CancelDelayedRequest request,
                     std::int64_t deadline_us,
                     std::move_only_function<void(kafka::CancelDelayedResponse)> done) {
   if (!request.id && request.offset < 0)

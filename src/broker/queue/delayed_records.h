@@ -11,12 +11,12 @@
 
 namespace kontiki::broker {
 
-class ReplicaShard;
+class ShardContext;
 
 // `deadline_us` is monotonic.
-void list_delayed(ReplicaShard& shard, LogId partition, kafka::ListDelayedRequest request,
+void list_delayed(ShardContext& shard, LogId partition, kafka::ListDelayedRequest request,
                   std::int64_t deadline_us, std::move_only_function<void(kafka::ListDelayedResponse)> done);
-void cancel_delayed(ReplicaShard& shard, LogId partition, kafka::CancelDelayedRequest request,
+void cancel_delayed(ShardContext& shard, LogId partition, kafka::CancelDelayedRequest request,
                     std::int64_t deadline_us,
                     std::move_only_function<void(kafka::CancelDelayedResponse)> done);
 

@@ -4,7 +4,7 @@
 // plausible: at most five minutes ahead of the settled clock.
 //
 // A new folder remembers no time. Then a witness takes its place: a timestamp that a producer has written.
-// See docs/design/moving-records.md. Owned by a ReplicaShard.
+// See docs/design/moving-records.md. Owned by the ShardBroker.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 #include "broker/queue/group_holds.h"
 
-#include "broker/cluster/cluster_shard.h"
+#include "broker/queue/hold_requests.h"
+#include "broker/shard/shard_context.h"
 
 #include <utility>
 
@@ -10,7 +11,7 @@ namespace {
 constexpr std::int64_t kChangeHoldsUs = 5'000'000;
 constexpr std::int64_t kAwaitReleasesUs = 1'000'000;  // within another broker's call
 
-void submit_holds(ClusterShard& shard, metadata::CommandBody command, std::int64_t timeout_us,
+void submit_holds(ShardContext& shard, metadata::CommandBody command, std::int64_t timeout_us,
                   HoldsDone done) {
   if (shard.cluster().level() < metadata::kLevelOfHeldTopics) return done(kafka::ErrorCode::kNone);
   shard.submit(std::move(command), timeout_us, [done = std::move(done)](const SubmitResult& result) mutable {
@@ -20,7 +21,7 @@ void submit_holds(ClusterShard& shard, metadata::CommandBody command, std::int64
 
 }  // namespace
 
-void hold_topics(ClusterShard& shard, const std::string& group, std::vector<TopicId> topics, HoldsDone done) {
+void hold_topics(ShardContext& shard, const std::string& group, std::vector<TopicId> topics, HoldsDone done) {
   std::erase_if(topics, [&](const TopicId& topic) {
     return shard.cluster().holds_of(topic).contains(group) || !shard.hold_requests().can_store(group, topic);
   });
@@ -35,12 +36,12 @@ void hold_topics(ClusterShard& shard, const std::string& group, std::vector<Topi
       });
 }
 
-void release_topics(ClusterShard& shard, const std::string& group, std::vector<TopicId> topics,
+void release_topics(ShardContext& shard, const std::string& group, std::vector<TopicId> topics,
                     HoldsDone done) {
   submit_holds(shard, metadata::ReleaseTopics{group, std::move(topics)}, kChangeHoldsUs, std::move(done));
 }
 
-void await_releases(ClusterShard& shard, HoldsDone done) {
+void await_releases(ShardContext& shard, HoldsDone done) {
   submit_holds(shard, empty_command(), kAwaitReleasesUs, std::move(done));
 }
 

@@ -1,7 +1,7 @@
 // HoldRequests: tells the cluster's metadata that a share group reads a topic (metadata::HoldTopic). The command
 // passes through the metadata's log, so this broker then knows every setting that the group had before.
 //
-// Owned by the ReplicaShard, used only there.
+// Owned by the ShardBroker, used only there.
 #pragma once
 
 #include "metadata/command.h"

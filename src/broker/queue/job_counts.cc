@@ -1,7 +1,7 @@
 #include "broker/queue/job_counts.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
 #include "metadata/queues.h"
 
@@ -30,7 +30,7 @@ void count_begun(const share::Window& window, Offset start, JobCounts& counts) {
 }
 
 template <class Visit>
-void for_each_led(ClusterShard& shard, const metadata::Topic& topic, Visit visit) {
+void for_each_led(ShardContext& shard, const metadata::Topic& topic, Visit visit) {
   for (const metadata::PartitionInfo& partition : topic.partitions)
     if (PartitionHost* host = shard.host(partition.log_id); host != nullptr && host->serves()) visit(*host);
 }
@@ -46,7 +46,7 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
   return counts;
 }
 
-void add_queue_usage(ClusterShard& shard, Usage& usage, const std::string& others) {
+void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& others) {
   const metadata::Cluster& cluster = shard.cluster();
   for (const auto& entry : cluster.topics()) {
     const metadata::Topic& queue = entry.second;

@@ -11,7 +11,7 @@
 namespace kontiki::broker {
 
 class PartitionHost;
-class ClusterShard;
+class ShardContext;
 
 // Each unfinished job is in one of the first five counts.
 struct JobCounts {
@@ -29,6 +29,6 @@ struct JobCounts {
 JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t wall_ms);
 
 // Adds the partitions that the shard leads. A queue whose topic has no series in `usage` counts under `others`.
-void add_queue_usage(ClusterShard& shard, Usage& usage, const std::string& others);
+void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& others);
 
 }  // namespace kontiki::broker

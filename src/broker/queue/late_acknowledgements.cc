@@ -1,8 +1,9 @@
 #include "broker/queue/late_acknowledgements.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
 
 #include <memory>
 #include <utility>
@@ -14,21 +15,21 @@ namespace {
 constexpr std::int64_t kPassOnUs = 3'000'000;
 constexpr std::int64_t kPassOnPauseUs = 20'000;
 
-void tell_leader(ClusterShard& home, const LateAcknowledgement& late, LateDone done) {
+void tell_leader(ShardContext& home, const LateAcknowledgement& late, LateDone done) {
   const PartitionHost* host = home.host(late.partition);
   if (host != nullptr && host->leads()) return take_late(home, late, std::move(done));
   const NodeId leader = home.other_leader_of(late.partition).node;
   if (leader == kNoNode) return done(kafka::ErrorCode::kNotLeaderOrFollower, {});
-  home.to_shard(0, [from = home.number(), leader, late, done = std::move(done)](ClusterShard& at) mutable {
+  home.to_shard(0, [from = home.number(), leader, late, done = std::move(done)](ShardContext& at) mutable {
     tell_late(at.broker(), leader, late,
               [&at, from, done = std::move(done)](kafka::ErrorCode error, std::string message) mutable {
                 at.to_shard(from, [error, message = std::move(message), done = std::move(done)](
-                                      ClusterShard&) mutable { done(error, std::move(message)); });
+                                      ShardContext&) mutable { done(error, std::move(message)); });
               });
   });
 }
 
-void pass_on_after(ClusterShard& home, std::int64_t pause_us, std::int64_t deadline_us,
+void pass_on_after(ShardContext& home, std::int64_t pause_us, std::int64_t deadline_us,
                    std::shared_ptr<const LateAcknowledgement> late, LateDone done) {
   if (home.is_stopped()) return;
   home.deadlines().after(
@@ -46,7 +47,7 @@ void pass_on_after(ClusterShard& home, std::int64_t pause_us, std::int64_t deadl
 
 }  // namespace
 
-void pass_on(ClusterShard& home, LateAcknowledgement late, LateDone done) {
+void pass_on(ShardContext& home, LateAcknowledgement late, LateDone done) {
   // A task of its own: the caller may be a ShareHost that is being destroyed.
   home.executor().post([&home, late = std::move(late), done = std::move(done)]() mutable {
     pass_on_after(home, 0, home.clock().monotonic_us() + kPassOnUs,
@@ -54,15 +55,15 @@ void pass_on(ClusterShard& home, LateAcknowledgement late, LateDone done) {
   });
 }
 
-void take_late(ClusterShard& home, LateAcknowledgement late, LateDone done) {
+void take_late(ShardContext& home, LateAcknowledgement late, LateDone done) {
   // A task of its own: nothing may be proposed while a group applies.
   const std::size_t shard = home.shard_of(late.partition);
   home.post_to_shard(shard, [from = home.number(), late = std::move(late),
-                             done = std::move(done)](ClusterShard& at) mutable {
+                             done = std::move(done)](ShardContext& at) mutable {
     auto back = [&at, from, done = std::move(done)](kafka::ErrorCode error, ShareAnswer answer) mutable {
       if (error == kafka::ErrorCode::kNone) error = answer.acknowledge_error;
       at.to_shard(from, [error, message = std::move(answer.acknowledge_message),
-                         done = std::move(done)](ClusterShard&) mutable { done(error, std::move(message)); });
+                         done = std::move(done)](ShardContext&) mutable { done(error, std::move(message)); });
     };
     PartitionHost* host = at.host(late.partition);
     ShareHost* share = host == nullptr ? nullptr : host->share();

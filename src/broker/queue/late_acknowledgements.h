@@ -13,7 +13,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 struct LateAcknowledgement {
   LogId partition;
@@ -27,9 +27,9 @@ using LateDone = std::move_only_function<void(kafka::ErrorCode, std::string mess
 
 // On the partition's shard. It waits out an election, after which this broker may be the leader. `done` on the same
 // shard: what the leader says; kNotLeaderOrFollower if none could be reached for some seconds.
-void pass_on(ClusterShard& home, LateAcknowledgement late, LateDone done);
+void pass_on(ShardContext& home, LateAcknowledgement late, LateDone done);
 // Another broker has passed it on to this one.
-void take_late(ClusterShard& home, LateAcknowledgement late, LateDone done);
+void take_late(ShardContext& home, LateAcknowledgement late, LateDone done);
 
 // As brokers tell each other: docs/format/peer.md.
 void write(ByteWriter& out, const LateAcknowledgement& late);

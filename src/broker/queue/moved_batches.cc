@@ -1,8 +1,8 @@
-// ClusterShard: the way of a moved batch from the leader of its source to the leader of its target.
+#include "broker/queue/moved_batches.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
 
 #include <utility>
 
@@ -10,27 +10,27 @@ namespace kontiki::broker {
 namespace {
 
 // For shard `at`: runs `done` on shard `home`.
-MoveDone answer_on(ClusterShard& at, std::size_t home, MoveDone done) {
+MoveDone answer_on(ShardContext& at, std::size_t home, MoveDone done) {
   return [&at, home, done = std::move(done)](MoveAnswer answer) mutable {
-    at.post_to_shard(home, [answer, done = std::move(done)](ClusterShard&) mutable { done(answer); });
+    at.post_to_shard(home, [answer, done = std::move(done)](ShardContext&) mutable { done(answer); });
   };
 }
 
 }  // namespace
 
-void ClusterShard::send_moved(LogId target, Slice batch, MoveDone done) {
-  const NodeId leader = other_leader_of(target).node;
-  if (leader == kNoNode) return take_moved(target, std::move(batch), std::move(done));
-  to_shard(0, [home = number_, leader, target, batch = std::move(batch),
-               done = std::move(done)](ClusterShard& at) mutable {
-    tell_moved(at.broker(), leader, target, batch, answer_on(at, home, std::move(done)));
+void send_moved(ShardContext& home, LogId target, Slice batch, MoveDone done) {
+  const NodeId leader = home.other_leader_of(target).node;
+  if (leader == kNoNode) return take_moved(home, target, std::move(batch), std::move(done));
+  home.to_shard(0, [from = home.number(), leader, target, batch = std::move(batch),
+                    done = std::move(done)](ShardContext& at) mutable {
+    tell_moved(at.broker(), leader, target, batch, answer_on(at, from, std::move(done)));
   });
 }
 
-void ClusterShard::take_moved(LogId target, Slice batch, MoveDone done) {
-  post_to_shard(shard_of(target), [home = number_, target, batch = std::move(batch),
-                                   done = std::move(done)](ClusterShard& at) mutable {
-    MoveDone answer = answer_on(at, home, std::move(done));
+void take_moved(ShardContext& home, LogId target, Slice batch, MoveDone done) {
+  home.post_to_shard(home.shard_of(target), [from = home.number(), target, batch = std::move(batch),
+                                             done = std::move(done)](ShardContext& at) mutable {
+    MoveDone answer = answer_on(at, from, std::move(done));
     PartitionHost* partition = at.host(target);
     if (partition == nullptr) return answer({.error = kafka::ErrorCode::kNotLeaderOrFollower});
     partition->take_moved(batch, std::move(answer));

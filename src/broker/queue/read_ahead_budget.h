@@ -1,5 +1,5 @@
 // ReadAheadBudget: the memory that all ReadAheads of a shard share. Without room, a mover reads its records from
-// the log. Owned by the ReplicaShard; outlives its partitions.
+// the log. Owned by the ShardBroker; outlives its partitions.
 #pragma once
 
 #include <algorithm>

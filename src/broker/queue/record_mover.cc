@@ -3,15 +3,18 @@
 #include "broker/queue/record_mover.h"
 
 #include "base/log.h"
+#include "broker/queue/moved_batches.h"
+#include "broker/queue/read_ahead_budget.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <limits>
 
 namespace kontiki::broker {
 
-RecordMover::RecordMover(ReplicaShard& shard, PartitionHost& host)
+RecordMover::RecordMover(ShardContext& shard, PartitionHost& host)
     : shard_(shard),
       host_(host),
       last_number_(host.partition().moves().last_number()),
@@ -181,7 +184,7 @@ void RecordMover::send(Move& move) {
   if (move.newest_at_target > move.plan.number) return replan(move, move.plan.target);
   move.stage = Move::Stage::kSending;  // it stays in moves_ until the answer
   Slice batch = frees_room() ? partition::marked_as_freeing_room(move.batch) : move.batch;
-  shard_.send_moved(move.plan.target, std::move(batch), [weak = weak_from_this(), &move](MoveAnswer answer) {
+  send_moved(shard_, move.plan.target, std::move(batch), [weak = weak_from_this(), &move](MoveAnswer answer) {
     if (const auto mover = weak.lock()) mover->answered(move, answer);
   });
 }

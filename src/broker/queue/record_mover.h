@@ -2,13 +2,13 @@
 // partitions, exactly once. It commits a plan, has the target commit the plan's batch, and commits the plan's end. The next leader repeats the
 // open plans, and the target drops repeats. See docs/design/moving-records.md.
 //
-// Owned by the PartitionHost from the first record to be moved until the lead ends. Used only on its shard.
+// Owned by Queues from the first record to be moved until the lead ends. Used only on its shard.
 #pragma once
 
-#include "broker/queue/move_answer.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/queue/read_ahead.h"
 #include "broker/replicas/log_walk.h"
+#include "broker/replicas/move_answer.h"
 #include "broker/shard/deadlines.h"
 #include "metadata/group_configs.h"
 #include "partition/command.h"
@@ -27,11 +27,11 @@
 namespace kontiki::broker {
 
 class PartitionHost;
-class ReplicaShard;
+class ShardContext;
 
 class RecordMover : public std::enable_shared_from_this<RecordMover> {
  public:
-  RecordMover(ReplicaShard& shard, PartitionHost& host);
+  RecordMover(ShardContext& shard, PartitionHost& host);
   ~RecordMover();
   RecordMover(const RecordMover&) = delete;
   RecordMover& operator=(const RecordMover&) = delete;
@@ -44,7 +44,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool is_taking(std::span<const partition::WaitingRecord> records) const;
   // Their cancellation is proposed: no plan may name them.
   void leave_alone(std::span<const partition::WaitingRecord> records);
-  // See PartitionHost::redrive.
+  // See Queues::redrive.
   using Delivered = std::move_only_function<void(kafka::ErrorCode)>;
   void redrive(partition::MovePlan plan, Delivered done);
 
@@ -106,7 +106,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   std::uint64_t next_number();
   void failed(std::string_view why);
 
-  ReplicaShard& shard_;
+  ShardContext& shard_;
   PartitionHost& host_;
   // At most partition::kOpenPlansMax. Invariant: no two have the same target, or the same group.
   std::list<Move> moves_;

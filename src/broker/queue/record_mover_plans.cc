@@ -1,9 +1,10 @@
 // RecordMover: the choice of records and targets.
 
+#include "broker/queue/due_clock.h"
 #include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
 #include "broker/shard/live_settings.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "metadata/move_targets.h"
 #include "partition/record_times.h"

@@ -3,9 +3,10 @@
 // that free nothing must leave the reserve to those that do.
 
 #include "base/limits.h"
+#include "broker/queue/due_clock.h"
 #include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 #include "broker/queue/remote_record.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>
@@ -15,10 +15,10 @@ namespace {
 constexpr std::int64_t kRecordPatienceUs = 1'000'000;
 
 // For shard `at`: runs `done` on shard `home`.
-RecordDone record_to(ClusterShard& at, std::size_t home, RecordDone done) {
+RecordDone record_to(ShardContext& at, std::size_t home, RecordDone done) {
   return [&at, home, done = std::move(done)](kafka::ErrorCode error, std::vector<Slice> batches) mutable {
     at.post_to_shard(home, [error, batches = std::move(batches), done = std::move(done)](
-                               ClusterShard&) mutable { done(error, std::move(batches)); });
+                               ShardContext&) mutable { done(error, std::move(batches)); });
   };
 }
 
@@ -33,7 +33,7 @@ std::vector<Slice> batches_at(const std::vector<Offset>& offsets, const std::vec
   return batches;
 }
 
-void read_records_at(ClusterShard& at, LogId partition, std::vector<Offset> offsets, RecordDone done) {
+void read_records_at(ShardContext& at, LogId partition, std::vector<Offset> offsets, RecordDone done) {
   with_confirmed_lead(
       at, partition,
       [&at, partition, offsets = std::move(offsets), done = std::move(done)](PartitionHost* host) mutable {
@@ -52,20 +52,20 @@ void read_records_at(ClusterShard& at, LogId partition, std::vector<Offset> offs
 
 }  // namespace
 
-void read_records_here(ClusterShard& home, LogId partition, std::vector<Offset> offsets, RecordDone done) {
+void read_records_here(ShardContext& home, LogId partition, std::vector<Offset> offsets, RecordDone done) {
   home.post_to_shard(home.shard_of(partition), [from = home.number(), partition, offsets = std::move(offsets),
-                                                done = std::move(done)](ClusterShard& at) mutable {
+                                                done = std::move(done)](ShardContext& at) mutable {
     read_records_at(at, partition, std::move(offsets), record_to(at, from, std::move(done)));
   });
 }
 
-void read_records_anywhere(ClusterShard& home, LogId partition, std::vector<Offset> offsets,
+void read_records_anywhere(ShardContext& home, LogId partition, std::vector<Offset> offsets,
                            RecordDone done) {
   const NodeId leader = home.other_leader_of(partition).node;
   if (leader == kNoNode) return read_records_here(home, partition, std::move(offsets), std::move(done));
   if (home.cluster().level() < metadata::kLevelOfRecordLists) offsets.resize(1);
   home.to_shard(0, [from = home.number(), leader, partition, offsets = std::move(offsets),
-                    done = std::move(done)](ClusterShard& at) mutable {
+                    done = std::move(done)](ShardContext& at) mutable {
     ask_records(at.broker(), leader, partition, offsets, record_to(at, from, std::move(done)));
   });
 }

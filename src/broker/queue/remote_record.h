@@ -11,7 +11,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 inline constexpr std::size_t kRemoteRecordsMax = 1024;  // offsets in one call
 
@@ -20,8 +20,8 @@ inline constexpr std::size_t kRemoteRecordsMax = 1024;  // offsets in one call
 using RecordDone = std::move_only_function<void(kafka::ErrorCode, std::vector<Slice>)>;
 
 // `offsets` rise, and there is at least one. `done` runs once on the same shard, in a task of its own.
-void read_records_anywhere(ClusterShard& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
+void read_records_anywhere(ShardContext& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
 // The same if this broker leads the partition.
-void read_records_here(ClusterShard& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
+void read_records_here(ShardContext& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
 
 }  // namespace kontiki::broker

@@ -1,8 +1,9 @@
 #include "broker/queue/share_host.h"
 
+#include "broker/queue/due_clock.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
 #include "broker/shard/live_settings.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "partition/record_times.h"
 
@@ -34,7 +35,7 @@ bool gives_back(const share::Change& change) {
 
 }  // namespace
 
-ShareHost::ShareHost(ReplicaShard& shard, PartitionHost& host)
+ShareHost::ShareHost(ShardContext& shard, PartitionHost& host)
     : shard_(shard), host_(host), leader_(host.partition().share_groups(), now_ms()) {
   arm(0);
 }

@@ -2,7 +2,7 @@
 // what they say of them, and takes back what they keep for too long. Every change of that is a command in the
 // partition's log, and answers leave when it is applied.
 //
-// Owned by the PartitionHost, for as long as this broker leads and somebody shares the partition. Used only
+// Owned by Queues, for as long as this broker leads and somebody shares the partition. Used only
 // on the partition's shard.
 #pragma once
 
@@ -31,7 +31,7 @@
 namespace kontiki::broker {
 
 class PartitionHost;
-class ReplicaShard;
+class ShardContext;
 
 // What a member of a share group asks of one partition at once.
 struct ShareRequest {
@@ -65,7 +65,7 @@ using ShareClaim = std::shared_ptr<bool>;
 
 class ShareHost {
  public:
-  ShareHost(ReplicaShard& shard, PartitionHost& host);
+  ShareHost(ShardContext& shard, PartitionHost& host);
   ~ShareHost();  // whoever waits is told that this broker does not lead
   ShareHost(const ShareHost&) = delete;
   ShareHost& operator=(const ShareHost&) = delete;
@@ -181,7 +181,7 @@ class ShareHost {
   void expire();
   void arm(std::int64_t retry_ms);  // 0: for the next deadline
 
-  ReplicaShard& shard_;
+  ShardContext& shard_;
   PartitionHost& host_;
   share::Leader leader_;
   std::deque<Proposed> proposed_;           // bounded by what the group lets be uncommitted

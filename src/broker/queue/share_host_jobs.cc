@@ -2,7 +2,7 @@
 
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <memory>

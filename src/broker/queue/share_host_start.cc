@@ -2,9 +2,10 @@
 // leader of each partition then writes the group's start down, with or without a fetch there.
 
 #include "base/log.h"
+#include "broker/queue/hold_requests.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // ShareIndex: the partitions of a shard in which each share group has begun. A partition marks itself when its groups
-// change, and the next lookup reads the marked ones. Owned by the ReplicaShard.
+// change, and the next lookup reads the marked ones. Owned by the ShardBroker.
 #pragma once
 
 #include "model/ids.h"
@@ -12,11 +12,11 @@
 
 namespace kontiki::broker {
 
-class ReplicaShard;
+class ShardContext;
 
 class ShareIndex {
  public:
-  explicit ShareIndex(ReplicaShard& shard) : shard_(shard) {}
+  explicit ShareIndex(ShardContext& shard) : shard_(shard) {}
 
   void mark(LogId partition) { marked_.insert(partition); }
   void remove(LogId partition);
@@ -24,7 +24,7 @@ class ShareIndex {
   std::vector<LogId> partitions_of(const std::string& group);
 
  private:
-  ReplicaShard& shard_;
+  ShardContext& shard_;
   std::set<LogId> marked_;  // bounded by the shard's partitions
   // Invariant: both hold the same pairs. They are true for each partition that is not marked.
   std::map<LogId, std::vector<std::string>> groups_;

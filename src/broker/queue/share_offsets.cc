@@ -1,10 +1,12 @@
 #include "broker/queue/share_offsets.h"
 
-#include "broker/cluster/cluster_shard.h"
 #include "broker/cluster/peer_calls.h"
 #include "broker/queue/group_holds.h"
+#include "broker/queue/share_host.h"
+#include "broker/queue/share_index.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gathered_list.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <map>
@@ -43,7 +45,7 @@ void change(PartitionHost& host, const ShareOffsetsCall& call, ShareOffset answe
   });
 }
 
-void serve_one(ClusterShard& at, const ShareOffsetsCall& call, const ShareOffsetsCall::Partition& one,
+void serve_one(ShardContext& at, const ShareOffsetsCall& call, const ShareOffsetsCall::Partition& one,
                std::move_only_function<void(ShareOffset)> done) {
   ShareOffset answer{.partition = one.partition, .start = call.kind == Kind::kBegin ? one.start : kNoOffset};
   PartitionHost* host = at.host(one.partition);
@@ -56,7 +58,7 @@ void serve_one(ClusterShard& at, const ShareOffsetsCall& call, const ShareOffset
 }
 
 // Those of the shard in which the group has begun.
-std::vector<ShareOffsetsCall::Partition> begun_on(ClusterShard& at, const std::string& group) {
+std::vector<ShareOffsetsCall::Partition> begun_on(ShardContext& at, const std::string& group) {
   std::vector<ShareOffsetsCall::Partition> begun;
   for (const LogId id : at.share_index().partitions_of(group))
     if (const PartitionHost* host = at.host(id); host != nullptr && host->leads())
@@ -64,7 +66,7 @@ std::vector<ShareOffsetsCall::Partition> begun_on(ClusterShard& at, const std::s
   return begun;
 }
 
-void serve_shard(ClusterShard& at, const ShareOffsetsCall& call, ShareOffsetsDone done) {
+void serve_shard(ShardContext& at, const ShareOffsetsCall& call, ShareOffsetsDone done) {
   const auto partitions = call.partitions.empty() ? begun_on(at, call.group) : call.partitions;
   if (partitions.empty()) return done({});
   const auto all = std::make_shared<Gathered>(Gathered{{}, partitions.size(), std::move(done)});
@@ -72,19 +74,19 @@ void serve_shard(ClusterShard& at, const ShareOffsetsCall& call, ShareOffsetsDon
     serve_one(at, call, one, [all](ShareOffset answer) { all->add({answer}); });
 }
 
-void ask_broker(ClusterShard& home, NodeId leader, ShareOffsetsCall call, ShareOffsetsDone done) {
+void ask_broker(ShardContext& home, NodeId leader, ShareOffsetsCall call, ShareOffsetsDone done) {
   if (leader == home.self()) return share_offsets_here(home, call, std::move(done));
   home.to_shard(0, [from = home.number(), leader, call = std::move(call),
-                    done = std::move(done)](ClusterShard& at) mutable {
+                    done = std::move(done)](ShardContext& at) mutable {
     ask_share_offsets(at.broker(), leader, call, [&at, from, done = std::move(done)](auto offsets) mutable {
-      at.to_shard(from, [done = std::move(done), offsets = std::move(offsets)](ClusterShard&) mutable {
+      at.to_shard(from, [done = std::move(done), offsets = std::move(offsets)](ShardContext&) mutable {
         done(std::move(offsets));
       });
     });
   });
 }
 
-void serve_shards(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
+void serve_shards(ShardContext& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
   std::map<std::size_t, ShareOffsetsCall> by_shard;
   for (const auto& one : call.partitions) by_shard[home.shard_of(one.partition)].partitions.push_back(one);
   if (call.partitions.empty())
@@ -94,9 +96,9 @@ void serve_shards(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsets
     part.kind = call.kind;
     part.group = call.group;
     // A task of its own: nothing may be proposed while a group applies.
-    home.post_to_shard(number, [all, from = home.number(), mine = std::move(part)](ClusterShard& at) {
+    home.post_to_shard(number, [all, from = home.number(), mine = std::move(part)](ShardContext& at) {
       serve_shard(at, mine, [&at, all, from](std::vector<ShareOffset> offsets) {
-        at.to_shard(from, [all, offsets = std::move(offsets)](ClusterShard&) mutable {
+        at.to_shard(from, [all, offsets = std::move(offsets)](ShardContext&) mutable {
           all->add(std::move(offsets));
         });
       });
@@ -106,7 +108,7 @@ void serve_shards(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsets
 
 }  // namespace
 
-void share_offsets_here(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
+void share_offsets_here(ShardContext& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
   if (call.kind != Kind::kForget) return serve_shards(home, call, std::move(done));
   // A leader that still knows the group's hold would begin the group again.
   await_releases(home, [&home, call, done = std::move(done)](ErrorCode error) mutable {
@@ -118,7 +120,7 @@ void share_offsets_here(ClusterShard& home, const ShareOffsetsCall& call, ShareO
   });
 }
 
-void ask_share_offsets(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
+void ask_share_offsets(ShardContext& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
   std::map<NodeId, ShareOffsetsCall> by_leader;
   std::vector<ShareOffset> unknown;
   for (const auto& one : call.partitions) {

@@ -13,7 +13,7 @@
 
 namespace kontiki::broker {
 
-class ClusterShard;
+class ShardContext;
 
 struct ShareOffset {
   LogId partition = {};
@@ -44,9 +44,9 @@ struct ShareOffsetsCall {
 using ShareOffsetsDone = std::move_only_function<void(std::vector<ShareOffset>)>;
 
 // `done` on the same shard, in any order; a partition whose leader cannot be reached has an error.
-void ask_share_offsets(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done);
+void ask_share_offsets(ShardContext& home, const ShareOffsetsCall& call, ShareOffsetsDone done);
 // The same of what this broker leads.
-void share_offsets_here(ClusterShard& home, const ShareOffsetsCall& call, ShareOffsetsDone done);
+void share_offsets_here(ShardContext& home, const ShareOffsetsCall& call, ShareOffsetsDone done);
 
 // As brokers ask each other: docs/format/peer.md.
 void write(ByteWriter& out, const ShareOffsetsCall& call);

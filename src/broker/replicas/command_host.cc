@@ -1,6 +1,7 @@
 #include "broker/replicas/command_host.h"
 
-#include "broker/replicas/replica_shard.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>
@@ -66,7 +67,7 @@ void CommandHost::pump() {
 void CommandHost::pump_later() {
   if (std::exchange(pump_posted_, true)) return;
   shard_.executor().post([&shard = shard_, id = id_] {
-    CommandHost* host = shard.command_host(id);
+    CommandHost* host = shard.replicas().command_host(id);
     if (host == nullptr) return;
     host->pump_posted_ = false;
     host->pump();

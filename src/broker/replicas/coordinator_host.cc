@@ -1,7 +1,8 @@
 #include "broker/replicas/coordinator_host.h"
 
-#include "broker/replicas/replica_shard.h"
+#include "broker/replicas/replicas.h"
 #include "broker/replicas/usable_state.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 
@@ -22,7 +23,7 @@ bool is_final(const decltype(group::Answer::body)& body) {
 
 }  // namespace
 
-CoordinatorHost::CoordinatorHost(ReplicaShard& shard, LogId id, TopicPartition name,
+CoordinatorHost::CoordinatorHost(ShardContext& shard, LogId id, TopicPartition name,
                                  const group::Config& config, Prng prng)
     : CommandHost(shard, id, std::move(name)),
       topics_(shard.cluster(), shard.options()),
@@ -139,7 +140,7 @@ void CoordinatorHost::forget_deleted_topics() {
   // after whatever created them.
   shard_.submit(metadata::SetTopicConfigs{.id = missing.front().second, .set = {}, .remove = {}},
                 kTopicsTimeoutUs, [&shard = shard_, id = id_, term = led_term()](const SubmitResult& result) {
-                  CoordinatorHost* host = shard.coordinator(id);
+                  CoordinatorHost* host = shard.replicas().coordinator(id);
                   if (host == nullptr || host->led_term() != term) return;  // a later lead looks for itself
                   if (!result) return host->forget_deleted_topics_later();
                   host->knows_topics_ = true;
@@ -151,7 +152,7 @@ void CoordinatorHost::forget_deleted_topics() {
 
 void CoordinatorHost::forget_deleted_topics_later() {
   shard_.deadlines().after(kTopicsRetryUs, [&shard = shard_, id = id_] {
-    if (CoordinatorHost* host = shard.coordinator(id)) host->forget_deleted_topics();
+    if (CoordinatorHost* host = shard.replicas().coordinator(id)) host->forget_deleted_topics();
   });
 }
 

@@ -58,7 +58,7 @@ struct AnswerTo<DeleteGroupAsk> : std::type_identity<group::ErrorAnswer> {};
 class CoordinatorHost final : public CommandHost {
  public:
   using Error = group::Error;
-  CoordinatorHost(ReplicaShard& shard, LogId id, TopicPartition name, const group::Config& config, Prng prng);
+  CoordinatorHost(ShardContext& shard, LogId id, TopicPartition name, const group::Config& config, Prng prng);
 
   // Answered once, perhaps before this returns, also when the lead is lost.
   template <class Request>

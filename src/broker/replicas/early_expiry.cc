@@ -1,7 +1,7 @@
 #include "broker/replicas/early_expiry.h"
 
 #include "base/log.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <fmt/chrono.h>
 
@@ -28,7 +28,7 @@ void EarlyExpiry::note(const std::string& topic, std::int64_t dated_ms, std::int
   const std::int64_t age_ms = shard_.dating_ms() - dated_ms;
   if (age_ms < kMinuteMs || age_ms < retention_ms - kMinuteMs) return;
   if (shard_.number() != 0 && is_told(topic)) return;
-  shard_.to_shard(0, [topic, dated_ms, retention_ms](ReplicaShard& first) {
+  shard_.to_shard(0, [topic, dated_ms, retention_ms](ShardContext& first) {
     first.early_expiry().tell(topic, dated_ms, retention_ms);
   });
 }

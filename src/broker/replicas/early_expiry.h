@@ -1,6 +1,6 @@
 // EarlyExpiry: records that are dated long ago when they come are acknowledged, and gone a minute later. Their
 // producer gives seconds where milliseconds belong, or copies old events. The log says so, once an hour for each
-// topic. Each shard notices, that of number 0 tells. Owned by the ReplicaShard.
+// topic. Each shard notices, that of number 0 tells. Owned by the ShardBroker.
 #pragma once
 
 #include <cstdint>
@@ -9,11 +9,11 @@
 
 namespace kontiki::broker {
 
-class ReplicaShard;
+class ShardContext;
 
 class EarlyExpiry {
  public:
-  explicit EarlyExpiry(ReplicaShard& shard) : shard_(shard) {}
+  explicit EarlyExpiry(ShardContext& shard) : shard_(shard) {}
 
   // A batch was taken whose newest record has this date; -1: none.
   void note(const std::string& topic, std::int64_t dated_ms, std::int64_t retention_ms);
@@ -22,7 +22,7 @@ class EarlyExpiry {
   bool is_told(const std::string& topic);
   void tell(const std::string& topic, std::int64_t dated_ms, std::int64_t retention_ms);
 
-  ReplicaShard& shard_;
+  ShardContext& shard_;
   std::map<std::string, std::int64_t> told_us_;  // at most kTopicsMax
 };
 

@@ -2,7 +2,7 @@
 
 #include "base/limits.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "model/record_headers.h"
 
@@ -51,7 +51,7 @@ Stretch read_stretch(PartitionHost& host, Offset from, std::size_t bytes) {
   return {.end = read.more ? from : host.partition().high_watermark()};
 }
 
-void with_confirmed_lead(ReplicaShard& shard, LogId partition, LeaderTask task) {
+void with_confirmed_lead(ShardContext& shard, LogId partition, LeaderTask task) {
   PartitionHost* host = shard.host(partition);
   if (host == nullptr || !host->serves()) return task(nullptr);
   host->replica()->confirm_lead([&shard, partition, task = std::move(task)](bool leads) mutable {
@@ -62,7 +62,7 @@ void with_confirmed_lead(ReplicaShard& shard, LogId partition, LeaderTask task) 
   });
 }
 
-void walk_log(ReplicaShard& shard, LogId partition, LogWalk walk) {
+void walk_log(ShardContext& shard, LogId partition, LogWalk walk) {
   const auto later = [&] {
     return [&shard, partition, rest = std::move(walk)]() mutable {
       walk_log(shard, partition, std::move(rest));
@@ -92,7 +92,7 @@ void walk_log(ReplicaShard& shard, LogId partition, LogWalk walk) {
   shard.executor().post(later());
 }
 
-void read_records(ReplicaShard& shard, LogId partition, const RecordsToRead& wanted, RecordsRead done) {
+void read_records(ShardContext& shard, LogId partition, const RecordsToRead& wanted, RecordsRead done) {
   const auto records = std::make_shared<std::vector<ReadRecord>>();
   const auto mover = std::make_shared<ProducerId>(kNoProducer);
   auto next = [only = wanted.only, end = wanted.end](const PartitionHost&, Offset from) {

@@ -14,7 +14,7 @@
 
 namespace kontiki::broker {
 
-class ReplicaShard;
+class ShardContext;
 
 // Whole batches, and no other record up to `end`.
 struct Stretch {
@@ -29,7 +29,7 @@ Stretch read_stretch(PartitionHost& host, Offset from, std::size_t bytes);
 // The host is null unless this broker serves the partition. The task may propose.
 using LeaderTask = std::move_only_function<void(PartitionHost*)>;
 // Runs the task once a majority has confirmed the lead, so that it sees all that was committed before the call.
-void with_confirmed_lead(ReplicaShard& shard, LogId partition, LeaderTask task);
+void with_confirmed_lead(ShardContext& shard, LogId partition, LeaderTask task);
 
 // A wait for something that takes one commit, or an election.
 inline constexpr std::int64_t kLookAgainUs = 20'000;
@@ -47,7 +47,7 @@ struct LogWalk {
   // Gets each batch before `visit` gets its records. It may be null.
   std::move_only_function<void(const RecordBatchView&)> enter = nullptr;
 };
-void walk_log(ReplicaShard& shard, LogId partition, LogWalk walk);
+void walk_log(ShardContext& shard, LogId partition, LogWalk walk);
 
 // Copies of records, each as a batch of its own.
 struct ReadRecord {
@@ -65,6 +65,6 @@ struct RecordsToRead {
 };
 // After an error it gets the records that were read before.
 using RecordsRead = std::move_only_function<void(kafka::ErrorCode, std::vector<ReadRecord>)>;
-void read_records(ReplicaShard& shard, LogId partition, const RecordsToRead& wanted, RecordsRead done);
+void read_records(ShardContext& shard, LogId partition, const RecordsToRead& wanted, RecordsRead done);
 
 }  // namespace kontiki::broker

@@ -4,7 +4,7 @@
 
 #include "broker/replicas/key_compaction.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 #include "partition/command.h"
 
 #include <algorithm>

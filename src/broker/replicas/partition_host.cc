@@ -1,7 +1,8 @@
 #include "broker/replicas/partition_host.h"
 
-#include "broker/replicas/replica_shard.h"
+#include "broker/replicas/queue_events.h"
 #include "broker/replicas/usable_state.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 
@@ -26,7 +27,7 @@ static_assert(sizeof(PartitionHost) <= 640, "what few partitions need belongs in
 
 }  // namespace
 
-PartitionHost::PartitionHost(ReplicaShard& shard, LogId log_id, TopicPartition name,
+PartitionHost::PartitionHost(ShardContext& shard, LogId log_id, TopicPartition name,
                              const metadata::TopicSettings& settings)
     : ReplicaHost(shard, log_id, std::move(name)), partition_(config_of(settings, shard.options().limits)) {}
 
@@ -52,11 +53,11 @@ void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
 
 void PartitionHost::gone(kafka::ErrorCode why) {
   led_term_.reset();
-  stop_sharing();
+  shard_.queue_events().lead_ended(*this);
   partition_.step_down();
   fail_all(why);
   wake();
-  shard_.share_index().remove(id_);
+  shard_.queue_events().gone(*this);
   replica_ = nullptr;
 }
 
@@ -68,7 +69,7 @@ Offset PartitionHost::log_start() const {
 void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   if (rare_->is_empty()) rare_.reset();
-  begin_holding_groups();  // for which there was no room before
+  shard_.queue_events().upkeep(*this);
   forget_expired_ids();
   // Once it was asked for, a command is due again only a whole period later.
   if (partition_.can_produce() && (!serves() || replica_->is_busy())) return;
@@ -85,24 +86,19 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   const Offset before = partition_.high_watermark();
   const Offset start = log_start();
   const bool could_produce = partition_.can_produce();
+  QueueEvents& queues = shard_.queue_events();
   bool has_released = false;
   for (const Entry& entry : entries) {
     const std::size_t groups = partition_.share_groups().windows().size();
     partition_.apply(entry);
-    if (partition_.share_groups().windows().size() != groups) shard_.share_index().mark(id_);
-    if (ShareHost* share = share_if_any()) has_released |= share->applied(entry.header);
+    if (partition_.share_groups().windows().size() != groups) queues.groups_changed(*this);
+    has_released |= queues.applied(*this, entry.header);
     settle(entry.header);
     settle_repeats();
     settle_commands(entry.header);
   }
-  const bool leads_now = partition_.can_produce() && !could_produce;
-  if (leads_now && !partition_.share_groups().is_empty()) share();  // locks that it has taken over will end
-  if (leads_now && !holds().empty())
-    shard_.executor().post([&shard = shard_, id = id_] {
-      PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
-      if (host != nullptr) host->begin_holding_groups();
-    });
-  wake_mover();
+  if (partition_.can_produce() && !could_produce) queues.began_to_serve(*this);
+  queues.changed(*this);
   const bool changes = partition_.high_watermark() != before || log_start() != start || has_released;
   if (changes || partition_.can_produce() != could_produce) wake();
   drain_later();
@@ -117,7 +113,7 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
     rare->emptied.clear();
   }
   order_.role_changed(leads_now, shard_.clock().monotonic_us());
-  stop_sharing();
+  shard_.queue_events().lead_ended(*this);
   partition_.step_down();
   fail_all(kafka::ErrorCode::kNotLeaderOrFollower);
   if (leads_now) {
@@ -137,9 +133,9 @@ bool PartitionHost::can_restore(const Slice& snapshot) const {
 
 bool PartitionHost::restore(const Slice& snapshot) {
   if (!is_usable(partition_.restore(snapshot.bytes()), state_name())) return false;
-  shard_.share_index().mark(id_);
+  shard_.queue_events().groups_changed(*this);
   led_term_.reset();  // restoring steps down
-  stop_sharing();
+  shard_.queue_events().lead_ended(*this);
   fail_all(kafka::ErrorCode::kNotLeaderOrFollower);
   wake();
   return true;
@@ -151,27 +147,16 @@ void PartitionHost::log_start_moved(const LogStart& start) {
 }
 
 ShareHost* PartitionHost::share() {
-  if (!serves()) return nullptr;
-  if (share_if_any() == nullptr) rare_.edit().share = std::make_unique<ShareHost>(shard_, *this);
-  return share_if_any();
+  return shard_.queue_events().share(*this);
+}
+
+ShareHost* PartitionHost::share_if_any() {
+  return shard_.queue_events().share_if_any(*this);
 }
 
 const metadata::TopicHolds& PartitionHost::holds() const {
   const auto ref = shard_.cluster().partition(id_);
   return shard_.cluster().holds_of(ref ? ref->topic->id : TopicId());
-}
-
-void PartitionHost::begin_holding_groups() {
-  if (!serves()) return;
-  for (const auto& [group, hold] : holds())
-    if (partition_.share_groups().find(group) == nullptr) share()->begin(group);
-}
-
-void PartitionHost::stop_sharing() {
-  Rare* rare = rare_.find();
-  if (rare == nullptr) return;
-  rare->mover.reset();
-  rare->share.reset();
 }
 
 std::int32_t PartitionHost::share_lock_ms() const {

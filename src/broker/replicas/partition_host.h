@@ -4,10 +4,9 @@
 
 #include "base/lazy.h"
 #include "base/queue.h"
-#include "broker/queue/move_answer.h"
-#include "broker/queue/share_host.h"
 #include "broker/replicas/cold_loads.h"
 #include "broker/replicas/missing.h"
+#include "broker/replicas/move_answer.h"
 #include "broker/replicas/producer_order.h"
 #include "broker/replicas/purgatory.h"
 #include "broker/replicas/replica_host.h"
@@ -31,7 +30,7 @@
 
 namespace kontiki::broker {
 
-class RecordMover;
+class ShareHost;
 struct ShareMetrics;
 
 // The answer to one produced batch.
@@ -64,7 +63,7 @@ struct FetchAnswer {
 
 class PartitionHost final : public ReplicaHost {
  public:
-  PartitionHost(ReplicaShard& shard, LogId log_id, TopicPartition name,
+  PartitionHost(ShardContext& shard, LogId log_id, TopicPartition name,
                 const metadata::TopicSettings& settings);
   ~PartitionHost() override;
 
@@ -98,11 +97,9 @@ class PartitionHost final : public ReplicaHost {
 
   // What the leader does for share groups; null unless serves().
   ShareHost* share();
-  ShareHost* share_if_any() { return rare_->share.get(); }  // likewise, and while nobody has shared it
+  ShareHost* share_if_any();  // likewise, and while nobody has shared it
   // The share groups that read this partition's topic.
   const metadata::TopicHolds& holds() const;
-  // Gives each of them a window here, if this broker leads. Not while the partition's log applies.
-  void begin_holding_groups();
   // How long the longest lock of a record lasts; 0: none is locked.
   std::int32_t share_lock_ms() const;
   // How far a share group is; none: it has not begun here. Of what is committed.
@@ -115,16 +112,8 @@ class PartitionHost final : public ReplicaHost {
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
   // returns or while the group applies.
   void take_moved(const Slice& batch, MoveDone done);
-  // Cancels those of the records that still wait. `done` once, as for delete_records(), with their number.
-  // REQUEST_TIMED_OUT also means that an earlier cancellation of one of them is under way.
-  using CancelDone = std::move_only_function<void(kafka::ErrorCode, std::size_t)>;
-  void cancel_waiting(partition::CancelRecords cancel, std::int64_t deadline_us, CancelDone done);
   // The first offset that the share group has not finished, by what is committed; the log's start if it has not begun.
   Offset share_start(std::string_view group) const;
-  // Moves the start of the plan's group from `from` to the plan's group_start, and sends the plan's batch, if it has
-  // one. `done` once, perhaps before this returns or while the group applies: when the target has the batch.
-  // REQUEST_TIMED_OUT: nothing has happened, since the start is elsewhere or the mover has no room.
-  void redrive(Offset from, partition::MovePlan plan, std::move_only_function<void(kafka::ErrorCode)> done);
   void count(ShareMetrics& metrics) const;  // adds to the gauges
 
   kafka::ListOffsetsResponse::Partition list_offsets(const kafka::ListOffsetsRequest::Partition& want,
@@ -139,6 +128,11 @@ class PartitionHost final : public ReplicaHost {
   static constexpr Offset kAllRecords{-1};
   using DeleteDone = std::move_only_function<void(kafka::ErrorCode, Offset log_start)>;
   void delete_records(Offset offset, std::int64_t deadline_us, DeleteDone done);
+
+  // `done` once, perhaps before this returns; after the deadline the command may still be carried out.
+  // False if it was not proposed.
+  using CommandDone = std::move_only_function<void(kafka::ErrorCode)>;
+  bool propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done);
 
   // ReplicaHost
   void set_settings(const metadata::TopicSettings& settings) override;
@@ -179,7 +173,6 @@ class PartitionHost final : public ReplicaHost {
     ProduceDone done;
   };
   // A command that was proposed here, and for which somebody waits.
-  using CommandDone = std::move_only_function<void(kafka::ErrorCode)>;
   struct Commanded {
     Index index;
     Term term;
@@ -230,18 +223,12 @@ class PartitionHost final : public ReplicaHost {
   void count_queued(std::int64_t bytes);
   void settle(const EntryHeader& applied);
   void settle_repeats();
-  // `done` once, perhaps before this returns; after the deadline the command may still be carried out.
-  // False if it was not proposed.
-  bool propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done);
   void settle_commands(const EntryHeader& applied);
   void command_late(Index index, Term term);
   void finish(Commanded command, kafka::ErrorCode error);
   void fail_all(kafka::ErrorCode error);
   void wake();
-  void stop_sharing();
   void set_queue_settings(const metadata::QueueSettings& settings);
-  RecordMover& mover();  // requires serves()
-  void wake_mover();
   Offset to_be_moved_from() const;  // no record below has yet to be moved
   // The refusal, if too many records wait, or a header with a time cannot be read.
   std::optional<ProduceResult> refused_by_queue(const Slice& batch);
@@ -291,13 +278,11 @@ class PartitionHost final : public ReplicaHost {
     ColdLoads loads;
     // From which offset to which compaction has left no records: who reads on there goes on behind it.
     std::map<Offset, Offset> emptied;
-    std::unique_ptr<ShareHost> share;    // while this leads
-    std::shared_ptr<RecordMover> mover;  // likewise; its callbacks hold weak pointers
     metadata::QueueSettings queue;
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && astray.empty() && loads.is_empty() &&
-             emptied.empty() && share == nullptr && mover == nullptr && queue == metadata::QueueSettings();
+             emptied.empty() && queue == metadata::QueueSettings();
     }
   };
   Lazy<Rare> rare_;

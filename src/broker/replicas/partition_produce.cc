@@ -3,8 +3,11 @@
 // batches waiting.
 
 #include "base/check.h"
+#include "broker/replicas/early_expiry.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/replicas/queue_events.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 
 #include <algorithm>
@@ -228,7 +231,7 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   shard_.early_expiry().note(name_.topic, admission.max_timestamp, replica_->retention().time_ms);
   shard_.metrics().produce_bytes += batch.size();
   ++shard_.metrics().produce_batches;
-  if (ShareHost* share = share_if_any()) share->appended(batch);
+  shard_.queue_events().appended(*this, batch);
   return true;
 }
 
@@ -238,7 +241,7 @@ bool PartitionHost::has_queue_room(const Slice& batch) const {
   const BrokerLimits& limits = shard_.options().limits;
   const std::size_t all_max = std::max(limits.request_bytes_max / 2, limits.produce_queue_bytes_max);
   return queue_bytes_ + batch.size() <= limits.produce_queue_bytes_max &&
-         shard_.queued_bytes() + batch.size() <= all_max;
+         shard_.replicas().queued_bytes() + batch.size() <= all_max;
 }
 
 void PartitionHost::enqueue(Queued next) {
@@ -257,7 +260,7 @@ void PartitionHost::enqueue(Queued next) {
 
 void PartitionHost::count_queued(std::int64_t bytes) {
   queue_bytes_ += static_cast<std::size_t>(bytes);
-  shard_.count_queued(bytes);
+  shard_.replicas().count_queued(bytes);
 }
 
 void PartitionHost::drain() {
@@ -371,7 +374,7 @@ ProduceResult PartitionHost::success(Offset base_offset, std::int64_t log_append
 ProduceResult PartitionHost::failure(kafka::ErrorCode error, std::string message) const {
   ProduceResult result{.error = error, .message = std::move(message)};
   if (error == kafka::ErrorCode::kNotLeaderOrFollower) {
-    const ReplicaShard::Leader leader = shard_.other_leader_of(id_);
+    const ShardContext::Leader leader = shard_.other_leader_of(id_);
     result.leader = leader.node;
     result.leader_epoch = leader.node == kNoNode ? -1 : leader_epoch_of(leader.term);
   }

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 
 #include <algorithm>
@@ -128,7 +128,7 @@ FetchAnswer PartitionHost::fetch(const kafka::FetchRequest::Partition& want, std
   if (data.error_code == kafka::ErrorCode::kNotLeaderOrFollower ||
       data.error_code == kafka::ErrorCode::kFencedLeaderEpoch) {
     const bool is_elsewhere = data.error_code == kafka::ErrorCode::kNotLeaderOrFollower;
-    const ReplicaShard::Leader leader = is_elsewhere ? shard_.other_leader_of(id_) : shard_.leader_of(id_);
+    const ShardContext::Leader leader = is_elsewhere ? shard_.other_leader_of(id_) : shard_.leader_of(id_);
     if (leader.node != kNoNode) data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};
   }
   // The client knows a later epoch: this leader was replaced, or the topic is a new one under an old name. On

@@ -1,8 +1,8 @@
 // PartitionHost: a queue with queue.unique.ms takes the repeats out of its producers' batches.
 
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
 #include "broker/replicas/unique_batch.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/group_configs.h"
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 namespace kontiki::broker {
 namespace {
 
-UniqueRule unique_rule(ReplicaShard& shard, std::int64_t window_ms) {
+UniqueRule unique_rule(ShardContext& shard, std::int64_t window_ms) {
   return {shard.dating_ms(), window_ms, shard.options().limits.decompressed_bytes_max};
 }
 

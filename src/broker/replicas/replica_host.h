@@ -18,11 +18,11 @@
 
 namespace kontiki::broker {
 
-class ReplicaShard;
+class ShardContext;
 
 class ReplicaHost : public multiraft::StateMachine {
  public:
-  ReplicaHost(ReplicaShard& shard, LogId id, TopicPartition name)
+  ReplicaHost(ShardContext& shard, LogId id, TopicPartition name)
       : shard_(shard), id_(id), name_(std::move(name)) {}
 
   LogId id() const { return id_; }
@@ -52,7 +52,7 @@ class ReplicaHost : public multiraft::StateMachine {
     return fmt::format("The saved state of partition {}-{}", name_.topic, name_.partition);
   }
 
-  ReplicaShard& shard_;
+  ShardContext& shard_;
   const LogId id_;
   const TopicPartition name_;
   multiraft::Replica* replica_ = nullptr;

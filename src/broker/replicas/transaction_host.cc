@@ -1,7 +1,9 @@
 #include "broker/replicas/transaction_host.h"
 
-#include "broker/replicas/replica_shard.h"
+#include "broker/replicas/participant_notice.h"
+#include "broker/replicas/replicas.h"
 #include "broker/replicas/usable_state.h"
+#include "broker/shard/shard_context.h"
 
 #include <memory>
 #include <utility>
@@ -44,7 +46,7 @@ void TransactionHost::act() {
 
 void TransactionHost::carry_out(transaction::Telling telling) {
   const auto still_leads = [&shard = shard_, id = id_, term = led_term()] {
-    TransactionHost* host = shard.transaction_host(id);
+    TransactionHost* host = shard.replicas().transaction_host(id);
     return host != nullptr && host->led_term() == term ? host : nullptr;
   };
   const bool may_fail = telling.patience_ms != transaction::kNever;

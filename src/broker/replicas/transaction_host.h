@@ -20,7 +20,7 @@ namespace kontiki::broker {
 class TransactionHost final : public CommandHost {
  public:
   using Error = transaction::Error;
-  TransactionHost(ReplicaShard& shard, LogId id, TopicPartition name)
+  TransactionHost(ShardContext& shard, LogId id, TopicPartition name)
       : CommandHost(shard, id, std::move(name)), coordinator_(transactions_, {}) {}
 
   // Answered once, perhaps before this returns, also when the lead is lost.

@@ -1,13 +1,13 @@
-// ShardContext: the parts of a shard that every room of the broker may use: options, clock, executor,
-// metrics, the shard's copy of the cluster's metadata, and the way to the other shards. Nothing is shared
-// between shards; they post tasks to each other.
+// ShardContext: one shard as every room of the broker sees it: options, clock, executor, metrics, its copy of the
+// cluster's metadata, its parts, and the way to the other shards. Shards share nothing; they post tasks to each other.
 //
-// The base of the ShardBroker. Each room of the broker adds what it keeps on a shard (ReplicaShard,
-// ClusterShard, RequestShard, ClientShard), and code sees a shard as its own room knows it. Used only on the
-// shard's executor; outlives everything that runs there.
+// The ShardBroker implements it and owns the parts. This header only names them: a file includes the header of each
+// part that it uses, so a room can use only its own parts and those of the rooms below.
+// Used only on the shard's executor; outlives everything that runs there.
 #pragma once
 
 #include "base/prng.h"
+#include "base/result.h"
 #include "base/settled_clock.h"
 #include "broker/shard/allowance.h"
 #include "broker/shard/deadlines.h"
@@ -21,6 +21,9 @@
 #include "multiraft/node.h"
 
 #include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -28,17 +31,31 @@
 
 namespace kontiki::broker {
 
-// The class that a task takes: task(Shard&).
-template <class Task>
-struct ShardOf : ShardOf<decltype(&Task::operator())> {};
-template <class Task, class Shard>
-struct ShardOf<void (Task::*)(Shard&)> {
-  using Type = Shard;
-};
-template <class Task, class Shard>
-struct ShardOf<void (Task::*)(Shard&) const> {
-  using Type = Shard;
-};
+class AnswerBudget;
+class BatchCutter;
+class ClusterNode;
+class ConnectionQuota;
+class Connections;
+class DueClock;
+class EarlyExpiry;
+class Elections;
+class FetchRun;
+class FetchSessions;
+class HoldRequests;
+class PartitionHost;
+class ProduceRun;
+class ProducerIds;
+class QueueEvents;
+class Queues;
+class Replicas;
+class ShareIndex;
+class ShareRun;
+class ShareSessions;
+struct MetadataQuorum;
+struct ParticipantNotice;
+struct ReadAheadBudget;
+template <class Run>
+class RunTable;
 
 class ShardContext {
  public:
@@ -54,6 +71,8 @@ class ShardContext {
   // The wall clock's time, for the dates of what is deleted by them later.
   std::int64_t dating_ms() { return clock_.monotonic_us() / 1000 + wall_ahead().dating_ms; }
   env::Executor& executor() { return raft_.executor(); }
+  multiraft::Shard& raft() { return raft_; }
+  multiraft::Node& node() { return node_; }  // on shard 0 only
   Deadlines& deadlines() { return deadlines_; }
   Prng& prng() { return prng_; }
   Metrics& metrics() { return metrics_; }
@@ -93,24 +112,72 @@ class ShardContext {
   // The same with the replicas that keep up.
   const multiraft::LeaderTable& leaders() const { return raft_.leaders(); }
 
+  // The parts, by room. replicas:
+  virtual Replicas& replicas() = 0;
+  virtual PartitionHost* host(LogId log_id) = 0;  // short for replicas().host()
+  virtual EarlyExpiry& early_expiry() = 0;
+  virtual QueueEvents& queue_events() = 0;
+  // cluster:
+  virtual ClusterNode& broker() = 0;
+  virtual Elections& elections() = 0;
+  virtual ProducerIds& producer_ids() = 0;
+  virtual const MetadataQuorum& quorum() const = 0;
+  // queue:
+  virtual Queues& queues() = 0;
+  virtual DueClock& due_clock() = 0;
+  virtual HoldRequests& hold_requests() = 0;
+  virtual ShareIndex& share_index() = 0;
+  virtual ReadAheadBudget& read_ahead_budget() = 0;
+  // api:
+  std::uint64_t new_run_id() { return next_run_id_++; }  // for any of the three tables
+  virtual RunTable<ProduceRun>& produces() = 0;
+  virtual RunTable<FetchRun>& fetches() = 0;  // the weight of a fetch is the number of its partitions
+  virtual RunTable<ShareRun>& share_runs() = 0;
+  virtual FetchSessions& sessions() = 0;
+  virtual ShareSessions& share_sessions() = 0;
+  virtual BatchCutter& batch_cutter() = 0;
+  virtual AnswerBudget& answer_budget() = 0;
+  // connections:
+  virtual Connections& connections() = 0;
+  virtual ConnectionQuota& quota() = 0;  // the broker's, on shard 0 only
+
+  // What a room needs from a room above it.
+  // These fetches of shard `number` have more to read now. Always a task of its own: a partition calls this
+  // while its group applies, and a fetch reads from groups.
+  virtual void wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) = 0;
+  // Brings the notice to all its participants. Not while a group applies.
+  virtual void notify(std::shared_ptr<ParticipantNotice> notice) = 0;
+  // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
+  virtual Result<void, std::string> create_dead_letter_topic(const std::string& name) = 0;
+  // Runs the task when the queue for slow requests comes to it.
+  virtual void enqueue(env::Task task) = 0;
   // Changes the metadata: the command is sent to the leader of the metadata log, as often as it takes
   // within `timeout_us`, and carried out once. `done` runs on this shard when this shard's own cluster() has
   // applied it, so whatever a client asks next is answered with the change. The caller has checked placement
   // and settings.
   virtual void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) = 0;
 
+  // What the controller on shard 0 tells each shard. Entries come in the order of the log.
+  virtual void apply_metadata(std::span<const Entry> entries) = 0;
+  virtual void restore_metadata(const Slice& snapshot) = 0;
+  // Everything that was committed before this process started has been applied: what the metadata says is
+  // true now. Starts the partitions that are missing and deletes what belongs to deleted topics.
+  virtual void metadata_caught_up() = 0;
+  virtual void set_alive(std::vector<NodeId> alive) = 0;
+  virtual void set_quorum(MetadataQuorum quorum) = 0;
+
   std::size_t shard_count() const { return node_.shard_count(); }
   std::size_t shard_of(LogId log_id) const { return node_.shard_of(log_id); }
   // Runs task(at) on shard `number`: at once if it is this one, else later, in the order of the calls.
   template <class Task>
   void to_shard(std::size_t number, Task task) {
-    if (number == number_) return task(static_cast<ShardOf<Task>::Type&>(*this));
+    if (number == number_) return task(*this);
     post_to_shard(number, std::move(task));
   }
   // The same, always as a task of its own.
   template <class Task>
   void post_to_shard(std::size_t number, Task task) {
-    auto& at = static_cast<ShardOf<Task>::Type&>(*shards_[number]);
+    ShardContext& at = *shards_[number];
     at.executor().post([&at, task = std::move(task)]() mutable { task(at); });
   }
 
@@ -140,6 +207,7 @@ class ShardContext {
   TopicMetrics other_topics_metrics_;
   Allowance decompression_;
   Allowance unpacking_;
+  std::uint64_t next_run_id_ = 1;
 };
 
 }  // namespace kontiki::broker

@@ -1,4 +1,4 @@
-// The vocabulary of changing the cluster's metadata: see ShardBroker::submit.
+// The vocabulary of changing the cluster's metadata: see ShardContext::submit.
 #pragma once
 
 #include "base/result.h"

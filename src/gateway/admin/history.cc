@@ -13,7 +13,7 @@ namespace {
 constexpr std::int64_t kHistoryUs = 60 * kMinuteUs;
 
 // Goes from shard to shard. Broker::collect() would look at every replica, and an idle broker should stay idle.
-void add_counters(broker::ShardBroker& at, History::Counters sum, Setter<History::Counters> set) {
+void add_counters(broker::ShardContext& at, History::Counters sum, Setter<History::Counters> set) {
   const broker::Metrics& metrics = at.metrics();
   sum.messages_in += metrics.produce_messages;
   sum.bytes_in += metrics.produce_bytes;
@@ -23,7 +23,7 @@ void add_counters(broker::ShardBroker& at, History::Counters sum, Setter<History
     sum.produce_times.add(api->second.latency);
   if (at.number() + 1 == at.shard_count()) return set(sum);
   at.post_to_shard(at.number() + 1,
-                   [sum, set = std::move(set)](broker::ShardBroker& next) { add_counters(next, sum, set); });
+                   [sum, set = std::move(set)](broker::ShardContext& next) { add_counters(next, sum, set); });
 }
 
 json::value milliseconds_json(std::int64_t us) {

@@ -143,12 +143,12 @@ multiraft::Replica* BrokerCluster::member(std::size_t i, LogId id) {
 
 broker::ReplicaHost* BrokerCluster::replica(std::size_t i, LogId id) {
   if (!runs(i)) return nullptr;
-  return broker(i).shard(broker(i).node().shard_of(id)).replica(id);
+  return broker(i).shard(broker(i).node().shard_of(id)).replicas().replica(id);
 }
 
 broker::CommandHost* BrokerCluster::coordinator(std::size_t i, LogId id) {
   if (!runs(i)) return nullptr;
-  return broker(i).shard(broker(i).node().shard_of(id)).command_host(id);
+  return broker(i).shard(broker(i).node().shard_of(id)).replicas().command_host(id);
 }
 
 broker::PartitionHost* BrokerCluster::host(std::size_t i, LogId id) {

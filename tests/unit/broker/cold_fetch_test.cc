@@ -1,6 +1,7 @@
 // Fetches of what only the disk has, and of much at once: they get all of it, and the shard goes on
 // meanwhile.
 
+#include "broker/api/run_table.h"
 #include "world.h"
 
 #include <gmock/gmock.h>
@@ -197,10 +198,10 @@ TEST_F(ColdFetchTest, AClientThatLeavesMeanwhileLeavesNothingBehind) {
   disk().set_sync_delay_us(kSecond, kSecond);
   client.send(fetch_of("t", 0, 0), kFetchVersion);
   world.sim().run_for(kSecond / 10);
-  EXPECT_EQ(world.broker(0).shard(0).fetches_under_way(), 1u);
+  EXPECT_EQ(world.broker(0).shard(0).fetches().size(), 1u);
   client.close();
   world.sim().run_for(20 * kSecond);
-  EXPECT_EQ(world.broker(0).shard(0).fetches_under_way(), 0u);
+  EXPECT_EQ(world.broker(0).shard(0).fetches().size(), 0u);
 }
 
 TEST_F(ColdFetchTest, ADeletedTopicIsToldToWhoWaitsForTheDevice) {

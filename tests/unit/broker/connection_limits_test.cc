@@ -1,7 +1,9 @@
 // What a client may take: connections, memory for its requests and answers, time. And that it is the one who
 // takes too much that pays for it.
 
+#include "broker/api/run_table.h"
 #include "broker/connections/connections.h"
+#include "broker/replicas/replicas.h"
 #include "broker/shard_broker.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/describe_producers.h"
@@ -229,8 +231,7 @@ TEST(ConnectionLimits, FetchesThatWaitForManyPartitionsTogetherAreFew) {
   next.max_wait_ms = 20'000;
   for (next.session_epoch = 1; next.session_epoch <= 10; ++next.session_epoch) client.send(next, 12);
   world.sim().run_for(kSecond);
-  EXPECT_EQ(world.broker(0).shard(0).fetches_under_way(), 2u)
-      << "each of 40 partitions, though it names none";
+  EXPECT_EQ(world.broker(0).shard(0).fetches().size(), 2u) << "each of 40 partitions, though it names none";
   client.close();
   TestClient other = world.client(0);
   EXPECT_EQ(other.call(fetch_of("t", 0, 0, 100), 12).error_code, ErrorCode::kNone);
@@ -330,7 +331,7 @@ TEST(QueuedBatches, AreBoundedAndGoWhenTheirTimeIsUpThoughTheirClientsAreGone) {
   limits.produce_queue_bytes_max = 512 << 10;
   World world({.limits = limits, .uncommitted_bytes_max = 64 << 10});
   world.create_topic("t", 8, 1);
-  const ShardBroker& shard = world.broker(0).shard(0);
+  ShardBroker& shard = world.broker(0).shard(0);
   world.node(0).disk().hold_syncs();
   for (int round = 0; round < 100; ++round) {
     TestClient client = world.client(0);
@@ -339,10 +340,10 @@ TEST(QueuedBatches, AreBoundedAndGoWhenTheirTimeIsUpThoughTheirClientsAreGone) {
     world.sim().run_for(5'000);
     client.close();
   }
-  EXPECT_GT(shard.queued_bytes(), 512u << 10);
-  EXPECT_LE(shard.queued_bytes(), 1u << 20);
+  EXPECT_GT(shard.replicas().queued_bytes(), 512u << 10);
+  EXPECT_LE(shard.replicas().queued_bytes(), 1u << 20);
   world.sim().run_for(11 * kSecond);
-  EXPECT_EQ(shard.queued_bytes(), 0u);
+  EXPECT_EQ(shard.replicas().queued_bytes(), 0u);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include "broker/connections/connection.h"
 
 #include "base/limits.h"
+#include "broker/api/run_table.h"
+#include "broker/connections/connection_quota.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/metadata.h"
@@ -150,7 +152,7 @@ TEST(KafkaConnection, AClientThatGoesAwayWhileItIsServedDoesNoHarm) {
   }
   world.sim().run_for(2 * kSecond);
   for (std::size_t shard = 0; shard < 2; ++shard)
-    EXPECT_EQ(world.broker(0).shard(shard).fetches_under_way(), 0u);
+    EXPECT_EQ(world.broker(0).shard(shard).fetches().size(), 0u);
   TestClient client = world.client(0);
   EXPECT_TRUE(serves(client));
 }

@@ -1,5 +1,6 @@
 // A client that asks the others right after its broker has died is told where to go on, at the first try.
 
+#include "broker/connections/connections.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/metadata.h"
 #include "world.h"

@@ -1,6 +1,8 @@
 // Consumer groups in a cluster: what clients are told, and that neither a dead coordinator nor one that does
 // not know yet that it is none loses a committed offset or tells an old one.
 
+#include "broker/cluster/metadata_members.h"
+#include "broker/replicas/replicas.h"
 #include "groups_fixture.h"
 
 namespace kontiki::broker {
@@ -342,7 +344,8 @@ TEST_F(GroupsTest, TheCoordinatorsTopicHoldsNoMessages) {
   ASSERT_TRUE(world.wait([&] {
     for (leader = 0; leader < 3; ++leader) {
       ShardBroker& at = world.broker(leader).shard(world.broker(leader).node().shard_of(group));
-      if (at.coordinator(group) != nullptr && at.coordinator(group)->leads()) return true;
+      if (at.replicas().coordinator(group) != nullptr && at.replicas().coordinator(group)->leads())
+        return true;
     }
     return false;
   }));

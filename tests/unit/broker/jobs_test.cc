@@ -1,5 +1,6 @@
 // TakeJobs and SettleJobs: workers without a session.
 
+#include "broker/queue/share_host.h"
 #include "kafka/messages/settle_jobs.h"
 #include "kafka/messages/take_jobs.h"
 #include "queue_fixture.h"

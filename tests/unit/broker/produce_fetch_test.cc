@@ -1,6 +1,7 @@
 // One broker, real encoded requests: what is written is read, at its offsets, and nothing else.
 
 #include "broker/api/records/produce_run.h"
+#include "broker/api/run_table.h"
 #include "kafka/compression.h"
 #include "kafka/messages/api_versions.h"
 #include "world.h"
@@ -377,7 +378,7 @@ TEST(ProduceFetch, AWaitingFetchIsAnsweredWithNothingWhenItsTimeIsOver) {
   EXPECT_LT(world.sim().now_us() - before, 400'000);
   EXPECT_EQ(only(answer).error_code, ErrorCode::kNone);
   EXPECT_THAT(records_of(only(answer)), IsEmpty());
-  EXPECT_EQ(world.broker(0).shard(0).fetches_under_way(), 0u);
+  EXPECT_EQ(world.broker(0).shard(0).fetches().size(), 0u);
 }
 
 TEST(ProduceFetch, AWaitingFetchIsToldThatItsTopicIsGone) {

@@ -1,5 +1,6 @@
 // One request makes all parts of a queue, and a queue refuses what it could not obey.
 
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"

@@ -1,5 +1,6 @@
 // Kontiki's own requests about queues, and members that wait for records.
 
+#include "broker/queue/queues.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/describe_share_records.h"
@@ -120,8 +121,11 @@ TEST_F(QueueRequestsTest, ACancelThatRacesWithTheMoveSaysWhichOneWon) {
     const partition::CancelRecords cancellation{0, {at.partition().moves().waiting().front()}};
     std::size_t cancelled = 0;
     const auto cancel_now = [&] {
-      at.cancel_waiting(cancellation, world.sim().now_us() + kSecond,
-                        [&](ErrorCode, std::size_t count) { cancelled = count; });
+      world.broker(lead)
+          .shard(world.broker(lead).node().shard_of(at.id()))
+          .queues()
+          .cancel_waiting(at, cancellation, world.sim().now_us() + kSecond,
+                          [&](ErrorCode, std::size_t count) { cancelled = count; });
     };
     for (const std::size_t i : {other_than(lead), other_than(lead + 1)}) world.node(i).pause();
     if (cancels_first) cancel_now();

@@ -3,6 +3,7 @@
 #include "broker/queue/read_ahead.h"
 
 #include "base/prng.h"
+#include "broker/queue/read_ahead_budget.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/compression.h"
 #include "share_fixture.h"

@@ -1,6 +1,7 @@
 // Share groups in a cluster: records go to one member at a time, whatever becomes of members and leaders.
 
 #include "broker/api/coordinators.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/api_versions.h"

@@ -1,5 +1,6 @@
 // A share group holds every partition of a topic that it reads, also those that it has not fetched from.
 
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/delete_groups.h"

@@ -1,6 +1,7 @@
 // No acknowledgement is lost and no running job is released: by a second connection, load, a change of leaders, a
 // quiet worker or a broker that stops.
 
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "share_fixture.h"
 

@@ -3,6 +3,7 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
 #include "kafka/messages/add_offsets_to_txn.h"
 #include "kafka/messages/add_partitions_to_txn.h"
 #include "kafka/messages/delete_topics.h"
@@ -220,7 +221,7 @@ TEST_F(TransactionsTest, ACoordinatorThatIsCutOffDecidesNothing) {
   std::size_t old = 0;
   for (std::size_t i = 0; i < world.size(); ++i) {
     ShardBroker& home = world.broker(i).shard(0);
-    if (world.broker(i).shard(home.shard_of(log_id)).transaction_host(log_id)->serves()) old = i;
+    if (world.broker(i).shard(home.shard_of(log_id)).replicas().transaction_host(log_id)->serves()) old = i;
   }
   TestClient client = world.client(old);
   const kafka::EndTxnRequest request{producer.id, producer.producer.value, producer.epoch, true};

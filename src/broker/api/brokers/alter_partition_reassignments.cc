@@ -75,7 +75,7 @@ void reassign(const PendingReassignments& run, std::size_t topic, std::size_t pa
 
 void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsRequest request,
             Respond<kafka::AlterPartitionReassignmentsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto timeout_us = admin_timeout_us(request.timeout_ms);
   const auto run = pending_response(shard, std::move(respond));
   run->response.error_message.reset();

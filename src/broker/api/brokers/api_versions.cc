@@ -4,7 +4,7 @@
 #include "broker/api/brokers/api_versions.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <array>

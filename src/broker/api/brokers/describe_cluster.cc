@@ -3,8 +3,8 @@
 #include "kafka/messages/describe_cluster.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/shard/shard_context.h"
 
 namespace kontiki::broker {
 namespace {

@@ -5,10 +5,11 @@
 
 #include "base/log.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/replicas/replica_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"
+#include "broker/shard/shard_context.h"
 
 #include <map>
 #include <optional>
@@ -25,14 +26,14 @@ struct DescribeLogDirsLookup {
   std::optional<std::uint64_t> bytes;  // none: there is no replica here
 };
 
-void look_up(RequestShard& shard, DescribeLogDirsLookup& lookup) {
-  ReplicaHost* host = shard.replica(lookup.log_id);
+void look_up(ShardContext& shard, DescribeLogDirsLookup& lookup) {
+  ReplicaHost* host = shard.replicas().replica(lookup.log_id);
   if (host != nullptr && host->replica() != nullptr) lookup.bytes = host->replica()->size_bytes();
 }
 
 using WantedLogDirs = std::map<std::string, std::optional<std::set<std::int32_t>>>;  // none: all partitions
 
-std::vector<DescribeLogDirsLookup> lookups_of(const RequestShard& shard,
+std::vector<DescribeLogDirsLookup> lookups_of(const ShardContext& shard,
                                               const kafka::DescribeLogDirsRequest& request) {
   WantedLogDirs wanted;
   if (request.topics) {
@@ -58,7 +59,7 @@ std::vector<DescribeLogDirsLookup> lookups_of(const RequestShard& shard,
   return lookups;
 }
 
-kafka::DescribeLogDirsResponse::Result folder_of(RequestShard& shard,
+kafka::DescribeLogDirsResponse::Result folder_of(ShardContext& shard,
                                                  const std::vector<DescribeLogDirsLookup>& found) {
   kafka::DescribeLogDirsResponse::Result folder;
   folder.log_dir = shard.options().data_dir;
@@ -83,7 +84,7 @@ kafka::DescribeLogDirsResponse::Result folder_of(RequestShard& shard,
 
 void handle(const RequestContext& context, kafka::DescribeLogDirsRequest request,
             Respond<kafka::DescribeLogDirsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   gather<DescribeLogDirsLookup>(
       shard, lookups_of(shard, request), &look_up,
       [&shard, respond = std::move(respond)](const std::vector<DescribeLogDirsLookup>& found) mutable {

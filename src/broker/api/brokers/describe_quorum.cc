@@ -4,10 +4,10 @@
 #include "kafka/messages/describe_quorum.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/peer_calls.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <utility>
@@ -60,7 +60,7 @@ void add_nodes(const metadata::Cluster& cluster, const QuorumState& state, Descr
     }
 }
 
-DescribeQuorumResponse answer(const RequestShard& shard, const kafka::DescribeQuorumRequest& request,
+DescribeQuorumResponse answer(const ShardContext& shard, const kafka::DescribeQuorumRequest& request,
                               const std::optional<QuorumState>& state) {
   DescribeQuorumResponse response;
   response.error_message.reset();
@@ -92,11 +92,11 @@ DescribeQuorumResponse answer(const RequestShard& shard, const kafka::DescribeQu
 void handle(const RequestContext& context, kafka::DescribeQuorumRequest request,
             Respond<DescribeQuorumResponse> respond) {
   context.shard.to_shard(0, [home = context.shard.number(), request = std::move(request),
-                             respond = std::move(respond)](RequestShard& at) mutable {
+                             respond = std::move(respond)](ShardContext& at) mutable {
     ask_quorum(at.broker(), [&at, home, request = std::move(request),
                              respond = std::move(respond)](std::optional<QuorumState> state) mutable {
       at.to_shard(home, [request = std::move(request), respond = std::move(respond),
-                         state = std::move(state)](RequestShard& shard) mutable {
+                         state = std::move(state)](ShardContext& shard) mutable {
         const DescribeQuorumResponse response = answer(shard, request, state);
         for (const auto& topic : response.topics)
           for (const auto& partition : topic.partitions) shard.count_error(partition.error_code);

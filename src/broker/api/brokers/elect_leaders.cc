@@ -6,10 +6,10 @@
 #include "broker/admin/admin_error.h"
 #include "broker/admin/admin_timeout.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/peer_calls.h"
+#include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>
 
@@ -40,7 +40,7 @@ struct Election {
 };
 
 struct ElectRun {
-  RequestShard& shard;
+  ShardContext& shard;
   Respond<ElectLeadersResponse> respond;
   std::int64_t deadline_us;
   ElectLeadersResponse response;
@@ -77,7 +77,7 @@ AdminError judge(const ClusterView& view, const metadata::PartitionInfo& info, s
 
 // One turn: what has come true or is late is done, the rest is asked for again when it is time.
 void look(const std::shared_ptr<ElectRun>& run) {
-  RequestShard& shard = run->shard;
+  ShardContext& shard = run->shard;
   const std::int64_t now = shard.clock().monotonic_us();
   int asked = 0;
   std::erase_if(run->open, [&](Election& election) {
@@ -90,7 +90,7 @@ void look(const std::shared_ptr<ElectRun>& run) {
     }
     if (leader == kNoNode || now < election.ask_us || ++asked > kAskedAtOnceMax) return false;
     election.ask_us = now + kAskEveryUs;
-    shard.to_shard(0, [leader, group = election.log_id, to = election.preferred](RequestShard& at) {
+    shard.to_shard(0, [leader, group = election.log_id, to = election.preferred](ShardContext& at) {
       ask_to_hand_over(at.broker(), leader, group, to);
     });
     return false;
@@ -106,7 +106,7 @@ void look(const std::shared_ptr<ElectRun>& run) {
 
 using WantedElections = std::map<std::string, std::set<std::int32_t>>;
 
-WantedElections wanted_of(const RequestShard& shard, const kafka::ElectLeadersRequest& request) {
+WantedElections wanted_of(const ShardContext& shard, const kafka::ElectLeadersRequest& request) {
   WantedElections wanted;
   if (request.topic_partitions) {
     for (const auto& topic : *request.topic_partitions)
@@ -123,7 +123,7 @@ WantedElections wanted_of(const RequestShard& shard, const kafka::ElectLeadersRe
 
 void handle(const RequestContext& context, kafka::ElectLeadersRequest request,
             Respond<ElectLeadersResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto run =
       std::make_shared<ElectRun>(ElectRun{shard,
                                           std::move(respond),

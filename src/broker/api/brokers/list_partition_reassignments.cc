@@ -4,7 +4,7 @@
 #include "kafka/messages/list_partition_reassignments.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <map>
 #include <set>

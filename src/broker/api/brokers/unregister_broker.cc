@@ -6,8 +6,9 @@
 
 #include "broker/admin/admin_error.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/cluster/metadata_members.h"
+#include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>
 
@@ -20,7 +21,7 @@ namespace {
 constexpr std::int64_t kUnregisterBrokerTimeoutUs = 30'000'000;  // the request does not say
 constexpr std::int64_t kLookAgainUs = 50'000;
 
-AdminError objection(const RequestShard& shard, NodeId id) {
+AdminError objection(const ShardContext& shard, NodeId id) {
   using kafka::ErrorCode;
   const metadata::Node* node = shard.cluster().node(id);
   if (node == nullptr) return explain(metadata::Error::kUnknownNode);
@@ -37,7 +38,7 @@ AdminError objection(const RequestShard& shard, NodeId id) {
 
 // Who removes several brokers stops the next one when this one is gone. If its vote still counted then, the
 // others could be no majority.
-void when_it_has_no_vote(RequestShard& shard, NodeId id, std::int64_t deadline_us,
+void when_it_has_no_vote(ShardContext& shard, NodeId id, std::int64_t deadline_us,
                          std::move_only_function<void(AdminError)> done) {
   if (std::ranges::count(shard.quorum().voters, id) == 0) return done({});
   if (shard.clock().monotonic_us() >= deadline_us)
@@ -57,7 +58,7 @@ void when_it_has_no_vote(RequestShard& shard, NodeId id, std::int64_t deadline_u
 
 void handle(const RequestContext& context, kafka::UnregisterBrokerRequest request,
             Respond<kafka::UnregisterBrokerResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto answer = [&shard](AdminError error, Respond<kafka::UnregisterBrokerResponse>& to) {
     kafka::UnregisterBrokerResponse response;
     response.error_code = error.code;

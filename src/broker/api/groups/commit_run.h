@@ -14,10 +14,10 @@ namespace kontiki::broker {
 
 // `commit`: without its partitions, which are those of the request.
 template <class Request, class Response>
-void commit_offsets(RequestShard& shard, Request& request, group::CommitRequest commit,
+void commit_offsets(ShardContext& shard, Request& request, group::CommitRequest commit,
                     Respond<Response> respond) {
   struct Run {
-    RequestShard& shard;
+    ShardContext& shard;
     Respond<Response> respond;
     Response response;
     std::vector<std::pair<std::size_t, std::size_t>> places;  // in the response, by the coordinator's parts

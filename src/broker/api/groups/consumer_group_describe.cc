@@ -57,7 +57,7 @@ ConsumerGroupDescribeResponse::Group show(const metadata::Cluster& cluster, std:
 
 void handle(const RequestContext& context, kafka::ConsumerGroupDescribeRequest request,
             Respond<ConsumerGroupDescribeResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   describe_groups<ConsumerGroupDescribeResponse>(
       shard, std::move(request.group_ids), request.include_authorized_operations,
       [&shard](std::string name, group::GroupDescription& description) {

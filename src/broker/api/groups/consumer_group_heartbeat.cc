@@ -72,7 +72,7 @@ kafka::ConsumerGroupHeartbeatResponse translate(group::ConsumerAnswer& answer) {
 
 void handle(const RequestContext& context, kafka::ConsumerGroupHeartbeatRequest request,
             Respond<kafka::ConsumerGroupHeartbeatResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const std::string group = request.group_id;
   if (request.member_epoch == 0 && metadata::queue_named(shard.cluster(), group) != nullptr) {
     kafka::ConsumerGroupHeartbeatResponse refusal;

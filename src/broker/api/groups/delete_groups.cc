@@ -20,14 +20,14 @@ namespace {
 
 using Deleted = std::function<void(group::Error)>;
 
-void delete_group(RequestShard& shard, const std::string& name, const Deleted& done) {
+void delete_group(ShardContext& shard, const std::string& name, const Deleted& done) {
   ask_coordinator(shard, name, DeleteGroupAsk{name},
                   [done](const group::ErrorAnswer& answer) { done(answer.error); });
 }
 
 // A share group is forgotten in the partitions first: what it has done stands there. A partition without a
 // leader at the moment keeps it, and a new group of that name would go on from there.
-void forget_share_group(RequestShard& shard, const std::string& name, const Deleted& done) {
+void forget_share_group(ShardContext& shard, const std::string& name, const Deleted& done) {
   const ShareOffsetsCall call{.kind = ShareOffsetsCall::Kind::kForget, .group = name, .partitions = {}};
   ask_share_offsets(shard, call, [&shard, name, done](const std::vector<ShareOffset>& forgotten) {
     const bool has_failed = std::ranges::any_of(
@@ -36,7 +36,7 @@ void forget_share_group(RequestShard& shard, const std::string& name, const Dele
   });
 }
 
-void delete_share_group(RequestShard& shard, const std::string& name, const Deleted& done) {
+void delete_share_group(ShardContext& shard, const std::string& name, const Deleted& done) {
   release_topics(shard, name, {}, [&shard, name, done](kafka::ErrorCode error) {
     error == kafka::ErrorCode::kNone ? forget_share_group(shard, name, done)
                                      : done(group::Error::kCoordinatorNotAvailable);

@@ -63,7 +63,7 @@ ShownGroup show(const metadata::Cluster& cluster, std::string name, group::Group
 
 void handle(const RequestContext& context, kafka::DescribeGroupsRequest request,
             Respond<kafka::DescribeGroupsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   describe_groups<kafka::DescribeGroupsResponse>(
       shard, std::move(request.groups), request.include_authorized_operations,
       [&shard, version = context.version()](std::string name, group::GroupDescription& description) {

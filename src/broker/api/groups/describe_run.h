@@ -33,7 +33,7 @@ inline void look_at_group(const CoordinatorHost* host, group::Error error, Descr
 
 // `show` makes the response's part of a name and a description.
 template <class Response, class Show>
-void describe_groups(RequestShard& shard, std::vector<std::string> names, bool wants_operations, Show show,
+void describe_groups(ShardContext& shard, std::vector<std::string> names, bool wants_operations, Show show,
                      Respond<Response> respond) {
   // Each once, however often it is named: a description is much larger than a name.
   std::set<std::string> seen;

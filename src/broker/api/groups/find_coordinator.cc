@@ -44,7 +44,7 @@ std::string_view topic_of(std::int8_t key_type) {
   return key_type == kTransaction ? metadata::kTransactionsTopic : std::string_view();
 }
 
-Found find(const RequestShard& shard, const ClusterView& view, metadata::Listener listener,
+Found find(const ShardContext& shard, const ClusterView& view, metadata::Listener listener,
            std::int8_t key_type, const std::string& key) {
   const std::string_view topic = topic_of(key_type);
   if (topic.empty()) return none(key, ErrorCode::kInvalidRequest, "There are no coordinators of this kind.");
@@ -62,7 +62,7 @@ Found find(const RequestShard& shard, const ClusterView& view, metadata::Listene
   return found;
 }
 
-void answer(RequestShard& shard, std::int16_t version, const kafka::FindCoordinatorRequest& request,
+void answer(ShardContext& shard, std::int16_t version, const kafka::FindCoordinatorRequest& request,
             Respond<kafka::FindCoordinatorResponse>& respond) {
   const auto view = view_of(shard);
   kafka::FindCoordinatorResponse response;
@@ -92,7 +92,7 @@ void answer(RequestShard& shard, std::int16_t version, const kafka::FindCoordina
 
 void handle(const RequestContext& context, kafka::FindCoordinatorRequest request,
             Respond<kafka::FindCoordinatorResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const std::int16_t version = context.version();
   const std::string_view name = topic_of(request.key_type);
   if (name.empty()) return answer(shard, version, request, respond);

@@ -11,7 +11,7 @@ namespace kontiki::broker {
 
 void handle(const RequestContext& context, kafka::HeartbeatRequest request,
             Respond<kafka::HeartbeatResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const std::string group = request.group_id;
   group::Caller caller{group, request.generation_id, std::move(request.member_id),
                        std::move(request.group_instance_id)};

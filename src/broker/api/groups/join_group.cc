@@ -57,7 +57,7 @@ kafka::JoinGroupResponse translate(group::JoinAnswer& answer, std::int16_t versi
 
 void handle(const RequestContext& context, kafka::JoinGroupRequest request,
             Respond<kafka::JoinGroupResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const std::string group = request.group_id;
   // A consumer group would take the name from the queue's workers.
   if (metadata::queue_named(shard.cluster(), group) != nullptr) {

@@ -35,7 +35,7 @@ kafka::LeaveGroupResponse translate(const group::LeaveRequest& leave, const grou
 
 void handle(const RequestContext& context, kafka::LeaveGroupRequest request,
             Respond<kafka::LeaveGroupResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   group::LeaveRequest leave{.group = std::move(request.group_id), .leavers = {}};
   if (context.version() < kManySince) leave.leavers.push_back({std::move(request.member_id), {}});
   for (auto& member : request.members)

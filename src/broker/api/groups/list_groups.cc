@@ -63,7 +63,7 @@ std::vector<group::State> known_states(const std::vector<std::string>& names) {
 }
 
 // `types`: that are asked for; none: all.
-void answer(RequestShard& shard, const std::vector<ListGroupsQuery>& queries,
+void answer(ShardContext& shard, const std::vector<ListGroupsQuery>& queries,
             const std::vector<std::string>& types, Respond<kafka::ListGroupsResponse>& respond) {
   kafka::ListGroupsResponse response;
   for (const ListGroupsQuery& query : queries) {
@@ -86,7 +86,7 @@ void answer(RequestShard& shard, const std::vector<ListGroupsQuery>& queries,
 
 void handle(const RequestContext& context, kafka::ListGroupsRequest request,
             Respond<kafka::ListGroupsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   auto states = known_states(request.states_filter);
   const bool is_other_state = !request.states_filter.empty() && states.empty();
   if (is_other_state) return respond(kafka::ListGroupsResponse{});

@@ -46,7 +46,7 @@ AskedOffsetDelete ask_for(const metadata::Cluster& cluster, const kafka::OffsetD
 
 void handle(const RequestContext& context, kafka::OffsetDeleteRequest request,
             Respond<kafka::OffsetDeleteResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   AskedOffsetDelete asked = ask_for(shard.cluster(), request);
   ask_coordinator(shard, request.group_id, std::move(asked.request),
                   [&shard, topics = std::move(request.topics), places = std::move(asked.places),

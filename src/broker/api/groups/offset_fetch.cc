@@ -108,7 +108,7 @@ void refuse_each(const AskedTopics& topics, ShownOffsets& shown) {
   }
 }
 
-void answer(RequestShard& shard, std::int16_t version, std::vector<OffsetFetchQuery> queries,
+void answer(ShardContext& shard, std::int16_t version, std::vector<OffsetFetchQuery> queries,
             std::vector<ShownOffsets> groups, Respond<kafka::OffsetFetchResponse>& respond) {
   for (OffsetFetchQuery& query : queries) {
     if (version < kErrorSince && query.shown.error_code != ErrorCode::kNone)
@@ -145,7 +145,7 @@ void make_distinct(std::vector<kafka::OffsetFetchRequest::Group>& groups) {
 
 void handle(const RequestContext& context, kafka::OffsetFetchRequest request,
             Respond<kafka::OffsetFetchResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const std::int16_t version = context.version();
   if (version < kGroupsSince) {
     auto& only = request.groups.emplace_back();

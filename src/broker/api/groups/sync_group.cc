@@ -11,7 +11,7 @@ namespace kontiki::broker {
 
 void handle(const RequestContext& context, kafka::SyncGroupRequest request,
             Respond<kafka::SyncGroupResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const std::string group = request.group_id;
   group::SyncRequest sync{
       .caller = {group, request.generation_id, std::move(request.member_id),

@@ -64,7 +64,7 @@ std::vector<TopicId> topics_read(const metadata::Cluster& cluster,
 
 void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request,
             Respond<AlterShareGroupOffsetsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   if (shard.cluster().level() < metadata::kLevelOfShareGroups)
     return respond(refuse_to_alter(ErrorCode::kUnsupportedVersion));
   const std::string group = request.group_id;

@@ -51,7 +51,7 @@ DeleteShareGroupOffsetsResponse answer_of(const metadata::Cluster& cluster,
   return response;
 }
 
-void forget_topics(RequestShard& shard, DeleteShareGroupOffsetsRequest request,
+void forget_topics(ShardContext& shard, DeleteShareGroupOffsetsRequest request,
                    Respond<DeleteShareGroupOffsetsResponse> respond) {
   const std::string group = request.group_id;
   ShareOffsetsCall call{.kind = ShareOffsetsCall::Kind::kForget, .group = group, .partitions = {}};
@@ -80,7 +80,7 @@ void forget_topics(RequestShard& shard, DeleteShareGroupOffsetsRequest request,
 
 void handle(const RequestContext& context, DeleteShareGroupOffsetsRequest request,
             Respond<DeleteShareGroupOffsetsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   if (shard.cluster().level() < metadata::kLevelOfShareGroups)
     return respond(refuse_to_forget(ErrorCode::kUnsupportedVersion));
   const std::string group = request.group_id;

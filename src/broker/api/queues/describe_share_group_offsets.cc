@@ -87,7 +87,7 @@ void look(const PendingOffsets& run, const DescribeQuery& query, const AskedShar
 
 void handle(const RequestContext& context, DescribeShareGroupOffsetsRequest request,
             Respond<DescribeShareGroupOffsetsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto run = pending_response(shard, std::move(respond));
   std::map<std::string, AskedShareTopics> asked;  // by group
   std::vector<DescribeQuery> queries;

@@ -5,6 +5,7 @@
 #include "broker/api/pending_response.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/queue/job_counts.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 
@@ -73,7 +74,7 @@ void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWi
   const auto shown = run->response.topics[wanted.topic].partitions[wanted.partition];
   run->shard.to_shard(
       run->shard.shard_of(wanted.log_id),
-      [run = run, wanted, group, ranges_max, shown, home = run->shard.number()](RequestShard& at) mutable {
+      [run = run, wanted, group, ranges_max, shown, home = run->shard.number()](ShardContext& at) mutable {
         with_confirmed_lead(
             at, wanted.log_id,
             [&at, home, run = std::move(run), wanted, group, ranges_max,
@@ -83,7 +84,7 @@ void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWi
               if (host != nullptr)
                 describe_jobs(*host, *group, at.clock().wall_ms(), wanted.shows_keys, answer);
               at.to_shard(
-                  home, [run = std::move(run), wanted, answer = std::move(answer)](RequestShard&) mutable {
+                  home, [run = std::move(run), wanted, answer = std::move(answer)](ShardContext&) mutable {
                     run->response.topics[wanted.topic].partitions[wanted.partition] = std::move(answer);
                     run->part_done();
                   });

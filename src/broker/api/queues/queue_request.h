@@ -3,7 +3,7 @@
 
 #include "broker/admin/admin_timeout.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <string>
@@ -22,7 +22,7 @@ inline Result<LogId, kafka::ErrorCode> queue_partition(const metadata::Cluster& 
 
 // Runs serve(shard, partition, request, deadline_us, done) on the partition's shard, and answers what it gives to `done`.
 template <class Request, class Response, class Serve>
-void serve_at_partition(RequestShard& shard, Request request, Respond<Response> respond, Serve serve) {
+void serve_at_partition(ShardContext& shard, Request request, Respond<Response> respond, Serve serve) {
   auto answer = [&shard, respond = std::move(respond)](const Response& response) mutable {
     shard.count_error(response.error_code);
     respond(response);
@@ -36,11 +36,11 @@ void serve_at_partition(RequestShard& shard, Request request, Respond<Response> 
   const std::int64_t deadline_us = shard.clock().monotonic_us() + admin_timeout_us(request.timeout_ms);
   shard.to_shard(shard.shard_of(*partition), [home = shard.number(), id = *partition, deadline_us, serve,
                                               request = std::move(request),
-                                              answer = std::move(answer)](RequestShard& at) mutable {
+                                              answer = std::move(answer)](ShardContext& at) mutable {
     serve(at, id, std::move(request), deadline_us,
           [&at, home, answer = std::move(answer)](Response response) mutable {
             at.post_to_shard(home, [answer = std::move(answer), response = std::move(response)](
-                                       RequestShard&) mutable { answer(response); });
+                                       ShardContext&) mutable { answer(response); });
           });
   });
 }

@@ -7,6 +7,7 @@
 #include "kafka/messages/redrive_dead_letters.h"
 
 #include "broker/api/queues/queue_request.h"
+#include "broker/queue/queues.h"
 #include "broker/queue/remote_record.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
@@ -110,7 +111,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
                          deadline_us_};
     shard_.to_shard(shard_.shard_of(partition_), [id = partition_,
                                                   group = kafka::redrive_group(request_.topic), wanted,
-                                                  done = then(&RedriveRun::take)](RequestShard& at) mutable {
+                                                  done = then(&RedriveRun::take)](ShardContext& at) mutable {
       with_confirmed_lead(
           at, id, [&at, id, group, wanted, done = std::move(done)](PartitionHost* host) mutable {
             if (host == nullptr) return done(Read{});
@@ -299,10 +300,10 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (request_.validate_only) return done(ErrorCode::kNone);
     shard_.to_shard(shard_.shard_of(partition_),
                     [id = partition_, from = Offset(response_.next_offset), plan = std::move(plan),
-                     done = std::move(done)](RequestShard& at) mutable {
+                     done = std::move(done)](ShardContext& at) mutable {
                       PartitionHost* host = at.host(id);
                       host == nullptr ? done(ErrorCode::kNotLeaderOrFollower)
-                                      : host->redrive(from, std::move(plan), std::move(done));
+                                      : at.queues().redrive(*host, from, std::move(plan), std::move(done));
                     });
   }
 
@@ -334,7 +335,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     shard_.deadlines().cancel(timer_);
   }
 
-  RequestShard& shard_;
+  ShardContext& shard_;
   const CallerRef caller_;
   const LogId partition_;
   const kafka::RedriveDeadLettersRequest request_;

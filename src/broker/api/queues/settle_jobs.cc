@@ -5,6 +5,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
 #include "broker/api/queues/job_request.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 
 #include <algorithm>
@@ -45,11 +46,11 @@ void settle_together(const Settling& run, LogId id, SettleJobsRequest& request,
   run->add_part();
   run->shard.to_shard(run->shard.shard_of(id),
                       [run = run, home = run->shard.number(), id, group = request.group_id,
-                       verdicts = std::move(verdicts), places = std::move(places)](RequestShard& at) mutable {
+                       verdicts = std::move(verdicts), places = std::move(places)](ShardContext& at) mutable {
                         auto done = [&at, home, run = std::move(run), places = std::move(places)](
                                         ErrorCode error, std::vector<share::Ruling> rulings) mutable {
                           at.post_to_shard(home, [run = std::move(run), places = std::move(places), error,
-                                                  rulings = std::move(rulings)](RequestShard&) {
+                                                  rulings = std::move(rulings)](ShardContext&) {
                             for (std::size_t i = 0; i < places.size(); ++i) {
                               SettleJobsResponse::Result& result = run->response.results[places[i]];
                               result.error_code = error;

@@ -14,7 +14,7 @@ namespace {
 using kafka::ErrorCode;
 using kafka::ShareAcknowledgeResponse;
 
-ShareAcknowledgeResponse acknowledge_answer(RequestShard& shard, metadata::Listener listener,
+ShareAcknowledgeResponse acknowledge_answer(ShardContext& shard, metadata::Listener listener,
                                             std::int32_t lock_ms, std::vector<SharePlace> places) {
   ShareAcknowledgeResponse response;
   response.acquisition_lock_timeout_ms = lock_ms;
@@ -39,7 +39,7 @@ ShareAcknowledgeResponse acknowledge_answer(RequestShard& shard, metadata::Liste
 
 void handle(const RequestContext& context, kafka::ShareAcknowledgeRequest request,
             Respond<ShareAcknowledgeResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto waiting = std::make_shared<Respond<ShareAcknowledgeResponse>>(std::move(respond));
   auto done = [&shard, waiting](ShareOutcome outcome) {
     shard.count_error(outcome.error);

@@ -1,5 +1,7 @@
 #include "broker/api/queues/share_call.h"
 
+#include "broker/api/queues/batch_cutter.h"
+#include "broker/api/run_table.h"
 #include "broker/shard/live_settings.h"
 
 #include <algorithm>
@@ -40,7 +42,7 @@ void refuse_forbidden(const Caller& caller, std::vector<SharePlace>& places) {
 }
 
 // An answer names one lock time for the records of all its topics.
-std::optional<std::int32_t> shortest_lock_ms(const RequestShard& shard, const std::string& group,
+std::optional<std::int32_t> shortest_lock_ms(const ShardContext& shard, const std::string& group,
                                              const std::vector<SharePlace>& places) {
   std::optional<std::int32_t> shortest;
   for (const SharePlace& place : places)
@@ -56,7 +58,7 @@ bool ShareCall::acknowledges() const {
   return std::ranges::any_of(named, [](const auto& one) { return !one.second.empty(); });
 }
 
-kafka::ErrorCode check_share_call(const RequestShard& shard, const ShareCall& call) {
+kafka::ErrorCode check_share_call(const ShardContext& shard, const ShareCall& call) {
   if (shard.cluster().level() < metadata::kLevelOfShareGroups) return kafka::ErrorCode::kUnsupportedVersion;
   const bool is_named =
       !call.group.empty() && !call.member.empty() && call.member.size() <= kShareMemberIdMax;
@@ -65,14 +67,14 @@ kafka::ErrorCode check_share_call(const RequestShard& shard, const ShareCall& ca
   return is_named && is_in_bounds ? kafka::ErrorCode::kNone : kafka::ErrorCode::kInvalidRequest;
 }
 
-std::int32_t lock_ms_in(const RequestShard& shard, const std::string& group, const metadata::Topic* topic) {
+std::int32_t lock_ms_in(const ShardContext& shard, const std::string& group, const metadata::Topic* topic) {
   const metadata::GroupSettings settings = group_settings(shard.cluster(), group, shard.options());
   if (topic == nullptr || !topic->configs.contains(std::string(metadata::kQueueEnable)))
     return settings.record_lock_duration_ms;
   return in_topic(settings, topic_settings(topic->configs, shard.options()).queue).record_lock_duration_ms;
 }
 
-void ready_batches(RequestShard& shard, SharePlace& place) {
+void ready_batches(ShardContext& shard, SharePlace& place) {
   for (Slice& batch : place.answer.batches) {
     batch = shard.batch_cutter().cut(place.partition, batch, place.answer.acquired);
     shard.metrics().fetch_bytes += batch.size();
@@ -82,7 +84,7 @@ void ready_batches(RequestShard& shard, SharePlace& place) {
 
 void run_share(const RequestContext& context, ShareCall call, ShareRun::Options options,
                std::function<bool()> is_wanted, std::move_only_function<void(ShareOutcome)> done) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   // A request names no topic while its session stays as it is. A queue has the name of its group.
   const std::int32_t lock_ms =
       lock_ms_in(shard, call.group,
@@ -117,9 +119,9 @@ void run_share(const RequestContext& context, ShareCall call, ShareRun::Options 
       const std::int32_t told_ms = shortest_lock_ms(shard, member.first, answered).value_or(lock_ms);
       done({.lock_ms = told_ms, .places = std::move(answered)});
     };
-    shard.add(id, std::make_unique<ShareRun>(shard, std::move(options), std::move(places),
-                                             std::move(is_wanted), std::move(then)));
-    shard.share_run(id)->start(id);
+    shard.share_runs().add(id, std::make_unique<ShareRun>(shard, std::move(options), std::move(places),
+                                                          std::move(is_wanted), std::move(then)));
+    shard.share_runs().find(id)->start(id);
   };
   shard.share_sessions().enter(context.connection, std::move(step), std::move(begin));
 }

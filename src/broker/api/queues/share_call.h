@@ -5,7 +5,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/queues/share_run.h"
 #include "broker/api/queues/share_sessions.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -31,11 +31,11 @@ struct ShareCall {
   bool is_final() const { return epoch == ShareSessions::kFinal; }
 };
 
-kafka::ErrorCode check_share_call(const RequestShard& shard, const ShareCall& call);
+kafka::ErrorCode check_share_call(const ShardContext& shard, const ShareCall& call);
 
 // What the request says, and kNone; or why it is refused.
 template <class Request>
-std::pair<ShareCall, kafka::ErrorCode> share_call(const RequestShard& shard, Request& request) {
+std::pair<ShareCall, kafka::ErrorCode> share_call(const ShardContext& shard, Request& request) {
   ShareCall call{
       request.group_id.value_or(""), request.member_id.value_or(""), request.share_session_epoch, {}};
   for (auto& topic : request.topics)  // a client may name one several times
@@ -50,10 +50,10 @@ std::pair<ShareCall, kafka::ErrorCode> share_call(const RequestShard& shard, Req
 }
 
 // How long the group locks a record of the topic, which may be null.
-std::int32_t lock_ms_in(const RequestShard& shard, const std::string& group, const metadata::Topic* topic);
+std::int32_t lock_ms_in(const ShardContext& shard, const std::string& group, const metadata::Topic* topic);
 
 // Cuts the batches of the place's answer down to its records, and counts them as sent.
-void ready_batches(RequestShard& shard, SharePlace& place);
+void ready_batches(ShardContext& shard, SharePlace& place);
 
 // Finds the session and runs the request in it. If the call is the session's last, all that its member still holds is
 // given to others before `done`. `is_wanted`: whether the client is still there.

@@ -39,7 +39,7 @@ ShareFetchResponse::Partition show(SharePlace& place) {
   return shown;
 }
 
-ShareFetchResponse fetch_answer(RequestShard& shard, metadata::Listener listener, std::int32_t lock_ms,
+ShareFetchResponse fetch_answer(ShardContext& shard, metadata::Listener listener, std::int32_t lock_ms,
                                 std::vector<SharePlace> places) {
   ShareFetchResponse response;
   response.acquisition_lock_timeout_ms = lock_ms;
@@ -79,7 +79,7 @@ bool takes_records(const ShareCall& call, const ShareFetchRequest& request) {
 }  // namespace
 
 void handle(const RequestContext& context, ShareFetchRequest request, Respond<ShareFetchResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto waiting = std::make_shared<Respond<ShareFetchResponse>>(std::move(respond));
   const auto refuse = [&shard, waiting](ErrorCode error) {
     shard.count_error(error);

@@ -44,7 +44,7 @@ ShareGroupDescribeResponse::Group show_share_group(const metadata::Cluster& clus
 
 void handle(const RequestContext& context, kafka::ShareGroupDescribeRequest request,
             Respond<ShareGroupDescribeResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   describe_groups<ShareGroupDescribeResponse>(
       shard, std::move(request.group_ids), request.include_authorized_operations,
       [&shard](std::string name, group::GroupDescription& description) {

@@ -36,7 +36,7 @@ ShareGroupHeartbeatResponse translate(group::ConsumerAnswer& answer, std::int32_
 
 void handle(const RequestContext& context, kafka::ShareGroupHeartbeatRequest request,
             Respond<ShareGroupHeartbeatResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   if (shard.cluster().level() < metadata::kLevelOfShareGroups) {
     ShareGroupHeartbeatResponse response;
     response.error_code = kafka::ErrorCode::kUnsupportedVersion;

@@ -1,9 +1,10 @@
 #include "broker/api/queues/share_run.h"
 
 #include "broker/api/records/answer_budget.h"
-#include "broker/api/request_shard.h"
+#include "broker/api/run_table.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <set>
@@ -20,17 +21,17 @@ constexpr std::size_t kVisitsAtOnce = 16;  // of a shard, before others have the
 constexpr std::int64_t kLateLoadsUs = 2'000'000;
 
 // A task of its own: it may be called while the partition's group applies, and the run may go on to ask that.
-void answer_home(RequestShard& shard, const SharePass& pass, std::size_t place, ErrorCode error,
+void answer_home(ShardContext& shard, const SharePass& pass, std::size_t place, ErrorCode error,
                  ShardContext::Leader leader, ShareAnswer answer) {
   shard.post_to_shard(pass.home, [id = pass.run, place, error, leader,
-                                  answer = std::move(answer)](RequestShard& home) mutable {
-    if (ShareRun* run = home.share_run(id))
+                                  answer = std::move(answer)](ShardContext& home) mutable {
+    if (ShareRun* run = home.share_runs().find(id))
       run->answered(place, error, leader.node, leader_epoch_of(leader.term), std::move(answer));
   });
 }
 
 // Answers the place when the acknowledgements have reached the partition's leader.
-void pass_on(RequestShard& shard, const SharePass& pass, std::size_t place, LateAcknowledgement late) {
+void pass_on(ShardContext& shard, const SharePass& pass, std::size_t place, LateAcknowledgement late) {
   auto done = [&shard, log_id = late.partition, home = pass.home, run = pass.run, place](
                   ErrorCode error, std::string message) {
     SharePass to;
@@ -43,7 +44,7 @@ void pass_on(RequestShard& shard, const SharePass& pass, std::size_t place, Late
   pass_on(shard, std::move(late), std::move(done));
 }
 
-void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
+void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   PartitionHost* host = shard.host(visit.log_id);
   ShareHost* share = host == nullptr ? nullptr : host->share();
   if (host != nullptr) visit.changes = host->changes();
@@ -87,13 +88,13 @@ void serve(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
   visit.lacks_start = decided.lacks_start;
 }
 
-void wait_at(RequestShard& shard, ShareHost& share, const SharePass& pass, const SharePass::Visit& visit) {
+void wait_at(ShardContext& shard, ShareHost& share, const SharePass& pass, const SharePass::Visit& visit) {
   auto done = [&shard, group = visit.log_id, home = pass.home, id = pass.run, place = visit.place](
                   ErrorCode error, ShareAnswer answer) {
     const auto leader = error == ErrorCode::kNone ? ShardContext::Leader() : shard.other_leader_of(group);
     shard.post_to_shard(
-        home, [id, place, error, leader, answer = std::move(answer)](RequestShard& at) mutable {
-          if (ShareRun* run = at.share_run(id))
+        home, [id, place, error, leader, answer = std::move(answer)](ShardContext& at) mutable {
+          if (ShareRun* run = at.share_runs().find(id))
             run->handed(place, error, leader.node, leader_epoch_of(leader.term), std::move(answer));
         });
   };
@@ -101,7 +102,7 @@ void wait_at(RequestShard& shard, ShareHost& share, const SharePass& pass, const
 }
 
 // A worker usually acknowledges with its next fetch, and the next record may come before that is committed.
-void wait_at_once(RequestShard& shard, SharePass& pass) {
+void wait_at_once(ShardContext& shard, SharePass& pass) {
   const auto is_elsewhere_or_cold = [&](const SharePass::Visit& visit) {
     return visit.shard != shard.number() || visit.must_load();
   };
@@ -116,7 +117,7 @@ void wait_at_once(RequestShard& shard, SharePass& pass) {
   }
 }
 
-void visit_one(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
+void visit_one(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   if (pass.kind == SharePass::Kind::kServe) return serve(shard, pass, visit);
   PartitionHost* host = shard.host(visit.log_id);
   ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
@@ -134,7 +135,7 @@ void visit_one(RequestShard& shard, SharePass& pass, SharePass::Visit& visit) {
 }
 
 // The pass goes home when the partition has what it misses.
-void load(RequestShard& shard, std::unique_ptr<SharePass> pass) {
+void load(ShardContext& shard, std::unique_ptr<SharePass> pass) {
   const SharePass::Visit visit = pass->visits[pass->next];
   const std::string group = pass->request.group;
   PartitionHost* host = shard.host(visit.log_id);
@@ -148,7 +149,7 @@ void load(RequestShard& shard, std::unique_ptr<SharePass> pass) {
 
 }  // namespace
 
-void advance_share(RequestShard& shard, std::unique_ptr<SharePass> pass) {
+void advance_share(ShardContext& shard, std::unique_ptr<SharePass> pass) {
   std::size_t visited = 0;
   while (pass->next < pass->visits.size() && pass->visits[pass->next].shard == shard.number()) {
     if (pass->kind == SharePass::Kind::kLoad) return load(shard, std::move(pass));
@@ -168,13 +169,13 @@ void advance_share(RequestShard& shard, std::unique_ptr<SharePass> pass) {
   if (is_over && pass->kind == SharePass::Kind::kUnwatch) return;
   if (is_over && pass->waits_at_once) wait_at_once(shard, *pass);
   const std::size_t to = is_over ? pass->home : pass->visits[pass->next].shard;
-  shard.to_shard(to, [is_over, pass = std::move(pass)](RequestShard& at) mutable {
+  shard.to_shard(to, [is_over, pass = std::move(pass)](ShardContext& at) mutable {
     if (!is_over) return advance_share(at, std::move(pass));
-    if (ShareRun* run = at.share_run(pass->run)) run->returned(std::move(pass));
+    if (ShareRun* run = at.share_runs().find(pass->run)) run->returned(std::move(pass));
   });
 }
 
-ShareRun::ShareRun(RequestShard& shard, Options options, std::vector<SharePlace> places,
+ShareRun::ShareRun(ShardContext& shard, Options options, std::vector<SharePlace> places,
                    std::function<bool()> is_wanted, Done done)
     : shard_(shard),
       options_(std::move(options)),
@@ -216,7 +217,7 @@ void ShareRun::start(std::uint64_t id) {
   id_ = id;
   if (options_.wait_us > 0)
     timer_ = shard_.deadlines().after(options_.wait_us, [&shard = shard_, id] {
-      if (ShareRun* run = shard.share_run(id)) run->expire();
+      if (ShareRun* run = shard.share_runs().find(id)) run->expire();
     });
   serve();
 }
@@ -234,12 +235,12 @@ void ShareRun::serve() {
 
 // A member whose connection has ended must get no records: they would be locked until their time is up.
 void ShareRun::serve_again() {
-  is_wanted_() ? serve() : shard_.end_share(id_);
+  is_wanted_() ? serve() : shard_.share_runs().end(id_);
 }
 
 void ShareRun::serve_in(std::int64_t delay_us) {
   shard_.deadlines().after(delay_us, [&shard = shard_, id = id_] {
-    if (ShareRun* run = shard.share_run(id)) run->serve_again();
+    if (ShareRun* run = shard.share_runs().find(id)) run->serve_again();
   });
 }
 
@@ -309,7 +310,7 @@ void ShareRun::returned(std::unique_ptr<SharePass> pass) {
   open_ = 0;
   if (pass->is_claimed && !is_handed_) return;  // handed() comes
   if (is_handed_ || pass->kind == SharePass::Kind::kWithdraw) return finish();
-  if (!is_wanted_()) return shard_.end_share(id_);
+  if (!is_wanted_()) return shard_.share_runs().end(id_);
   const bool has_news = pass->kind == SharePass::Kind::kLoad || pass->changes || is_woken_ || is_expired_;
   if (has_news) return serve_again();
   is_waiting_ = true;
@@ -359,7 +360,7 @@ void ShareRun::leave_purgatories() {
 
 void ShareRun::finish() {
   done_(std::move(places_));
-  shard_.end_share(id_);
+  shard_.share_runs().end(id_);
 }
 
 }  // namespace kontiki::broker

@@ -4,7 +4,7 @@
 // nothing to be had, the run waits in their purgatories. A partition of its first shard that gets a batch meanwhile
 // may claim the run and serve it at once (ShareHost::wait).
 //
-// Owned by the RequestShard of the connection, used only there; what travels between the shards is a SharePass,
+// Owned by the ShardContext of the connection, used only there; what travels between the shards is a SharePass,
 // which belongs to one shard at a time.
 #pragma once
 
@@ -24,7 +24,7 @@
 
 namespace kontiki::broker {
 
-class RequestShard;
+class ShardContext;
 
 // One partition of a request, and what came of it.
 struct SharePlace {
@@ -75,7 +75,7 @@ struct SharePass {
 };
 
 // Takes the pass through its shards, from this one on, and back to its run.
-void advance_share(RequestShard& shard, std::unique_ptr<SharePass> pass);
+void advance_share(ShardContext& shard, std::unique_ptr<SharePass> pass);
 
 class ShareRun {
  public:
@@ -86,7 +86,7 @@ class ShareRun {
   };
   using Done = std::move_only_function<void(std::vector<SharePlace>)>;
   // `is_wanted`: whether the client is still there.
-  ShareRun(RequestShard& shard, Options options, std::vector<SharePlace> places,
+  ShareRun(ShardContext& shard, Options options, std::vector<SharePlace> places,
            std::function<bool()> is_wanted, Done done);
   ~ShareRun();
 
@@ -115,7 +115,7 @@ class ShareRun {
   bool must_load() const;
   void finish();
 
-  RequestShard& shard_;
+  ShardContext& shard_;
   Options options_;
   std::vector<SharePlace> places_;
   std::function<bool()> is_wanted_;

@@ -2,9 +2,10 @@
 
 #include "base/limits.h"
 #include "broker/api/queues/share_run.h"
-#include "broker/api/request_shard.h"
+#include "broker/api/run_table.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gather.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <limits>
@@ -52,7 +53,7 @@ void ShareSessions::enter_newest(Step step, std::move_only_function<void(Turn)> 
   };
   std::vector<Found> all;
   for (std::size_t i = 0; i < shard_.shard_count(); ++i) all.push_back({i, step.member});
-  const auto look = [](RequestShard& at, Found& found) {
+  const auto look = [](ShardContext& at, Found& found) {
     found.id = at.share_sessions().newest_of(found.member);
   };
   auto then = [&home = shard_, step = std::move(step),
@@ -60,9 +61,9 @@ void ShareSessions::enter_newest(Step step, std::move_only_function<void(Turn)> 
     const Id id = std::ranges::max(found, {}, [](const Found& one) { return one.id.number; }).id;
     if (id.number < 0) return done({ErrorCode::kShareSessionNotFound});
     home.to_shard(id.shard, [from = home.number(), id, step = std::move(step),
-                             done = std::move(done)](RequestShard& at) mutable {
+                             done = std::move(done)](ShardContext& at) mutable {
       at.to_shard(from, [turn = at.share_sessions().advance(id.connection, step),
-                         done = std::move(done)](RequestShard&) mutable { done(std::move(turn)); });
+                         done = std::move(done)](ShardContext&) mutable { done(std::move(turn)); });
     });
   };
   gather<Found>(shard_, std::move(all), look, std::move(then));
@@ -102,7 +103,7 @@ ShareSessions::Turn ShareSessions::advance(std::uint64_t connection, const Step&
 }
 
 void ShareSessions::end(const Member& member, const Id& id) {
-  shard_.to_shard(id.shard, [member, id](RequestShard& at) {
+  shard_.to_shard(id.shard, [member, id](ShardContext& at) {
     ShareSessions& there = at.share_sessions();
     const auto ended = there.sessions_.find({member, id.connection});
     if (ended != there.sessions_.end() && ended->second.number == id.number)
@@ -136,8 +137,8 @@ void ShareSessions::remove(Sessions::iterator at, Tell what) {
 
 void ShareSessions::expire(const Run& run) {
   if (run.id == 0) return;
-  shard_.to_shard(run.shard, [id = run.id](RequestShard& at) {
-    if (ShareRun* waiting = at.share_run(id)) waiting->expire();
+  shard_.to_shard(run.shard, [id = run.id](ShardContext& at) {
+    if (ShareRun* waiting = at.share_runs().find(id)) waiting->expire();
   });
 }
 
@@ -149,7 +150,7 @@ void ShareSessions::tell(const Member& member, std::int64_t number,
     if (topic == nullptr || partition >= topic->partitions.size()) continue;
     const LogId id = topic->partitions[partition].log_id;
     // A task of its own: a connection may end while a group applies.
-    shard_.post_to_shard(shard_.shard_of(id), [id, member, number, what](RequestShard& at) {
+    shard_.post_to_shard(shard_.shard_of(id), [id, member, number, what](ShardContext& at) {
       PartitionHost* host = at.host(id);
       if (ShareHost* share = host == nullptr ? nullptr : host->share_if_any())
         (share->*what)(member.first, member.second, number);

@@ -1,6 +1,6 @@
 // ShareSessions: the partitions that the members of share groups read on this broker. A session belongs to a group
 // and a member, and any connection may use it. It lives on the shard of the connection that opened it, and ends with
-// that connection. Owned by the RequestShard, used only there.
+// that connection. Owned by the ShardContext, used only there.
 #pragma once
 
 #include "broker/api/queues/share_partition.h"
@@ -17,7 +17,7 @@
 
 namespace kontiki::broker {
 
-class RequestShard;
+class ShardContext;
 class ShareHost;
 
 class ShareSessions {
@@ -56,7 +56,7 @@ class ShareSessions {
     std::set<SharePartition> added = {};  // the session did not have them before
   };
 
-  explicit ShareSessions(RequestShard& shard) : shard_(shard) {}
+  explicit ShareSessions(ShardContext& shard) : shard_(shard) {}
   ShareSessions(const ShareSessions&) = delete;
   ShareSessions& operator=(const ShareSessions&) = delete;
 
@@ -97,7 +97,7 @@ class ShareSessions {
   void expire(const Run& run);
   void tell(const Member& member, std::int64_t number, const std::set<SharePartition>& partitions, Tell what);
 
-  RequestShard& shard_;
+  ShardContext& shard_;
   Sessions sessions_;                                  // bounded by limits::kShareSessionsMax
   std::map<std::uint64_t, std::set<Member>> members_;  // Derived: by connection; none is empty.
 };

@@ -4,6 +4,8 @@
 
 #include "broker/api/queues/job_request.h"
 #include "broker/api/queues/share_call.h"
+#include "broker/api/queues/share_sessions.h"
+#include "broker/api/run_table.h"
 #include "broker/replicas/partition_host.h"
 
 #include <algorithm>
@@ -40,7 +42,7 @@ ErrorCode tether(const RequestContext& context, const TakeJobsRequest& request) 
   return context.shard.share_sessions().tether(context.connection, std::move(step));
 }
 
-TakeJobsResponse answer_to_take(RequestShard& shard, std::int32_t lock_ms, std::vector<SharePlace> places) {
+TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::vector<SharePlace> places) {
   TakeJobsResponse response{.lock_ms = lock_ms};
   for (SharePlace& place : places) {
     response.has_jobs |= place.answer.has_jobs;
@@ -59,7 +61,7 @@ TakeJobsResponse answer_to_take(RequestShard& shard, std::int32_t lock_ms, std::
 }
 
 // The client has left while its acquisition was committed. If this fails, the locks end by themselves.
-void give_back_unsent(RequestShard& shard, const TakeJobsRequest& request, const SharePlace& place) {
+void give_back_unsent(ShardContext& shard, const TakeJobsRequest& request, const SharePlace& place) {
   const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
   if (topic == nullptr || place.error != ErrorCode::kNone || place.answer.acquired.empty()) return;
   share::Verdicts verdicts{.member = request.member_id, .kind = share::VerdictKind::kGiveBack};
@@ -69,7 +71,7 @@ void give_back_unsent(RequestShard& shard, const TakeJobsRequest& request, const
   std::ranges::sort(verdicts.records, {}, &share::Verdicts::Record::offset);
   const LogId id = topic->partitions.at(static_cast<std::size_t>(place.partition.partition)).log_id;
   shard.post_to_shard(shard.shard_of(id), [id, group = request.group_id,
-                                           verdicts = std::move(verdicts)](RequestShard& at) mutable {
+                                           verdicts = std::move(verdicts)](ShardContext& at) mutable {
     PartitionHost* host = at.host(id);
     if (ShareHost* share = host == nullptr ? nullptr : host->share())
       share->rule(std::move(group), std::move(verdicts), [](ErrorCode, const std::vector<share::Ruling>&) {});
@@ -79,7 +81,7 @@ void give_back_unsent(RequestShard& shard, const TakeJobsRequest& request, const
 }  // namespace
 
 void handle(const RequestContext& context, TakeJobsRequest request, Respond<TakeJobsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   ErrorCode error = check_take(shard.cluster(), request);
   const bool is_tether = request.action == TakeJobsRequest::kTether;
   if (error == ErrorCode::kNone && is_tether) error = tether(context, request);
@@ -118,7 +120,7 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
   shard.add(id, std::make_unique<ShareRun>(
                     shard, std::move(options), std::move(places), [waiting] { return waiting->wanted(); },
                     std::move(done)));
-  shard.share_run(id)->start(id);
+  shard.share_runs().find(id)->start(id);
 }
 
 }  // namespace kontiki::broker

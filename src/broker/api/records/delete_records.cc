@@ -30,8 +30,8 @@ struct WantedDeletion {
 void start(const PendingDeletions& run, const WantedDeletion& wanted, std::int64_t deadline_us) {
   run->add_part();
   // The answer comes home from the partition's shard; what is counted is touched here only.
-  auto done = [run, wanted, home = run->shard.number()](RequestShard& at, ErrorCode error, Offset start) {
-    at.to_shard(home, [run, wanted, error, start](RequestShard&) {
+  auto done = [run, wanted, home = run->shard.number()](ShardContext& at, ErrorCode error, Offset start) {
+    at.to_shard(home, [run, wanted, error, start](ShardContext&) {
       auto& answer = run->response.topics[wanted.topic].partitions[wanted.partition];
       answer.error_code = error;
       answer.low_watermark = start.value;
@@ -39,7 +39,7 @@ void start(const PendingDeletions& run, const WantedDeletion& wanted, std::int64
     });
   };
   run->shard.to_shard(
-      run->shard.shard_of(wanted.log_id), [wanted, deadline_us, done = std::move(done)](RequestShard& at) {
+      run->shard.shard_of(wanted.log_id), [wanted, deadline_us, done = std::move(done)](ShardContext& at) {
         PartitionHost* host = at.host(wanted.log_id);
         if (host == nullptr) return done(at, ErrorCode::kNotLeaderOrFollower, kNoOffset);
         host->delete_records(wanted.offset, deadline_us,
@@ -51,7 +51,7 @@ void start(const PendingDeletions& run, const WantedDeletion& wanted, std::int64
 
 void handle(const RequestContext& context, kafka::DeleteRecordsRequest request,
             Respond<kafka::DeleteRecordsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto run = pending_response(shard, std::move(respond));
   const std::int64_t deadline_us = shard.clock().monotonic_us() + admin_timeout_us(request.timeout_ms);
   std::vector<WantedDeletion> found;

@@ -2,13 +2,15 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/records/fetch_run.h"
-#include "broker/api/request_shard.h"
+#include "broker/api/records/fetch_sessions.h"
+#include "broker/api/run_table.h"
+#include "broker/shard/shard_context.h"
 
 namespace kontiki::broker {
 
 void handle(const RequestContext& context, kafka::FetchRequest request,
             Respond<kafka::FetchResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const std::int64_t now = shard.clock().monotonic_us();
   FetchSessions::Opened opened = shard.sessions().open(request, context.version(), now);
   if (opened.error != kafka::ErrorCode::kNone) {
@@ -20,7 +22,9 @@ void handle(const RequestContext& context, kafka::FetchRequest request,
   auto run =
       std::make_unique<FetchRun>(shard, context.version(), request, std::move(opened), std::move(respond));
   FetchRun& made = *run;
-  made.start(shard.add(std::move(run)));
+  const std::uint64_t id = shard.new_run_id();
+  shard.fetches().add(id, std::move(run), made.partitions());
+  made.start(id);
 }
 
 }  // namespace kontiki::broker

@@ -1,10 +1,12 @@
 #include "broker/api/records/fetch_run.h"
 
 #include "broker/api/records/answer_budget.h"
-#include "broker/api/request_shard.h"
+#include "broker/api/run_table.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/leader_wait.h"
 #include "broker/replicas/command_host.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <iterator>
@@ -31,9 +33,9 @@ FetchAnswer refusal(std::int32_t partition, kafka::ErrorCode error) {
   return answer;
 }
 
-FetchAnswer elsewhere(RequestShard& shard, const FetchRead& read) {
+FetchAnswer elsewhere(ShardContext& shard, const FetchRead& read) {
   FetchAnswer answer = refusal(read.want.partition, kafka::ErrorCode::kNotLeaderOrFollower);
-  const RequestShard::Leader leader = shard.other_leader_of(read.log_id);
+  const ShardContext::Leader leader = shard.other_leader_of(read.log_id);
   if (leader.node != kNoNode) answer.data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};
   return answer;
 }
@@ -99,8 +101,8 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
 }
 
 // True if the partition is to be visited once more.
-bool visit(RequestShard& shard, FetchPass& pass, FetchRead& read) {
-  if (const CommandHost* coordinator = shard.command_host(read.log_id)) {
+bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
+  if (const CommandHost* coordinator = shard.replicas().command_host(read.log_id)) {
     if (pass.kind == FetchPass::Kind::kRead)
       read.answer = coordinator->leads() ? empty(read) : elsewhere(shard, read);
     return false;
@@ -128,7 +130,7 @@ bool visit(RequestShard& shard, FetchPass& pass, FetchRead& read) {
 }
 
 // The pass goes home when what the partition misses is in memory.
-void load(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
+void load(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
   const FetchRead& read = pass->reads[pass->next];
   const Missing missing = *read.answer.missing;
   const Offset offset(read.want.fetch_offset);
@@ -139,19 +141,19 @@ void load(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
              [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
 
-void come_home(RequestShard& home, std::unique_ptr<FetchPass> pass) {
+void come_home(ShardContext& home, std::unique_ptr<FetchPass> pass) {
   const std::size_t bytes = pass->overdrawn_bytes, shard = pass->overdrawn_shard;
-  if (FetchRun* run = home.fetch_run(pass->run)) run->returned(std::move(pass));
-  if (bytes > 0) home.to_shard(shard, [bytes](RequestShard& at) { at.answer_budget().give_back(bytes); });
+  if (FetchRun* run = home.fetches().find(pass->run)) run->returned(std::move(pass));
+  if (bytes > 0) home.to_shard(shard, [bytes](ShardContext& at) { at.answer_budget().give_back(bytes); });
 }
 
-void go_on_later(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
+void go_on_later(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
   shard.executor().post([&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
 
 }  // namespace
 
-void advance(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
+void advance(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
   pass->work = 0;
   while (pass->next < pass->reads.size() && pass->reads[pass->next].shard == shard.number()) {
     if (pass->kind == FetchPass::Kind::kLoad) return load(shard, std::move(pass));
@@ -162,12 +164,12 @@ void advance(RequestShard& shard, std::unique_ptr<FetchPass> pass) {
   const bool over = pass->next == pass->reads.size();
   if (over && pass->kind == FetchPass::Kind::kUnwatch) return;
   const std::size_t to = over ? pass->home : pass->reads[pass->next].shard;
-  shard.to_shard(to, [over, pass = std::move(pass)](RequestShard& at) mutable {
+  shard.to_shard(to, [over, pass = std::move(pass)](ShardContext& at) mutable {
     over ? come_home(at, std::move(pass)) : advance(at, std::move(pass));
   });
 }
 
-FetchRun::FetchRun(RequestShard& shard, std::int16_t version, const kafka::FetchRequest& request,
+FetchRun::FetchRun(ShardContext& shard, std::int16_t version, const kafka::FetchRequest& request,
                    FetchSessions::Opened opened, Respond<kafka::FetchResponse> respond)
     : shard_(shard),
       version_(version),
@@ -251,7 +253,7 @@ void FetchRun::read_again() {
   const std::int64_t since_us = shard_.clock().monotonic_us() - read_us_;
   if (min_bytes_ <= 1 || expired_ || since_us >= kGatheringUs) return read();
   shard_.deadlines().after(kGatheringUs - since_us, [&shard = shard_, id = id_] {
-    if (FetchRun* run = shard.fetch_run(id)) run->read();
+    if (FetchRun* run = shard.fetches().find(id)) run->read();
   });
 }
 
@@ -262,7 +264,7 @@ void FetchRun::set_timer() {
   std::int64_t delay_us = crowded ? std::min(wait_us_, kCrowdedWaitUs) : wait_us_;
   if (expired_) delay_us = begun_us_ + kNewLeaderWaitUsMax - shard_.clock().monotonic_us();
   timer_ = shard_.deadlines().after(delay_us, [&shard = shard_, id = id_] {
-    if (FetchRun* run = shard.fetch_run(id)) run->expire();
+    if (FetchRun* run = shard.fetches().find(id)) run->expire();
   });
 }
 
@@ -285,7 +287,7 @@ void FetchRun::returned(std::unique_ptr<FetchPass> pass) {
   reads_ = std::move(pass->reads);
   if (pass->lost_grant) has_room_ = false;
   shard_.answer_budget().give_back(std::exchange(granted_, 0));
-  if (!respond_.wanted()) return shard_.end_fetch(id_);
+  if (!respond_.wanted()) return shard_.fetches().end(id_);
   if (pass->kind == FetchPass::Kind::kRead) return read_returned();
   if (pass->kind == FetchPass::Kind::kLoad) {
     forget_answers();
@@ -347,8 +349,8 @@ bool FetchRun::is_enough() const {
 // woken or expires, though its client may be gone.
 bool FetchRun::too_many() const {
   const BrokerLimits& limits = shard_.options().limits;
-  return shard_.fetches_under_way() > limits.fetch_waiters_max ||
-         shard_.partitions_fetched() > limits.fetch_partitions_max;
+  return shard_.fetches().size() > limits.fetch_waiters_max ||
+         shard_.fetches().weight() > limits.fetch_partitions_max;
 }
 
 void FetchRun::wake() {
@@ -356,7 +358,7 @@ void FetchRun::wake() {
     woken_ = true;
     return;
   }
-  if (!respond_.wanted()) return shard_.end_fetch(id_);
+  if (!respond_.wanted()) return shard_.fetches().end(id_);
   read_again();
 }
 
@@ -395,7 +397,7 @@ void FetchRun::finish() {
   shard_.metrics().fetch_bytes += bytes_;
   name_leaders(response);
   respond_(response);
-  shard_.end_fetch(id_);
+  shard_.fetches().end(id_);
 }
 
 kafka::FetchResponse::Topic& FetchRun::topic_of(kafka::FetchResponse& response, const FetchKey& key) const {

@@ -56,11 +56,11 @@ struct FetchPass {
 };
 
 // Takes the pass through its shards, from this one on, and back to its run.
-void advance(RequestShard& shard, std::unique_ptr<FetchPass> pass);
+void advance(ShardContext& shard, std::unique_ptr<FetchPass> pass);
 
 class FetchRun {
  public:
-  FetchRun(RequestShard& shard, std::int16_t version, const kafka::FetchRequest& request,
+  FetchRun(ShardContext& shard, std::int16_t version, const kafka::FetchRequest& request,
            FetchSessions::Opened opened, Respond<kafka::FetchResponse> respond);
 
   // `id`: the number that the shard has given to this run.
@@ -103,7 +103,7 @@ class FetchRun {
   kafka::FetchResponse::Topic& topic_of(kafka::FetchResponse& response, const FetchKey& key) const;
   void name_leaders(kafka::FetchResponse& response) const;
 
-  RequestShard& shard_;
+  ShardContext& shard_;
   const std::int16_t version_;
   const std::int8_t isolation_level_;
   const std::size_t min_bytes_;

@@ -3,11 +3,12 @@
 #include "kafka/messages/list_offsets.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/leader_wait.h"
 #include "broker/replicas/command_host.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"
+#include "broker/shard/shard_context.h"
 
 #include <memory>
 #include <unordered_set>
@@ -28,13 +29,13 @@ struct ListOffsetsLookup {
   kafka::ListOffsetsResponse::Partition answer;
 };
 
-void look_up(RequestShard& shard, ListOffsetsLookup& lookup) {
+void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
   if (PartitionHost* host = shard.host(lookup.log_id)) {
     lookup.answer = host->list_offsets(lookup.want, lookup.version, lookup.isolation_level);
     return;
   }
   lookup.answer.partition_index = lookup.want.partition_index;
-  if (const CommandHost* coordinator = shard.command_host(lookup.log_id);
+  if (const CommandHost* coordinator = shard.replicas().command_host(lookup.log_id);
       coordinator != nullptr && coordinator->leads()) {
     // It keeps no messages, now or ever: the ends are the same, and no time is found.
     if (lookup.want.timestamp == -1 || lookup.want.timestamp == -2) lookup.answer.offset = 0;
@@ -44,7 +45,7 @@ void look_up(RequestShard& shard, ListOffsetsLookup& lookup) {
 }
 
 struct ListRun {
-  RequestShard& shard;
+  ShardContext& shard;
   kafka::ListOffsetsResponse response;
   Respond<kafka::ListOffsetsResponse> respond;
   std::int64_t deadline_us;
@@ -83,7 +84,7 @@ void ask(const std::shared_ptr<ListRun>& run, std::vector<ListOffsetsLookup> loo
 
 void handle(const RequestContext& context, kafka::ListOffsetsRequest request,
             Respond<kafka::ListOffsetsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   kafka::ListOffsetsResponse response;
   std::vector<ListOffsetsLookup> lookups;
   // Each once, however often it is named, as with Kafka: to look up a time may take long.

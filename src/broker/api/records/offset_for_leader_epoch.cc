@@ -44,11 +44,11 @@ void answered(const PendingEpochs& run, const OffsetForLeaderEpochLookup& lookup
 }
 
 void ask(PendingEpochs run, const OffsetForLeaderEpochLookup& lookup) {
-  RequestShard& home = run->shard;
-  home.to_shard(lookup.shard, [&home, run = std::move(run), lookup](RequestShard& at) mutable {
+  ShardContext& home = run->shard;
+  home.to_shard(lookup.shard, [&home, run = std::move(run), lookup](ShardContext& at) mutable {
     auto done = [&home, &at, run = std::move(run), lookup](const OffsetForLeaderEpochAnswer& answer) mutable {
       at.to_shard(home.number(),
-                  [run = std::move(run), lookup, answer](RequestShard&) { answered(run, lookup, answer); });
+                  [run = std::move(run), lookup, answer](ShardContext&) { answered(run, lookup, answer); });
     };
     if (PartitionHost* host = at.host(lookup.log_id)) return host->end_of_epoch(lookup.want, std::move(done));
     done({.error_code = kafka::ErrorCode::kNotLeaderOrFollower, .partition = lookup.want.partition});
@@ -59,7 +59,7 @@ void ask(PendingEpochs run, const OffsetForLeaderEpochLookup& lookup) {
 
 void handle(const RequestContext& context, kafka::OffsetForLeaderEpochRequest request,
             Respond<kafka::OffsetForLeaderEpochResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto run = pending_response(shard, std::move(respond));
   const std::int64_t deadline_us = shard.clock().monotonic_us() + kNewLeaderWaitUsMax;
   std::vector<OffsetForLeaderEpochLookup> lookups;

@@ -6,9 +6,10 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/records/produce_run.h"
-#include "broker/api/request_shard.h"
+#include "broker/api/run_table.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <algorithm>
@@ -41,19 +42,19 @@ kafka::ErrorCode check_batch(const std::optional<Slice>& records, std::int16_t v
   return kafka::ErrorCode::kNone;
 }
 
-void answer(RequestShard& shard, std::uint64_t run_id, std::size_t place, ProduceResult result) {
-  ProduceRun* run = shard.produce_run(run_id);
+void answer(ShardContext& shard, std::uint64_t run_id, std::size_t place, ProduceResult result) {
+  ProduceRun* run = shard.produces().find(run_id);
   if (run == nullptr) return;
   run->answer(place, std::move(result));
-  if (run->complete()) shard.end_produce(run_id);
+  if (run->complete()) shard.produces().end(run_id);
 }
 
 // On the shard of the partitions.
-void deliver(RequestShard& shard, std::size_t home, std::uint64_t run_id, std::int64_t deadline_us,
+void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::int64_t deadline_us,
              std::vector<Delivery> deliveries) {
   for (Delivery& delivery : deliveries) {
     ProduceDone done = [&shard, home, run_id, place = delivery.place](ProduceResult result) {
-      shard.to_shard(home, [run_id, place, result = std::move(result)](RequestShard& at) mutable {
+      shard.to_shard(home, [run_id, place, result = std::move(result)](ShardContext& at) mutable {
         answer(at, run_id, place, std::move(result));
       });
     };
@@ -62,7 +63,7 @@ void deliver(RequestShard& shard, std::size_t home, std::uint64_t run_id, std::i
       host->produce(delivery.batch, deadline_us, std::move(done));
       continue;
     }
-    const RequestShard::Leader leader = shard.other_leader_of(delivery.log_id);
+    const ShardContext::Leader leader = shard.other_leader_of(delivery.log_id);
     ProduceResult result{
         .error = kafka::ErrorCode::kNotLeaderOrFollower, .message = {}, .leader = leader.node};
     if (leader.node != kNoNode) result.leader_epoch = leader_epoch_of(leader.term);
@@ -74,12 +75,13 @@ void deliver(RequestShard& shard, std::size_t home, std::uint64_t run_id, std::i
 
 void handle(const RequestContext& context, kafka::ProduceRequest request,
             Respond<kafka::ProduceResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   if (is_far_too_wide(request, shard.cluster()))
     return respond.close("Produce for far more partitions than there are");
   auto made = std::make_unique<ProduceRun>(shard, request.acks, context.remote, std::move(respond));
   ProduceRun& run = *made;
-  const std::uint64_t run_id = shard.add(std::move(made));
+  const std::uint64_t run_id = shard.new_run_id();
+  shard.produces().add(run_id, std::move(made));
 
   std::map<std::size_t, std::vector<Delivery>> by_shard;
   std::vector<std::pair<std::size_t, kafka::ErrorCode>> refused;
@@ -108,20 +110,20 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
     }
   }
   run.set_places(places);
-  if (places == 0) return shard.end_produce(run_id);
+  if (places == 0) return shard.produces().end(run_id);
   if (refused.empty() && by_shard.size() == 1) context.work_shard = by_shard.begin()->first;
   // A batch may wait so long for its place in the log. What has one is answered after so long with acks=-1,
   // as in Kafka; others would send again what is written, and only takes its time.
   const std::int64_t wait_us = timeout_us(request.timeout_ms);
   const std::int64_t answer_us = request.acks == -1 ? wait_us : timeout_us(kTimeoutMsMax);
-  run.set_timer(shard.deadlines().after(answer_us, [&shard, run_id] { shard.end_produce(run_id); }));
+  run.set_timer(shard.deadlines().after(answer_us, [&shard, run_id] { shard.produces().end(run_id); }));
 
   // From here on the run may end at any answer.
   for (const auto& [place, why] : refused) answer(shard, run_id, place, {.error = why, .message = {}});
   const std::int64_t deadline_us = shard.clock().monotonic_us() + wait_us;
   for (auto& [number, deliveries] : by_shard)
     shard.to_shard(number, [home = shard.number(), run_id, deadline_us,
-                            batches = std::move(deliveries)](RequestShard& at) mutable {
+                            batches = std::move(deliveries)](ShardContext& at) mutable {
       deliver(at, home, run_id, deadline_us, std::move(batches));
     });
 }

@@ -1,7 +1,7 @@
 #include "broker/api/records/produce_run.h"
 
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 #include <utility>
@@ -20,7 +20,7 @@ Slice for_log(Slice batch, std::size_t buffer_bytes) {
   return is_nearly_all ? std::move(batch) : Slice::copy_of(batch.bytes());
 }
 
-ProduceRun::ProduceRun(RequestShard& shard, std::int16_t acks, std::string remote,
+ProduceRun::ProduceRun(ShardContext& shard, std::int16_t acks, std::string remote,
                        Respond<kafka::ProduceResponse> respond)
     : shard_(shard), acks_(acks), remote_(std::move(remote)), respond_(std::move(respond)) {}
 

@@ -26,7 +26,7 @@ bool is_far_too_wide(const kafka::ProduceRequest& request, const metadata::Clust
 
 class ProduceRun {
  public:
-  ProduceRun(RequestShard& shard, std::int16_t acks, std::string remote,
+  ProduceRun(ShardContext& shard, std::int16_t acks, std::string remote,
              Respond<kafka::ProduceResponse> respond);
 
   // The places of the answer, in the order of the request; the number is that of the place.
@@ -55,7 +55,7 @@ class ProduceRun {
   void name_leaders();
   void count_by_topic();
 
-  RequestShard& shard_;
+  ShardContext& shard_;
   const std::int16_t acks_;
   const std::string remote_;
   Respond<kafka::ProduceResponse> respond_;

@@ -4,7 +4,7 @@
 
 #include "broker/admin/admin_error.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>
 
@@ -22,7 +22,7 @@ bool has_letters_and_digits(std::string_view text, std::size_t count_min) {
          std::ranges::all_of(text, [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; });
 }
 
-AdminResult<metadata::SetAccessKey> change_of(RequestShard& shard, const kafka::AccessKeysRequest& request) {
+AdminResult<metadata::SetAccessKey> change_of(ShardContext& shard, const kafka::AccessKeysRequest& request) {
   using enum kafka::ErrorCode;
   if (shard.cluster().level() < metadata::kLevelOfQueues)
     return refused(kUnsupportedVersion, "Access keys are off until every broker runs this version.");
@@ -42,7 +42,7 @@ AdminResult<metadata::SetAccessKey> change_of(RequestShard& shard, const kafka::
 
 void handle(const RequestContext& context, kafka::AccessKeysRequest request,
             Respond<kafka::AccessKeysResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   if (request.action == kafka::AccessKeysRequest::kList) {
     kafka::AccessKeysResponse response;
     for (const auto& [id, key] : shard.cluster().access_keys())

@@ -3,8 +3,8 @@
 #include "kafka/messages/alter_client_quotas.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/api/unsupported.h"
+#include "broker/shard/shard_context.h"
 
 #include <algorithm>
 

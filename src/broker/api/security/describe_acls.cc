@@ -4,8 +4,8 @@
 
 #include "broker/admin/acl_filter.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/api/unsupported.h"
+#include "broker/shard/shard_context.h"
 
 #include <map>
 #include <tuple>

@@ -3,7 +3,7 @@
 #include "kafka/messages/describe_client_quotas.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <set>
 

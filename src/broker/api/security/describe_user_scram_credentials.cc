@@ -4,7 +4,7 @@
 #include "kafka/messages/describe_user_scram_credentials.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>
 

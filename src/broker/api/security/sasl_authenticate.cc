@@ -4,7 +4,7 @@
 #include "kafka/messages/sasl_authenticate.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 namespace kontiki::broker {
 

@@ -52,7 +52,7 @@ void grow(const PendingPartitions& run, std::size_t place, metadata::CreateParti
 
 void handle(const RequestContext& context, kafka::CreatePartitionsRequest request,
             Respond<kafka::CreatePartitionsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto timeout_us = admin_timeout_us(request.timeout_ms);
   const std::int64_t deadline_us = shard.clock().monotonic_us() + timeout_us;
   const auto run = pending_response(shard, std::move(respond),

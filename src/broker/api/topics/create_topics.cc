@@ -90,7 +90,7 @@ std::set<std::string> repeated(const std::vector<WantedTopics>& topics) {
 
 void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
             Respond<kafka::CreateTopicsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto timeout_us = admin_timeout_us(request.timeout_ms);
   const auto run = pending_response(
       shard, std::move(respond), [deadline_us = shard.clock().monotonic_us() + timeout_us](const auto& all) {

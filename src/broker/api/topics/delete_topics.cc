@@ -85,7 +85,7 @@ void remove(const PendingTopicDeletions& run, std::size_t place, const TopicId& 
 
 void handle(const RequestContext& context, kafka::DeleteTopicsRequest request,
             Respond<kafka::DeleteTopicsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto timeout_us = admin_timeout_us(request.timeout_ms);
   const auto run = pending_response(shard, std::move(respond));
   struct Removal {

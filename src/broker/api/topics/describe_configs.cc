@@ -6,8 +6,8 @@
 #include "broker/admin/config_change.h"
 #include "broker/admin/config_entries.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-AdminResult<ConfigEntries> describe_topic(const RequestShard& shard, const std::string& name,
+AdminResult<ConfigEntries> describe_topic(const ShardContext& shard, const std::string& name,
                                           const ConfigQuery& query) {
   if (!metadata::is_valid_topic_name(name)) return unexpected(explain(metadata::Error::kInvalidName));
   const auto* topic = shard.cluster().topic(name);
@@ -33,7 +33,7 @@ AdminResult<ConfigEntries> describe_topic(const RequestShard& shard, const std::
 
 // Only this broker's own: a client asks each broker for its settings. The empty name means the settings that
 // were changed for all brokers while they ran.
-AdminResult<ConfigEntries> describe_broker(RequestShard& shard, const std::string& name,
+AdminResult<ConfigEntries> describe_broker(ShardContext& shard, const std::string& name,
                                            const ConfigQuery& query) {
   if (name.empty())
     return cluster_config_entries(shard.cluster().configs_of_broker(metadata::kAllBrokers), query);
@@ -47,7 +47,7 @@ AdminResult<ConfigEntries> describe_broker(RequestShard& shard, const std::strin
                                shard.cluster().nodes().size(), query);
 }
 
-AdminResult<ConfigEntries> describe(RequestShard& shard,
+AdminResult<ConfigEntries> describe(ShardContext& shard,
                                     const kafka::DescribeConfigsRequest::Resource& resource,
                                     const ConfigQuery& query) {
   if (resource.resource_type == kTopicResource) return describe_topic(shard, resource.resource_name, query);

@@ -6,8 +6,8 @@
 #include "broker/admin/admin_error.h"
 #include "broker/admin/config_entries.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <algorithm>
@@ -78,7 +78,7 @@ class Page {
 
 void handle(const RequestContext& context, kafka::DescribeTopicPartitionsRequest request,
             Respond<DescribeTopicPartitionsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   DescribeTopicPartitionsResponse response;
   std::set<std::string> names;
   for (const auto& topic : request.topics) names.insert(topic.name);

@@ -5,7 +5,7 @@
 
 #include "broker/admin/config_change.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
+#include "broker/shard/shard_context.h"
 
 #include <set>
 #include <string>

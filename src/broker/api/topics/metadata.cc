@@ -15,10 +15,10 @@
 
 #include "broker/admin/topic_plan.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/elections.h"
 #include "broker/cluster/leader_wait.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <algorithm>
@@ -40,7 +40,7 @@ constexpr std::int64_t kNewLeaderWaitUs = 1'000'000;
 constexpr std::size_t kCreationsMax = 100;  // by one request
 
 struct MetadataRun {
-  RequestShard& shard;
+  ShardContext& shard;
   std::int16_t version;
   kafka::MetadataRequest request;
   Respond<kafka::MetadataResponse> respond;
@@ -189,7 +189,7 @@ void create(const SharedMetadataRun& run, const std::string& name, metadata::Cre
 
 // What is left over is created when the client asks again.
 void create_missing(const SharedMetadataRun& run) {
-  RequestShard& shard = run->shard;
+  ShardContext& shard = run->shard;
   const auto view = view_of(shard);
   TopicPlanner planner(view, shard.options(), shard.prng());
   std::map<std::string, metadata::CreateTopic> commands;

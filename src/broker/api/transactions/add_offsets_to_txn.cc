@@ -11,14 +11,14 @@
 namespace kontiki::broker {
 namespace {
 
-void answer(RequestShard& shard, kafka::ErrorCode error, Respond<kafka::AddOffsetsToTxnResponse>& respond) {
+void answer(ShardContext& shard, kafka::ErrorCode error, Respond<kafka::AddOffsetsToTxnResponse>& respond) {
   shard.count_error(error);
   kafka::AddOffsetsToTxnResponse response;
   response.error_code = error;
   respond(response);
 }
 
-void add_offsets(RequestShard& shard, bool knows_fenced, kafka::AddOffsetsToTxnRequest request,
+void add_offsets(ShardContext& shard, bool knows_fenced, kafka::AddOffsetsToTxnRequest request,
                  Respond<kafka::AddOffsetsToTxnResponse> respond) {
   const auto coordinator = coordinator_of(shard.cluster(), request.group_id);
   if (!coordinator) return answer(shard, kafka::ErrorCode::kCoordinatorNotAvailable, respond);
@@ -37,7 +37,7 @@ void add_offsets(RequestShard& shard, bool knows_fenced, kafka::AddOffsetsToTxnR
 
 void handle(const RequestContext& context, kafka::AddOffsetsToTxnRequest request,
             Respond<kafka::AddOffsetsToTxnResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   // Clients ask for the group's coordinator only after this.
   ensure_coordinators(shard, metadata::kGroupsTopic,
                       [&shard, knows_fenced = context.version() >= kFencedSince, request = std::move(request),

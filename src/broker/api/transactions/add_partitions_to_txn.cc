@@ -13,7 +13,7 @@ namespace {
 
 using kafka::ErrorCode;
 
-void answer(RequestShard& shard, kafka::AddPartitionsToTxnResponse& response, ErrorCode error,
+void answer(ShardContext& shard, kafka::AddPartitionsToTxnResponse& response, ErrorCode error,
             Respond<kafka::AddPartitionsToTxnResponse>& respond) {
   for (auto& topic : response.results)
     for (auto& partition : topic.results_by_partition) {
@@ -27,7 +27,7 @@ void answer(RequestShard& shard, kafka::AddPartitionsToTxnResponse& response, Er
 
 void handle(const RequestContext& context, kafka::AddPartitionsToTxnRequest request,
             Respond<kafka::AddPartitionsToTxnResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   transaction::AddRequest add{.id = std::move(request.transactional_id),
                               .producer = ProducerId(request.producer_id),
                               .epoch = request.producer_epoch,

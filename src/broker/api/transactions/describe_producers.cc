@@ -4,9 +4,9 @@
 #include "kafka/messages/describe_producers.h"
 
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gather.h"
+#include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ struct DescribeProducersLookup {
   DescribeProducersAnswer answer;
 };
 
-void look_up(RequestShard& shard, DescribeProducersLookup& lookup) {
+void look_up(ShardContext& shard, DescribeProducersLookup& lookup) {
   const PartitionHost* host = shard.host(lookup.log_id);
   if (host == nullptr || (host->leads() && !host->serves())) {
     lookup.answer.error_code = ErrorCode::kNotLeaderOrFollower;
@@ -54,7 +54,7 @@ void look_up(RequestShard& shard, DescribeProducersLookup& lookup) {
 
 void handle(const RequestContext& context, kafka::DescribeProducersRequest request,
             Respond<kafka::DescribeProducersResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   kafka::DescribeProducersResponse response;
   std::vector<DescribeProducersLookup> lookups;
   // Each once, however often it is named: what is known of it is much larger than its name.

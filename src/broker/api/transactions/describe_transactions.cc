@@ -56,7 +56,7 @@ ShownTransaction show(const metadata::Cluster& cluster, const DescribeTransactio
 
 void handle(const RequestContext& context, kafka::DescribeTransactionsRequest request,
             Respond<kafka::DescribeTransactionsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   // Each once, however often it is named.
   std::set<std::string> seen;
   std::erase_if(request.transactional_ids, [&](const std::string& id) { return !seen.insert(id).second; });

@@ -12,7 +12,7 @@
 namespace kontiki::broker {
 void handle(const RequestContext& context, kafka::EndTxnRequest request,
             Respond<kafka::EndTxnResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   ask_transactions(shard,
                    transaction::EndRequest{.id = std::move(request.transactional_id),
                                            .producer = ProducerId(request.producer_id),

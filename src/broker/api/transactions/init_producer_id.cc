@@ -9,8 +9,8 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
-#include "broker/api/request_shard.h"
 #include "broker/cluster/producer_ids.h"
+#include "broker/shard/shard_context.h"
 
 #include <utility>
 
@@ -22,7 +22,7 @@ using InitProducerIdAnswer = Respond<kafka::InitProducerIdResponse>;
 
 constexpr std::int16_t kInitFencedSince = 4;
 
-void refuse(RequestShard& shard, InitProducerIdAnswer& respond, ErrorCode error) {
+void refuse(ShardContext& shard, InitProducerIdAnswer& respond, ErrorCode error) {
   shard.count_error(error);
   kafka::InitProducerIdResponse response;
   response.error_code = error;
@@ -51,7 +51,7 @@ ErrorCode check(const kafka::InitProducerIdRequest& request, std::int32_t timeou
                                                         : ErrorCode::kInvalidTransactionTimeout;
 }
 
-void ask_coordinator(RequestShard& shard, std::int16_t version, const kafka::InitProducerIdRequest& request,
+void ask_coordinator(ShardContext& shard, std::int16_t version, const kafka::InitProducerIdRequest& request,
                      ProducerId fresh, InitProducerIdAnswer respond) {
   // @platformatic/kafka names producer 0 of epoch 0. Kafka fences it when its transactional id is known.
   const bool has_one = request.producer_id != ProducerIds::kNobodys.value;
@@ -73,7 +73,7 @@ void ask_coordinator(RequestShard& shard, std::int16_t version, const kafka::Ini
 
 void handle(const RequestContext& context, kafka::InitProducerIdRequest request,
             Respond<kafka::InitProducerIdResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   if (const ErrorCode error = check(request, context.shard.options().limits.transaction_timeout_ms_max);
       error != ErrorCode::kNone)
     return refuse(shard, respond, error);

@@ -58,7 +58,7 @@ void look(const TransactionHost* host, transaction::Error error, ListTransaction
 
 void handle(const RequestContext& context, kafka::ListTransactionsRequest request,
             Respond<kafka::ListTransactionsResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   kafka::ListTransactionsResponse response;
   for (const std::string& name : request.state_filters)
     if (!is_state(name)) response.unknown_state_filters.push_back(name);

@@ -36,7 +36,7 @@ void abort_in_partition(PartitionHost* host, TransactionEvent abort,
 
 void handle(const RequestContext& context, kafka::WriteTxnMarkersRequest request,
             Respond<kafka::WriteTxnMarkersResponse> respond) {
-  RequestShard& shard = context.shard;
+  ShardContext& shard = context.shard;
   const auto run = pending_response(shard, std::move(respond));
   std::set<std::pair<std::int64_t, LogId>> seen;  // each marker is an entry of the log
   for (const auto& marker : request.markers) {
@@ -62,9 +62,9 @@ void handle(const RequestContext& context, kafka::WriteTxnMarkersRequest request
         if (*result != ErrorCode::kNone) continue;
         run->add_part();
         shard.to_shard(shard.shard_of(info->log_id),
-                       [=, id = info->log_id, home = shard.number()](RequestShard& at) {
+                       [=, id = info->log_id, home = shard.number()](ShardContext& at) {
                          abort_in_partition(at.host(id), abort, [=, &at](ErrorCode error) {
-                           at.to_shard(home, [=](RequestShard&) {
+                           at.to_shard(home, [=](ShardContext&) {
                              *result = error;
                              run->part_done();
                            });

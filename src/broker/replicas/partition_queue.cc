@@ -1,9 +1,9 @@
 // PartitionHost: the parts for topics that are queues. It checks delayed records on arrival, keeps the records that
 // are not finished or not moved yet, and takes the batches that other partitions move here.
 
-#include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/replica_shard.h"
+#include "broker/replicas/queue_events.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "partition/record_times.h"
 
@@ -15,20 +15,7 @@ void PartitionHost::set_queue_settings(const metadata::QueueSettings& settings) 
   if (settings == rare_->queue) return;
   rare_.edit().queue = settings;
   wake();  // the queue may have been paused
-  wake_mover();
-}
-
-RecordMover& PartitionHost::mover() {
-  if (rare_->mover == nullptr) rare_.edit().mover = std::make_shared<RecordMover>(shard_, *this);
-  return *rare_->mover;
-}
-
-void PartitionHost::wake_mover() {
-  const bool has_work = !rare_->queue.delivery_topic.empty() || !partition_.moves().plans().empty() ||
-                        !partition_.moves().waiting().empty() ||
-                        partition_.share_groups().archiving_records() > 0;
-  if (has_work && serves()) mover();
-  if (rare_->mover != nullptr && (has_work || rare_->mover->has_moves())) rare_->mover->wake();
+  shard_.queue_events().changed(*this);
 }
 
 std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch) {
@@ -99,35 +86,9 @@ void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
     produced(failure(kafka::ErrorCode::kRequestTimedOut));
 }
 
-void PartitionHost::cancel_waiting(partition::CancelRecords cancel, std::int64_t deadline_us,
-                                   CancelDone done) {
-  if (!serves()) return done(kafka::ErrorCode::kNotLeaderOrFollower, 0);
-  if (const auto count = partition_.moves().cancelled_by(cancel.token))
-    return done(kafka::ErrorCode::kNone, *count);
-  std::erase_if(cancel.records, [&](const partition::WaitingRecord& record) {
-    return !partition_.moves().waiting().contains(record);
-  });
-  if (cancel.records.empty()) return done(kafka::ErrorCode::kNone, 0);
-  // The answer waits for a plan or a cancellation that is not committed yet: the next leader may not have it.
-  RecordMover& moving = mover();
-  if (moving.is_taking(cancel.records)) return done(kafka::ErrorCode::kRequestTimedOut, 0);
-  auto committed = [count = cancel.records.size(), done = std::move(done)](kafka::ErrorCode error) mutable {
-    done(error, error == kafka::ErrorCode::kNone ? count : 0);
-  };
-  if (propose(cancel, deadline_us, std::move(committed))) moving.leave_alone(cancel.records);
-}
-
 Offset PartitionHost::share_start(std::string_view group) const {
   const share::Window* window = partition_.share_groups().find(group);
   return window == nullptr ? log_start() : std::max(window->start(), log_start());
-}
-
-void PartitionHost::redrive(Offset from, partition::MovePlan plan,
-                            std::move_only_function<void(kafka::ErrorCode)> done) {
-  if (!serves()) return done(kafka::ErrorCode::kNotLeaderOrFollower);
-  if (share()->proposed_start(plan.group) != from) return done(kafka::ErrorCode::kRequestTimedOut);
-  if (!plan.is_redrive()) return share()->reset(plan.group, plan.group_start, std::move(done));
-  mover().redrive(std::move(plan), std::move(done));
 }
 
 Offset PartitionHost::to_be_moved_from() const {

@@ -1,0 +1,122 @@
+#include "broker/queue/queues.h"
+
+#include "broker/queue/record_mover.h"
+#include "broker/queue/share_host.h"
+#include "broker/queue/share_index.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+
+#include <utility>
+
+namespace kontiki::broker {
+
+Queues::Queues(ShardContext& shard) : shard_(shard) {}
+
+Queues::~Queues() {
+  while (!led_.empty()) end(led_.begin()->first);
+}
+
+Queues::Led* Queues::find(const PartitionHost& host) {
+  const auto at = led_.find(host.id());
+  return at == led_.end() ? nullptr : &at->second;
+}
+
+ShareHost* Queues::share(PartitionHost& host) {
+  if (!host.serves()) return nullptr;
+  Led& led = led_[host.id()];
+  if (led.share == nullptr) led.share = std::make_unique<ShareHost>(shard_, host);
+  return led.share.get();
+}
+
+ShareHost* Queues::share_if_any(const PartitionHost& host) {
+  const Led* led = find(host);
+  return led == nullptr ? nullptr : led->share.get();
+}
+
+RecordMover& Queues::mover(PartitionHost& host) {
+  Led& led = led_[host.id()];
+  if (led.mover == nullptr) led.mover = std::make_shared<RecordMover>(shard_, host);
+  return *led.mover;
+}
+
+// Both tell those who wait, and these may look into the table. So nothing is destroyed by the table itself.
+void Queues::end(LogId partition) {
+  const auto at = led_.find(partition);
+  if (at == led_.end()) return;
+  Led& led = at->second;
+  led.mover.reset();
+  led.share.reset();
+  led_.erase(partition);
+}
+
+void Queues::appended(PartitionHost& host, const Slice& batch) {
+  if (ShareHost* sharing = share_if_any(host)) sharing->appended(batch);
+}
+
+bool Queues::applied(PartitionHost& host, const EntryHeader& header) {
+  ShareHost* sharing = share_if_any(host);
+  return sharing != nullptr && sharing->applied(header);
+}
+
+void Queues::groups_changed(PartitionHost& host) {
+  shard_.share_index().mark(host.id());
+}
+
+void Queues::began_to_serve(PartitionHost& host) {
+  if (!host.partition().share_groups().is_empty()) share(host);  // locks that it has taken over will end
+  if (host.holds().empty()) return;
+  shard_.executor().post([this, id = host.id()] {
+    PartitionHost* led = shard_.is_stopped() ? nullptr : shard_.host(id);
+    if (led != nullptr) begin_holding_groups(*led);
+  });
+}
+
+void Queues::changed(PartitionHost& host) {
+  const partition::Partition& state = host.partition();
+  const bool has_work = !host.queue_settings().delivery_topic.empty() || !state.moves().plans().empty() ||
+                        !state.moves().waiting().empty() || state.share_groups().archiving_records() > 0;
+  if (has_work && host.serves()) mover(host);
+  const Led* led = find(host);
+  if (led != nullptr && led->mover != nullptr && (has_work || led->mover->has_moves())) led->mover->wake();
+}
+
+void Queues::lead_ended(PartitionHost& host) {
+  end(host.id());
+}
+
+void Queues::gone(PartitionHost& host) {
+  shard_.share_index().remove(host.id());
+}
+
+void Queues::begin_holding_groups(PartitionHost& host) {
+  if (!host.serves()) return;
+  for (const auto& [group, hold] : host.holds())
+    if (host.partition().share_groups().find(group) == nullptr) share(host)->begin(group);
+}
+
+void Queues::cancel_waiting(PartitionHost& host, partition::CancelRecords cancel, std::int64_t deadline_us,
+                            CancelDone done) {
+  if (!host.serves()) return done(kafka::ErrorCode::kNotLeaderOrFollower, 0);
+  const partition::Moves& moves = host.partition().moves();
+  if (const auto count = moves.cancelled_by(cancel.token)) return done(kafka::ErrorCode::kNone, *count);
+  std::erase_if(cancel.records,
+                [&](const partition::WaitingRecord& record) { return !moves.waiting().contains(record); });
+  if (cancel.records.empty()) return done(kafka::ErrorCode::kNone, 0);
+  // The answer waits for a plan or a cancellation that is not committed yet: the next leader may not have it.
+  RecordMover& moving = mover(host);
+  if (moving.is_taking(cancel.records)) return done(kafka::ErrorCode::kRequestTimedOut, 0);
+  auto committed = [count = cancel.records.size(), done = std::move(done)](kafka::ErrorCode error) mutable {
+    done(error, error == kafka::ErrorCode::kNone ? count : 0);
+  };
+  if (host.propose(cancel, deadline_us, std::move(committed))) moving.leave_alone(cancel.records);
+}
+
+void Queues::redrive(PartitionHost& host, Offset from, partition::MovePlan plan,
+                     std::move_only_function<void(kafka::ErrorCode)> done) {
+  if (!host.serves()) return done(kafka::ErrorCode::kNotLeaderOrFollower);
+  if (share(host)->proposed_start(plan.group) != from) return done(kafka::ErrorCode::kRequestTimedOut);
+  if (!plan.is_redrive()) return share(host)->reset(plan.group, plan.group_start, std::move(done));
+  mover(host).redrive(std::move(plan), std::move(done));
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,64 @@
+// Queues: owns the leader's work for the partitions of one shard: a ShareHost from a partition's first share group
+// on, and a RecordMover from its first record to be moved. Both go when the lead ends. A part of the shard.
+#pragma once
+
+#include "broker/replicas/queue_events.h"
+#include "kafka/error.h"
+#include "model/ids.h"
+#include "partition/command.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <unordered_map>
+
+namespace kontiki::broker {
+
+class RecordMover;
+class ShardContext;
+
+class Queues final : public QueueEvents {
+ public:
+  explicit Queues(ShardContext& shard);
+  ~Queues();
+
+  // Gives each share group that reads the topic a window here, if this broker leads. Not while the log applies.
+  void begin_holding_groups(PartitionHost& host);
+  // Cancels those of the records that still wait. `done` once, as for PartitionHost::delete_records(), with their
+  // number. REQUEST_TIMED_OUT also means that an earlier cancellation of one of them is under way.
+  using CancelDone = std::move_only_function<void(kafka::ErrorCode, std::size_t)>;
+  void cancel_waiting(PartitionHost& host, partition::CancelRecords cancel, std::int64_t deadline_us,
+                      CancelDone done);
+  // Moves the start of the plan's group from `from` to the plan's group_start, and sends the plan's batch, if it has
+  // one. `done` once, perhaps before this returns or while the group applies: when the target has the batch.
+  // REQUEST_TIMED_OUT: nothing has happened, since the start is elsewhere or the mover has no room.
+  void redrive(PartitionHost& host, Offset from, partition::MovePlan plan,
+               std::move_only_function<void(kafka::ErrorCode)> done);
+
+  // QueueEvents
+  void appended(PartitionHost& host, const Slice& batch) override;
+  bool applied(PartitionHost& host, const EntryHeader& header) override;
+  void groups_changed(PartitionHost& host) override;
+  void began_to_serve(PartitionHost& host) override;
+  void changed(PartitionHost& host) override;
+  void upkeep(PartitionHost& host) override { begin_holding_groups(host); }  // for which there was no room
+  void lead_ended(PartitionHost& host) override;
+  void gone(PartitionHost& host) override;
+  ShareHost* share(PartitionHost& host) override;
+  ShareHost* share_if_any(const PartitionHost& host) override;
+
+ private:
+  struct Led {
+    std::unique_ptr<ShareHost> share;
+    std::shared_ptr<RecordMover> mover;  // its callbacks hold weak pointers
+  };
+  Led* find(const PartitionHost& host);
+  RecordMover& mover(PartitionHost& host);  // requires host.serves()
+  void end(LogId partition);
+
+  ShardContext& shard_;
+  std::unordered_map<LogId, Led> led_;  // bounded by the partitions that the shard leads
+};
+
+}  // namespace kontiki::broker
