@@ -4,7 +4,7 @@
 #include "broker/cluster/controller.h"
 #include "broker/cluster/identity.h"
 #include "broker/cluster/known_time.h"
-#include "broker/cluster/peer_calls.h"
+#include "broker/peer_calls.h"
 #include "metadata/seeds.h"
 
 #include <fmt/format.h>
@@ -267,7 +267,7 @@ void Broker::nodes_changed() {
 }
 
 void Broker::call(NodeId, const Slice& request, Reply reply) {
-  if (!answer_peer_call(*this, request, reply)) controller_->called(request, std::move(reply));
+  answer_peer_call(*shards_[0], request, std::move(reply));
 }
 
 void Broker::relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,

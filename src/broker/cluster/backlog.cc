@@ -1,6 +1,5 @@
 #include "broker/cluster/backlog.h"
 
-#include "broker/cluster/peer_calls.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/gathered_list.h"
@@ -104,10 +103,10 @@ using GatheredBacklogs = GatheredList<Backlog>;
 
 }  // namespace
 
-void find_backlogs_here(ShardContext& home, const std::vector<Backlog>& backlogs, BacklogsDone done) {
-  if (backlogs.empty()) return done({});
+void serve(ShardContext& home, const BacklogsCall& call, CallDone<BacklogsCall> done) {
+  if (call.backlogs.empty()) return done({});
   std::map<std::size_t, std::vector<Backlog>> by_shard;
-  for (const Backlog& one : backlogs) by_shard[home.shard_of(one.partition)].push_back(one);
+  for (const Backlog& one : call.backlogs) by_shard[home.shard_of(one.partition)].push_back(one);
   const auto all = std::make_shared<GatheredBacklogs>(GatheredBacklogs{{}, by_shard.size(), std::move(done)});
   for (auto& [number, part] : by_shard)
     home.post_to_shard(number, [all, mine = std::move(part)](ShardContext& at) mutable {
@@ -122,10 +121,12 @@ void find_backlogs(ShardContext& home, const std::vector<Backlog>& backlogs, Bac
   const auto all = std::make_shared<GatheredBacklogs>(GatheredBacklogs{{}, 1, std::move(done)});
   const auto ask = [&](NodeId leader, std::vector<Backlog> part) {
     ++all->open;
-    BacklogsDone add = [all](std::vector<Backlog> found) { all->add(std::move(found)); };
-    if (leader == kNoNode || home.is_stopped()) return add(std::move(part));
-    if (leader == home.self()) return find_backlogs_here(home, part, std::move(add));
-    ask_backlogs(home.broker(), leader, std::move(part), std::move(add));
+    if (leader == kNoNode || home.is_stopped()) return all->add(std::move(part));
+    BacklogsCall call{part};
+    ask_broker(home, leader, std::move(call),
+               [all, asked = std::move(part)](CallResult<BacklogsCall> found) mutable {
+                 all->add(std::move(found ? *found : asked));
+               });
   };
   std::map<NodeId, std::vector<Backlog>> by_leader;
   for (const Backlog& one : backlogs) {
@@ -136,29 +137,6 @@ void find_backlogs(ShardContext& home, const std::vector<Backlog>& backlogs, Bac
   }
   for (auto& [leader, part] : by_leader) ask(leader, std::move(part));
   all->add({});
-}
-
-void write(ByteWriter& out, const std::vector<Backlog>& backlogs) {
-  out.fixed(static_cast<std::uint32_t>(backlogs.size()));
-  for (const Backlog& one : backlogs) {
-    out.fixed(one.tag);
-    out.fixed(one.partition.value);
-    out.fixed(one.offset.value);
-    out.fixed(one.messages);
-    out.fixed(one.age_ms);
-  }
-}
-
-bool read(ByteReader& in, std::vector<Backlog>& backlogs) {
-  backlogs.resize(in.count(4 + 8 + 8 + 8 + 8));
-  for (Backlog& one : backlogs) {
-    one.tag = in.fixed<std::uint32_t>();
-    one.partition = LogId(in.fixed<std::uint64_t>());
-    one.offset = Offset(in.fixed<std::int64_t>());
-    one.messages = in.fixed<std::int64_t>();
-    one.age_ms = in.fixed<std::int64_t>();
-  }
-  return in.ok();
 }
 
 }  // namespace kontiki::broker

@@ -1,11 +1,9 @@
 #include "broker/cluster/controller.h"
 
-#include "base/bytes_io.h"
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/metadata_members.h"
-#include "broker/cluster/peer_calls.h"
 #include "broker/replicas/usable_state.h"
 #include "metadata/seeds.h"
 
@@ -18,23 +16,7 @@ namespace {
 
 using Status = CallStatus;
 
-constexpr std::int64_t kControllerCallTimeoutUs = 2'000'000;
 constexpr std::int64_t kRegisterTimeoutUs = 5'000'000;
-
-Slice call_of(const Slice& command) {
-  ByteWriter out;
-  out.fixed(kPeerCallVersion);
-  out.fixed(static_cast<std::uint8_t>(PeerCall::kPropose));
-  out.raw(command.bytes());
-  return out.take();
-}
-
-Slice answer_of(Status status) {
-  ByteWriter out;
-  out.fixed(kPeerCallVersion);
-  out.fixed(static_cast<std::uint8_t>(status));
-  return out.take();
-}
 
 // Not while a broker is back with another data folder that is not registered yet. A new group would be older
 // than that registration, so its replica there would pass for one that has lost its data.
@@ -43,14 +25,6 @@ bool is_as_registered(ClusterNode& broker, NodeId id) {
   if (known == nullptr) return true;
   const auto folder = broker.node().folder_of(id);
   return !folder || *folder == known->incarnation;
-}
-
-bool is_taken(const std::optional<Slice>& answer) {
-  if (!answer) return false;
-  ByteReader in(answer->bytes());
-  const auto version = in.fixed<std::uint8_t>();
-  const auto status = in.fixed<std::uint8_t>();
-  return in.at_end() && version == kPeerCallVersion && status == static_cast<std::uint8_t>(Status::kTaken);
 }
 
 Status propose(multiraft::Replica& replica, const Slice& command) {
@@ -109,8 +83,8 @@ void Controller::send(const Uuid& token, Waiting& waiting) {
   const NodeId leader = this->leader();
   if (leader == kNoNode || leader == broker_.options().node_id) return;
   waiting.send_us = lost_us;
-  broker_.node().call(leader, call_of(waiting.command), kControllerCallTimeoutUs,
-                      [this, token](const std::optional<Slice>& answer) { sent(token, is_taken(answer)); });
+  ask_broker(broker_.shard(0), leader, ProposeCall{waiting.command},
+             [this, token](const CallResult<ProposeCall>& taken) { sent(token, taken.has_value()); });
 }
 
 void Controller::sent(const Uuid& token, bool taken) {
@@ -118,14 +92,8 @@ void Controller::sent(const Uuid& token, bool taken) {
   if (at != waiting_.end() && !taken) at->second.send_us = 0;
 }
 
-void Controller::called(const Slice& request, multiraft::NodeEvents::Reply reply) {
-  ByteReader in(request.bytes());
-  const bool known = in.fixed<std::uint8_t>() == kPeerCallVersion &&
-                     in.fixed<std::uint8_t>() == static_cast<std::uint8_t>(PeerCall::kPropose) && in.ok();
-  const Slice command = known ? request.sub(2) : Slice();
-  // What is in the log must be understood by all: a damaged command stays out of it.
-  if (!known || !metadata::decode(command.bytes())) return reply(answer_of(Status::kNotUnderstood));
-  reply(answer_of(stopped_ ? Status::kNotLeader : propose(*replica_, command)));
+Status Controller::take(const Slice& command) {
+  return stopped_ ? Status::kNotLeader : propose(*replica_, command);
 }
 
 void Controller::arm_retry() {
@@ -366,6 +334,12 @@ void Controller::open_shards() {
   if (broker_.shard(0).cluster().cluster_id().is_zero() || !std::exchange(may_open_, false)) return;
   for (std::size_t i = 0; i < broker_.shard_count(); ++i)
     broker_.shard(0).to_shard(i, [](ShardContext& shard) { shard.metadata_caught_up(); });
+}
+
+void serve(ShardContext& at, const ProposeCall& call, CallDone<ProposeCall> done) {
+  const Status status = at.broker().controller().take(call.command);
+  if (status != Status::kTaken) return done(unexpected(status));
+  done({});
 }
 
 }  // namespace kontiki::broker

@@ -9,6 +9,7 @@
 
 #include "base/prng.h"
 #include "broker/cluster/metadata_members.h"
+#include "broker/cluster/peer_call.h"
 #include "broker/shard/submit.h"
 #include "multiraft/node.h"
 #include "multiraft/state_machine.h"
@@ -45,7 +46,7 @@ class Controller final : public multiraft::StateMachine {
   // See ShardContext::submit; `command` carries its token.
   void submit(const metadata::Command& command, std::int64_t timeout_us, SubmitDone done);
   // Another broker carries a command to us.
-  void called(const Slice& request, multiraft::NodeEvents::Reply reply);
+  CallStatus take(const Slice& command);
   // A node came or went, or a leader was announced: the leader may be reachable now.
   void nodes_changed();
 
@@ -96,5 +97,16 @@ class Controller final : public multiraft::StateMachine {
   MetadataQuorum published_;
   bool stopped_ = false;
 };
+
+// Carries a command to the leader of the metadata. The answer says only that it was proposed.
+struct ProposeCall {
+  static constexpr PeerCall kKind = PeerCall::kPropose;
+  using Answer = NoFields;
+  Slice command = {};
+  static void fields(auto& io, auto& self) { io.rest(self.command); }
+  // What is in the log must be understood by all: a damaged command stays out of it.
+  bool is_valid() const { return metadata::decode(command.bytes()).has_value(); }
+};
+void serve(ShardContext& at, const ProposeCall& call, CallDone<ProposeCall> done);
 
 }  // namespace kontiki::broker

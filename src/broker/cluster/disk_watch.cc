@@ -2,7 +2,6 @@
 
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/peer_calls.h"
 
 #include <algorithm>
 #include <utility>
@@ -100,8 +99,9 @@ void DiskWatch::tell() {
   // An older release sends no messages to a broker with kReserve either.
   const bool knows_none = broker_.shard(0).cluster().level() >= metadata::kLevelOfNoRoom;
   const DiskRoom room = knows_none ? room_ : std::min(room_, DiskRoom::kReserve);
+  const TellRoomCall call{broker_.options().node_id, room};
   for (const NodeId node : broker_.node().alive())
-    if (node != broker_.options().node_id) tell_room(broker_, node, room);
+    if (node != call.node) ask_broker(broker_.shard(0), node, call, [](const CallResult<TellRoomCall>&) {});
 }
 
 void DiskWatch::told(NodeId node, DiskRoom room) {
@@ -123,6 +123,11 @@ void DiskWatch::forget_others() {
     broker_.node().set_room(other.first, DiskRoom::kEnough);
     return true;
   });
+}
+
+void serve(ShardContext& at, TellRoomCall call, CallDone<TellRoomCall> done) {
+  at.broker().disk_watch().told(call.node, call.room);
+  done({});
 }
 
 }  // namespace kontiki::broker

@@ -5,6 +5,7 @@
 // Owned by the Broker, used on shard 0.
 #pragma once
 
+#include "broker/cluster/peer_call.h"
 #include "broker/shard/deadlines.h"
 #include "env/disk.h"
 #include "model/ids.h"
@@ -66,5 +67,16 @@ class DiskWatch {
   std::int64_t warned_us_ = 0;
   Deadlines::Id next_ = Deadlines::Id::kNone;
 };
+
+// What the disk of broker `node` takes by now. A broker that misses it is told again.
+struct TellRoomCall {
+  static constexpr PeerCall kKind = PeerCall::kTellRoom;
+  using Answer = NoFields;
+  NodeId node = {};
+  multiraft::DiskRoom room = {};
+  static void fields(auto& io, auto& self) { io(self.node, self.room); }
+  bool is_valid() const { return room <= multiraft::DiskRoom::kNone; }
+};
+void serve(ShardContext& at, TellRoomCall call, CallDone<TellRoomCall> done);
 
 }  // namespace kontiki::broker

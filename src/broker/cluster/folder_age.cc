@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/known_time.h"
-#include "broker/cluster/peer_calls.h"
 #include "broker/cluster/small_file.h"
 #include "broker/shard/shard_context.h"
 
@@ -124,8 +123,11 @@ void FolderAge::ask() {
     if (node == broker_.options().node_id || is_known_to(node) || std::ranges::count(asked_, node) != 0)
       continue;
     asked_.push_back(node);
-    ask_age(broker_, node, kAnswerUs,
-            [this, node](std::optional<std::uint64_t> age) { answered(node, age); });
+    auto done = [this, node](const CallResult<AskAgeCall>& age) {
+      if (!age && age.error() == CallStatus::kNoAnswer) return answered(node, std::nullopt);
+      answered(node, age.value_or(0));  // an older version does not understand, and remembers nothing
+    };
+    ask_broker(broker_.shard(0), node, AskAgeCall{broker_.options().node_id, folder()}, done, kAnswerUs);
   }
   if (is_sure()) rise();
 }
@@ -222,7 +224,9 @@ void FolderAge::tell_all() {
 void FolderAge::tell(NodeId node) {
   if (std::ranges::count(told_, node) == 0) told_.push_back(node);
   ++telling_;
-  tell_age(broker_, node, durable_, [this] {
+  // A broker that does not answer is told the next time.
+  const TellAgeCall call{broker_.options().node_id, folder(), durable_};
+  ask_broker(broker_.shard(0), node, call, [this](const CallResult<TellAgeCall>&) {
     if (--telling_ == 0) go_on();
   });
 }
@@ -275,6 +279,15 @@ void FolderAge::keep_time() {
   const std::int64_t known_ms = own.clock().monotonic_us() / 1000 + own.wall_ahead().expiring_ms;
   write_known_time(broker_.disk(), broker_.options().data_dir, known_ms, own.executor(),
                    [this] { is_keeping_time_ = false; });
+}
+
+void serve(ShardContext& at, AskAgeCall call, CallDone<AskAgeCall> done) {
+  done(at.broker().folder_age().remembered(call.node, call.folder));
+}
+
+void serve(ShardContext& at, TellAgeCall call, CallDone<TellAgeCall> done) {
+  at.broker().folder_age().told(call.node, call.folder, call.age,
+                                [done = std::move(done)]() mutable { done({}); });
 }
 
 }  // namespace kontiki::broker

@@ -9,6 +9,7 @@
 
 #include "base/slice.h"
 #include "base/uuid.h"
+#include "broker/cluster/peer_call.h"
 #include "broker/shard/deadlines.h"
 #include "env/executor.h"
 #include "model/ids.h"
@@ -93,5 +94,26 @@ class FolderAge {
   std::vector<env::Task> heard_;  // of told(), for the next write
   Deadlines::Id next_ = Deadlines::Id::kNone;
 };
+
+// Asks which age the other broker remembers of this folder of broker `node`.
+struct AskAgeCall {
+  static constexpr PeerCall kKind = PeerCall::kAskAge;
+  using Answer = std::uint64_t;
+  NodeId node = {};
+  Uuid folder = {};
+  static void fields(auto& io, auto& self) { io(self.node, self.folder); }
+};
+void serve(ShardContext& at, AskAgeCall call, CallDone<AskAgeCall> done);
+
+// The answer comes when the other broker has the age on its disk.
+struct TellAgeCall {
+  static constexpr PeerCall kKind = PeerCall::kTellAge;
+  using Answer = NoFields;
+  NodeId node = {};
+  Uuid folder = {};
+  std::uint64_t age = 0;
+  static void fields(auto& io, auto& self) { io(self.node, self.folder, self.age); }
+};
+void serve(ShardContext& at, TellAgeCall call, CallDone<TellAgeCall> done);
 
 }  // namespace kontiki::broker

@@ -4,7 +4,6 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/metadata_members.h"
-#include "broker/cluster/peer_calls.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
@@ -43,7 +42,10 @@ void LevelKeeper::look() {
     if (id == broker_.options().node_id)
       answered(own);
     else
-      ask_level(broker_, id, [this](std::optional<std::uint32_t> level) { answered(level); });
+      ask_broker(broker_.shard(0), id, LevelCall{}, [this](const CallResult<LevelCall>& level) {
+        if (!level && level.error() == CallStatus::kNoAnswer) return answered(std::nullopt);
+        answered(level.value_or(0));
+      });
   }
 }
 
@@ -86,6 +88,12 @@ bool LevelKeeper::are_all_registered() const {
   const std::vector<NodeId>& voters = shard.quorum().voters;
   return !voters.empty() && std::ranges::all_of(voters, is_registered) &&
          (!is_cluster_new() || std::ranges::all_of(broker_.node().alive(), is_registered));
+}
+
+void serve(ShardContext& at, LevelCall, CallDone<LevelCall> done) {
+  // At level 0 a broker answers as the releases do that have no levels.
+  if (at.options().known_level == 0) return done(unexpected(CallStatus::kNotUnderstood));
+  done(at.options().known_level);
 }
 
 }  // namespace kontiki::broker

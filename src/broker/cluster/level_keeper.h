@@ -6,6 +6,8 @@
 // serves a client before the id, so the first answer has all brokers and all features.
 #pragma once
 
+#include "broker/cluster/peer_call.h"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -39,5 +41,12 @@ class LevelKeeper {
   std::uint32_t lowest_ = 0;  // level that those know who have answered
   bool is_one_silent_ = false;
 };
+
+// Asks for the highest level that a broker offers.
+struct LevelCall : NoFields {
+  static constexpr PeerCall kKind = PeerCall::kLevel;
+  using Answer = std::uint32_t;
+};
+void serve(ShardContext& at, LevelCall call, CallDone<LevelCall> done);
 
 }  // namespace kontiki::broker

@@ -1,7 +1,5 @@
 #include "broker/cluster/participants.h"
 
-#include "broker/cluster/cluster_node.h"
-#include "broker/cluster/peer_calls.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
@@ -27,19 +25,6 @@ void end_round(ShardContext& home, const std::shared_ptr<ParticipantNotice>& not
   notice->pause_us = std::min(2 * notice->pause_us, kPauseUsMax);
 }
 
-void tell(ShardContext& home, NodeId leader, const TransactionEvent& event, const std::vector<LogId>& log_ids,
-          ToldAll done) {
-  if (leader == home.self()) return tell_here(home, event, log_ids, std::move(done));
-  home.to_shard(
-      0, [from = home.number(), leader, event, log_ids, done = std::move(done)](ShardContext& at) mutable {
-        tell_participants(at.broker(), leader, event, log_ids,
-                          [&at, from, done = std::move(done)](std::vector<bool> told) mutable {
-                            at.to_shard(from, [done = std::move(done), told = std::move(told)](
-                                                  ShardContext&) mutable { done(std::move(told)); });
-                          });
-      });
-}
-
 }  // namespace
 
 void run(ShardContext& home, std::shared_ptr<ParticipantNotice> notice) {
@@ -52,37 +37,39 @@ void run(ShardContext& home, std::shared_ptr<ParticipantNotice> notice) {
   if (by_leader.empty()) return end_round(home, notice);
   notice->open = by_leader.size();
   for (const auto& [leader, log_ids] : by_leader)
-    tell(home, leader, notice->event, log_ids, [&home, notice, log_ids](const std::vector<bool>& told) {
-      for (std::size_t i = 0; i < told.size(); ++i)
-        if (told[i]) notice->participants.erase(log_ids[i]);
-      if (--notice->open == 0) end_round(home, notice);
-    });
+    ask_broker(home, leader, TellParticipantsCall{notice->event, log_ids},
+               [&home, notice, log_ids](const CallResult<TellParticipantsCall>& answer) {
+                 if (answer && answer->told.size() == log_ids.size())
+                   for (std::size_t i = 0; i < log_ids.size(); ++i)
+                     if (answer->told[i] == 1) notice->participants.erase(log_ids[i]);
+                 if (--notice->open == 0) end_round(home, notice);
+               });
 }
 
-void tell_here(ShardContext& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
-               ToldAll done) {
+void serve(ShardContext& home, const TellParticipantsCall& call, CallDone<TellParticipantsCall> done) {
   struct State {
-    std::vector<bool> told;
+    TellParticipantsCall::Answer answer;
     std::size_t open = 0;
-    ToldAll done;
+    CallDone<TellParticipantsCall> done;
   };
+  const std::vector<LogId>& log_ids = call.log_ids;
   if (log_ids.empty()) return done({});
   // Read and written at home only; elsewhere it is just carried along.
-  auto state =
-      std::make_shared<State>(State{std::vector<bool>(log_ids.size()), log_ids.size(), std::move(done)});
+  auto state = std::make_shared<State>(
+      State{{std::vector<std::uint8_t>(log_ids.size())}, log_ids.size(), std::move(done)});
   for (std::size_t i = 0; i < log_ids.size(); ++i) {
-    home.to_shard(home.shard_of(log_ids[i]),
-                  [state, i, from = home.number(), log_id = log_ids[i], event](ShardContext& at) {
-                    auto back = [&at, state, i, from](bool told) {
-                      at.to_shard(from, [state, i, told](ShardContext&) {
-                        state->told[i] = told;
-                        if (--state->open == 0) state->done(std::move(state->told));
-                      });
-                    };
-                    ReplicaHost* host = at.replicas().replica(log_id);
-                    if (host == nullptr) return back(false);
-                    host->tell(event, std::move(back));
-                  });
+    home.to_shard(home.shard_of(log_ids[i]), [state, i, from = home.number(), log_id = log_ids[i],
+                                              event = call.event](ShardContext& at) {
+      auto back = [&at, state, i, from](bool told) {
+        at.to_shard(from, [state, i, told](ShardContext&) {
+          state->answer.told[i] = told ? 1 : 0;
+          if (--state->open == 0) state->done(std::move(state->answer));
+        });
+      };
+      ReplicaHost* host = at.replicas().replica(log_id);
+      if (host == nullptr) return back(false);
+      host->tell(event, std::move(back));
+    });
   }
 }
 

@@ -2,6 +2,7 @@
 // part, wherever their leaders are, again and again until it is in the log of each.
 #pragma once
 
+#include "broker/cluster/peer_call.h"
 #include "broker/replicas/participant_notice.h"
 #include "model/ids.h"
 #include "model/transaction.h"
@@ -12,14 +13,20 @@
 
 namespace kontiki::broker {
 
-class ShardContext;
-
 // On the shard, which `done` runs on, too. Not while a group applies.
 void run(ShardContext& home, std::shared_ptr<ParticipantNotice> notice);
 
-// Tells groups that this broker should lead. `done`, on the same shard: which of them have heard it.
-using ToldAll = std::move_only_function<void(std::vector<bool>)>;
-void tell_here(ShardContext& home, const TransactionEvent& event, const std::vector<LogId>& log_ids,
-               ToldAll done);
+// Tells logs that the broker should lead.
+struct TellParticipantsCall {
+  static constexpr PeerCall kKind = PeerCall::kTellParticipants;
+  struct Answer {
+    std::vector<std::uint8_t> told = {};  // for each log: 1 if the event stands in it
+    static void fields(auto& io, auto& self) { io.rest(self.told); }
+  };
+  TransactionEvent event = {};
+  std::vector<LogId> log_ids = {};
+  static void fields(auto& io, auto& self) { io(self.event, self.log_ids); }
+};
+void serve(ShardContext& home, const TellParticipantsCall& call, CallDone<TellParticipantsCall> done);
 
 }  // namespace kontiki::broker

@@ -1,7 +1,6 @@
 #include "broker/cluster/roll_call.h"
 
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/peer_calls.h"
 
 #include <algorithm>
 #include <utility>
@@ -31,14 +30,17 @@ void RollCall::begin() {
 
 void RollCall::ask(NodeId broker, std::int64_t deadline_us) {
   const std::int64_t left_us = std::max<std::int64_t>(deadline_us - broker_.clock().monotonic_us(), 1);
-  ask_presence(broker_, broker, left_us, [this, broker, deadline_us](bool is_there) {
+  auto done = [this, broker, deadline_us](const CallResult<PresenceCall>& answer) {
+    // Any answer will do: also that of an older version, which does not understand the question.
+    const bool is_there = answer || answer.error() != CallStatus::kNoAnswer;
     const bool is_gone = !std::ranges::binary_search(broker_.node().alive(), broker);
     if (is_there || is_gone) return answered(broker, false);
     if (broker_.clock().monotonic_us() >= deadline_us) return answered(broker, true);
     // One of its connections broke. Whether it is gone shows in a moment.
     broker_.shard(0).deadlines().after(kAskAgainUs,
                                        [this, broker, deadline_us] { ask(broker, deadline_us); });
-  });
+  };
+  ask_broker(broker_.shard(0), broker, PresenceCall{}, done, left_us);
 }
 
 void RollCall::answered(NodeId broker, bool is_late) {
@@ -51,6 +53,10 @@ void RollCall::one_done() {
   if (--open_ > 0) return;
   for (env::Task& done : std::exchange(waiting_, {})) done();
   if (open_ == 0 && !next_.empty()) begin();
+}
+
+void serve(ShardContext&, PresenceCall, CallDone<PresenceCall> done) {
+  done({});
 }
 
 }  // namespace kontiki::broker

@@ -5,6 +5,7 @@
 // Owned by the Broker, used on shard 0. One call to each broker at a time, however many ask.
 #pragma once
 
+#include "broker/cluster/peer_call.h"
 #include "env/executor.h"
 #include "model/ids.h"
 
@@ -42,5 +43,11 @@ class RollCall {
   std::vector<env::Task> waiting_;  // for its end; bounded by the requests under way, as is next_
   std::vector<env::Task> next_;  // came after it had begun: an answer on its way may be older than they are
 };
+
+struct PresenceCall : NoFields {
+  static constexpr PeerCall kKind = PeerCall::kPresence;
+  using Answer = NoFields;
+};
+void serve(ShardContext& at, PresenceCall call, CallDone<PresenceCall> done);
 
 }  // namespace kontiki::broker

@@ -2,7 +2,7 @@
 // a moment ago. Clients do not tell the new leader, so this broker does.
 #pragma once
 
-#include "base/bytes_io.h"
+#include "broker/cluster/peer_call.h"
 #include "kafka/error.h"
 #include "model/ids.h"
 #include "share/acknowledgement.h"
@@ -13,26 +13,33 @@
 
 namespace kontiki::broker {
 
-class ShardContext;
+template <>
+struct FieldsOf<share::Acknowledgement> {
+  static void fields(auto& io, auto& self) { io(self.first, self.last, self.types); }
+};
 
 struct LateAcknowledgement {
+  static constexpr PeerCall kKind = PeerCall::kLateAcknowledgement;
+  struct Answer {
+    kafka::ErrorCode error = kafka::ErrorCode::kNone;
+    std::string message = {};
+    static void fields(auto& io, auto& self) { io(self.error, self.message); }
+  };
   LogId partition;
   std::string group;
   std::string member;
   bool renews = false;
   std::vector<share::Acknowledgement> acknowledgements;
+  static void fields(auto& io, auto& self) {
+    io(self.partition, self.group, self.member, self.renews, self.acknowledgements);
+  }
 };
+void serve(ShardContext& at, LateAcknowledgement late, CallDone<LateAcknowledgement> done);
 
 using LateDone = std::move_only_function<void(kafka::ErrorCode, std::string message)>;
 
 // On the partition's shard. It waits out an election, after which this broker may be the leader. `done` on the same
 // shard: what the leader says; kNotLeaderOrFollower if none could be reached for some seconds.
 void pass_on(ShardContext& home, LateAcknowledgement late, LateDone done);
-// Another broker has passed it on to this one.
-void take_late(ShardContext& home, LateAcknowledgement late, LateDone done);
-
-// As brokers tell each other: docs/format/peer.md.
-void write(ByteWriter& out, const LateAcknowledgement& late);
-bool read(ByteReader& in, LateAcknowledgement& late);
 
 }  // namespace kontiki::broker

@@ -1,6 +1,5 @@
 #include "broker/queue/remote_record.h"
 
-#include "broker/cluster/peer_calls.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -13,14 +12,6 @@ namespace {
 
 // Less than a call between brokers may take, so that the records that were read by then still arrive.
 constexpr std::int64_t kRecordPatienceUs = 1'000'000;
-
-// For shard `at`: runs `done` on shard `home`.
-RecordDone record_to(ShardContext& at, std::size_t home, RecordDone done) {
-  return [&at, home, done = std::move(done)](kafka::ErrorCode error, std::vector<Slice> batches) mutable {
-    at.post_to_shard(home, [error, batches = std::move(batches), done = std::move(done)](
-                               ShardContext&) mutable { done(error, std::move(batches)); });
-  };
-}
 
 // The reading may have ended early, so the offsets behind its last record are left out.
 std::vector<Slice> batches_at(const std::vector<Offset>& offsets, const std::vector<ReadRecord>& records) {
@@ -52,22 +43,33 @@ void read_records_at(ShardContext& at, LogId partition, std::vector<Offset> offs
 
 }  // namespace
 
-void read_records_here(ShardContext& home, LogId partition, std::vector<Offset> offsets, RecordDone done) {
-  home.post_to_shard(home.shard_of(partition), [from = home.number(), partition, offsets = std::move(offsets),
-                                                done = std::move(done)](ShardContext& at) mutable {
-    read_records_at(at, partition, std::move(offsets), record_to(at, from, std::move(done)));
+bool ReadRecordsCall::is_valid() const {
+  return !offsets.empty() && offsets.size() <= kRemoteRecordsMax && std::ranges::is_sorted(offsets);
+}
+
+bool ReadRecordsCall::Answer::is_valid() const {
+  return !batches.empty() && std::ranges::all_of(batches, [](const Slice& batch) {
+    return batch.empty() || RecordBatchView::validate(batch.bytes()).has_value();
   });
+}
+
+void serve(ShardContext& at, ReadRecordsCall call, CallDone<ReadRecordsCall> done) {
+  read_records_at(at, call.partition, std::move(call.offsets),
+                  [done = std::move(done)](kafka::ErrorCode error, std::vector<Slice> batches) mutable {
+                    if (batches.empty()) batches.emplace_back();
+                    done(ReadRecordsCall::Answer{error, std::move(batches)});
+                  });
 }
 
 void read_records_anywhere(ShardContext& home, LogId partition, std::vector<Offset> offsets,
                            RecordDone done) {
-  const NodeId leader = home.other_leader_of(partition).node;
-  if (leader == kNoNode) return read_records_here(home, partition, std::move(offsets), std::move(done));
-  if (home.cluster().level() < metadata::kLevelOfRecordLists) offsets.resize(1);
-  home.to_shard(0, [from = home.number(), leader, partition, offsets = std::move(offsets),
-                    done = std::move(done)](ShardContext& at) mutable {
-    ask_records(at.broker(), leader, partition, offsets, record_to(at, from, std::move(done)));
-  });
+  const bool is_elsewhere = home.other_leader_of(partition).node != kNoNode;
+  if (is_elsewhere && home.cluster().level() < metadata::kLevelOfRecordLists) offsets.resize(1);
+  ask_leader(home, ReadRecordsCall{partition, std::move(offsets)},
+             [done = std::move(done)](CallResult<ReadRecordsCall> answer) mutable {
+               if (!answer) return done(kafka::ErrorCode::kRequestTimedOut, {});
+               done(answer->error, std::move(answer->batches));
+             });
 }
 
 }  // namespace kontiki::broker

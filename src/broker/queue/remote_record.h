@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/slice.h"
+#include "broker/cluster/peer_call.h"
 #include "kafka/error.h"
 #include "model/ids.h"
 
@@ -11,8 +12,6 @@
 
 namespace kontiki::broker {
 
-class ShardContext;
-
 inline constexpr std::size_t kRemoteRecordsMax = 1024;  // offsets in one call
 
 // The records at the first offsets that were asked for, each as a batch of its own: about 1 MiB at most, and at least
@@ -21,7 +20,26 @@ using RecordDone = std::move_only_function<void(kafka::ErrorCode, std::vector<Sl
 
 // `offsets` rise, and there is at least one. `done` runs once on the same shard, in a task of its own.
 void read_records_anywhere(ShardContext& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
-// The same if this broker leads the partition.
-void read_records_here(ShardContext& home, LogId partition, std::vector<Offset> offsets, RecordDone done);
+
+struct ReadRecordsCall {
+  static constexpr PeerCall kKind = PeerCall::kReadRecord;
+  struct Answer {
+    kafka::ErrorCode error = kafka::ErrorCode::kNone;
+    std::vector<Slice> batches = {};  // as for RecordDone; an error comes with one that is empty
+    static void fields(auto& io, auto& self) {
+      io(self.error);
+      io.rest(self.batches);
+    }
+    bool is_valid() const;
+  };
+  LogId partition = {};
+  std::vector<Offset> offsets = {};
+  static void fields(auto& io, auto& self) {
+    io(self.partition);
+    io.rest(self.offsets);
+  }
+  bool is_valid() const;
+};
+void serve(ShardContext& at, ReadRecordsCall call, CallDone<ReadRecordsCall> done);
 
 }  // namespace kontiki::broker

@@ -1,6 +1,5 @@
 #include "broker/queue/share_offsets.h"
 
-#include "broker/cluster/peer_calls.h"
 #include "broker/queue/group_holds.h"
 #include "broker/queue/share_host.h"
 #include "broker/queue/share_index.h"
@@ -74,18 +73,6 @@ void serve_shard(ShardContext& at, const ShareOffsetsCall& call, ShareOffsetsDon
     serve_one(at, call, one, [all](ShareOffset answer) { all->add({answer}); });
 }
 
-void ask_broker(ShardContext& home, NodeId leader, ShareOffsetsCall call, ShareOffsetsDone done) {
-  if (leader == home.self()) return share_offsets_here(home, call, std::move(done));
-  home.to_shard(0, [from = home.number(), leader, call = std::move(call),
-                    done = std::move(done)](ShardContext& at) mutable {
-    ask_share_offsets(at.broker(), leader, call, [&at, from, done = std::move(done)](auto offsets) mutable {
-      at.to_shard(from, [done = std::move(done), offsets = std::move(offsets)](ShardContext&) mutable {
-        done(std::move(offsets));
-      });
-    });
-  });
-}
-
 void serve_shards(ShardContext& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
   std::map<std::size_t, ShareOffsetsCall> by_shard;
   for (const auto& one : call.partitions) by_shard[home.shard_of(one.partition)].partitions.push_back(one);
@@ -108,7 +95,7 @@ void serve_shards(ShardContext& home, const ShareOffsetsCall& call, ShareOffsets
 
 }  // namespace
 
-void share_offsets_here(ShardContext& home, const ShareOffsetsCall& call, ShareOffsetsDone done) {
+void serve(ShardContext& home, const ShareOffsetsCall& call, CallDone<ShareOffsetsCall> done) {
   if (call.kind != Kind::kForget) return serve_shards(home, call, std::move(done));
   // A leader that still knows the group's hold would begin the group again.
   await_releases(home, [&home, call, done = std::move(done)](ErrorCode error) mutable {
@@ -138,57 +125,14 @@ void ask_share_offsets(ShardContext& home, const ShareOffsetsCall& call, ShareOf
   for (auto& [leader, part] : by_leader) {
     part.kind = call.kind;
     part.group = call.group;
-    ask_broker(home, leader, std::move(part),
-               [all](std::vector<ShareOffset> offsets) { all->add(std::move(offsets)); });
+    ask_broker(home, leader, part, [all, asked = part.partitions](CallResult<ShareOffsetsCall> answer) {
+      if (answer) return all->add(std::move(*answer));
+      std::vector<ShareOffset> unreached;
+      for (const auto& one : asked)
+        unreached.push_back({.partition = one.partition, .error = ErrorCode::kLeaderNotAvailable});
+      all->add(std::move(unreached));
+    });
   }
-}
-
-// ---- between brokers ------------------------------------------------------------------------------------
-
-void write(ByteWriter& out, const ShareOffsetsCall& call) {
-  out.fixed(static_cast<std::uint8_t>(call.kind));
-  out.text(call.group);
-  out.fixed(static_cast<std::uint32_t>(call.partitions.size()));
-  for (const auto& [partition, start] : call.partitions) {
-    out.fixed(partition.value);
-    out.fixed(start.value);
-  }
-}
-
-bool read(ByteReader& in, ShareOffsetsCall& call) {
-  const auto kind = in.fixed<std::uint8_t>();
-  if (kind < 1 || kind > static_cast<std::uint8_t>(Kind::kForget)) return false;
-  call.kind = static_cast<Kind>(kind);
-  call.group = in.text();
-  call.partitions.resize(in.count(8 + 8));
-  for (auto& [partition, start] : call.partitions) {
-    partition = LogId(in.fixed<std::uint64_t>());
-    start = Offset(in.fixed<std::int64_t>());
-  }
-  return in.ok();
-}
-
-void write(ByteWriter& out, const std::vector<ShareOffset>& offsets) {
-  out.fixed(static_cast<std::uint32_t>(offsets.size()));
-  for (const ShareOffset& one : offsets) {
-    out.fixed(one.partition.value);
-    out.fixed(static_cast<std::int16_t>(one.error));
-    out.fixed(one.start.value);
-    out.fixed(one.lag);
-    out.fixed(one.leader_epoch);
-  }
-}
-
-bool read(ByteReader& in, std::vector<ShareOffset>& offsets) {
-  offsets.resize(in.count(8 + 2 + 8 + 8 + 4));
-  for (ShareOffset& one : offsets) {
-    one.partition = LogId(in.fixed<std::uint64_t>());
-    one.error = static_cast<ErrorCode>(in.fixed<std::int16_t>());
-    one.start = Offset(in.fixed<std::int64_t>());
-    one.lag = in.fixed<std::int64_t>();
-    one.leader_epoch = in.fixed<std::int32_t>();
-  }
-  return in.ok();
 }
 
 }  // namespace kontiki::broker

@@ -1,7 +1,7 @@
 #include "gateway/admin/history.h"
 
 #include "broker/broker.h"
-#include "broker/cluster/usage_report.h"
+#include "broker/usage_report.h"
 #include "metadata/names.h"
 
 #include <algorithm>

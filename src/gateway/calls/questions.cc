@@ -1,7 +1,7 @@
 #include "gateway/calls/questions.h"
 
 #include "broker/broker.h"
-#include "broker/cluster/peer_calls.h"
+#include "broker/cluster/report_call.h"
 #include "gateway/calls/call.h"
 
 #include <algorithm>
@@ -42,8 +42,10 @@ Task<std::optional<std::string>> Questions::ask_peer(std::int32_t node, std::str
         if (broker.shard(0).cluster().level() < level ||
             !std::ranges::binary_search(broker.shard(0).alive(), NodeId(node)))
           return set(std::nullopt);
-        broker::ask_report(broker, NodeId(node), question,
-                           [set = std::move(set)](broker::Report report) { set(std::move(report.text)); });
+        broker::ask_broker(broker.shard(0), NodeId(node), broker::ReportCall{question},
+                           [set = std::move(set)](broker::CallResult<broker::ReportCall> report) {
+                             set(report ? Text(std::move(*report)) : std::nullopt);
+                           });
       });
 }
 

@@ -2,7 +2,7 @@
 // that a broker without security has little to say to.
 
 #include "broker/cluster/metadata_members.h"
-#include "broker/cluster/peer_calls.h"
+#include "broker/cluster/quorum_call.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/alter_client_quotas.h"
 #include "kafka/messages/create_acls.h"
@@ -213,12 +213,12 @@ TEST(DescribeQuorum, AnAnswerThatIsCutOrTooLongIsNone) {
                     .last = Index(10),
                     .wall_ms = 77,
                     .voters = {{NodeId(3), Index(10), true}, {kNoNode, Index(0), false}}};
-  const Slice encoded = encode(state);
-  EXPECT_EQ(decode_quorum(encoded.bytes()), state);
+  const Slice encoded = encode_answer<QuorumCall>(state);
+  EXPECT_EQ(decode_answer<QuorumCall>(encoded).value(), state);
   for (std::size_t size = 0; size < encoded.size(); ++size)
-    EXPECT_EQ(decode_quorum(encoded.bytes().first(size)), std::nullopt) << size;
+    EXPECT_FALSE(decode_answer<QuorumCall>(Slice::copy_of(encoded.bytes().first(size)))) << size;
   const std::string longer = std::string(as_text(encoded.bytes())) + "x";
-  EXPECT_EQ(decode_quorum(Slice::copy_of(longer).bytes()), std::nullopt);
+  EXPECT_FALSE(decode_answer<QuorumCall>(Slice::copy_of(longer)));
 }
 
 kafka::ElectLeadersRequest elect_of(std::vector<std::int32_t> partitions, std::int8_t type = 0) {

@@ -6,7 +6,7 @@
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/peer_calls.h"
+#include "broker/cluster/quorum_call.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
@@ -93,8 +93,8 @@ void handle(const RequestContext& context, kafka::DescribeQuorumRequest request,
             Respond<DescribeQuorumResponse> respond) {
   context.shard.to_shard(0, [home = context.shard.number(), request = std::move(request),
                              respond = std::move(respond)](ShardContext& at) mutable {
-    ask_quorum(at.broker(), [&at, home, request = std::move(request),
-                             respond = std::move(respond)](std::optional<QuorumState> state) mutable {
+    ask_quorum(at, [&at, home, request = std::move(request),
+                    respond = std::move(respond)](std::optional<QuorumState> state) mutable {
       at.to_shard(home, [request = std::move(request), respond = std::move(respond),
                          state = std::move(state)](ShardContext& shard) mutable {
         const DescribeQuorumResponse response = answer(shard, request, state);

@@ -8,7 +8,7 @@
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/peer_calls.h"
+#include "broker/cluster/hand_over_call.h"
 #include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>
@@ -91,7 +91,7 @@ void look(const std::shared_ptr<ElectRun>& run) {
     if (leader == kNoNode || now < election.ask_us || ++asked > kAskedAtOnceMax) return false;
     election.ask_us = now + kAskEveryUs;
     shard.to_shard(0, [leader, group = election.log_id, to = election.preferred](ShardContext& at) {
-      ask_to_hand_over(at.broker(), leader, group, to);
+      ask_broker(at, leader, HandOverCall{group, to}, [](const CallResult<HandOverCall>&) {});
     });
     return false;
   });

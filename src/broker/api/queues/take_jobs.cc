@@ -117,9 +117,9 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
     (*waiting)(answer_to_take(shard, lock_ms, std::move(answered)));
   };
   const std::uint64_t id = shard.new_run_id();
-  shard.add(id, std::make_unique<ShareRun>(
-                    shard, std::move(options), std::move(places), [waiting] { return waiting->wanted(); },
-                    std::move(done)));
+  shard.share_runs().add(id, std::make_unique<ShareRun>(
+                                 shard, std::move(options), std::move(places),
+                                 [waiting] { return waiting->wanted(); }, std::move(done)));
   shard.share_runs().find(id)->start(id);
 }
 

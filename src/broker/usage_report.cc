@@ -1,4 +1,4 @@
-#include "broker/cluster/usage_report.h"
+#include "broker/usage_report.h"
 
 #include "broker/cluster/group_lags.h"
 #include "broker/queue/job_counts.h"

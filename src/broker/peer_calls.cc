@@ -1,0 +1,61 @@
+#include "broker/peer_calls.h"
+
+#include "broker/cluster/backlog.h"
+#include "broker/cluster/controller.h"
+#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/folder_age.h"
+#include "broker/cluster/hand_over_call.h"
+#include "broker/cluster/level_keeper.h"
+#include "broker/cluster/participants.h"
+#include "broker/cluster/quorum_call.h"
+#include "broker/cluster/report_call.h"
+#include "broker/cluster/roll_call.h"
+#include "broker/queue/late_acknowledgements.h"
+#include "broker/queue/moved_batches.h"
+#include "broker/queue/remote_record.h"
+#include "broker/queue/share_offsets.h"
+
+#include <array>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using PeerReply = multiraft::NodeEvents::Reply;
+
+template <class Call>
+bool answer_if_it_is(ShardContext& first, const Slice& request, PeerReply& reply) {
+  auto call = decode_call<Call>(request.bytes());
+  if (!call) return false;
+  serve_here(first, std::move(*call), [reply = std::move(reply)](const CallResult<Call>& result) mutable {
+    reply(encode_answer<Call>(result));
+  });
+  return true;
+}
+
+}  // namespace
+
+void answer_peer_call(ShardContext& first, const Slice& request, PeerReply reply) {
+  static constexpr std::array kCalls{
+      &answer_if_it_is<ProposeCall>,
+      &answer_if_it_is<HandOverCall>,
+      &answer_if_it_is<QuorumCall>,
+      &answer_if_it_is<PresenceCall>,
+      &answer_if_it_is<AskAgeCall>,
+      &answer_if_it_is<TellAgeCall>,
+      &answer_if_it_is<TellParticipantsCall>,
+      &answer_if_it_is<TellRoomCall>,
+      &answer_if_it_is<LevelCall>,
+      &answer_if_it_is<BacklogsCall>,
+      &answer_if_it_is<ReportCall>,
+      &answer_if_it_is<ShareOffsetsCall>,
+      &answer_if_it_is<LateAcknowledgement>,
+      &answer_if_it_is<MovedBatchCall>,
+      &answer_if_it_is<ReadRecordsCall>,
+  };
+  for (const auto answer : kCalls)
+    if (answer(first, request, reply)) return;
+  reply(encode_status(CallStatus::kNotUnderstood));
+}
+
+}  // namespace kontiki::broker
