@@ -1,145 +1,172 @@
-"""`kontiki queue` and /api/queues: making, counting, pausing, purging, deleting, saving and restoring queues."""
-import json
+"""`kontiki consume --share`, share groups in `kontiki group`, `kontiki dlq` and `kontiki topic delayed`."""
 import unittest
-import urllib.error
-import urllib.request
 
-from confluent_kafka import Producer
-
-from _cluster import HANG_SECONDS, NOT_FOUND, ProcessTest, wait_until
-
-USAGE, REFUSED = 2, 5
-COUNTS = ("ready", "locked", "waiting", "dead")
-OPTIONS = ("--offsets.topic.num.partitions", "1")
+from _cluster import HANG_SECONDS, wait_until
+from _commands import NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, CommandTest
 
 
-class QueueCommands(ProcessTest):
+class QueueTest(CommandTest):
     def start(self, *node_ids):
-        self.nodes = self.cluster(*node_ids, options=OPTIONS)
-        self.wait_for_queues(self.nodes)
+        brokers = self.cluster(*node_ids, options=("--share-groups", "true"))
+        for broker in brokers:
+            self.use(broker)
+            wait_until("queues are on", lambda: self.attempt("topic delayed none")[0] == NOT_FOUND)
+        return self.use(*brokers)
 
-    def do(self, line, stdin=""):
-        return self.kontiki(*line.split(), "-b", self.addresses(self.nodes), stdin=stdin)
 
-    def refused(self, line, code, reason):
-        answer = self.try_kontiki(*line.split(), "-b", self.addresses(self.nodes))
-        self.assertEqual(answer[0], code, answer)
-        self.assertIn(reason, answer[2])
-
-    def ask(self, method, path, body=None):
-        request = urllib.request.Request(f"http://{self.nodes[0].http}{path}", json.dumps(body or {}).encode(),
-                                         {"Content-Type": "application/json"}, method=method)
-        try:
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=HANG_SECONDS) as ok:
-                return json.load(ok)
-        except urllib.error.HTTPError as error:
-            return json.load(error)
-
-    def take(self, wait="5s"):
-        return self.ask("POST", f"/queues/jobs/jobs/take?wait={wait}")["messages"]
-
-    def settle(self, verdict):
-        job, = self.take()
-        self.assertEqual(self.ask("POST", f"/queues/jobs/jobs/{verdict}", {"receipts": [job["receipt"]]})["done"], 1)
-
-    def expect_counts(self, *counts):
-        def listed():
-            queue, = json.loads(self.do("queue list --json"))
-            return tuple(queue[name] for name in COUNTS)
-
-        def measured():
-            lines = [line.split() for node in self.nodes for line in node.get("/metrics")[1].splitlines()]
-            return tuple(sum(int(line[1]) for line in lines if line[0] == f'kontiki_queue_{name}_jobs{{queue="jobs"}}')
-                         for name in COUNTS)
-        try:
-            wait_until("the jobs are counted", lambda: listed() == measured() == counts)
-        except AssertionError:
-            self.fail(f"the list has {listed()} and the metrics have {measured()}, not {counts}")
-
-    def topics(self):
-        return sorted(name for name in self.do("topic list --names").split() if not name.startswith("__"))
-
-    def fill(self):
-        """Leaves one finished and one dead job, one that backs off, and two ready ones."""
-        self.do("produce jobs", "1\n2\n3\n4\n5\n")
-        for verdict in "accept", "reject", "release":
-            self.settle(verdict)
-
-    def test_the_life_of_a_queue_on_three_brokers(self):
-        self.start(1, 2, 3)
-        self.do("queue create jobs --backoff 10m --lock 1h --partitions 2")
-        self.assertEqual(self.topics(), ["dlq.jobs", "jobs"])
-        self.expect_counts(0, 0, 0, 0)
-        self.fill()
-        self.assertEqual(len(self.take()), 1)
-        self.do("produce jobs -H x-opt-delivery-delay=86400000", "tomorrow\n")
-        self.expect_counts(1, 1, 2, 1)
-
-        self.do("queue pause jobs")
-        self.assertEqual(self.take("300ms"), [])
-        self.do("queue resume jobs")
-        self.settle("reject")
-        self.do("produce jobs", "6\n")
-        self.expect_counts(1, 1, 2, 2)
-
-        self.refused("queue delete jobs", REFUSED, "unfinished jobs: 4, dead letters: 2")
-        self.assertEqual(json.loads(self.do("queue purge jobs --json"))["purged"], 4)
-        self.expect_counts(0, 0, 0, 2)
-        self.assertEqual(self.take("300ms"), [])
-        self.refused("queue delete jobs", REFUSED, "dead letters: 2")
-        self.do("dlq drop dlq.jobs")
-        self.expect_counts(0, 0, 0, 0)
-        self.do("queue delete jobs")
-        wait_until("nothing is left", lambda: self.topics() == [] and self.do("group list --json").strip() == "[]")
-
-    def test_only_committed_jobs_count(self):
+class Workers(QueueTest):
+    def test_a_group_gets_each_message_once_and_can_be_rewound(self):
         self.start(1)
-        self.do("queue create jobs")
-        producer = Producer({"bootstrap.servers": self.addresses(self.nodes), "transactional.id": "t", "log_level": 0})
-        producer.init_transactions(HANG_SECONDS)
-        for end in producer.commit_transaction, producer.abort_transaction, producer.commit_transaction, None:
-            producer.begin_transaction()
-            producer.produce("jobs", b"job")
-            producer.flush(HANG_SECONDS)
-            if end:
-                end(HANG_SECONDS)
-        self.expect_counts(2, 0, 0, 0)
+        for codec in "none", "gzip", "snappy", "lz4", "zstd":
+            self.do(f"produce t -z {codec} -K : -H a=b", stdin=f"k:{codec * 99}\nno key\n")
+        self.begin_transaction("x", "t", "last").commit_transaction()
+        first = self.records("t --share g -n 3")
+        self.assertEqual(self.offsets("g"), [3])
+        self.assertEqual([(one["group"], one["protocol_type"]) for one in self.ask("group list")], [("g", "share")])
+        self.assertGreaterEqual(self.ask("group lag")[0]["messages"], 8)
+        self.assertEqual(first + self.records("t --share g"), self.records("t"))
+        self.do("group reset-offsets g -t t --to-offset 10")
+        self.assertEqual(self.values("t --share g"), ["last"])
+        self.do("group delete g")
+        self.assertEqual(self.ask("group list"), [])
+        self.assertEqual(self.values("t --share late --from end"), [])
 
-    def test_rules_are_obeyed_or_refused(self):
+    def test_the_exit_code_decides(self):
         self.start(1)
-        self.do("produce jobs", "old\n")
-        self.refused("queue create jobs", REFUSED, "--adopt")
-        self.refused("queue describe jobs", NOT_FOUND, "is not a queue")
-        self.do("queue create jobs --adopt --tries unlimited --ordered")
-        self.expect_counts(1, 0, 0, 0)
-        self.refused("queue create jobs", REFUSED, "exists already")
-        self.refused("queue alter jobs --partitions 2", REFUSED, "queue.ordered")
-        self.refused("queue alter jobs --backoff 5m..1s", USAGE, "must grow")
-        self.refused("queue alter jobs --tries 0", USAGE, "1 to 1000")
-        self.refused("queue alter jobs", USAGE, "nothing to change")
-        self.refused("group delete jobs", REFUSED, "kontiki queue delete")
-        self.do("queue alter jobs --keep 30d --backoff 2s..1h --unordered --no-dead-letters")
-        shown = json.loads(self.do("queue describe jobs --json"))
-        self.assertEqual([shown[name] for name in ("tries", "backoff_ms", "backoff_max_ms", "keep_ms", "dead_letters")],
-                         [None, 2000, 3_600_000, 30 * 86_400_000, None])
-        self.assertIn("1 to 1000", self.ask("PATCH", "/api/queues/jobs", {"tries": 0})["message"])
+        self.do("produce t -K :", stdin="$(echo a):0\nb:65\nc:1\n")
+        script = 'read code; echo "$KONTIKI_KEY/$KONTIKI_DELIVERY"; [ $KONTIKI_DELIVERY = 2 ] || exit $code'
+        self.assertEqual(self.do("consume t --share g -e --exec", script), "$(echo a)/1\nb/1\nc/1\nc/2\n")
+        self.fails("consume t --share h --exec ./missing", USAGE, "cannot run the command")
+        self.assertEqual(sorted(self.values("t --share h")), ["0", "1", "65"])
 
-        self.do("group reset-offsets mail --topic jobs --to-earliest")
-        self.refused("queue create mail", REFUSED, "consumer group has the name")
-        self.assertNotIn("mail", self.topics())
-
-    def test_a_restored_queue_has_its_rules_jobs_and_letters(self):
+    def test_the_lock_is_renewed_while_the_command_runs(self):
         self.start(1)
-        self.do("queue create jobs --tries 7 --backoff 10m")
-        self.do("produce jobs -H x-opt-delivery-delay=86400000", "tomorrow\n")
-        self.fill()
-        self.expect_counts(2, 0, 2, 1)
-        self.do(f"backup {self.folder}/saved --records")
-        self.do("queue delete jobs --force")
-        self.do(f"restore {self.folder}/saved")
-        self.expect_counts(3, 0, 1, 1)
-        self.assertEqual(json.loads(self.do("queue describe jobs --json"))["tries"], 7)
-        self.assertEqual([self.take()[0]["value"] for _ in range(3)], ["3", "4", "5"])
+        self.do("group alter g --set share.record.lock.duration.ms=3s")
+        self.do("produce t", stdin="slow\n")
+        self.assertEqual(self.do("consume t --share g -e -n 2 --exec", "sleep 4; cat"), "slow\n")
+
+    def test_workers_share_a_partition_and_survive_its_leader(self):
+        brokers = self.start(1, 2, 3)
+        self.do("topic create t -r 3")
+        self.do("produce t", stdin="".join(f"{i}\n" for i in range(20)))
+        script = "cat; while [ ! -e go ] && [ -e data-1 ]; do sleep 0.05; done"
+        workers = [self.spawn("consume t --share g -e --exec", script) for _ in range(3)]
+        done = [one.stdout.readline() for one in workers]
+        group = self.ask("group describe g")[0]
+        self.assertEqual(len(group["members"]), 3)
+        self.assertEqual({(one["member"], one["state"], one["deliveries"]) for one in group["partitions"][0]["ranges"]},
+                         {(one["member"], "locked", 1) for one in group["members"]})
+        self.assertIn("locked: 3, backing off: 0", self.do("group describe g"))
+        self.leader_of(brokers, "t").kill()
+        (self.home / "go").touch()
+        for worker in workers:
+            out, err = worker.communicate(timeout=HANG_SECONDS)
+            self.assertEqual(worker.returncode, 0, err)
+            done += out.split()
+        self.assertEqual(sorted(map(int, done)), list(range(20)))
+
+
+def letter(value, prefix, **headers):
+    named = [{"name": prefix + name.replace("_", "."), "value": text} for name, text in headers.items()]
+    return {"value": value, "headers": named}
+
+
+class DeadLetters(QueueTest):
+    def test_letters_go_back_once(self):
+        self.start(1)
+        self.do("topic create t -p 2")
+        self.do("produce t -p 1", stdin="original\n")
+        self.send("dlq",
+                  letter("copy", "__dlq.errors.", topic="t", partition="1", offset="7", message="rejected"),
+                  letter(None, "__dlq.errors.", topic="t", partition="1", offset="0", message="rejected"),
+                  letter("connect", "__connect.errors.", topic="t", partition="1", exception_message="bad\nat line"),
+                  letter("stray", ""),
+                  letter("spring", "kafka_dlt-", **{"original-topic": "t", "original-partition": "\0\0\0\1",
+                                                    "exception-fqcn": "Timeout"}))
+        self.assertEqual([(one["messages"], one["reason"]) for one in self.ask("dlq list dlq")],
+                         [(2, "rejected"), (1, ""), (1, "Timeout"), (1, "bad")])
+        self.assertEqual(self.ask("dlq show dlq --reason Time")["value"], "spring")
+        self.assertEqual(self.ask("dlq redrive dlq -n 3 --dry-run")["messages"], 3)
+        self.fails("dlq redrive dlq", USAGE, "offset 3 of partition 0: its headers name no topic")
+        self.do("dlq drop dlq -n 1")
+        self.do("topic create keyed --set cleanup.policy=compact")
+        self.fails("dlq redrive dlq --to keyed", NOT_DELIVERED, "offset 4")
+        self.assertEqual([self.ask("dlq redrive dlq")["messages"] for _ in range(2)], [1, 0])
+        self.assertEqual([(one["value"], one["headers"]) for one in self.records("t -p 1 --from 1")],
+                         [("copy", []), ("original", []), ("connect", []), ("spring", [])])
+        self.assertEqual(self.ask("dlq list dlq"), [])
+
+    def test_a_killed_redrive_repeats_nothing(self):
+        brokers = self.start(1, 2, 3)
+        self.do("topic create t -r 3")
+        self.do("topic create dlq -r 3")
+        self.send("dlq", *(letter(str(i), "__connect.errors.", topic="t") for i in range(300)))
+        for _ in range(3):
+            before = len(self.values("t"))
+            redrive = self.spawn("dlq redrive dlq --rate 20")
+            wait_until("a letter is back", lambda: len(self.values("t")) > before)
+            redrive.kill()
+            redrive.wait()
+        self.leader_of(brokers, "dlq").kill()
+        self.do("dlq redrive dlq --rate 10000")
+        self.assertEqual(self.values("t"), [str(i) for i in range(300)])
+        self.do("group reset-offsets kontiki-dlq.dlq -t dlq --to-offset 299")
+        self.assertEqual(self.ask("dlq list dlq")[0]["messages"], 1)
+
+    def test_a_cluster_without_share_groups_is_named(self):
+        self.use(self.one_broker("--share-groups", "false"))
+        self.send("dlq", letter("a", "__connect.errors.", topic="t"))
+        self.assertEqual(len(self.ask("dlq list dlq")), 1)
+        for line in "dlq redrive dlq", "consume dlq --share g", "topic delayed dlq":
+            self.fails(line, REFUSED, "--share-groups true")
+
+
+def delayed(value, due_ms):
+    return letter(value, "x-opt-delivery-", time=str(due_ms), id=value)
+
+
+class Delays(QueueTest):
+    def test_waiting_messages_are_listed_and_cancelled(self):
+        self.start(1)
+        self.do("topic create t")
+        self.do("topic create later -p 2 -c delivery.topic=t")
+        self.send("later -p 0", *(delayed(f"m{i}", 4_102_444_800_000 + 2 * i) for i in range(1500)))
+        self.send("later -p 1", delayed("other", 4_102_444_800_001), delayed("m7", 4_102_444_900_000))
+        wait_until("all are scheduled", lambda: self.ask("topic delayed later")["waiting"] == 1502)
+        self.assertEqual([one["id"] for one in self.ask("topic delayed later -n 1200")["messages"]],
+                         ["m0", "other", *(f"m{i}" for i in range(1, 1199))])
+        self.assertIn("2100-01-01T00:00:00.001Z  1", self.do("topic delayed later -n 2"))
+        self.assertEqual(self.do("topic delayed later --cancel m7"), "cancelled 2 messages\n")
+        self.fails("topic delayed later --cancel m7", NOT_FOUND, "no message with the id 'm7' waits")
+        self.fails("topic delayed later --cancel-offset 0", USAGE, "--partition")
+        self.assertEqual(self.ask("topic delayed later -p 1 --cancel-offset 0")["cancelled"], 1)
+        self.assertEqual(self.ask("topic delayed later -n 0")["waiting"], 1499)
+
+
+class Rights(QueueTest):
+    def test_each_command_needs_its_rights(self):
+        self.use_secured_broker()
+        wait_until("queues are on", lambda: self.attempt("topic delayed none")[0] == NOT_FOUND)
+        self.do("user add bob", stdin="word\n")
+        self.do("topic create t")
+        self.send("dlq", letter("a", "__connect.errors.", topic="t"))
+        self.do("acl allow bob describe --topic dlq")
+
+        def as_bob(line, right):
+            self.log_in("bob", "word")
+            code, _, err = self.attempt(line)
+            self.assertEqual(code, REFUSED, err)
+            self.log_in("admin", "secret")
+            self.do(f"acl allow bob {right}")
+            self.log_in("bob", "word")
+
+        as_bob("topic delayed dlq", "read --topic dlq")
+        self.do("topic delayed dlq")
+        as_bob("topic delayed dlq --cancel x", "delete --topic dlq")
+        self.fails("topic delayed dlq --cancel x", NOT_FOUND, "no message")
+        as_bob("dlq redrive dlq", "read --group kontiki-dlq.dlq")
+        as_bob("dlq redrive dlq", "write --topic t")
+        self.assertEqual(self.ask("dlq redrive dlq")["messages"], 1)
 
 
 if __name__ == "__main__":
