@@ -39,8 +39,9 @@ void Replica::set_segment_bytes(std::size_t bytes) {
   shard_.store->set_segment_bytes(id_, bytes);
 }
 
-bool Replica::is_busy() const {
-  return state.proposed_bytes > shard_.options.uncommitted_bytes_max;
+bool Replica::is_busy(Urgency urgency) const {
+  const std::size_t bytes_max = shard_.options.uncommitted_bytes_max;
+  return state.proposed_bytes > bytes_max + (urgency == Urgency::kUrgent ? bytes_max / 8 : 0);
 }
 
 bool Replica::is_disk_behind() const {
@@ -51,7 +52,7 @@ bool Replica::is_disk_behind() const {
 Result<Index, ProposeError> Replica::propose(std::span<const Proposal> proposals) {
   CHECK(!proposals.empty());
   if (!is_leader()) return unexpected(ProposeError::kNotLeader);
-  if (is_busy()) return unexpected(ProposeError::kBusy);
+  if (is_busy(proposals.front().urgency)) return unexpected(ProposeError::kBusy);
 
   std::vector<Entry> entries(proposals.size());
   Offset next = next_offset();

@@ -24,12 +24,16 @@ namespace kontiki::multiraft {
 
 struct ShardParts;
 
+// An urgent proposal may pass the bound on uncommitted bytes by an eighth, so producers cannot keep it waiting.
+enum class Urgency : std::uint8_t { kNormal, kUrgent };
+
 // An entry to be appended; index, term and base offset are given by the replica.
 struct Proposal {
   EntryKind kind = EntryKind::kData;
   Slice payload;  // kData: the stamped batch, with base offset == next_offset() at the proposal
   std::uint32_t offset_count = 0;   // kData: records in the batch
   std::int64_t max_timestamp = -1;  // kData: of the batch, ms
+  Urgency urgency = Urgency::kNormal;
 };
 
 enum class ProposeError : std::uint8_t {
@@ -65,7 +69,7 @@ class Replica {
   // applied.
   Result<Index, ProposeError> propose(std::span<const Proposal> proposals);
   // Whether propose() would say kBusy to a leader.
-  bool is_busy() const;
+  bool is_busy(Urgency urgency = Urgency::kNormal) const;
   // Whether more of what was proposed on this shard waits for the disk than its log may hold, this replica's
   // entries among it. The followers commit them without this node, so what is uncommitted does not tell.
   // propose() takes more all the same: who proposes much has to ask.

@@ -73,12 +73,13 @@ share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {
 }
 
 bool ShareHost::may_propose() const {
-  return !is_astray_ && !host_.replica()->is_busy();
+  return !is_astray_ && !host_.replica()->is_busy(multiraft::Urgency::kUrgent);
 }
 
-// Acknowledgements do not wait for a disk that is behind: the records that were acquired bound them.
+// Acknowledgements wait neither for producers nor for a disk that is behind: the records that were acquired bound them.
 bool ShareHost::may_decide() const {
-  return deferred_.empty() && may_propose() && !host_.replica()->is_disk_behind();
+  return deferred_.empty() && may_propose() && !host_.replica()->is_busy() &&
+         !host_.replica()->is_disk_behind();
 }
 
 void ShareHost::defer(Deferred task) {
@@ -337,7 +338,8 @@ void ShareHost::propose(share::Change change, Renewal renewal, Committed done) {
 }
 
 void ShareHost::propose(Slice command, share::Change change, Renewal renewal, Committed done) {
-  const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = std::move(command)};
+  const multiraft::Proposal proposal{
+      .kind = EntryKind::kCommand, .payload = std::move(command), .urgency = multiraft::Urgency::kUrgent};
   const Term term = host_.replica()->term();
   const auto index = host_.replica()->propose({&proposal, 1});
   if (index) {

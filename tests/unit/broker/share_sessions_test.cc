@@ -135,6 +135,22 @@ TEST_F(BusyShareSessionsTest, AnAcknowledgementWaitsForRoomAndComesBeforeTheEndO
   EXPECT_TRUE(world.wait([&] { return window().start() == Offset(2); }));
 }
 
+TEST_F(BusyShareSessionsTest, AnAcknowledgementPassesTheBoundThatStopsProducers) {
+  produce(1);
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
+  world.node(0).disk().set_sync_delay_us(kSecond, kSecond);
+  TestClient producer = world.client(0);
+  for (int i = 0; i < 40; ++i)
+    producer.send(produce_of("t", 0, batch_of({std::string(400, 'v')})), kProduceVersion);
+  const multiraft::Replica& replica = *world.host(0, "t", 0)->replica();
+  ASSERT_TRUE(world.wait([&] { return replica.is_busy(); }));
+  const Index last = replica.core().last_index();
+  a.client().send(acceptance(a, 0, 0), kShareVersion);
+  world.sim().run_for(kSecond / 100);
+  EXPECT_EQ(replica.core().last_index(), last + 1);
+}
+
 class QuietShareSessionsTest : public ShareSessionsTest {
  protected:
   QuietShareSessionsTest() : ShareSessionsTest(options()) {}
