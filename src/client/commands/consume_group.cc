@@ -157,7 +157,9 @@ class Member {
       // Behind the last message there may be ends of transactions, and what was deleted: that is read, too.
       case RD_KAFKA_RESP_ERR__PARTITION_EOF:
         if (ends_) ends_->reached(event.partition);
-        next_[event.partition] = event.offset;
+        // A partition without any message needs no offset: the group begins at its first one anyway.
+        if (event.offset > 0 || options_.from.kind == StartAt::Kind::kEnd)
+          next_[event.partition] = event.offset;
         return {};
       // Whoever reads our output took a break, and the group went on without us: the next poll joins it
       // again.
