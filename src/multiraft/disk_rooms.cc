@@ -19,6 +19,13 @@ void DiskRooms::set(NodeId broker, DiskRoom room) {
   if (before == DiskRoom::kEnough && room != DiskRoom::kEnough) serve_held_brokers();
 }
 
+void DiskRooms::flushed() {
+  flushed_bytes_ += std::exchange(flushing_bytes_, 0);
+  if (!grown_ || flushed_bytes_ < shard_.options.storage.wal_bytes_max / 8) return;
+  flushed_bytes_ = 0;
+  grown_();
+}
+
 // Each leader asks the broker again how far it is, and decides again whether it gets messages.
 void DiskRooms::serve_anew(NodeId broker) {
   const Peer* peer = broker == shard_.options.self ? nullptr : shard_.peers.of(broker);
@@ -83,9 +90,12 @@ void DiskRooms::drop_messages(raft::AppendRequest& request, std::vector<Entry>& 
 bool DiskRooms::finds_no_room(const Replica& replica, RaftMessage& received) const {
   auto* request = std::get_if<raft::AppendRequest>(&received.message.body);
   if (request == nullptr || request->count == 0) return false;
-  if (takes_messages(replica, shard_.options.self, *request) &&
-      !(shard_.store->waits_for_room() && replica.state.machine.holds_messages()))
-    return false;
+  // The leader sends these again when it finds the gap.
+  const bool is_too_fast =
+      request->prev_index < request->commit && staged_bytes_ + flushing_bytes_ > unflushed_bytes_max_;
+  const bool waits =
+      (is_too_fast || shard_.store->waits_for_room()) && replica.state.machine.holds_messages();
+  if (!waits && takes_messages(replica, shard_.options.self, *request)) return false;
   drop_messages(*request, received.entries);
   const bool is_news = received.message.term != replica.term() || received.message.from != replica.leader();
   return request->count == 0 && !is_news;

@@ -108,6 +108,20 @@ void Node::set_room(NodeId broker, DiskRoom room) {
     shard->executor().post([&shard = *shard, broker, room] { shard.parts().rooms.set(broker, room); });
 }
 
+// Records are written twice, and a shard may flush once more before the next look at the disk.
+void Node::set_headroom(std::uint64_t bytes) {
+  const std::uint64_t share = bytes / 4 / shards_.size();
+  for (auto& shard : shards_)
+    shard->executor().post([&shard = *shard, share] { shard.parts().rooms.set_unflushed_max(share); });
+}
+
+void Node::on_growth(const std::function<void()>& grown) {
+  for (auto& shard : shards_)
+    shard->executor().post([this, &shard = *shard, grown] {
+      shard.parts().rooms.on_growth([this, grown] { executors_[0]->post(grown); });
+    });
+}
+
 void Node::look_for_waiting_logs(const std::function<void()>& found) {
   for (auto& shard : shards_)
     shard->executor().post([this, &shard = *shard, found] {

@@ -61,6 +61,10 @@ class Node {
   // What another broker's disk takes by now, or this one's.
   void set_room(NodeId broker, DiskRoom room);
 
+  // The disk can take so many bytes more without a risk of filling up.
+  void set_headroom(std::uint64_t bytes);
+  // `grown` runs on shard 0 whenever a shard has written much (DiskRooms::on_growth).
+  void on_growth(const std::function<void()>& grown);
   // `found` runs for each shard whose log finds no room on the disk.
   void look_for_waiting_logs(const std::function<void()>& found);
 

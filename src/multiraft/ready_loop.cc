@@ -38,6 +38,7 @@ void ReadyLoop::flush() {
   if (!may_flush()) return;
   flushing_ = std::exchange(staged_, {});
   flushing_bytes_ = std::exchange(proposed_bytes_, 0);
+  shard_.rooms.flush_begins();
   if (!shard_.store->has_staged()) return flushed();
   flush_began_us_ = shard_.clock.monotonic_us();
   shard_.store->flush([this] {
@@ -49,6 +50,7 @@ void ReadyLoop::flush() {
 
 void ReadyLoop::flushed() {
   flushing_bytes_ = 0;
+  shard_.rooms.flushed();
   const bool goes_on = !persisted_.empty();
   for (AfterPersist& due : std::exchange(flushing_, {})) persisted_.push_back(std::move(due));
   if (!goes_on) release_persisted();
@@ -181,6 +183,7 @@ void ReadyLoop::stage_append(Replica& replica, const raft::AppendRange& range,
     shard_.learners.add_proposed(replica, entries);
     proposed_bytes_ += payload_bytes(entries);
   }
+  shard_.rooms.count_appended(payload_bytes(entries));
   shard_.store->append(replica.id(), entries);
 }
 

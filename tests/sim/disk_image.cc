@@ -14,14 +14,35 @@ bool below(const std::string& path, const std::string& dir) {
 
 void Inode::write(std::uint64_t at, Slice bytes) {
   if (is_lost(at, bytes.size())) lost_ = {};  // the device takes other sectors for them
+  add_holes(content_.size(), at);
+  holes_.erase(holes_.lower_bound(at / PagedBytes::kPageBytes),
+               holes_.lower_bound((at + bytes.size() + PagedBytes::kPageBytes - 1) / PagedBytes::kPageBytes));
   content_.write(at, bytes.bytes());
+  drop_holes_past_the_end();  // a write of no bytes makes no file longer
   changes_.push_back(Change{++changes_made_, at, std::move(bytes), false});
 }
 
 void Inode::truncate(std::uint64_t size) {
   if (size <= lost_.first) lost_ = {};
   content_.resize(size);
+  drop_holes_past_the_end();
   changes_.push_back(Change{++changes_made_, size, {}, true});
+}
+
+void Inode::punch(std::uint64_t at, std::uint64_t bytes) {
+  Buffer zeros(static_cast<std::size_t>(bytes));
+  std::ranges::fill(zeros.span(), std::byte{0});
+  write(at, Slice(zeros));
+  add_holes(at, at + bytes);
+}
+
+void Inode::add_holes(std::uint64_t from, std::uint64_t to) {
+  constexpr std::uint64_t kPage = PagedBytes::kPageBytes;
+  for (std::uint64_t page = (from + kPage - 1) / kPage; page < to / kPage; ++page) holes_.insert(page);
+}
+
+void Inode::drop_holes_past_the_end() {
+  holes_.erase(holes_.lower_bound(content_.size() / PagedBytes::kPageBytes), holes_.end());
 }
 
 void Inode::apply(PagedBytes& bytes, const Change& change) {
@@ -81,6 +102,7 @@ void Inode::scatter(std::size_t count, Prng& prng) {
 void Inode::power_loss(Prng& prng) {
   scatter(changes_.size(), prng);
   content_ = durable_;
+  drop_holes_past_the_end();
 }
 
 bool Inode::flip(std::uint64_t at, std::byte bits) {
@@ -97,6 +119,7 @@ bool Inode::flip(std::uint64_t at, std::byte bits) {
 
 void Inode::cut(std::uint64_t size) {
   content_.resize(std::min(size, content_.size()));
+  drop_holes_past_the_end();
   durable_ = content_;
   changes_.clear();
 }
@@ -266,7 +289,7 @@ void DiskImage::sync_dir(const std::string& dir) {
 
 std::uint64_t DiskImage::bytes() const {
   std::uint64_t total = 0;
-  for (const auto& [path, inode] : now_.files) total += inode->content().size();
+  for (const auto& [path, inode] : now_.files) total += inode->bytes_used();
   return total;
 }
 

@@ -34,6 +34,10 @@ class Inode {
 
   void write(std::uint64_t at, Slice bytes);
   void truncate(std::uint64_t size);
+  // Writes zeros, and gives back the room of the whole pages among them.
+  void punch(std::uint64_t at, std::uint64_t bytes);
+  // The size without holes. A file that a truncation has made longer has the room for that.
+  std::uint64_t bytes_used() const { return content_.size() - holes_.size() * PagedBytes::kPageBytes; }
   // Numbers the changes so far, for sync_to.
   std::uint64_t changes_made() const { return changes_made_; }
   // Makes every change up to number `changes` durable.
@@ -60,6 +64,8 @@ class Inode {
   };
   static void apply(PagedBytes& bytes, const Change& change);
   static void apply_torn(PagedBytes& bytes, const Change& change, Prng& prng);
+  void add_holes(std::uint64_t from, std::uint64_t to);
+  void drop_holes_past_the_end();
   // Makes each of the first `count` changes durable, or not, or in part.
   void scatter(std::size_t count, Prng& prng);
 
@@ -68,6 +74,7 @@ class Inode {
   std::vector<Change>
       changes_;  // Invariant: if no sync failed, durable_ with them applied in order is content_
   std::uint64_t changes_made_ = 0;
+  std::set<std::uint64_t> holes_;                 // whole pages of content_ that take no room
   std::pair<std::uint64_t, std::uint64_t> lost_;  // from, to; of each file one place at a time
 };
 

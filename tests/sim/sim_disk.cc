@@ -99,9 +99,7 @@ class SimFile : public env::File {
     if (auto error = refused(DiskOp::kWrite)) return unexpected(*error);
     const std::uint64_t size = inode_->content().size();
     if (at >= size) return {};
-    Buffer zeros(static_cast<std::size_t>(std::min(bytes, size - at)));
-    std::ranges::fill(zeros.span(), std::byte{0});
-    inode_->write(at, Slice(zeros));
+    inode_->punch(at, std::min(bytes, size - at));
     return {};
   }
 

@@ -66,7 +66,7 @@ class SimDisk : public env::Disk {
   void clear_faults();  // of both kinds, and releases held syncs
   // While suspended, no operation fails or counts: for an onlooker who reads through the product.
   void suspend_faults(bool suspended) { faults_suspended_ = suspended; }
-  // Sum of all file sizes that fit; growing beyond is kNoSpace. None: no bound.
+  // Sum of all file sizes that fit, without their holes; growing beyond is kNoSpace. None: no bound.
   void set_capacity(std::optional<std::uint64_t> bytes) { capacity_ = bytes; }
   // Damage on the medium. False if there is no such byte or file.
   bool flip_bit(const std::string& path, std::uint64_t at, unsigned bit);

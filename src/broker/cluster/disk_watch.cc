@@ -50,24 +50,36 @@ void fit_logs(multiraft::NodeOptions& options, std::size_t shards, std::uint64_t
   options.storage.wal_file_bytes = std::min(options.storage.wal_file_bytes, bytes_max / 4);
 }
 
+// A follower that catches up can write more than its reserve between two looks by the clock.
+void DiskWatch::begin() {
+  broker_.node().on_growth([this] {
+    if (!is_near_) return;
+    stop();
+    look();
+  });
+  look();
+}
+
 void DiskWatch::stop() {
+  is_near_ = false;
   broker_.shard(0).deadlines().cancel(std::exchange(next_, Deadlines::Id::kNone));
 }
 
 void DiskWatch::look() {
   const std::int64_t now = broker_.clock().monotonic_us();
   const BrokerOptions& options = broker_.options();
-  bool is_near = room_ != DiskRoom::kEnough;
+  is_near_ = room_ != DiskRoom::kEnough;
   if (const auto space = broker_.disk().space(options.data_dir)) {
     floors_ = DiskFloors::of(space->total_bytes, broker_.shard_count(), options.node);
-    is_near |= space->usable_bytes < floors_.little_bytes + kNearBytes;
+    is_near_ |= space->usable_bytes < floors_.little_bytes + kNearBytes;
+    broker_.node().set_headroom(space->usable_bytes - std::min(space->usable_bytes, floors_.none_bytes()));
     change(now < logs_wait_until_us_ ? DiskRoom::kNone : floors_.room(space->usable_bytes, room_),
            space->usable_bytes);
   }
   if (room_ != DiskRoom::kEnough && now - told_us_ >= kTellUs) tell();
   forget_others();
   broker_.node().look_for_waiting_logs([this] { log_waits(); });
-  next_ = broker_.shard(0).deadlines().after(is_near ? kLookOftenUs : kLookUs, [this] { look(); });
+  next_ = broker_.shard(0).deadlines().after(is_near_ ? kLookOftenUs : kLookUs, [this] { look(); });
 }
 
 void DiskWatch::log_waits() {

@@ -38,7 +38,7 @@ class DiskWatch {
  public:
   explicit DiskWatch(ClusterNode& broker) : broker_(broker) {}
 
-  void begin() { look(); }
+  void begin();
   void stop();
   // What another broker says of its disk. It counts for a few seconds.
   void told(NodeId node, multiraft::DiskRoom room);
@@ -62,6 +62,7 @@ class DiskWatch {
   DiskFloors floors_;
   multiraft::DiskRoom room_ = multiraft::DiskRoom::kEnough;
   std::map<NodeId, Told> others_;  // Invariant: those that have not enough
+  bool is_near_ = false;           // the upper floor, or below it
   std::int64_t logs_wait_until_us_ = 0;
   std::int64_t told_us_ = 0;
   std::int64_t warned_us_ = 0;

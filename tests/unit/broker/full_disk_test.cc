@@ -161,6 +161,24 @@ TEST_F(FullDiskTest, AFullFollowerDropsWhatTheOthersHaveFinished) {
       [&] { return world.host(follower, "t", 0)->partition().high_watermark() == Offset(2 * kJobs); }));
 }
 
+TEST_F(FullDiskTest, AFollowerThatCatchesUpLeavesItsReserve) {
+  const std::size_t follower = other_than(leader());
+  fill_disk(follower, DiskRoom::kReserve);
+  for (int round = 0; round < 4; ++round) send_jobs();
+  sim::SimDisk& disk = world.node(follower).disk();
+  disk.set_sync_delay_us(kSecond / 50, kSecond / 50);
+  const DiskFloors floors = world.broker(follower).disk_watch().floors();
+  const auto other = disk.open("/data/other", env::OpenMode::kWrite);
+  ASSERT_TRUE((*other)->truncate((*other)->size().value() - floors.reserve_bytes));
+  run(10);
+  EXPECT_GT(world.host(follower, "t", 0)->replica()->next_offset(), Offset(0));
+  EXPECT_GT(disk.space("/data")->usable_bytes, floors.none_bytes());
+
+  ASSERT_TRUE((*other)->truncate(0));
+  EXPECT_TRUE(world.wait(
+      [&] { return world.host(follower, "t", 0)->replica()->next_offset() == Offset(4 * kJobs); }));
+}
+
 TEST_F(FullDiskTest, CommandsPushOutFinishedRecordsOnlyWhileTheDiskIsFull) {
   configure({{"retention.bytes", "100000"}});
   const multiraft::Proposal command{.kind = EntryKind::kCommand,
