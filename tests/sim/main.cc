@@ -68,12 +68,12 @@ void print_summary(const Plan& plan, const Summary& summary, double wall_s) {
       "transactions={} shared={} queue_cuts={} dead_letters={} delayed={} cancelled={} redriven={} loads={} "
       "exits={} "
       "trace={:016x} "
-      "faults:{}\n",
+      "faults:{} exemptions:{}\n",
       plan.seed, plan.nodes, plan.shards, plan.topics.size(), virtual_s, wall_s, virtual_s / wall_s,
       summary.events, summary.acknowledged, summary.consumed, summary.batches, summary.topic_changes,
       summary.deletions, summary.compacted, summary.commits, summary.transactions, summary.shared,
       summary.queue_cuts, summary.dead_letters, summary.delayed, summary.cancelled, summary.redriven,
-      summary.loads, summary.exits, summary.trace, faults);
+      summary.loads, summary.exits, summary.trace, faults, summary.exemptions);
   std::fflush(stdout);
 }
 

@@ -35,12 +35,13 @@ class Worker:
 
 class Totals:
     def __init__(self):
-        self.seeds, self.numbers, self.faults = 0, {}, {}
+        self.seeds, self.numbers, self.faults, self.exemptions = 0, {}, {}, {}
 
     def add(self, text):
         self.seeds += 1
+        text, _, exemptions = text.partition("exemptions:")
         head, _, faults = text.partition("faults:")
-        for table, part in ((self.numbers, head), (self.faults, faults.replace("-", "_"))):
+        for table, part in ((self.numbers, head), (self.faults, faults.replace("-", "_")), (self.exemptions, exemptions)):
             for key, value in NUMBER.findall(part):
                 table[key] = table.get(key, 0) + float(value)
 
@@ -55,6 +56,7 @@ class Totals:
               f"{numbers.get('transactions', 0):.0f} transactions, "
               f"{numbers.get('exits', 0):.0f} brokers ended themselves")
         print("faults: " + ", ".join(f"{key.replace('_', '-')} {value:.0f}" for key, value in sorted(self.faults.items())))
+        print("exemptions: " + (", ".join(f"{key} {value:.0f}" for key, value in sorted(self.exemptions.items())) or "none"))
 
 
 def report(worker, code, why):

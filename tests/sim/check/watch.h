@@ -6,6 +6,7 @@
 #include "sim/check/consumer_view.h"
 #include "sim/check/deletions.h"
 #include "sim/check/exactly_once.h"
+#include "sim/check/exemptions.h"
 #include "sim/check/group_history.h"
 #include "sim/check/high_watermark.h"
 #include "sim/check/lock_ends.h"
@@ -30,6 +31,7 @@ class Watch {
   explicit Watch(std::function<void(const std::string&)> note) : note_(std::move(note)) {}
 
   Verdicts verdicts;
+  Exemptions exemptions;
   NewestByKey newest;  // of topics that are compacted, of which the next five know nothing
   OffsetLedger ledger;
   Acknowledged acks;

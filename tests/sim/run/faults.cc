@@ -221,6 +221,7 @@ void Faults::restart(std::size_t i) {
   // As it was told, the operator gives the node an empty disk. (A flipped bit can look like a newer format.)
   if (nodes_[i].damaged &&
       (problem.reason == Reason::kDataDamaged || problem.reason == Reason::kDataMismatch)) {
+    watch_.exemptions.grant(Exemption::kStartWithDamage);
     cluster_.node(i).disk().wipe();
     return after(1, [this, i] { restart(i); });
   }

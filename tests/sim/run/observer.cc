@@ -211,7 +211,9 @@ void Observer::sample_logs() {
       Offset& seen = log_seen_[{i, cluster_.life(i), group.id}];
       seen = std::max(seen, host->log_start());
       std::string what = read(i, group, seen, host->partition().high_watermark(), nullptr);
-      if (!damage_expected_) watch_.judge("log agreement", std::move(what));
+      if (watch_.exemptions.grant(Exemption::kSampleOfDamagedLog, damage_expected_ && !what.empty()))
+        continue;
+      watch_.judge("log agreement", std::move(what));
     }
 }
 
@@ -240,7 +242,9 @@ std::string Observer::replay(std::size_t i) {
   const auto disk = cluster_.node(i).disk().clone(sim_.prng().next());
   disk->power_loss();
   for (std::size_t s = 0; s < cluster_.broker(i).shard_count(); ++s) {
-    if (damage_expected_ && has_unreadable_file(*disk, fmt::format("/data/shard-{}/wal", s))) continue;
+    const bool is_damaged =
+        damage_expected_ && has_unreadable_file(*disk, fmt::format("/data/shard-{}/wal", s));
+    if (watch_.exemptions.grant(Exemption::kReplayOfDamagedWal, is_damaged)) continue;
     SimExecutor executor(sim_.scheduler());
     SimClock clock(sim_.scheduler());
     auto store = storage::Store::open(*disk, executor, clock, "/data/shard-" + std::to_string(s),
@@ -265,7 +269,8 @@ std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& s
     const auto log = found_log(store, group.id, what);
     const auto* coordinator = cluster_.coordinator(i, group.id);
     // A broker finds damage below its snapshot only when a peer needs those entries.
-    if (!log && damage_expected_ && (group.id == kMetadataLog || coordinator != nullptr)) continue;
+    const bool is_damaged = !log && damage_expected_ && (group.id == kMetadataLog || coordinator != nullptr);
+    if (watch_.exemptions.grant(Exemption::kReplayOfDamagedLog, is_damaged)) continue;
     if (log && group.id == kMetadataLog) {
       what = replay_metadata(*log, broker.shard(0).cluster());
     } else if (log && coordinator != nullptr) {

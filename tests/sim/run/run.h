@@ -54,6 +54,7 @@ struct Summary {
   std::uint64_t loads = 0;      // of what was not in memory, for a reader
   std::uint64_t exits = 0;      // brokers that ended themselves
   std::array<std::uint64_t, kFaultKinds> faults{};
+  std::string exemptions = {};
 };
 
 class Run {

@@ -111,7 +111,8 @@ Summary Run::summary() const {
           .compacted = watch_.newest.gone(),
           .loads = loads,
           .exits = faults_.exits(),
-          .faults = faults_.counts()};
+          .faults = faults_.counts(),
+          .exemptions = watch_.exemptions.text()};
 }
 
 }  // namespace kontiki::sim

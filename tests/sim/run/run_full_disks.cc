@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <ranges>
 
 namespace kontiki::sim {
 namespace {
@@ -14,6 +16,19 @@ namespace {
 constexpr const char* kBacklog = "backlog";  // the topic and its group
 constexpr const char* kOtherProgramsFile = "/data/other";
 constexpr std::uint64_t kDiskMoreBytes = 32u << 20;  // than the broker has used so far
+constexpr std::size_t kFoldersShown = 8;
+
+std::string largest_folders(SimDisk& disk) {
+  std::map<std::string, std::size_t> bytes;
+  for (const std::string& file : disk.files())
+    bytes[file.substr(0, file.rfind('/'))] += disk.contents(file)->size();
+  std::multimap<std::size_t, std::string, std::greater<>> by_size;
+  for (const auto& [folder, size] : bytes) by_size.emplace(size, folder);
+  std::string out = fmt::format("{} KiB free", disk.space("/data").value().usable_bytes >> 10);
+  for (const auto& [size, folder] : by_size | std::views::take(kFoldersShown))
+    out += fmt::format(", {} KiB in {}", size >> 10, folder);
+  return out;
+}
 
 }  // namespace
 
@@ -88,8 +103,13 @@ bool Run::fill_disks_and_work_them_off() {
     cluster_.crash(i);
     faults_.restart(i);
   }
-  if (!settle()) return false;
+  if (!settle()) {
+    for (std::size_t i = 0; i < replicas; ++i)
+      watch_.note(fmt::format("n{} has {}", i, largest_folders(cluster_.node(i).disk())));
+    return false;
+  }
   // A simulated loss of power brings back deleted files, even if others have taken their place.
+  watch_.exemptions.grant(Exemption::kPowerLossOnFullDisk);
   for (std::size_t i = 0; i < replicas; ++i) cluster_.node(i).disk().set_capacity(std::nullopt);
   return true;
 }

@@ -220,6 +220,7 @@ std::vector<std::vector<Slice>> Run::logs_of(const std::string& topic) {
 }
 
 void Run::audit_moves() {
+  watch_.exemptions.grant(Exemption::kDelayWithWrongClock, !plan_.are_clocks_right());
   watch_.judge("delays", watch_.moved.check_copies(logs_of(kDueTopic), plan_.are_clocks_right()));
   watch_.judge("dead letters", watch_.moved.read_dead_letters(logs_of(kLettersTopic)));
   watch_.judge("redrive", watch_.moved.check_redriven(logs_of(kLettersTopic), logs_of(kBackTopic)));
