@@ -89,13 +89,15 @@ settings-page: setup-build
 	@sed -i '/^`make settings-page`/q' docs/settings.md
 	@build/release/kontiki server --list-settings >>docs/settings.md
 
-# Tests with real processes mostly wait, so the build with sanitizers runs beside them at the lowest priority.
+# Tests with real processes mostly wait, so the builds with sanitizers run beside them at the lowest priority.
 test: setup-build setup-test
 	@$(call build,release,)
-	@nice -n 19 $(MAKE) --no-print-directory build PRESET=debug TARGETS=kontiki_tests >build/debug.log 2>&1 & \
+	@{ nice -n 19 $(MAKE) --no-print-directory build PRESET=debug TARGETS="kontiki_tests kontiki" && \
+	  nice -n 19 $(MAKE) --no-print-directory build PRESET=tsan TARGETS=kontiki; } >build/sanitizers.log 2>&1 & \
 	  ctest --preset release -j $$(($(JOBS) + 1)); tested=$$?; \
-	  wait $$! || { cat build/debug.log; exit 1; }; exit $$tested
+	  wait $$! || { cat build/sanitizers.log; exit 1; }; exit $$tested
 	@ctest --preset debug -j $(JOBS)
+	@ctest --preset tsan -j $(JOBS) -L sanitized
 
 sim: setup-build setup-test
 	@$(call build,release,kontiki_sim_main)

@@ -203,12 +203,32 @@ function(kontiki_script_tests label)
     add_test(NAME ${label}_${stem} COMMAND ${interpreter} ${script})
     set_tests_properties(${label}_${stem} PROPERTIES LABELS ${label} TIMEOUT 900
       ENVIRONMENT "KONTIKI=$<TARGET_FILE:kontiki>;KONTIKI_SOURCE_DIR=${PROJECT_SOURCE_DIR}")
+    # A script that cannot run ends with 77. One of which unittest has skipped a part has not passed either.
+    set_tests_properties(${label}_${stem} PROPERTIES SKIP_RETURN_CODE 77 SKIP_REGULAR_EXPRESSION "\nOK \\(skipped=")
     if(label STREQUAL "chaos")
-      # Their timing wants the machine; where namespaces are not allowed they say so and end with 77.
-      set_tests_properties(${label}_${stem} PROPERTIES RUN_SERIAL TRUE SKIP_RETURN_CODE 77)
-    elseif(label STREQUAL "crossings")
-      set_tests_properties(${label}_${stem} PROPERTIES SKIP_RETURN_CODE 77)  # the full disk needs a mount namespace
+      set_tests_properties(${label}_${stem} PROPERTIES RUN_SERIAL TRUE)  # their timing needs the machine
     endif()
+  endforeach()
+endfunction()
+
+# The scripts that tests/process/_sanitized.txt lists for the sanitizer of this build directory.
+function(kontiki_sanitized_tests)
+  set(folder ${PROJECT_SOURCE_DIR}/tests/process)
+  string(REGEX MATCH "address|thread" sanitizer "${KONTIKI_SANITIZE}")
+  if(NOT TARGET kontiki OR NOT sanitizer)
+    return()
+  endif()
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${folder}/_sanitized.txt)
+  file(STRINGS ${folder}/_sanitized.txt lines REGEX "^${sanitizer} ")
+  set(environment "KONTIKI=$<TARGET_FILE:kontiki>")
+  if(sanitizer STREQUAL "thread")  # it does not see the C11 threads of librdkafka, so the commands are the release's
+    set(environment "KONTIKI=${PROJECT_SOURCE_DIR}/build/release/kontiki;KONTIKI_BROKER=$<TARGET_FILE:kontiki>")
+  endif()
+  foreach(line IN LISTS lines)
+    string(REGEX REPLACE "^[a-z]+ +" "" stem "${line}")
+    add_test(NAME sanitized_${stem} COMMAND ${folder}/_sanitized.sh /usr/bin/python3 ${folder}/${stem}.py)
+    set_tests_properties(sanitized_${stem} PROPERTIES LABELS sanitized TIMEOUT 900
+      ENVIRONMENT "${environment};KONTIKI_SOURCE_DIR=${PROJECT_SOURCE_DIR}")
   endforeach()
 endfunction()
 
@@ -289,6 +309,7 @@ function(kontiki_add_tests)
   endif()
   kontiki_explorer()
   kontiki_script_tests(process)
+  kontiki_sanitized_tests()
   kontiki_script_tests(crossings)
   kontiki_script_tests(console)
   kontiki_script_tests(packaging)

@@ -18,6 +18,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 KONTIKI = os.environ.get("KONTIKI", "build/release/kontiki")
+BROKER = os.environ.get("KONTIKI_BROKER", KONTIKI)
 VERIFIER = str(Path(KONTIKI).parent / "kontiki_verifier")
 READY_SECONDS = 20
 HANG_SECONDS = 60  # what takes longer does not end; a busy machine may stand still for some of it
@@ -82,7 +83,7 @@ class Broker:
         self.options = list(options)
         self.run_in = list(run_in)
         self.process = None
-        self.binary = KONTIKI
+        self.binary = BROKER
 
     def command(self):
         is_alone = self.seeds == self.peer and not self.has_company
@@ -157,7 +158,7 @@ class Brokers:
     """A temporary folder, brokers in it, and Kontiki's own client and kcat for them; end it with remove()."""
 
     def __init__(self, binary=None):
-        self.binary = binary or KONTIKI  # of the brokers
+        self.binary = binary or BROKER  # of the brokers
         self.folder = tempfile.mkdtemp(prefix="kontiki-test-")
         self.brokers = []
 
