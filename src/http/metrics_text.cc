@@ -170,11 +170,13 @@ void show_vitals(Page& page, const Vitals& vitals) {
                vitals.process->cpu_seconds);
   page.gauge("kontiki_disk_total_bytes", "Size of the file system that has the data.",
              vitals.process->disk_total_bytes);
-  page.gauge("kontiki_disk_free_bytes", "What is free of it.", vitals.process->disk_free_bytes);
+  page.gauge("kontiki_disk_free_bytes", "Free space on the file system that has the data.",
+             vitals.process->disk_free_bytes);
   if (vitals.process->certificate_days)
     page.gauge("kontiki_certificate_days", "Until the first of this broker's certificates expires.",
                static_cast<double>(*vitals.process->certificate_days));
-  auto& build = page.family("kontiki_build_info", "1, with the version of this broker.", MetricType::Gauge);
+  auto& build = page.family("kontiki_build_info", "Always 1. The label has the version of this broker.",
+                            MetricType::Gauge);
   ClientMetric metric;
   metric.label = {{"version", vitals.process->version}};
   metric.gauge.value = 1;
@@ -183,9 +185,9 @@ void show_vitals(Page& page, const Vitals& vitals) {
 
 void show_disk(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_disk_full",
-             "1 if this broker takes no messages since its disk is nearly full, else 0. The rest goes on.",
+             "1 if this broker refuses messages because its disk is nearly full, else 0.",
              metrics.is_disk_full ? 1.0 : 0.0);
-  page.gauge("kontiki_disk_floor_bytes", "With less than this free, this broker takes no messages.",
+  page.gauge("kontiki_disk_floor_bytes", "Free space below which this broker refuses messages.",
              metrics.disk_floor_bytes);
 }
 
@@ -202,16 +204,19 @@ void show_cluster(Page& page, const broker::Metrics& metrics) {
              metrics.consumer_groups);
   page.gauge("kontiki_partitions_led", "Partitions that this broker leads.", metrics.partitions_led);
   page.gauge("kontiki_partitions_offline",
-             "Partitions with a replica on this broker that have no known leader: not available.",
+             "Partitions with a replica on this broker that are unavailable, because they have no "
+             "known leader.",
              metrics.partitions_offline);
   page.gauge("kontiki_partitions_under_replicated",
-             "Partitions led by this broker of which a replica does not keep up.", metrics.under_replicated);
+             "Partitions that this broker leads and that have a replica out of sync.",
+             metrics.under_replicated);
 }
 
 void show_shares(Page& page, const broker::ShareMetrics& share) {
-  auto& acknowledged = page.family("kontiki_share_acknowledgements_total",
-                                   "Records that members of share groups have spoken of, by what they said.",
-                                   MetricType::Counter);
+  auto& acknowledged =
+      page.family("kontiki_share_acknowledgements_total",
+                  "Records that members of share groups have acknowledged, by the type of acknowledgement.",
+                  MetricType::Counter);
   static constexpr const char* kTypes[] = {"gap", "accept", "release", "reject", "renew"};
   for (std::size_t type = 0; type < share.acknowledged.size(); ++type) {
     ClientMetric metric;
@@ -221,12 +226,13 @@ void show_shares(Page& page, const broker::ShareMetrics& share) {
   }
   page.counter("kontiki_share_delivered_total", "Records given to a share group for the first time.",
                share.delivered);
-  page.counter("kontiki_share_delivered_again_total", "Records given to a share group once more.",
+  page.counter("kontiki_share_delivered_again_total", "Records delivered to a share group again.",
                share.delivered_again);
   page.counter("kontiki_share_locks_expired_total",
-               "Records that were taken from a member of a share group after its time.", share.locks_expired);
+               "Records of share groups whose lock ended before an acknowledgement.", share.locks_expired);
   page.counter("kontiki_share_without_room_total",
-               "Requests of share groups that got less because their partition is in too many pieces.",
+               "Requests of share groups that got fewer records, because the partition tracks too many "
+               "unfinished ranges.",
                share.without_room);
   page.gauge("kontiki_share_locked_records", "Records that members of share groups hold.", share.locked);
   page.gauge("kontiki_share_backing_off_records", "Records that wait for their next delivery.",
@@ -263,10 +269,11 @@ void show_requests(Page& page, const broker::Metrics& metrics) {
     metric.counter.value = static_cast<double>(api.requests);
     requests.metric.push_back(std::move(metric));
   }
-  auto& latency = page.family("kontiki_request_duration_seconds",
-                              "From a request being read to its answer being sent, by API. Includes the wait "
-                              "for data that a Fetch asked for.",
-                              MetricType::Histogram);
+  auto& latency =
+      page.family("kontiki_request_duration_seconds",
+                  "Time from reading a request to sending its answer, by API. It includes the time for "
+                  "which a Fetch waits for data.",
+                  MetricType::Histogram);
   for (const auto& [key, api] : metrics.apis) {
     ClientMetric metric;
     metric.label = {{"api", broker::api_name(key)}};
@@ -288,10 +295,12 @@ void show_traffic(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_connections", "Kafka connections that are open.", metrics.connections);
   page.counter("kontiki_connections_accepted_total", "Kafka connections accepted.",
                metrics.connections_accepted);
-  page.counter("kontiki_connections_refused_total", "Kafka connections closed for being above the limit.",
+  page.counter("kontiki_connections_refused_total",
+               "Kafka connections that were closed because the limit of connections was reached.",
                metrics.connections_refused);
   page.counter("kontiki_connections_broken_total",
-               "Kafka connections closed for what they sent; the log has the reasons.",
+               "Kafka connections that were closed because they sent an invalid request. The log has the "
+               "reasons.",
                metrics.connections_broken);
   page.counter("kontiki_received_bytes_total", "Bytes of Kafka requests received.", metrics.bytes_in);
   page.counter("kontiki_sent_bytes_total", "Bytes of Kafka answers sent.", metrics.bytes_out);
@@ -301,7 +310,7 @@ void show_traffic(Page& page, const broker::Metrics& metrics) {
                metrics.produce_batches);
   page.counter("kontiki_fetched_bytes_total", "Bytes of record batches sent to consumers.",
                metrics.fetch_bytes);
-  page.gauge("kontiki_requests_in_service_bytes", "Memory that the requests being served may take.",
+  page.gauge("kontiki_requests_in_service_bytes", "Memory that is reserved for the requests in service.",
              metrics.request_bytes_in_service);
   page.gauge("kontiki_answers_unsent_bytes", "Bytes of large answers that clients have not taken yet.",
              metrics.answer_bytes_unsent);
@@ -311,7 +320,7 @@ void show_traffic(Page& page, const broker::Metrics& metrics) {
 
 void show_storage(Page& page, const broker::Metrics& metrics) {
   page.times("kontiki_commit_duration_seconds",
-             "From the proposal of an entry by this broker to its being committed and applied.",
+             "Time from proposing an entry on this broker until it is committed and applied.",
              metrics.commit_times);
   page.times("kontiki_wal_flush_duration_seconds", "Duration of the write-ahead log's flushes (fsync).",
              metrics.flush_times);
@@ -321,9 +330,12 @@ void show_storage(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_wal_backlog_bytes", "Bytes of the write-ahead log that are not in segments yet.",
              metrics.wal_bytes);
   page.gauge("kontiki_wal_files", "Files of the write-ahead log.", metrics.wal_files);
-  page.gauge("kontiki_kept_files", "Files of the write-ahead log that stay for the large entries in them.",
+  page.gauge("kontiki_kept_files",
+             "Files of the write-ahead log that are kept because segments point to large entries in "
+             "them.",
              metrics.kept_files);
-  page.gauge("kontiki_kept_bytes", "Bytes that large entries take in such files, removed ones included.",
+  page.gauge("kontiki_kept_bytes",
+             "Bytes of large entries in kept files of the write-ahead log, including deleted entries.",
              metrics.kept_bytes);
   page.gauge("kontiki_storage_open_files", "Files that the storage has open.", metrics.open_files);
   page.gauge("kontiki_tail_cache_bytes", "Bytes of recent entries held in memory.", metrics.tail_bytes);

@@ -170,9 +170,9 @@ void Founding::tick() {
   const std::size_t unheard = this->unheard().size();
   if (!lost_cluster_.is_zero()) {
     log(LogLevel::kWarning,
-        "This broker's data is new, but others belong to cluster {}, of which it is a seed: its data was "
-        "lost, and no majority of the brokers that vote on the metadata can be reached to replace it. Start "
-        "them. To begin anew, empty the folders of all brokers.",
+        "This broker is a seed of cluster {}, and its data was lost. It cannot reach a majority "
+        "of the brokers that vote on the metadata, which would replace the data. Start them. To "
+        "begin anew, empty the folders of all brokers.",
         lost_cluster_.text());
   } else if (!is_new) {
     log(LogLevel::kWarning,
@@ -188,10 +188,9 @@ void Founding::tick() {
         unheard, seeds_.size() + 1);
   } else {
     log(LogLevel::kWarning,
-        "This broker's data is new, and no majority of the seeds that have their data can be reached to "
-        "replace it. Start them. Only if the whole cluster is new, and nothing was written to it yet, a seed "
-        "was given another data folder while it was being founded: stop all of them, empty their folders, "
-        "and "
+        "This broker's data is new, and it cannot reach a majority of the seeds that have their "
+        "data. Start them. If the whole cluster is new and has no messages yet, a seed got "
+        "another data folder during the first start: stop all of them, empty their folders, and "
         "start again.");
   }
 }

@@ -111,7 +111,9 @@ Liveness::Peer* Liveness::add(NodeId broker, const env::Address& address) {
   if (peer != nullptr && peer->address == address) return peer;
   if (peer == nullptr) {
     if (peers_.size() >= limits::kNodesMax) {
-      log(LogLevel::kWarning, "node {} is not taken in: {} others are known", broker.value, peers_.size());
+      log(LogLevel::kWarning,
+          "node {} is refused: this broker already knows {} other nodes, which is the limit", broker.value,
+          peers_.size());
       return nullptr;
     }
     peer = &peers_.emplace_back(Peer{.slot = broker, .broker = broker});

@@ -49,7 +49,8 @@ void LogUpkeep::visit_next_replicas() {
   // Who could not be started yet, since the disk did not read, may be in doubt.
   if (shard_.complete && shard_.recovered.empty() && shard_.store->set_aside() &&
       shard_.repairs.replicas_in_doubt() == 0) {
-    log(LogLevel::kInfo, "shard {}: everything that was set aside is replaced", shard_.number);
+    log(LogLevel::kInfo, "shard {}: all damaged data has been replaced from the other brokers",
+        shard_.number);
     shard_.store->drop_set_aside();
   }
   if (upkeep_queue_.empty()) {

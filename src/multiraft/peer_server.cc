@@ -125,7 +125,8 @@ void PeerServer::close_strangers(std::size_t executor) {
 bool PeerServer::has_room(std::size_t executor, const env::Connection& connection) const {
   const std::size_t open = places_[executor].connections.size();
   if (open < kIncomingMaxPerExecutor) return true;
-  log(LogLevel::kWarning, "peer connection from {} refused: {} are open", connection.remote(), open);
+  log(LogLevel::kWarning, "peer connection from {} refused: {} connections are open, which is the limit",
+      connection.remote(), open);
   return false;
 }
 

@@ -64,7 +64,7 @@ Result<Recovered, storage::Error> recover(storage::Store& store, const storage::
   auto snapshot = store.load_snapshot(found.log_id);
   // A log from its first entry on says all of it again, also when it was compacted.
   if (!snapshot && snapshot.error().is_damage() && found.start.index == Index(0)) {
-    log(LogLevel::kWarning, "{}: {}; its state is made anew from its log", machine.log_name(),
+    log(LogLevel::kWarning, "{}: {}; its state is rebuilt from its log", machine.log_name(),
         snapshot.error().message);
     snapshot = std::optional<storage::Store::Snapshot>();
   }

@@ -251,7 +251,8 @@ Result<std::unique_ptr<env::Listener>, NetworkError> AsioNetwork::listen(
   // Others reach this machine by a name that stands for a gateway, say.
   const bool is_elsewhere = !acceptors && acceptors.error() == NetworkError::kNotLocal && !is_loopback(*ends);
   if (is_elsewhere && !is_literal(address)) {
-    log(LogLevel::kInfo, "{} is no address of this machine: listening on all that it has", address.host);
+    log(LogLevel::kInfo, "{} is not an address of this machine, so the broker listens on all addresses",
+        address.host);
     acceptors = open_all(everywhere(address.port), executors, accept);
   }
   if (!acceptors) return unexpected(acceptors.error());

@@ -53,7 +53,7 @@ void empty_slowly(const std::string& dir, const std::atomic<bool>& is_over) {
     }
     if (is_over) return;
     if (std::remove(path.c_str()) != 0 && errno != ENOENT)
-      log(LogLevel::kWarning, "cannot remove {}, which is not needed any more: {}", path,
+      log(LogLevel::kWarning, "cannot remove the unused file {}: {}", path,
           std::generic_category().message(errno));
   }
 }

@@ -60,8 +60,8 @@ void warn_of_roots(const std::string& path, X509_STORE* trusted) {
       if (X509_check_issued(upper, lower) != X509_V_OK || X509_check_issued(lower, lower) == X509_V_OK)
         continue;
       log(LogLevel::kWarning,
-          "{} trusts all certificates of {}, not only those of {}: remove {} from the file if only the latter "
-          "are meant",
+          "{} trusts all certificates signed by {}, and not only those signed by {}. To trust only "
+          "those, remove {} from the file",
           path, name_of(upper), name_of(lower), name_of(upper));
     }
 }

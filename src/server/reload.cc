@@ -23,7 +23,7 @@ void Reload::begin() {
 void Reload::read_settings() {
   if (!config_.file) return;
   const auto fresh = make_server_config(config_.file, config_.flags, config_.environment);
-  if (!fresh) return log(LogLevel::kWarning, "The settings stay as they are: {}", fresh.error());
+  if (!fresh) return log(LogLevel::kWarning, "The settings were not reloaded: {}", fresh.error());
   broker_.set_live_settings(*fresh);
   const auto text_in = [](const ServerConfig& config, const ServerKey& key) {
     const auto given = config.given.find(key.name());
@@ -52,9 +52,9 @@ void Reload::read_users_aside() {
 void Reload::users_read(const Result<broker::GivenUsers, std::string>& users) {
   is_reading_ = false;
   if (std::exchange(is_due_again_, false)) return read_users_aside();
-  if (!users) return log(LogLevel::kWarning, "the users stay as they are: {}", users.error());
+  if (!users) return log(LogLevel::kWarning, "the users were not reloaded: {}", users.error());
   broker_.set_users(*users);
-  log(LogLevel::kInfo, "users that {} names: {}", config_.users_file, users->size());
+  log(LogLevel::kInfo, "users in {}: {}", config_.users_file, users->size());
 }
 
 }  // namespace kontiki::server

@@ -66,7 +66,7 @@ void raise_descriptor_limit() {
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   limit.rlim_cur = limit.rlim_max;
   if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
-    log(LogLevel::kWarning, "cannot raise the limit of open files; it stays as it is");
+    log(LogLevel::kWarning, "cannot raise the limit of open files (ulimit -n)");
 }
 
 struct Descriptors {

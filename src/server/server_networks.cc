@@ -48,7 +48,7 @@ void ServerNetworks::look_after_certificates(std::int64_t now_us) {
     const auto refreshed = which->context->refresh();
     const std::string error = refreshed ? "" : refreshed.error();
     if (std::exchange(which->last_error, error) != error && !error.empty())
-      log(LogLevel::kWarning, "the new certificate for {} is not used, the one before stays: {}",
+      log(LogLevel::kWarning, "the new certificate for {} is not used, and the old one stays in use: {}",
           which->whose, error);
     const std::int64_t days = which->context->days_left();
     if (refreshed && *refreshed) {

@@ -112,8 +112,8 @@ void KeptFiles::settle() {
   for (const auto number : numbers) {
     const auto payloads = read_list(number);
     if (!payloads) {
-      log(LogLevel::kWarning, "{} stays for good, because its content is unknown: {}", path(number),
-          payloads.error().message);
+      log(LogLevel::kWarning, "{} will never be deleted, because the list of its contents cannot be read: {}",
+          path(number), payloads.error().message);
       continue;
     }
     track(number, *payloads);
@@ -262,7 +262,7 @@ void KeptFiles::shrink(std::uint64_t number) {
     from = payload.at + payload.bytes;
   }
   if (!is_done || !punch_to(*size))
-    log(LogLevel::kWarning, "cannot give back space of {}; it stays as large as it is", path);
+    log(LogLevel::kWarning, "cannot free the unused parts of {}; the file keeps its size", path);
 }
 
 }  // namespace kontiki::storage

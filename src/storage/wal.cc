@@ -256,7 +256,8 @@ void Wal::write_and_sync(env::Task done) {
       log(LogLevel::kInfo, "{}: there is room on the disk again", dir_);
     } else {
       log(LogLevel::kWarning,
-          "{}: no space left on the disk. Nothing is acknowledged here until there is some, and nothing is lost",
+          "{}: no space left on the disk. This broker acknowledges nothing until space is freed. No "
+          "acknowledged message is lost",
           dir_);
     }
   }

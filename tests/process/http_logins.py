@@ -105,7 +105,7 @@ class Logins(ProcessTest):
         with self.admin.open("GET", FOLLOW) as first, self.alice.open("GET", FOLLOW) as second:
             self.set_password("one")
             broker.process.send_signal(signal.SIGHUP)
-            wait_until("the users are read again", lambda: "users that" in broker.log_text())
+            wait_until("the users are read again", lambda: "users in " in broker.log_text())
             self.admin.produce("t", ["still"])
             self.assertEqual([next(lines_of(stream)).get("value") for stream in (first, second)], ["still"] * 2)
 

@@ -90,7 +90,7 @@ class Joining(ProcessTest):
         absent.has_company = True
         alone.seeds, alone.joins = absent.peer, True
         alone.start()
-        wait_until("it says what it waits for", lambda: "no majority of the brokers" in alone.log_text())
+        wait_until("it says what it waits for", lambda: "a majority of the brokers" in alone.log_text())
         self.assertFalse(alone.is_ready())
         absent.start()
         alone.wait_ready()

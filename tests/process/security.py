@@ -171,7 +171,7 @@ class SecurityTest(ProcessTest):
         read_anew(f"admin:{PASSWORD}\nbob:new\n", "names: 2")
         self.log_in_as("bob", "new")
         self.kcat(broker, "-P", "-t", "t", stdin=b"x\n")
-        read_anew("admin\n", "the users stay as they are")
+        read_anew("admin\n", "the users were not reloaded")
         self.kcat(broker, "-P", "-t", "t", stdin=b"x\n")
         read_anew(f"admin:{PASSWORD}\n", "names: 1")
         code, _, err = self.try_kontiki("topic", "list", "-b", broker.kafka)

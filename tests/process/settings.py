@@ -103,7 +103,7 @@ class Settings(ProcessTest):
 
         self.assertNotIn(" I ", broker.log_text())
         reload("default-retention: 1h\nrack: a", " I The setting log.retention.ms is now", "rack needs a restart")
-        reload("default-retention: 2h\nrak: a", "The settings stay as they are", "did you mean 'rack'?")
+        reload("default-retention: 2h\nrak: a", "The settings were not reloaded", "did you mean 'rack'?")
         self.assertEqual(self.shown("log.retention.ms"), ("3600000", STATIC))
         reload("max.connections: 1", "max.connections is now 1")
         address = broker.kafka.split(":")

@@ -140,7 +140,7 @@ void ensure_coordinators(ShardContext& shard, std::string_view internal_topic, e
   const auto view = view_of(shard);
   auto plan = TopicPlanner(view, shard.options(), shard.prng()).create_coordinators(internal_topic);
   if (!plan) {
-    log(LogLevel::kWarning, "The topic {} of coordinators cannot be created yet: {}", internal_topic,
+    log(LogLevel::kWarning, "The internal topic {} cannot be created yet: {}", internal_topic,
         plan.error().message);
     return done();
   }

@@ -182,7 +182,8 @@ void Controller::role_changed(const raft::RoleChange& change) {
   // Whatever was sent to the old leader may be lost; a second time does no harm.
   for (auto& [token, waiting] : waiting_) waiting.send_us = 0;
   publish_quorum();
-  if (change.role == raft::Role::kLeader)
+  const bool is_alone = replica_ == nullptr || replica_->core().configuration().voters.size() == 1;
+  if (change.role == raft::Role::kLeader && !is_alone)
     log(LogLevel::kInfo, "This broker leads the cluster's metadata now (term {}).", change.term.value);
   take_in();
   broker_.shard(0).executor().post([this] {
@@ -226,9 +227,8 @@ void Controller::nodes_changed() {
   ShardContext& own = broker_.shard(0);
   if (registered_ && own.cluster().node(own.self()) == nullptr)
     fatal(Reason::kDataMismatch,
-          "This broker was removed from the cluster while it could not be reached. Its partitions are on "
-          "others; "
-          "to join again, start it again.");
+          "This broker was removed from the cluster while it could not be reached. Its partitions "
+          "are on other brokers. Start it again to join the cluster again.");
   std::vector<NodeId> alive = broker_.node().alive();
   std::erase_if(alive, [this](NodeId id) { return !is_as_registered(broker_, id); });
   for (std::size_t i = 0; i < broker_.shard_count(); ++i)
@@ -295,8 +295,8 @@ void Controller::node_registered(const SubmitResult& result) {
   if (!result) {
     if (result.error() == SubmitError::kStopping) return;
     log(LogLevel::kWarning,
-        "Not registered with the cluster yet: no majority of the brokers that vote on its metadata can be "
-        "reached. Trying on.");
+        "This broker is not registered yet, because it cannot reach a majority of the brokers "
+        "that vote on the metadata. It keeps trying.");
     broker_.shard(0).deadlines().after(kRetryUs, [this] { register_node(); });
     return;
   }
@@ -320,7 +320,7 @@ void Controller::node_registered(const SubmitResult& result) {
   }
   registered_ = true;
   broker_.keep_number_of_seeds();
-  log(LogLevel::kInfo, "Registered as node {} at {}:{}.", self.id.value, self.host, self.port);
+  log(LogLevel::kDebug, "Registered as node {} at {}:{}.", self.id.value, self.host, self.port);
   // The registration was appended after everything committed before this process started. Partitions take
   // part only with a folder that has forgotten nothing.
   broker_.folder_age().check([this] {

@@ -93,8 +93,9 @@ void DiskWatch::change(DiskRoom room, std::uint64_t free_bytes) {
   if (room != DiskRoom::kEnough && (is_new || now - warned_us_ >= kWarnUs)) {
     warned_us_ = now;
     log(LogLevel::kWarning,
-        "the disk of {} is nearly full: {} MiB are free. This broker takes no more messages until there are {}; "
-        "everything else goes on. Delete topics, or lower their retention.ms or retention.bytes",
+        "the disk of {} is nearly full: {} MiB are free. This broker takes no more messages until "
+        "{} MiB are free, and serves all other requests. Delete topics, or lower their "
+        "retention.ms or retention.bytes",
         broker_.options().data_dir, free_bytes >> 20,
         (floors_.little_bytes + floors_.reserve_bytes / 8) >> 20);
   }

@@ -177,7 +177,8 @@ void FolderAge::compare(NodeId by, std::uint64_t remembered) {
             "--accept-old-copy true.",
             options.data_dir, by.value));
   log(LogLevel::kWarning,
-      "{} is an old copy, and is used all the same: messages acknowledged since the copy may be lost.",
+      "{} is an old copy, which --accept-old-copy allows. Messages acknowledged since the copy "
+      "may be lost.",
       options.data_dir);
   found_ = state_.own = std::max(state_.own, remembered) + 1;
   is_written_ = false;

@@ -132,7 +132,7 @@ void write_known_cluster(env::Disk& disk, const std::string& dir, const KnownClu
   replace_small_file(disk, dir, kClusterName, out.take(), executor,
                      [dir, done = std::move(done)](const env::DiskResult<void>& written) mutable {
                        if (!written)
-                         log(LogLevel::kWarning, "Cannot write {}/{}: {}. It is tried again.", dir,
+                         log(LogLevel::kWarning, "Cannot write {}/{}: {}. The broker tries again.", dir,
                              kClusterName, env::to_string(written.error()));
                        done(written.has_value());
                      });
@@ -145,8 +145,8 @@ Result<Identity, IdentityProblem> claim_folder(env::Disk& disk, const std::strin
   if (!*known || ((*known)->node_id == kNoNode && (*known)->shards == wanted.shards)) {
     if (*known)
       log(LogLevel::kError,
-          "{} is damaged or missing. Going on as node {} with another incarnation; the "
-          "other brokers replace any data that this one has lost.",
+          "{} is damaged or missing. This broker starts as a new copy of node {}. The other brokers "
+          "replace any data that it has lost.",
           path_of(dir), wanted.node_id.value);
     if (wanted.seeds != kJoined) wanted.seeds = 0;
     wanted.incarnation = Uuid::random(prng);

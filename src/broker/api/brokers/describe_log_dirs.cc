@@ -74,7 +74,7 @@ kafka::DescribeLogDirsResponse::Result folder_of(ShardContext& shard,
     folder.total_bytes = static_cast<std::int64_t>(space->total_bytes);
     folder.usable_bytes = static_cast<std::int64_t>(space->usable_bytes);
   } else {
-    log(LogLevel::kWarning, "Cannot ask how much room is left at {}: {}.", folder.log_dir,
+    log(LogLevel::kWarning, "Cannot read the free space of {}: {}.", folder.log_dir,
         env::to_string(space.error()));
   }
   return folder;
