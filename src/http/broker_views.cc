@@ -34,10 +34,11 @@ Readiness readiness_of(broker::Broker& broker) {
         "Not ready: this broker serves clients, but has replicas that have not caught up with their leaders "
         "since it started. Stop no other broker meanwhile."};
   if (const auto unheard = broker.node().founding().unheard(); !unheard.empty())
-    return {false,
-            fmt::format("Not ready: nothing was heard from {} yet. The first start of a cluster needs all "
-                        "brokers named by --seeds.",
-                        list_of(unheard))};
+    return {
+        false,
+        fmt::format("Not ready: {} did not answer yet. The first start of a cluster needs all brokers named "
+                    "by --seeds.",
+                    list_of(unheard))};
   auto& controller = broker.controller();
   if (controller.leader() == kNoNode)
     return {false,

@@ -45,7 +45,7 @@ class Service(ProcessTest):
         brokers = self.make_brokers(1, 2, 3)
         for broker in brokers[:2]:
             broker.start()
-        told = f"nothing was heard from {brokers[2].peer} yet"
+        told = f"{brokers[2].peer} did not answer yet"
         wait_until("the missing one alone is named", lambda: told in brokers[0].get("/ready")[1])
         self.assertEqual(brokers[0].get("/ready")[0], 503)
         brokers[2].start()

@@ -55,13 +55,13 @@ AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation) {
   };
   const auto resource = static_cast<AclResource>(creation.resource_type);
   if (resource < AclResource::kTopic || resource > AclResource::kTransactionalId)
-    return wrong("A rule is about a topic, a group, the cluster or a transactional id.");
+    return wrong("The resource of a rule must be a topic, a group, the cluster or a transactional id.");
   if (resource == AclResource::kCluster && creation.resource_name != metadata::kClusterName)
     return wrong(fmt::format("The name of the cluster is {}.", metadata::kClusterName));
   if (creation.resource_pattern_type != kLiteral && creation.resource_pattern_type != kPrefixed)
-    return wrong("The name of a resource is literal or prefixed.");
+    return wrong("The pattern type of a rule must be literal or prefixed.");
   if (!creation.principal.starts_with(kPrincipalType) || creation.principal.size() == kPrincipalType.size())
-    return wrong("A rule is about a user, as in User:alice, or all, as in User:*.");
+    return wrong("The principal of a rule must be one user, as in User:alice, or all users, as in User:*.");
   const auto operation = static_cast<AclOperation>(creation.operation);
   if (operation < AclOperation::kAll || operation > AclOperation::kIdempotentWrite)
     return wrong("The operation is unknown.");

@@ -56,11 +56,8 @@ AdminError explain(metadata::Error error) {
 }
 
 AdminError internal_topic(std::string_view name) {
-  return {
-      kafka::ErrorCode::kInvalidTopicException,
-      fmt::format("The topic {} is the brokers' own: clients may look at it and move its replicas, nothing "
-                  "else.",
-                  name)};
+  return {kafka::ErrorCode::kInvalidTopicException,
+          fmt::format("The topic {} is internal. Clients may only describe it and move its replicas.", name)};
 }
 
 AdminError explain(SubmitError error) {

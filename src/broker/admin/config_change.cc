@@ -47,7 +47,7 @@ std::string edited(std::string_view list, std::string_view change, bool add) {
 
 auto no_list(const ConfigChange& change) {
   return refused(ErrorCode::kInvalidConfig,
-                 fmt::format("{} is no list: it can be set and deleted only.", change.name));
+                 fmt::format("{} is not a list, so it can only be set or deleted.", change.name));
 }
 
 // What does not depend on the topic.
@@ -56,7 +56,7 @@ AdminResult<void> check_form(std::span<const ConfigChange> changes) {
   for (const ConfigChange& change : changes) {
     if (!seen.insert(change.name).second)
       return refused(ErrorCode::kInvalidRequest,
-                     fmt::format("The setting \"{}\" stands in the request more than once.", change.name));
+                     fmt::format("The request names the setting \"{}\" more than once.", change.name));
     if (change.operation < 0 || change.operation > static_cast<std::int8_t>(ConfigOperation::kSubtract))
       return refused(ErrorCode::kInvalidRequest,
                      fmt::format("There is no operation {} on settings.", change.operation));

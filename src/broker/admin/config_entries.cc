@@ -120,7 +120,7 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
           "The shortest session timeout that a member may ask for."),
       row(
           "offset.metadata.max.bytes", kInt, [](O o) { return o.groups.offset_metadata_bytes_max; },
-          "The text that may stand beside a committed offset."),
+          "The longest metadata of a committed offset."),
       row(
           "offsets.retention.check.interval.ms", kLong,
           [](O o) { return o.groups.retention_check_interval_ms; },
@@ -140,10 +140,10 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
           "Idempotent producers that are silent for longer are forgotten."),
       row(
           "queued.max.request.bytes", kLong, [](O o) { return o.limits.request_bytes_max; },
-          "Memory for requests being served; above, no further ones are read."),
+          "Memory for requests in service. Above it, the broker stops reading requests."),
       row(
           "queued.max.response.bytes", kLong, [](O o) { return o.limits.answer_bytes_max; },
-          "Memory for answers that clients have yet to take; above, fetches wait."),
+          "Memory for large responses that clients have not read yet. Above it, fetches wait."),
       row(
           "socket.request.max.bytes", kInt, [](O o) { return o.limits.request_size_max; },
           "The size of the largest request."),

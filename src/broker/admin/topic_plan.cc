@@ -185,8 +185,9 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create(const kafka::CreateTopic
     return refused(ErrorCode::kInvalidRequest, fmt::format("{} is the metadata's own log.", wanted.name));
   // Tools that make it themselves are content with one that is there.
   if (metadata::is_internal_topic(wanted.name) && view_.cluster.topic(wanted.name) == nullptr)
-    return refused(ErrorCode::kInvalidTopicException,
-                   fmt::format("The topic {} is made by the brokers when they need it.", wanted.name));
+    return refused(
+        ErrorCode::kInvalidTopicException,
+        fmt::format("The topic {} is internal. The brokers create it when they need it.", wanted.name));
   return plan(wanted);
 }
 

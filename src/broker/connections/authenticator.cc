@@ -129,7 +129,7 @@ Authenticator::Answer Authenticator::authenticate(const kafka::RequestHeader& he
     return {encode(header, response), {}};
   }
   response.error_code = ErrorCode::kSaslAuthenticationFailed;
-  response.error_message = "The login was refused: is it the right user, password and mechanism?";
+  response.error_message = "The login was refused. Check the user, the password and the mechanism.";
   return {encode(header, response), answer.error()};
 }
 

@@ -160,7 +160,7 @@ void Connections::watch_slow() {
     for (const auto& [id, connection] : connections_)
       if (connection->is_slow()) slow.push_back(connection);
     for (const auto& connection : slow)
-      connection->close("a request that does not arrive, while others wait for its memory");
+      connection->close("its request arrives too slowly, and other requests wait for the memory");
     if (starving()) watch_slow();
   });
 }
@@ -290,7 +290,7 @@ void Connections::close_stalled() {
   for (const auto& [id, connection] : connections_)
     if (connection->is_stalled()) stalled.push_back(connection);
   for (const auto& connection : stalled)
-    connection->close("the client does not take its answers, while others wait for their memory");
+    connection->close("the client does not read its answers, and other clients wait for the memory");
 }
 
 }  // namespace kontiki::broker

@@ -89,7 +89,7 @@ TEST_F(HttpBroker, SaysWhatIsMissingWhileItIsNotReady) {
   EXPECT_TRUE(has(get("/live"), "HTTP/1.1 200 OK"));
   const auto ready = get("/ready");
   EXPECT_TRUE(has(ready, "HTTP/1.1 503 Service Unavailable"));
-  EXPECT_TRUE(has(ready, "nothing was heard from other:9093, third:9093 yet. The first start")) << ready;
+  EXPECT_TRUE(has(ready, "other:9093, third:9093 did not answer yet. The first start")) << ready;
   EXPECT_TRUE(has(get("/metrics"), "\nkontiki_ready 0\n"));
 }
 

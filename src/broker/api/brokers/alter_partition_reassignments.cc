@@ -94,7 +94,7 @@ void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsReq
       Answered& one = answered.partitions.emplace_back();
       one.partition_index = wanted.partition_index;
       if (!numbers.insert(wanted.partition_index).second) {
-        fail(one, {ErrorCode::kInvalidRequest, "The partition stands in the request more than once."});
+        fail(one, {ErrorCode::kInvalidRequest, "The request names the partition more than once."});
         continue;
       }
       auto command = plan(shard.cluster(), topic.name, wanted);

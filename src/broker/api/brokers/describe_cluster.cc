@@ -34,7 +34,7 @@ void handle(const RequestContext& context, kafka::DescribeClusterRequest request
   if (request.endpoint_type != kBrokers) {
     const bool is_known = request.endpoint_type == kControllers;
     response.error_code = is_known ? ErrorCode::kMismatchedEndpointType : ErrorCode::kUnsupportedEndpointType;
-    response.error_message = "This is a broker, and brokers are all that it can describe.";
+    response.error_message = "This endpoint describes only brokers: Kontiki has no separate controllers.";
     context.shard.count_error(response.error_code);
     return respond(response);
   }

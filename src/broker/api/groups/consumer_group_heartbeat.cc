@@ -55,8 +55,7 @@ kafka::ConsumerGroupHeartbeatResponse translate(group::ConsumerAnswer& answer) {
   kafka::ConsumerGroupHeartbeatResponse response;
   response.error_code = code_of(answer.error);
   if (answer.error == group::Error::kGroupIdNotFound)
-    response.error_message =
-        "The members of this group assign among themselves (group.protocol=classic): stop them all first.";
+    response.error_message = "The members of this group use group.protocol=classic: stop them all first.";
   if (answer.error != group::Error::kNone) return response;
   response.member_id = std::move(answer.member_id);
   response.member_epoch = answer.epoch;

@@ -79,7 +79,7 @@ std::map<std::string, Plan> plans_of(const kafka::AlterUserScramCredentialsReque
     Plan& plan = plans[upsertion.name];
     if (given.contains(upsertion.name))
       plan.fail({ErrorCode::kUnacceptableCredential,
-                 "The user stands in the file that the broker was given with --users; change it there."});
+                 "The user is in the --users file of the broker; change it there."});
     const auto mechanism = plan.admit(upsertion.mechanism);
     if (!mechanism) continue;
     auto credential = credential_of(upsertion, *mechanism);
@@ -108,8 +108,7 @@ void submit(const PendingUsers& run, std::size_t place, metadata::SetUserCredent
 void handle(const RequestContext& context, kafka::AlterUserScramCredentialsRequest request,
             Respond<kafka::AlterUserScramCredentialsResponse> respond) {
   if (const std::size_t count = request.deletions.size() + request.upsertions.size(); count > kChangesMax)
-    return respond.close(
-        fmt::format("{} changes of users in one request, and not {} at most", count, kChangesMax));
+    return respond.close(fmt::format("the request changes {} users; the limit is {}", count, kChangesMax));
   const auto run = pending_response(context.shard, std::move(respond));
   auto plans = plans_of(request, context.shard.given_users());
   for (const auto& [name, plan] : plans) {

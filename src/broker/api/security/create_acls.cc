@@ -34,11 +34,11 @@ void handle(const RequestContext& context, kafka::CreateAclsRequest request,
     const auto acl = acl_of(creation);
     auto& result = response.results.emplace_back();
     if (acl && denies_in_vain(*acl, context.shard.options())) {
-      result = {kafka::ErrorCode::kInvalidRequest,
-                fmt::format(
-                    "{} stands in the --users file of this broker, so it may do everything, whatever a rule "
-                    "denies; take it out of that file first",
-                    acl->principal)};
+      result = {
+          kafka::ErrorCode::kInvalidRequest,
+          fmt::format("{} is in the --users file of this broker, so no rule can deny it anything; remove it "
+                      "from that file first",
+                      acl->principal)};
     } else if (acl) {
       command.add.push_back(*acl);
     } else {

@@ -17,8 +17,7 @@ const char* problem_of(const kafka::DescribeClientQuotasRequest& request) {
   std::set<std::string> seen;
   for (const auto& component : request.components) {
     if (component.entity_type.empty()) return "A component of the filter has no entity type.";
-    if (!seen.insert(component.entity_type).second)
-      return "An entity type stands in the filter more than once.";
+    if (!seen.insert(component.entity_type).second) return "The filter names an entity type more than once.";
     if (component.match_type < kMatchExact || component.match_type > kMatchAny)
       return "The match type of a component is not known.";
     if (component.match_type == kMatchExact && !component.match)

@@ -33,7 +33,7 @@ void handle(const RequestContext& context, kafka::DescribeUserScramCredentialsRe
       continue;
     }
     result.error_code = times > 1 ? ErrorCode::kDuplicateResource : ErrorCode::kResourceNotFound;
-    result.error_message = times > 1 ? fmt::format("The user \"{}\" stands in the request twice.", name)
+    result.error_message = times > 1 ? fmt::format("The request names the user \"{}\" twice.", name)
                                      : fmt::format("The user \"{}\" has no credentials.", name);
     context.shard.count_error(result.error_code);
   }

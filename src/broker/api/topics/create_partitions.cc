@@ -70,7 +70,7 @@ void handle(const RequestContext& context, kafka::CreatePartitionsRequest reques
     auto& grown = run->response.results.emplace_back();
     grown.name = wanted.name;
     if (named[wanted.name] > 1) {
-      fail(grown, {ErrorCode::kInvalidRequest, "The topic stands in the request more than once."});
+      fail(grown, {ErrorCode::kInvalidRequest, "The request names the topic more than once."});
       continue;
     }
     auto plan = planner.grow(wanted);

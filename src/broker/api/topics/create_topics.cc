@@ -103,7 +103,7 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
   for (const auto& name : twice) {
     auto& made = run->response.topics.emplace_back();
     made.name = name;
-    fail(made, {ErrorCode::kInvalidRequest, "The topic stands in the request more than once."});
+    fail(made, {ErrorCode::kInvalidRequest, "The request names the topic more than once."});
   }
   std::map<std::size_t, metadata::CommandBody> commands;  // by place in the answer
   for (const auto& wanted : request.topics) {

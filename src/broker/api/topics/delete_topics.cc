@@ -106,7 +106,7 @@ void handle(const RequestContext& context, kafka::DeleteTopicsRequest request,
     auto& deleted = run->response.responses.emplace_back();
     const auto* topic = resolve(shard.cluster(), wanted, deleted);
     if (std::exchange(count, 0) > 1)
-      fail(deleted, ErrorCode::kInvalidRequest, "The topic stands in the request more than once.");
+      fail(deleted, ErrorCode::kInvalidRequest, "The request names the topic more than once.");
     else if (topic != nullptr)
       removals.emplace(run->response.responses.size() - 1, Removal{topic->id, !wanted.topic_id.is_zero()});
   }
