@@ -4,6 +4,7 @@
 #include "broker/connections/connections.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/frame.h"
+#include "kafka/pieces.h"
 
 #include <utility>
 
