@@ -3,7 +3,7 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
-#include "remote/jobs.h"
+#include "remote/job.h"
 
 #include <cstdint>
 

@@ -1,8 +1,7 @@
-// settle() of jobs.h. It works in rounds: each asks all leaders at once for the verdicts that are still open.
+#include "remote/settle.h"
 
 #include "kafka/messages/settle_jobs.h"
 #include "remote/job_errors.h"
-#include "remote/jobs.h"
 #include "remote/jobs_by_session.h"
 
 #include <fmt/format.h>
@@ -20,6 +19,7 @@ static_assert(kJobsAtOnceMax == kafka::SettleJobsRequest::kVerdictsMax);
 constexpr std::string_view kSettleAction = "settle the job";
 constexpr std::size_t kSessionsAtOnce = 16;
 
+// Works in rounds: each asks all leaders at once for the verdicts that are still open.
 class Settlement {
  public:
   Settlement(Client& client, const QueueName& queue, const std::vector<Verdict>& verdicts)

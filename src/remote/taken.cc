@@ -5,6 +5,7 @@
 #include "kafka/compression.h"
 #include "model/record_batch.h"
 #include "remote/reader.h"
+#include "remote/settle.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,8 +1,12 @@
-// Tether: see jobs.h. Its connections carry nothing but the requests that tie partitions to them, so a take that is
-// cancelled closes none of them.
+// Tether: ties locks to this process. A leader gives their jobs to others at once when this object or the process ends. If a
+// connection breaks, later verdicts are late ones. A new leader knows of the tether from the next take on.
+//
+// It keeps one connection to each leader. That carries nothing but the requests that tie partitions to it, so a take that
+// is cancelled closes none.
 #pragma once
 
-#include "remote/jobs.h"
+#include "kafka/messages/take_jobs.h"
+#include "remote/receipt.h"
 
 #include <cstdint>
 #include <map>
@@ -38,5 +42,9 @@ class Tether {
   Signal tied_;
   std::map<std::int32_t, Line> lines_;  // by broker
 };
+
+std::shared_ptr<Tether> new_tether(ClientRef client);
+// The member that holds the locks, as `kontiki group describe` shows it.
+const std::string& member_of(const Tether& tether);
 
 }  // namespace kontiki::remote

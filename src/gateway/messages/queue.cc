@@ -4,6 +4,7 @@
 #include "gateway/messages/handlers.h"
 #include "kafka/messages/settle_jobs.h"
 #include "records/json_record.h"
+#include "remote/jobs.h"
 #include "remote/taken.h"
 
 #include <fmt/format.h>

@@ -1,0 +1,19 @@
+// Brings verdicts to the leaders of their jobs. Arguments outlive the Task.
+#pragma once
+
+#include "remote/client.h"
+#include "remote/job.h"
+
+#include <vector>
+
+namespace kontiki::remote {
+
+// The Problem kConflict for kOvertaken and kClosed.
+Outcome<> check(Ruling ruling);
+
+// One outcome for each verdict, in their order. All leaders are asked at once, for ten seconds in all. A receipt of another
+// queue, or of a deleted topic of this name, gets a Problem.
+Task<std::vector<Outcome<Ruling>>> settle(Client& client, const QueueName& queue,
+                                          const std::vector<Verdict>& verdicts);
+
+}  // namespace kontiki::remote
