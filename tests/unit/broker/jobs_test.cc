@@ -215,6 +215,24 @@ TEST_F(JobsTest, AWorkerIsSentOnlyItsOwnRecords) {
   EXPECT_LE(fetched.responses.at(0).partitions.at(0).records->size(), RecordBatchView::kHeaderBytes + 150);
 }
 
+TEST_F(JobsTest, AMemberWaitsForItsLeastBytesUntilItsTimeIsUp) {
+  ShareClient a = member("a");
+  a.get(a.fetch());
+  for (const int records : {1, 200}) {
+    produce(1);
+    auto request = a.fetch(500, 3000);
+    request.min_bytes = 1000;
+    const std::int32_t asked = a.client().send(request, kShareVersion);
+    run(1);
+    EXPECT_EQ(a.client().answers(), 0u);
+    produce(records);
+    run(1);
+    EXPECT_EQ(a.client().answers(), records == 1 ? 0u : 1u);
+    EXPECT_THAT(ShareClient::offsets_of(a.client().receive<kafka::ShareFetchRequest>(asked, kShareVersion)),
+                testing::SizeIs(1 + records));
+  }
+}
+
 TEST_F(JobsTest, BadRequestsAreRefused) {
   const auto error_of = [&](auto change) {
     auto request = take_of();

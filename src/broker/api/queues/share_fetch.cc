@@ -73,7 +73,7 @@ bool takes_records(const ShareCall& call, const ShareFetchRequest& request) {
       const auto named = call.named.find({topic.topic_id, partition});
       if (named != call.named.end() && !named->second.empty()) return false;
     }
-  return request.max_records > 0 && !request.is_renew_ack && !call.is_final();
+  return request.max_records > 0 && request.max_bytes != 0 && !request.is_renew_ack && !call.is_final();
 }
 
 }  // namespace
@@ -104,6 +104,7 @@ void handle(const RequestContext& context, ShareFetchRequest request, Respond<Sh
                   .bytes_max = std::min(static_cast<std::size_t>(std::max(request.max_bytes, 0)),
                                         limits.fetch_response_bytes_max)},
       .wait_us = wants_records ? wait_us : 0,
+      .bytes_min = static_cast<std::size_t>(std::max(request.min_bytes, 0)),
       .is_behind = waiting->is_behind()};
   auto done = [&shard, waiting, refuse, wait_us](ShareOutcome outcome) {
     if (outcome.error == ErrorCode::kNone)

@@ -16,7 +16,8 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr std::int64_t kNoRoomRetryUs = 10'000;
-constexpr std::size_t kVisitsAtOnce = 16;  // of a shard, before others have their turn
+constexpr std::size_t kAwaitedBytesMax = 128u << 10;  // they are read to be counted
+constexpr std::size_t kVisitsAtOnce = 16;             // of a shard, before others have their turn
 // A request without time to wait still gets the records that are there, if they can be loaded in this time.
 constexpr std::int64_t kLateLoadsUs = 2'000'000;
 
@@ -44,6 +45,17 @@ void pass_on(ShardContext& shard, const SharePass& pass, std::size_t place, Late
   pass_on(shard, std::move(late), std::move(done));
 }
 
+// Records that come again do not wait for others.
+bool has_bytes(PartitionHost& host, const std::string& group, std::size_t bytes_min) {
+  const share::Window* window = host.partition().share_groups().find(group);
+  if (window == nullptr || window->next_available(window->start()) != window->ranges().end()) return true;
+  const std::size_t step = std::min(bytes_min, kAwaitedBytesMax);
+  const FetchAnswer read = host.fetch(
+      {.fetch_offset = std::max(window->end(), host.log_start()).value, .partition_max_bytes = INT32_MAX}, 0,
+      {.step_bytes = step, .bytes_max = step, .whole_first = true});
+  return read.more || read.bytes >= step;
+}
+
 void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   PartitionHost* host = shard.host(visit.log_id);
   ShareHost* share = host == nullptr ? nullptr : host->share();
@@ -67,6 +79,8 @@ void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   ShareRequest request = pass.request;
   request.acknowledgements = late.acknowledgements;
   request.is_first = pass.taken == 0;
+  if (pass.bytes_min > 1 && request.is_first && !has_bytes(*host, request.group, pass.bytes_min))
+    request.records_max = 0;
   auto done = [&shard, group = visit.log_id, home = pass.home, run = pass.run, place = visit.place,
                late = std::move(late)](ErrorCode error, ShareAnswer answer) mutable {
     SharePass to;
@@ -250,10 +264,14 @@ void ShareRun::send(SharePass::Kind kind) {
   pass->home = shard_.number();
   pass->run = id_;
   pass->request = options_.request;
+  pass->bytes_min = has_time() ? options_.bytes_min : 0;
+  // A partition may then serve it with the first batch that comes.
+  const bool may_be_claimed =
+      !options_.is_behind && options_.bytes_min <= 1 && options_.request.session != ShareRequest::kNoSession;
   if (kind == SharePass::Kind::kServe) {
     pass->request.bytes_max = std::min(pass->request.bytes_max, granted_);
     if (granted_ == 0) pass->request.records_max = 0;
-    pass->waits_at_once = options_.wait_us > 0 && !options_.is_behind && visits_.size() <= kVisitsAtOnce &&
+    pass->waits_at_once = options_.wait_us > 0 && may_be_claimed && visits_.size() <= kVisitsAtOnce &&
                           std::ranges::any_of(visits_, [](const SharePass::Visit& visit) {
                             return !visit.acknowledgements.empty();
                           });
@@ -261,8 +279,7 @@ void ShareRun::send(SharePass::Kind kind) {
   if (kind == SharePass::Kind::kServe || kind == SharePass::Kind::kWithdraw)
     pass->claim = std::exchange(claim_, nullptr);
   // Batches that are not committed yet are in memory anyway, so they take nothing of the budget for answers.
-  const bool has_session = options_.request.session != ShareRequest::kNoSession;
-  if (kind == SharePass::Kind::kWatch && !options_.is_behind && has_session) {
+  if (kind == SharePass::Kind::kWatch && may_be_claimed) {
     if (claim_ == nullptr) claim_ = std::make_shared<bool>(false);
     pass->claim = claim_;
   }

@@ -60,11 +60,12 @@ struct SharePass {
     bool must_load() const { return missing || lacks_start; }
   };
   Kind kind = Kind::kServe;
-  std::size_t home = 0;    // shard of the run
-  std::uint64_t run = 0;   // its number there
-  ShareRequest request;    // without acknowledgements; what it may still take
-  std::int64_t taken = 0;  // records
-  bool changes = false;    // kWatch: a partition has changed since it was served
+  std::size_t home = 0;       // shard of the run
+  std::uint64_t run = 0;      // its number there
+  ShareRequest request;       // without acknowledgements; what it may still take
+  std::size_t bytes_min = 0;  // a partition with fewer new bytes gives no records
+  std::int64_t taken = 0;     // records
+  bool changes = false;       // kWatch: a partition has changed since it was served
   // Only the shard of the first visit uses it. kWatch offers it to the partitions there, and so does kServe at its
   // end if `waits_at_once`. The next kServe or kWithdraw takes it back.
   ShareClaim claim;
@@ -80,9 +81,10 @@ void advance_share(ShardContext& shard, std::unique_ptr<SharePass> pass);
 class ShareRun {
  public:
   struct Options {
-    ShareRequest request;      // without acknowledgements
-    std::int64_t wait_us = 0;  // for records
-    bool is_behind = false;    // the client has yet to take earlier answers
+    ShareRequest request;       // without acknowledgements
+    std::int64_t wait_us = 0;   // for records
+    std::size_t bytes_min = 0;  // that it waits for, in one partition
+    bool is_behind = false;     // the client has yet to take earlier answers
   };
   using Done = std::move_only_function<void(std::vector<SharePlace>)>;
   // `is_wanted`: whether the client is still there.
