@@ -15,6 +15,7 @@ constexpr std::int64_t kWatchLingerUs = 5 * kSecondUs;
 constexpr std::int64_t kLeadersAgainUs = kSecondUs;
 constexpr std::int64_t kWatchTroubleUs =
     50 * kMillisecondUs;  // the pause after a failure, and the longest after a miss
+constexpr std::int64_t kWatchIdleUs = 200 * kMillisecondUs;
 constexpr std::size_t kSummonedMax = 256;
 
 }  // namespace
@@ -46,11 +47,16 @@ Task<JobWatch::Woken> JobWatch::wait(const ClientRef& client,
   co_return std::move(waiter.woken);
 }
 
+bool JobWatch::is_idle(std::int64_t now_us) const {
+  return is_running_ && !waiters_.empty() && lock_ms_ >= 0 && now_us - stirred_us_ >= kWatchIdleUs;
+}
+
 Task<> JobWatch::run(ClientRef client) {
   const ClientRef kept = std::move(client);  // a parameter would live as long as the Task
   const Loop& loop = kept->loop();
   Leaders leaders;
   is_running_ = true;
+  lock_ms_ = -1;
   while (!waiters_.empty() || loop.now_us() < used_us_ + kWatchLingerUs) {
     if (!waiters_.empty()) used_us_ = loop.now_us();
     const Task<bool> following = follow_leaders(*kept, leaders);
@@ -63,6 +69,7 @@ Task<> JobWatch::run(ClientRef client) {
     if (is_complete.value_or(false) && std::ranges::none_of(leaders, has_failed)) {
       co_await failed_.wait_until(loop.now_us() + kLeadersAgainUs);
     } else {
+      stirred_us_ = loop.now_us();
       co_await loop.pause(kWatchTroubleUs);
       kept->forget_topics();
     }
@@ -111,7 +118,9 @@ Task<> JobWatch::watch_at(Client& client, std::int32_t leader, const kafka::Take
     const std::int64_t asked_us = client.loop().now_us();
     const auto response = co_await client.call(leader, request, 0, kWatchWaitMs);
     if (client.loop().now_us() - asked_us > kWatchTroubleUs) pause_us = 0;
+    if (response.error_code == kafka::ErrorCode::kNone) lock_ms_ = response.lock_ms;
     if (response.has_jobs) {
+      stirred_us_ = client.loop().now_us();
       Future<std::size_t> reported(client.loop().executor);
       const std::size_t count = summon(std::make_shared<Summons>(leader, reported.setter()), count_max);
       const Task<std::size_t> serving = wait_for(std::move(reported));

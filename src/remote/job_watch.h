@@ -41,6 +41,9 @@ class JobWatch {
   static Task<Woken> wait(const ClientRef& client, const std::vector<std::shared_ptr<JobWatch>>& watches,
                           std::int64_t deadline_us);
   bool is_running() const { return is_running_; }
+  // Takes wait here, and for a while no leader has had a job or failed.
+  bool is_idle(std::int64_t now_us) const;
+  std::int32_t lock_ms() const { return lock_ms_; }  // of the queue; requires is_idle()
 
  private:
   struct Waiter {
@@ -65,8 +68,10 @@ class JobWatch {
   void fail_all(const Problem& problem);
 
   const QueueName name_;
-  std::list<Place> waiters_;  // the oldest first; bounded by the takes under way
-  std::int64_t used_us_ = 0;  // when a take last waited
+  std::list<Place> waiters_;     // the oldest first; bounded by the takes under way
+  std::int64_t used_us_ = 0;     // when a take last waited
+  std::int64_t stirred_us_ = 0;  // when a leader last had a job, or failed
+  std::int32_t lock_ms_ = -1;    // -1: no leader has answered yet
   Signal arrived_;
   Signal failed_;  // the watch at a leader
   bool is_running_ = false;

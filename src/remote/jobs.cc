@@ -26,6 +26,7 @@ constexpr std::int64_t kBacklogUs =
     2 * kSecondUs;  // for which a take asks a leader that has jobs and gives none
 constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
 constexpr std::int64_t kSessionTurnMs = 50;       // below level 4, a take waits at one leader at a time
+constexpr std::int64_t kJoiningWaitMsMin = 1000;  // a shorter wait could end before a watch has told of a job
 constexpr std::size_t kTurnsMax = 10'000;
 
 Outcome<> check_wanted(const Wanted& wanted) {
@@ -117,7 +118,9 @@ class Takers::State {
     if (!is_served_) co_return co_await take_in_sessions(*client, wanted, deadline_us);
 
     auto round = [&] { return take_from_any(*client, wanted, 0); };
-    Taken taken = co_await client->insist(round);
+    const std::optional<std::int32_t> idle_lock_ms = lock_while_idle(*client, wanted);
+    Taken taken(idle_lock_ms.value_or(0));
+    if (!idle_lock_ms) taken = co_await client->insist(round);
     while (!taken.has_more() && loop_.now_us() < deadline_us) {
       const auto watches = watches_of(*client, wanted);
       JobWatch::Woken woken = co_await JobWatch::wait(client, watches, deadline_us);
@@ -132,6 +135,18 @@ class Takers::State {
   }
 
  private:
+  // The lock time of the take, if other takes wait at all its queues. Then it joins them without asking the leaders.
+  std::optional<std::int32_t> lock_while_idle(const Client& client, const Wanted& wanted) const {
+    if (wanted.wait_ms < kJoiningWaitMsMin) return std::nullopt;
+    std::optional<std::int32_t> lock_ms;
+    for (const Wanted::Queue& queue : wanted.queues) {
+      const auto watch = watches_.find({&client, queue.name});
+      if (watch == watches_.end() || !watch->second->is_idle(loop_.now_us())) return std::nullopt;
+      lock_ms = wanted.lock_ms.value_or(watch->second->lock_ms());
+    }
+    return lock_ms;
+  }
+
   std::vector<std::shared_ptr<JobWatch>> watches_of(const Client& client, const Wanted& wanted) {
     std::vector<std::shared_ptr<JobWatch>> all;
     for (const Wanted::Queue& queue : wanted.queues) {
@@ -248,7 +263,8 @@ Task<Taken> Takers::take_packed(ClientRef client, const Wanted& wanted) {
 }
 
 Task<Jobs> Takers::take(ClientRef client, const Wanted& wanted) {
-  Taken taken = co_await take_packed(client, wanted);
+  const Task<Taken> taking = take_packed(client, wanted);
+  Taken taken = co_await taking;
   Jobs jobs{taken.queue(), taken.lock_ms()};
   while (taken.has_more())
     for (Job& job : taken.unpack_next(client->answers().bytes_max())) jobs.jobs.push_back(std::move(job));

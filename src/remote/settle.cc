@@ -84,10 +84,10 @@ class Settlement {
     for (const auto& one : by_leader) asking.push_back(ask_leader(one.first, topic->topic_id, one.second));
     std::size_t finished = 0;
     for (auto& one : by_session) {
-      if (asking.size() - finished >= kSessionsAtOnce) co_await asking[finished++];
+      for (; asking.size() - finished >= kSessionsAtOnce; ++finished) co_await asking[finished];
       asking.push_back(ask_by_session(std::move(one.second)));
     }
-    while (finished < asking.size()) co_await asking[finished++];
+    for (; finished < asking.size(); ++finished) co_await asking[finished];
   }
 
   Outcome<std::int32_t> leader_for(const kafka::MetadataResponse::Topic& topic,

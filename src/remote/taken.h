@@ -18,7 +18,7 @@ namespace kontiki::remote {
 
 class Taken {
  public:
-  Taken() = default;
+  explicit Taken(std::int32_t lock_ms) : lock_ms_(lock_ms) {}  // nothing
   // `take` has the member of the receipts. `queue`: the place of `name` in Wanted::queues.
   Taken(std::size_t queue, QueueName name, Receipt take, const kafka::TakeJobsResponse& response);
 

@@ -80,6 +80,11 @@ class Workers(ProcessTest):
             self.assertLess(asked() - before, 24 * 4)
             jobs = [one.result()[1]["messages"][0] for one in waiting if one.done()]
             self.assertEqual(len({one["value"] for one in jobs if one["delivery_count"] == 1}), 24)
+            self.assertEqual(self.take("wait=1s"), [])
+            before = asked()
+            joined = list(pool.map(self.http.post, ["/queues/jobs/jobs/take?wait=1s"] * 20))
+            self.assertEqual(joined, [{"messages": [], "lock_ms": 30000}] * 20)
+            self.assertLess(asked() - before, 20)
             self.http.must("DELETE", "/api/topics/jobs")
             self.assertEqual(Counter(one.result()[0] for one in waiting), {200: 24, 404: 1})
 
