@@ -34,13 +34,14 @@ void count_verdicts(ShareMetrics& metrics, share::VerdictKind kind, const share:
 }  // namespace
 
 ShareHost::Decided ShareHost::take(const ShareRequest& request, Done done) {
-  if (request.only_looks) {
-    const bool is_ready = has_jobs(request.group);
+  // A take comes without records_max if other partitions have served it, or if the shard has no memory for its answer.
+  if (request.only_looks || request.records_max <= 0) {
+    const bool is_ready = request.is_first && has_jobs(request.group);
     done(ErrorCode::kNone, {.has_jobs = is_ready});
-    return {.records = is_ready ? 1 : 0, .missing = {}};
+    return {.records = is_ready && request.only_looks ? 1 : 0, .missing = {}};
   }
   // A take can come back empty from a backlog: the replica is busy, or it has read enough that is not for the group.
-  const bool had_jobs = request.records_max > 0 && has_jobs(request.group);
+  const bool had_jobs = has_jobs(request.group);
   return serve(request, [had_jobs, done = std::move(done)](ErrorCode error, ShareAnswer answer) mutable {
     answer.has_jobs = had_jobs;
     done(error, std::move(answer));

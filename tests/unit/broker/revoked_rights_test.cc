@@ -1,6 +1,8 @@
 // A right or a login that is taken away ends the reads and writes that depend on it, also on open connections.
 
 #include "broker/replicas/partition_host.h"
+#include "kafka/messages/settle_jobs.h"
+#include "kafka/messages/take_jobs.h"
 #include "login.h"
 #include "share_fixture.h"
 
@@ -50,6 +52,23 @@ class RevokedRightsTest : public testing::Test {
   World world{options()};
   TestClient admin = world.client(0);
 };
+
+TEST_F(RevokedRightsTest, TakesAndVerdictsNeedTheRightsToReadTheTopicAndTheGroup) {
+  TestClient alice = world.client(0);
+  enter(alice, "alice");
+  produce();
+  const Uuid id = world.broker(0).shard(0).cluster().topic("t")->id;
+  kafka::TakeJobsRequest take{.group_id = "g", .topic_id = id, .partitions = {0}, .member_id = "m"};
+  kafka::SettleJobsRequest settle{"g", id, {{0, 0, 1, "m"}}};
+  EXPECT_EQ(alice.call(take, 0).partitions.size(), 1u);
+  take.group_id = settle.group_id = "other";
+  EXPECT_EQ(alice.call(take, 0).error_code, ErrorCode::kGroupAuthorizationFailed);
+  EXPECT_EQ(alice.call(settle, 0).error_code, ErrorCode::kGroupAuthorizationFailed);
+  take.group_id = settle.group_id = "g";
+  change(metadata::ChangeAcls{{}, {read(metadata::AclResource::kTopic, "t")}});
+  EXPECT_EQ(alice.call(take, 0).error_code, ErrorCode::kTopicAuthorizationFailed);
+  EXPECT_EQ(alice.call(settle, 0).error_code, ErrorCode::kTopicAuthorizationFailed);
+}
 
 TEST_F(RevokedRightsTest, AShareSessionGetsRecordsOnlyWhileItsUserMayReadThem) {
   ShareClient a(world, 0, "a");

@@ -54,6 +54,7 @@ class GatewayTest : public ::testing::Test {
     options.seeds = {{"n0", 9093}, {"n1", 9093}, {"n2", 9093}};
     options.peer = options.seeds[id];
     options.coordinators = 2;
+    if (id == 2) options.known_level = last_brokers_level_;
     options.users = users_;
     options.acls = users_.has_value();
     auto made = broker::Broker::start(machine(id).clock(), machine(id).disk(), machine(id).network(),
@@ -122,6 +123,7 @@ class GatewayTest : public ::testing::Test {
   sim::SimNode& client_ = world_.add_node("localhost");
   std::optional<broker::GivenUsers> users_;
   std::string login_ = "admin:secret";
+  std::uint32_t last_brokers_level_ = metadata::kLevelMax;
   std::array<std::unique_ptr<broker::Broker>, 3> brokers_;
   std::optional<Gateway> gateway_;
   std::unique_ptr<http::Server> server_;
@@ -188,6 +190,35 @@ TEST_F(GatewayTest, AWorkerThatLeavesWhileItWaitsTakesNoMessage) {
   ask("POST /topics/t", to_all_partitions(0));
   for (int i = 0; i < 3; ++i) EXPECT_THAT(ask("POST /queues/t/w/take"), HasSubstr(R"("delivery_count":1)"));
   EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
+}
+
+TEST_F(GatewayTest, WorkersGoOnThroughTheUpgradeToTakesWithoutASession) {
+  last_brokers_level_ = metadata::kLevelOfQueues - 1;
+  start();
+  const auto receipt_of = [&](const Asked& asked) {
+    finish(asked);
+    return std::string(
+        records::parse_json(asked.body()).value().at("messages").at(0).at("receipt").as_string());
+  };
+  const auto waiting = begin("POST /queues/t/w/take?wait=30s");
+  world_.run_for(2 * sim::kSecond);
+  ask("POST /topics/t", to_all_partitions(0));
+  const std::string first = receipt_of(*waiting), second = receipt_of(*begin("POST /queues/t/w/take"));
+  EXPECT_EQ(count(first, "."), 2u) << "an older broker takes it";
+  EXPECT_THAT(ask("POST /queues/t/w/take?lock=1m"), HasSubstr("503"));
+  EXPECT_THAT(ask("POST /queues/t/w/release?wait=1m&receipt=" + first), HasSubstr("400"));
+  EXPECT_THAT(ask("POST /queues/t/w/accept?receipt=" + first), HasSubstr(R"("done":1)"));
+
+  machine(2).crash();
+  brokers_[2].reset();
+  machine(2).start();
+  last_brokers_level_ = metadata::kLevelMax;
+  start_broker(2);
+  world_.run_for(10 * sim::kSecond);
+  const std::string third = receipt_of(*begin("POST /queues/t/w/take?lock=1m"));
+  EXPECT_THAT(ask("POST /queues/t/w/accept", fmt::format(R"({{"receipts":["{}","{}"]}})", second, third)),
+              HasSubstr(R"("done":2)"));
+  EXPECT_EQ(get("/api/group?name=w").at("lag_messages"), 0);
 }
 
 TEST(History, APercentileLiesWithinItsBucket) {
