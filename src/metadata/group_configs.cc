@@ -53,6 +53,11 @@ const std::vector<TopicConfig>& group_table() {
        .default_value = "read_uncommitted",
        .documentation = "Whether records of transactions are delivered before they are committed.",
        .allowed = {"read_committed", "read_uncommitted"}},
+      {.name = kShareOrdered,
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation =
+           "Whether a record is delivered only when all earlier records of its key are finished."},
       {.name = "share.partition.max.record.locks",
        .type = ConfigType::kInt,
        .default_value = "2000",
@@ -221,7 +226,8 @@ GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaul
                                  defaults.backoff_max_ms),
       .backoff_doubles = backoff == "exponential",
       .dead_letter_topic = std::string(value(kDeadLetterTopic)),
-      .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true"};
+      .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true",
+      .is_ordered = value(kShareOrdered) == "true"};
 }
 
 GroupSettings in_topic(GroupSettings settings, const QueueSettings& topic) {

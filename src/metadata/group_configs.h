@@ -15,6 +15,7 @@ namespace kontiki::metadata {
 
 inline constexpr std::string_view kDeadLetterTopic = "errors.deadletterqueue.topic.name";
 inline constexpr std::string_view kRecordLockDuration = "share.record.lock.duration.ms";
+inline constexpr std::string_view kShareOrdered = "share.ordered";
 inline constexpr std::string_view kBackoffMax = "share.release.backoff.max.ms";
 // These settings of the broker bound a group's locks and back-offs.
 inline constexpr std::string_view kRecordLockDurationMax = "group.share.max.record.lock.duration.ms";

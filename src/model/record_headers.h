@@ -27,6 +27,7 @@ class NewRecord {
   NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value);
   void add(const RecordHeader& header);
   std::int64_t timestamp_ms() const { return timestamp_ms_; }
+  void set_timestamp_ms(std::int64_t timestamp_ms) { timestamp_ms_ = timestamp_ms; }
   std::size_t size() const { return key_and_value_.size() + headers_.size(); }
   // Appends key, value and headers as they stand in a batch.
   void write(std::vector<std::byte>& out) const;

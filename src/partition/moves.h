@@ -14,8 +14,9 @@
 namespace kontiki::partition {
 
 inline constexpr std::int64_t kWaitingRecordsMax = 1'000'000;  // beyond, Produce is refused
-inline constexpr std::size_t kOpenPlansMax = 5;                // further moves wait
-inline constexpr std::size_t kCancelTokensMax = 256;           // beyond, the oldest is forgotten
+inline constexpr std::int64_t kUnnotedRecordsMax = 10'000;  // that a queue's leader reads without a command
+inline constexpr std::size_t kOpenPlansMax = 5;             // further moves wait
+inline constexpr std::size_t kCancelTokensMax = 256;        // beyond, the oldest is forgotten
 
 // The producer's stamp of a moved batch names the source partition and the plan. Its epoch is negative, which
 // Partition::admit refuses: no client can write such a batch.

@@ -1,46 +1,63 @@
 #include "partition/record_times.h"
 
 #include "model/record_headers.h"
+#include "partition/moves.h"
 
 #include <algorithm>
 
 namespace kontiki::partition {
 
-std::optional<std::int64_t> read_milliseconds(Bytes value) {
-  constexpr std::int64_t kTooLargeMs = 100'000'000'000'000;
-  const std::string_view text = as_text(value);
-  const bool is_text = std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
-  if (text.empty() || (!is_text && text.size() > sizeof(std::int64_t))) return std::nullopt;
-  std::int64_t ms = 0;
-  for (const char c : text) {
-    if (is_text && (c < '0' || c > '9')) return std::nullopt;
-    ms = is_text ? ms * 10 + (c - '0') : ms * 256 + static_cast<unsigned char>(c);
-    if (ms >= kTooLargeMs) return std::nullopt;
-  }
-  return ms;
-}
-
 RecordTimes RecordTimes::of(const RecordBatchView::Record& record) {
   RecordTimes times;
   for_each_header(record, [&](const RecordHeader& header) {
-    Header* known = header.name == kDeliveryTimeHeader    ? &times.delivery_time
-                    : header.name == kDeliveryDelayHeader ? &times.delivery_delay
-                    : header.name == kTtlHeader           ? &times.ttl
-                                                          : nullptr;
+    auto* known = header.name == kDeliveryTimeHeader    ? &times.delivery_time_ms
+                  : header.name == kDeliveryDelayHeader ? &times.delivery_delay_ms
+                  : header.name == kTtlHeader           ? &times.ttl_ms
+                                                        : nullptr;
     if (known == nullptr) return;
-    known->ms = read_milliseconds(header.value.value_or(Bytes()));
-    known->is_unreadable = !known->ms;
+    *known = read_milliseconds(header.value.value_or(Bytes()));
+    times.has_headers = true;
   });
   return times;
 }
 
 std::int64_t RecordTimes::due_ms(std::int64_t arrival_ms) const {
-  return std::max(delivery_time.ms.value_or(0), delivery_delay.ms ? arrival_ms + *delivery_delay.ms : 0);
+  return std::max(delivery_time_ms.value_or(0), delivery_delay_ms ? arrival_ms + *delivery_delay_ms : 0);
 }
 
-bool RecordTimes::has_expired(std::int64_t timestamp_ms, std::int64_t now_ms) const {
-  const std::int64_t since_ms = std::max(timestamp_ms, delivery_time.ms.value_or(-1));
-  return ttl.ms && since_ms >= 0 && now_ms - *ttl.ms > since_ms;
+JobTimes JobTimes::of(LogId partition, const RecordBatchView& batch, const RecordBatchView::Record& record,
+                      const RecordTimes& times) {
+  JobTimes job;
+  job.timestamp_ms = std::clamp<std::int64_t>(
+      batch.is_log_append_time() ? batch.max_timestamp() : record.timestamp, -1, kTooLargeMs);
+  if (!times.delivery_time_ms && !times.delivery_delay_ms) return job;
+  // A record that another partition has moved here has done its waiting there.
+  const bool is_moved_in = move_number(batch) && batch.producer_id() != move_stamp(partition, 0).id;
+  if (is_moved_in) return job;
+  job.due_ms = times.due_ms(std::max<std::int64_t>(job.timestamp_ms, 0));
+  job.is_set_aside = job.due_ms - job.timestamp_ms > (record.key ? kInPlaceWithKeyMs : kInPlaceMs);
+  return job;
+}
+
+std::optional<std::int64_t> expires_ms(const RecordTimes& times, std::int64_t timestamp_ms,
+                                       std::int64_t due_ms) {
+  const std::int64_t since_ms =
+      std::max({timestamp_ms, times.delivery_time_ms.value_or(-1), due_ms > 0 ? due_ms : -1});
+  if (!times.ttl_ms || since_ms < 0) return std::nullopt;
+  return since_ms + *times.ttl_ms;
+}
+
+std::optional<std::string> mistake_in_times(const RecordBatchView::Record& record,
+                                            const ObeyedTimes& obeyed) {
+  std::optional<std::string> of_time, of_delay, of_ttl;
+  for_each_header(record, [&](const RecordHeader& header) {
+    std::optional<std::string>* last = obeyed.delays && header.name == kDeliveryTimeHeader    ? &of_time
+                                       : obeyed.delays && header.name == kDeliveryDelayHeader ? &of_delay
+                                       : obeyed.ttl && header.name == kTtlHeader              ? &of_ttl
+                                                                                              : nullptr;
+    if (last != nullptr) *last = mistake_in_time(header, obeyed.is_queue);
+  });
+  return of_time ? of_time : of_delay ? of_delay : of_ttl;
 }
 
 }  // namespace kontiki::partition

@@ -1,38 +1,55 @@
-// RecordTimes: the headers by which a producer delays a record or lets it expire. Pure.
+// What the headers of time_headers.h mean for a record in a partition. Pure.
 #pragma once
 
+#include "model/ids.h"
 #include "model/record_batch.h"
+#include "model/time_headers.h"
 
 #include <cstdint>
 #include <optional>
-#include <string_view>
+#include <string>
 
 namespace kontiki::partition {
 
-inline constexpr std::string_view kDeliveryTimeHeader = "x-opt-delivery-time";
-inline constexpr std::string_view kDeliveryDelayHeader = "x-opt-delivery-delay";
-inline constexpr std::string_view kDeliveryIdHeader = "x-opt-delivery-id";
-inline constexpr std::string_view kTtlHeader = "ttl";
-
 // Of several headers with one name the last counts.
 struct RecordTimes {
-  struct Header {
-    std::optional<std::int64_t> ms;
-    bool is_unreadable = false;
-  };
-  Header delivery_time;
-  Header delivery_delay;
-  Header ttl;
+  // None also if the header cannot be read.
+  std::optional<std::int64_t> delivery_time_ms;
+  std::optional<std::int64_t> delivery_delay_ms;
+  std::optional<std::int64_t> ttl_ms;
+  bool has_headers = false;  // one of the three, readable or not
 
   static RecordTimes of(const RecordBatchView::Record& record);
   // The later of the two delivery headers; 0 without them.
   std::int64_t due_ms(std::int64_t arrival_ms) const;
-  // The ttl counts from the record's timestamp, or from its delivery time if that is later.
-  bool has_expired(std::int64_t timestamp_ms, std::int64_t now_ms) const;
 };
 
-// ASCII digits, or 1 to 8 bytes big-endian that are not all printable. None for anything else, and from 10^14
-// on, where microseconds since 1970 lie.
-std::optional<std::int64_t> read_milliseconds(Bytes value);
+// The times of a job in a queue. They follow from its batch alone, so all leaders and all groups find the same.
+struct JobTimes {
+  // A job that waits for longer is set aside: the mover copies it to the end of the queue when it is due.
+  static constexpr std::int64_t kInPlaceMs = 60'000;
+  static constexpr std::int64_t kInPlaceWithKeyMs = 900'000;
+
+  std::int64_t timestamp_ms = 0;
+  std::int64_t due_ms = 0;  // 0: at once
+  bool is_set_aside = false;
+
+  // `partition` has the batch.
+  static JobTimes of(LogId partition, const RecordBatchView& batch, const RecordBatchView::Record& record,
+                     const RecordTimes& times);
+};
+
+// The last moment of a record with a ttl, which counts from the later of the two times. None: it does not expire.
+std::optional<std::int64_t> expires_ms(const RecordTimes& times, std::int64_t timestamp_ms,
+                                       std::int64_t due_ms);
+
+// Which headers with times a topic obeys.
+struct ObeyedTimes {
+  bool delays = false;
+  bool ttl = false;
+  bool is_queue = false;
+};
+// A sentence for the producer, if such a header cannot be read or looks like a mistake.
+std::optional<std::string> mistake_in_times(const RecordBatchView::Record& record, const ObeyedTimes& obeyed);
 
 }  // namespace kontiki::partition

@@ -206,7 +206,8 @@ class Takers::State {
           .max_records = wanted.jobs_max,
           .max_bytes = static_cast<std::int32_t>(std::clamp<std::size_t>(wanted.bytes_max, 1, INT32_MAX)),
           .lock_ms = wanted.lock_ms.value_or(-1),
-          .several_of_a_key = wanted.takes_several_of_a_key};
+          .several_of_a_key = wanted.takes_several_of_a_key,
+          .isolates_suspects = wanted.isolates_suspects};
       const Task<Taken> taking = take_at(client, wanted, queue, one.first, request);
       Outcome<Taken> taken = co_await attempt(taking);
       if (!taken) client.forget_topics();

@@ -35,7 +35,8 @@ struct Wanted {
   std::int64_t wait_ms = 0;                  // for the first job
   std::optional<std::int32_t> lock_ms = {};  // none: the queue's; 0 is allowed
   bool takes_several_of_a_key = false;       // of an ordered queue, in their order
-  std::shared_ptr<Tether> tether = {};       // null: the locks last for their time
+  bool isolates_suspects = true;  // a job that has often failed comes with fewer others, the last time alone
+  std::shared_ptr<Tether> tether = {};  // null: the locks last for their time
 };
 
 // All are of one queue.

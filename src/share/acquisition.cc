@@ -1,6 +1,7 @@
 #include "share/acquisition.h"
 
 #include "share/acknowledgement.h"
+#include "share/job_index.h"
 
 #include <algorithm>
 #include <limits>
@@ -11,6 +12,8 @@ namespace {
 
 // Expired records may make so many ranges beyond the group's room: otherwise they could keep a full group full.
 constexpr std::int64_t kExpiredRangesMax = 2048;
+constexpr std::size_t kLeftoverPartsMax = 4096;  // in one change
+constexpr std::int64_t kOftenMax = 5;            // deliveries that make a suspect, however high the limit is
 
 std::int64_t allowance(const Window& window, const std::string& member, const Settings& settings,
                        std::int64_t records_max) {
@@ -22,10 +25,11 @@ std::int64_t allowance(const Window& window, const std::string& member, const Se
 }  // namespace
 
 Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lock, const Settings& settings,
-                         std::int64_t records_max, Offset log_start)
+                         std::int64_t records_max, Offset log_start, const Choice& choice)
     : window_(*groups.find(group)),
       settings_(settings),
       records_max_(records_max),
+      choice_(choice),
       from_(std::max(window_.start(), log_start)),
       left_(allowance(window_, lock.member, settings, records_max)),
       room_(groups.room_of(group)) {
@@ -33,30 +37,61 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
   change_.lock = std::move(lock);
   if (window_.start() < log_start)
     change_.parts.push_back({.first = window_.start(), .last = log_start - 1, .state = State::kFinished});
+  // Without room only a few jobs can go at all, so none is passed over.
+  if (choice.index != nullptr && room_ > 0) take_turns();
+}
+
+// Fresh jobs follow a turn of old ones, and each old job comes again only after the other old ones.
+void Acquisition::take_turns() {
+  const JobIndex& index = *choice_.index;
+  const auto fresh = index.fresh().next(from_);
+  if (index.is_turn_of_fresh() && fresh && fresh->first < choice_.end)
+    again_from_ = kOffsetMax;
+  else if (index.again().next(std::max(index.again_from(), from_)))
+    again_from_ = index.again_from();
+}
+
+std::optional<OffsetSet::Run> Acquisition::next_run() const {
+  if (choice_.index == nullptr) {
+    const auto range = window_.next_available(from_);
+    if (range == window_.ranges().end()) return OffsetSet::Run{std::max(window_.end(), from_), kOffsetMax};
+    return OffsetSet::Run{std::max(range->first, from_), range->second.last};
+  }
+  std::optional<OffsetSet::Run> first = choice_.index->fresh().next(from_);
+  for (const auto& run : {choice_.index->again().next(std::max(from_, again_from_)), followers_.next(from_)})
+    if (run && (!first || run->first < first->first)) first = run;
+  if (first) first->last = std::min(first->last, window_.part_from(first->first).last);
+  return first;
 }
 
 std::optional<Offset> Acquisition::next(Offset end) const {
-  if (left_ <= 0) return std::nullopt;
-  const auto range = window_.next_available(from_);
-  const bool is_new = range == window_.ranges().end();
-  const Offset offset = std::max(is_new ? window_.end() : range->first, from_);
-  if (offset >= end) return std::nullopt;
-  if (is_new && room_ <= 0) {
+  const auto run = left_ > 0 ? next_run() : std::nullopt;
+  if (!run || run->first >= end) return std::nullopt;
+  if (run->first >= window_.end() && room_ <= 0) {
     out_of_room_ = true;
     return std::nullopt;
   }
-  return offset;
+  return run->first;
 }
 
 bool Acquisition::take(Offset last) {
   bool has_taken = false;
-  while (const auto at = next(last + 1))
-    has_taken |= *at >= window_.end() ? take_new(*at, last) : take_again(*at, last);
+  while (const auto at = next(last + 1)) {
+    const Offset to = std::min(next_run()->last, last);
+    has_taken |= *at >= window_.end() ? take_new(*at, to) : take_again(*at, to);
+  }
   from_ = std::max(from_, last + 1);
   return has_taken;
 }
 
+bool Acquisition::is_last_delivery(std::int16_t deliveries_so_far) const {
+  return choice_.isolates_suspects && deliveries_so_far + 1 >= settings_.delivery_count_limit;
+}
+
 bool Acquisition::take_new(Offset first, Offset last) {
+  const Offset end = acquired_.empty() ? window_.end() : std::max(window_.end(), acquired_.back().last + 1);
+  if (choice_.index != nullptr && first > end) --room_;  // for the jobs in between
+  if (is_last_delivery(0)) left_ = 1;
   acquire(first, std::min(last - first + 1, left_), 1);
   --room_;
   return true;
@@ -64,19 +99,20 @@ bool Acquisition::take_new(Offset first, Offset last) {
 
 bool Acquisition::take_again(Offset first, Offset last) {
   const auto& [start, range] = *window_.find(first);
-  const std::int64_t here = std::min(range.last, last) - first + 1;
-  std::int64_t count = std::min(here, left_);
-  const std::int64_t often = std::max<std::int64_t>(2, (settings_.delivery_count_limit + 1) / 2);
-  const bool is_suspect = range.deliveries >= often;
+  std::int64_t count = std::min(last - first + 1, left_);
+  const std::int64_t often =
+      std::clamp<std::int64_t>((std::int64_t{settings_.delivery_count_limit} + 1) / 2, 2, kOftenMax);
+  const bool is_last = is_last_delivery(range.deliveries);
+  const bool is_suspect = is_last || (choice_.isolates_suspects && range.deliveries >= often);
   if (is_suspect) {
-    const bool is_last_delivery =
-        settings_.delivery_count_limit > 2 && range.deliveries + 1 >= settings_.delivery_count_limit;
-    const std::int64_t halvings = std::min<std::int64_t>(range.deliveries - often + 1, 62);
+    const std::int64_t halvings = std::clamp<std::int64_t>(range.deliveries - often + 1, 0, 62);
     const std::int64_t size = std::min(range.last - start + 1, records_max_);
-    count = is_last_delivery ? 1 : std::min(count, std::max<std::int64_t>(size >> halvings, 1));
+    count = is_last ? 1 : std::min(count, std::max<std::int64_t>(size >> halvings, 1));
   }
   const bool is_whole = first == start && first + count == range.last + 1;
-  const bool has_room = is_whole || room_ > 0;
+  // All other jobs may be waiting for the first one.
+  const bool is_first = choice_.index != nullptr && first == window_.start();
+  const bool has_room = is_whole || room_ > 0 || is_first;
   if (!has_room) out_of_room_ = true;
   if (!has_room || (is_suspect && !acquired_.empty())) {
     from_ = range.last + 1;  // another time
@@ -97,34 +133,49 @@ void Acquisition::acquire(Offset first, std::int64_t count, std::int16_t deliver
   append(acquired_, part);
   from_ = part.last + 1;
   left_ -= count;
+  if (choice_.index == nullptr || !choice_.several_of_a_key) return;
+  for (Offset at = first; at <= part.last; ++at)
+    if (const auto follower = choice_.index->follower(at)) followers_.insert(*follower, *follower);
 }
 
 void Acquisition::pass(Offset last) {
   while (const auto at = next(last + 1)) {
-    const auto range = window_.find(*at);
-    const Offset to = range == window_.ranges().end() ? last : std::min(range->second.last, last);
+    const Offset to = std::min(next_run()->last, last);
     append(change_.parts, {.first = *at, .last = to, .state = State::kFinished});
     from_ = to + 1;
   }
   from_ = std::max(from_, last + 1);
 }
 
-bool Acquisition::discard(Offset offset) {
-  const bool is_available = next(offset + 1) == offset;
-  from_ = std::max(from_, offset + 1);
-  if (!is_available || room_ < -kExpiredRangesMax) return false;
-  const auto range = window_.find(offset);
-  const std::int16_t deliveries =
-      range == window_.ranges().end() ? std::int16_t{0} : range->second.deliveries;
-  const std::size_t parts = change_.parts.size();
-  append(change_.parts, archived(offset, offset, deliveries, Cause::kExpired, settings_));
-  if (change_.parts.size() > parts) room_ -= 2;
-  return true;
-}
-
 Change Acquisition::change() && {
   if (acquired_.empty()) change_.lock = {};
   return std::move(change_);
+}
+
+Leftovers leftovers(const Groups& groups, const std::string& group, const JobIndex& index,
+                    const Settings& settings, Offset log_start, Offset passable_end) {
+  const Window& window = *groups.find(group);
+  Leftovers found;
+  if (window.start() < log_start) {
+    found.parts.push_back({.first = window.start(), .last = log_start - 1, .state = State::kFinished});
+    return found;
+  }
+  for (const auto& [first, last] : index.passable().runs()) {
+    if (first >= passable_end || found.parts.size() >= kLeftoverPartsMax) break;
+    found.parts.push_back(
+        {.first = first, .last = std::min(last, passable_end - 1), .state = State::kFinished});
+  }
+  std::int64_t room = groups.room_of(group) + kExpiredRangesMax;
+  for (auto run = index.expired().next(window.start()); run && found.parts.size() < kLeftoverPartsMax;) {
+    if (room <= 0 && run->first != window.start()) break;
+    const Part part = window.part_from(run->first);
+    const Offset last = std::min(run->last, part.last);
+    append(found.parts, archived(run->first, last, part.deliveries, Cause::kExpired, settings));
+    found.expired += last - run->first + 1;
+    room -= 2;
+    run = index.expired().next(last + 1);
+  }
+  return found;
 }
 
 }  // namespace kontiki::share

@@ -9,12 +9,13 @@
 //     otherwise:        if (acquisition.take(its last offset)) its bytes belong into the answer
 //   }
 //
-// Who fails again and again is found alone: a record that was delivered often comes with fewer and fewer
-// others, at last by itself (Kafka's rule), and never with records that were not.
+// A record that was delivered often comes with fewer and fewer others, the last time alone, and never with records
+// that were not. With an index, a member gets only jobs that the index calls ready, and old and fresh ones take turns.
 #pragma once
 
 #include "model/ids.h"
 #include "share/groups.h"
+#include "share/offset_set.h"
 #include "share/settings.h"
 
 #include <cstdint>
@@ -24,11 +25,20 @@
 
 namespace kontiki::share {
 
+class JobIndex;
+
+struct Choice {
+  const JobIndex* index = nullptr;  // none: every available record may go
+  Offset end = kOffsetMax;          // of the records that can be handed out
+  bool several_of_a_key = false;    // a job may come together with all earlier ones of its key
+  bool isolates_suspects = true;    // records that were delivered often
+};
+
 class Acquisition {
  public:
   // The group has a window. `log_start`: records below it are gone.
   Acquisition(const Groups& groups, const std::string& group, Lock lock, const Settings& settings,
-              std::int64_t records_max, Offset log_start);
+              std::int64_t records_max, Offset log_start, const Choice& choice = {});
 
   // Where the next record may be had; none if there is nothing below `end`, or the member has enough.
   std::optional<Offset> next(Offset end) const;
@@ -36,8 +46,6 @@ class Acquisition {
   bool take(Offset last);
   // No record stands from next() to `last`: nobody has to wait for one.
   void pass(Offset last);
-  // The record at `offset` has expired; those before it are decided. False if it was not available.
-  bool discard(Offset offset);
 
   const std::vector<Part>& acquired() const { return acquired_; }  // rising
   // There would be more, but the group has no room for further ranges (Groups::room_of).
@@ -45,19 +53,34 @@ class Acquisition {
   Change change() &&;  // is_empty(): nothing to propose
 
  private:
+  std::optional<OffsetSet::Run> next_run() const;  // of records that may go
+  void take_turns();
   bool take_new(Offset first, Offset last);
   bool take_again(Offset first, Offset last);
+  bool is_last_delivery(std::int16_t deliveries_so_far) const;
   void acquire(Offset first, std::int64_t count, std::int16_t deliveries);
 
   const Window& window_;
   const Settings settings_;
   const std::int64_t records_max_;
+  const Choice choice_;
   Change change_;
   std::vector<Part> acquired_;
   Offset from_;            // everything below has been decided
+  Offset again_from_{0};   // with an index: jobs below it are not delivered again in this turn
+  OffsetSet followers_;    // of acquired jobs, for Choice::several_of_a_key
   std::int64_t left_ = 0;  // records that the member may still get
   std::int64_t room_ = 0;  // ranges that may still be added
   mutable bool out_of_room_ = false;
 };
+
+// What an index has found to need no delivery: records that are gone, offsets without a job, and expired jobs.
+// Offsets without a job are finished only below `passable_end`. A further call may give more.
+struct Leftovers {
+  std::vector<Part> parts = {};
+  std::int64_t expired = 0;  // jobs
+};
+Leftovers leftovers(const Groups& groups, const std::string& group, const JobIndex& index,
+                    const Settings& settings, Offset log_start, Offset passable_end);
 
 }  // namespace kontiki::share

@@ -1,5 +1,7 @@
 #include "share/leader.h"
 
+#include "share/job_index.h"
+
 namespace kontiki::share {
 
 Leader::Leader(const Groups& replicated, std::int64_t now_ms) : live_(replicated) {
@@ -11,6 +13,17 @@ void Leader::proposed(const Change& change) {
   const std::int64_t before_ms = deadline_of(change.group);
   live_.apply(change);
   settle(change.group, before_ms);
+  if (change.kind != Change::Kind::kParts) drop_index(change.group);
+  if (JobIndex* jobs = index(change.group)) jobs->apply(*live_.find(change.group), change);
+}
+
+JobIndex* Leader::index(std::string_view group) const {
+  const auto at = indexes_.find(group);
+  return at == indexes_.end() ? nullptr : at->second.get();
+}
+
+JobIndex& Leader::index_anew(const std::string& group) {
+  return *(indexes_[group] = std::make_shared<JobIndex>(live_.find(group)->start()));
 }
 
 void Leader::applied(const Change& change, std::int64_t now_ms) {

@@ -14,12 +14,16 @@
 #include "share/groups.h"
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <set>
 #include <span>
 #include <string>
 #include <utility>
 
 namespace kontiki::share {
+
+class JobIndex;
 
 class Leader {
  public:
@@ -34,6 +38,12 @@ class Leader {
   void renew(const std::string& group, std::string_view member,
              std::span<const Acknowledged::Renewal> renewals, std::int64_t until_ms);
 
+  // The group's index follows each proposed change, and ends with the group's window. Null: it has none.
+  JobIndex* index(std::string_view group) const;
+  JobIndex& index_anew(const std::string& group);  // the group has a window
+  void drop_index(const std::string& group) { indexes_.erase(group); }
+  bool has_indexes() const { return !indexes_.empty(); }
+
   // The first lock to end, and whose group it is; null: there is none.
   const std::pair<std::int64_t, std::string>* next_deadline() const {
     return timers_.empty() ? nullptr : &*timers_.begin();
@@ -44,6 +54,7 @@ class Leader {
   std::int64_t deadline_of(const std::string& group) const;
 
   Groups live_;
+  std::map<std::string, std::shared_ptr<JobIndex>, std::less<>> indexes_;  // by group
   std::set<std::pair<std::int64_t, std::string>> timers_;  // Derived: of each group the first.
 };
 

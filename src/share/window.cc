@@ -60,6 +60,14 @@ Window::Ranges::const_iterator Window::find(Offset offset) const {
   return at->second.last < offset ? ranges_.end() : at;
 }
 
+Part Window::part_from(Offset offset) const {
+  if (offset < start_) return {.first = offset, .last = start_ - 1, .state = State::kFinished};
+  const auto at = find(offset);
+  if (at == ranges_.end()) return {.first = offset, .last = kOffsetMax};
+  const Range& range = at->second;
+  return {.first = offset, .last = range.last, .state = range.state, .deliveries = range.deliveries};
+}
+
 Window::Ranges::const_iterator Window::next_available(Offset from) const {
   const auto here = find(from);
   if (here != ranges_.end() && here->second.state == State::kAvailable) return here;

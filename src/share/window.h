@@ -103,6 +103,8 @@ class Window {
   const Ranges& ranges() const { return ranges_; }
   // The range that holds the offset; end() of ranges() if it lies outside of the window.
   Ranges::const_iterator find(Offset offset) const;
+  // The offsets from this one on that are in its state. Those beyond the window are available.
+  Part part_from(Offset offset) const;
   // The first available range that does not end before `from`; end() of ranges() if there is none.
   Ranges::const_iterator next_available(Offset from) const;
   const Held* held_by(std::string_view member) const;                             // null if nothing

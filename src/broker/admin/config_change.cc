@@ -186,6 +186,9 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (auto message = metadata::check_group_of_queue(cluster, group, change.name, value))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
+    if (change.name == metadata::kShareOrdered && cluster.level() < metadata::kLevelOfQueues)
+      return refused(ErrorCode::kInvalidConfig,
+                     "share.ordered can be set once all brokers of the cluster run a version that has it.");
     if (auto message = metadata::check_broker_rules(change.name, value, own.group_defaults))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (change.name == metadata::kDeadLetterTopic && !value.empty() &&

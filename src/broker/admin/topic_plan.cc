@@ -212,10 +212,14 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (auto message = metadata::check_queue_configs(view_.cluster, wanted.name, *configs))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());
-  const bool has_one = wanted.num_partitions == kDefault && metadata::is_queue(*configs);
-  auto placement = wanted.assignments.empty()
-                       ? place_counts(has_one ? 1 : wanted.num_partitions, wanted.replication_factor)
-                       : plan_assignments(view_, wanted);
+  std::int32_t partitions = wanted.num_partitions;
+  // A due record goes to the partition of the same number, which is that of its key only if both topics have as many.
+  const auto* target = view_.cluster.topic(metadata::topic_config_value(*configs, metadata::kDeliveryTopic));
+  if (partitions == kDefault && target != nullptr)
+    partitions = static_cast<std::int32_t>(target->partitions.size());
+  if (partitions == kDefault && metadata::is_queue(*configs)) partitions = 1;
+  auto placement = wanted.assignments.empty() ? place_counts(partitions, wanted.replication_factor)
+                                              : plan_assignments(view_, wanted);
   if (!placement) return unexpected(placement.error());
   if (auto message = metadata::check_replica_configs(*configs, placement->front().size()))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));

@@ -83,7 +83,10 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
         backlog.offset = entry.header.next_offset();
         continue;
       }
-      const std::int64_t timestamp = timestamp_at(*batch, backlog.offset.value - base.value);
+      // A moved record counts from its arrival, as for retention.
+      const std::int64_t timestamp = partition::move_number(*batch)
+                                         ? entry.header.max_timestamp
+                                         : timestamp_at(*batch, backlog.offset.value - base.value);
       backlog.messages = host.partition().high_watermark().value - std::max(backlog.offset, base).value;
       backlog.age_ms = timestamp < 0 ? 0 : std::max<std::int64_t>(shard_.clock().wall_ms() - timestamp, 0);
       return true;

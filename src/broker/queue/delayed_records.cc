@@ -1,6 +1,7 @@
 #include "broker/queue/delayed_records.h"
 
 #include "broker/queue/queues.h"
+#include "broker/queue/record_mover.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -24,7 +25,7 @@ constexpr std::size_t kListedIdBytesMax = 1024;
 std::optional<std::string_view> delivery_id(const RecordBatchView::Record& record) {
   std::optional<std::string_view> id;
   for_each_header(record, [&](const RecordHeader& header) {
-    if (header.name == partition::kDeliveryIdHeader) id = header.value.transform(as_text);
+    if (header.name == kDeliveryIdHeader) id = header.value.transform(as_text);
   });
   return id;
 }
@@ -72,21 +73,28 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
 
   void begin(PartitionHost* host) {
     if (host == nullptr) return fail(ErrorCode::kNotLeaderOrFollower);
-    if (host->partition().moves().cancelled_by(request_.token)) return commit(*host);
-    end_ = host->partition().high_watermark();
-    if (request_.offset < 0) return search(Offset(0));
-    if (request_.offset < end_.value) end_ = Offset(request_.offset + 1);
-    search(Offset(request_.offset));
+    carry_pause_ = shard_.queues().mover(*host).pause_carrying();
+    begin_search(*host);
   }
 
  private:
   static constexpr std::size_t kMatchesMax = 65'536;  // then they are sifted before the search goes on
 
+  void begin_search(PartitionHost& host) {
+    if (host.partition().moves().cancelled_by(request_.token)) return commit(host);
+    if (shard_.queues().mover(host).is_carrying())
+      return again(&Cancellation::begin_search, "waiting records are being copied to the end of the log");
+    is_queue_ = host.queue_settings().delays_jobs();
+    end_ = host.partition().high_watermark();
+    if (request_.offset < 0) return search(Offset(0));
+    if (request_.offset < end_.value) end_ = Offset(request_.offset + 1);
+    search(Offset(request_.offset));
+  }
+
   void search(Offset from) {
     const auto self = shared_from_this();
     const auto visit = [self](Offset offset, const RecordBatchView::Record& record) {
-      if (!self->request_.id || delivery_id(record) == self->request_.id->text())
-        self->matches_.push_back(offset);
+      if (self->matches(record)) self->matches_.push_back(offset);
       return self->matches_.size() < kMatchesMax;
     };
     walk_log(shard_, partition_,
@@ -97,11 +105,22 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
                   [self](const PartitionHost& host, Offset at) {
                     const partition::Moves& moves = host.partition().moves();
                     const Offset next = moves.next_waiting(at);
-                    return next < moves.scheduled_end() || delays_records(host) ? next : self->end_;
+                    return next < moves.scheduled_end() || delays_records(host) || self->is_queue_
+                               ? next
+                               : self->end_;
                   },
               .visit = visit,
               .done = [self](PartitionHost* host,
-                             ErrorCode error) { host == nullptr ? self->fail(error) : self->sift(*host); }});
+                             ErrorCode error) { host == nullptr ? self->fail(error) : self->sift(*host); },
+              .enter = [self](const RecordBatchView& batch) { self->batch_ = &batch; }});
+  }
+
+  // In a queue only the jobs that are set aside are ever scheduled.
+  bool matches(const RecordBatchView::Record& record) const {
+    if (request_.id && delivery_id(record) != request_.id->text()) return false;
+    return !is_queue_ ||
+           partition::JobTimes::of(partition_, *batch_, record, partition::RecordTimes::of(record))
+               .is_set_aside;
   }
 
   void sift(PartitionHost& host) {
@@ -144,6 +163,9 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
   const std::int64_t deadline_us_;
   Done done_;
 
+  std::shared_ptr<void> carry_pause_;
+  bool is_queue_ = false;
+  const RecordBatchView* batch_ = nullptr;       // of the record that the search visits
   Offset end_;                                   // of the search
   std::vector<Offset> matches_;                  // rising
   std::vector<partition::WaitingRecord> found_;  // at most kDelayedAtOnce

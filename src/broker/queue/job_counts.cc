@@ -1,5 +1,6 @@
 #include "broker/queue/job_counts.h"
 
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
@@ -42,7 +43,16 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
   if (const share::Window* window = host.partition().share_groups().find(group))
     count_begun(*window, host.share_start(group), counts);
   counts.ready = unfinished_offsets(host, group) - counts.locked - counts.backing_off - counts.given_up;
-  (void)wall_ms;
+  ShareHost* share = host.share();
+  if (share == nullptr) return counts;
+  share::Backlog backlog = share->backlog(group);
+  // The index is ahead of the window by what is not committed yet.
+  counts.ready = std::max<std::int64_t>(counts.ready - backlog.delayed - backlog.no_jobs, 0);
+  counts.delayed = backlog.delayed + backlog.delayed_elsewhere;
+  if (backlog.ready_since_ms >= 0)
+    counts.oldest_ready_ms = std::max<std::int64_t>(wall_ms - backlog.ready_since_ms, 0);
+  counts.blocked = backlog.blocking_jobs;
+  counts.blocking_key = std::move(backlog.blocking_key);
   return counts;
 }
 

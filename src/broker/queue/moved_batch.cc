@@ -25,15 +25,14 @@ std::string_view cause_text(share::Cause cause) {
 // The copy has an absolute time only: consumers pass headers on, and a relative one would delay again.
 NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms) {
   NewRecord copy(original.timestamp, original.key, original.value);
-  const bool is_relative = partition::RecordTimes::of(original).delivery_delay.ms.has_value();
+  const bool is_relative = partition::RecordTimes::of(original).delivery_delay_ms.has_value();
   for_each_header(original, [&](const RecordHeader& header) {
-    const bool is_time =
-        header.name == partition::kDeliveryTimeHeader || header.name == partition::kDeliveryDelayHeader;
+    const bool is_time = header.name == kDeliveryTimeHeader || header.name == kDeliveryDelayHeader;
     // A client may have copied this header from a job. It would count in the moved batch.
     if (header.name == kafka::kRedriveGroupHeader) return;
     if (!is_relative || !is_time) copy.add(header);
   });
-  if (is_relative) copy.add({partition::kDeliveryTimeHeader, as_bytes(std::to_string(due_ms))});
+  if (is_relative) copy.add({kDeliveryTimeHeader, as_bytes(std::to_string(due_ms))});
   return copy;
 }
 
@@ -142,6 +141,11 @@ NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Recor
   if (!item.reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(item.reason)});
   if (!source_id_.is_zero()) letter.add({kafka::kLetterTopicIdHeader, as_bytes(source_id_.text())});
   return letter;
+}
+
+void MovedBatch::date_due_copies() {
+  for (Item& item : items_)
+    if (item.record && replica_.empty() && item.due_ms <= now_ms_) item.record->set_timestamp_ms(item.due_ms);
 }
 
 std::vector<share::Part> MovedBatch::letters() const {

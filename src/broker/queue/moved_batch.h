@@ -42,6 +42,8 @@ class MovedBatch {
   void skip_to(Offset end);
 
   // Of a complete batch.
+  // The copies that are due get their due time as their timestamp, so that a queue does not set them aside again.
+  void date_due_copies();
   std::vector<share::Part> letters() const;            // that it has
   std::optional<Slice> build(ProducerStamp stamp) &&;  // none: all its records are deleted
 

@@ -73,8 +73,12 @@ void Queues::began_to_serve(PartitionHost& host) {
 
 void Queues::changed(PartitionHost& host) {
   const partition::Partition& state = host.partition();
-  const bool has_work = !host.queue_settings().delivery_topic.empty() || !state.moves().plans().empty() ||
-                        !state.moves().waiting().empty() || state.share_groups().archiving_records() > 0;
+  if (ShareHost* sharing = share_if_any(host)) sharing->changed();
+  const bool has_jobs =
+      host.queue_settings().delays_jobs() && host.serves() && mover(host).has_jobs_to_schedule();
+  const bool has_work = has_jobs || !host.queue_settings().delivery_topic.empty() ||
+                        !state.moves().plans().empty() || !state.moves().waiting().empty() ||
+                        state.share_groups().archiving_records() > 0;
   if (has_work && host.serves()) mover(host);
   const Led* led = find(host);
   if (led != nullptr && led->mover != nullptr && (has_work || led->mover->has_moves())) led->mover->wake();

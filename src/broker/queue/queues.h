@@ -35,6 +35,7 @@ class Queues final : public QueueEvents {
   // REQUEST_TIMED_OUT: nothing has happened, since the start is elsewhere or the mover has no room.
   void redrive(PartitionHost& host, Offset from, partition::MovePlan plan,
                std::move_only_function<void(kafka::ErrorCode)> done);
+  RecordMover& mover(PartitionHost& host);  // requires host.serves()
 
   // QueueEvents
   void appended(PartitionHost& host, const Slice& batch) override;
@@ -54,7 +55,6 @@ class Queues final : public QueueEvents {
     std::shared_ptr<RecordMover> mover;  // its callbacks hold weak pointers
   };
   Led* find(const PartitionHost& host);
-  RecordMover& mover(PartitionHost& host);  // requires host.serves()
   void end(LogId partition);
 
   ShardContext& shard_;

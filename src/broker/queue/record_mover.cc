@@ -62,6 +62,8 @@ bool RecordMover::advance(Move& move) {
       wake(kRetryMs);
       return true;  // its records are chosen again
     }
+    if (move.plan.target == host_.id() && host_.queue_settings().delays_jobs())
+      move.reading->date_due_copies();
     const auto batch = std::move(*move.reading).build(partition::move_stamp(host_.id(), move.plan.number));
     move.reading.reset();
     move.batch = batch.value_or(Slice());
@@ -199,6 +201,7 @@ void RecordMover::answered(Move& move, MoveAnswer answer) {
   move.newest_at_target = answer.newest;
   if (answer.newest != move.plan.number) return;
   move.stage = Move::Stage::kEnd;
+  if (is_carry(move.plan)) return;
   ShareMetrics& metrics = shard_.metrics().share;
   metrics.dead_letters += static_cast<std::uint64_t>(share::records_in(move.plan.letters));
   metrics.delayed += move.plan.due.size();

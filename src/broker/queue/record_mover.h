@@ -39,6 +39,11 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   // Looks for work after so long at the latest, in a task of its own.
   void wake(std::int64_t delay_ms = 0);
   bool has_moves() const { return !moves_.empty(); }
+  // For a queue: passes the records that are known not to wait. True if a step has more to do.
+  bool has_jobs_to_schedule();
+  // No waiting record begins to get a new offset while the result lives.
+  std::shared_ptr<void> pause_carrying();
+  bool is_carrying();
 
   // Whether a plan or a cancellation of one of these waiting records is proposed.
   bool is_taking(std::span<const partition::WaitingRecord> records) const;
@@ -52,6 +57,8 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   static constexpr std::size_t kStepBytes = 512u << 10;  // that are read before the shard serves others
   static constexpr std::int64_t kRetryMs = 100;
   static constexpr std::int64_t kLookMs = 1'000;  // clocks and settings change without notice
+  static constexpr std::size_t kCopyGrowsBytes =
+      32;  // by its deltas and its header with the due time, at most
 
   struct Move {
     enum class Stage : std::uint8_t { kRead, kSend, kSending, kEnd };
@@ -72,6 +79,10 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   void schedule();
   // False if the schedule ends within the batch. `bytes` counts what was looked at.
   bool add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
+  void add_jobs_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
+  void schedule_jobs();
+  // Reads on from schedule.end. False if nothing was read.
+  bool read_on(partition::ScheduleRecords& schedule);
   void begin_due();
   void begin_dead_letters();
   metadata::GroupSettings settings_of(const std::string& group) const;
@@ -85,6 +96,11 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   std::int64_t witness_ms();  // for DueClock
   bool is_deleted(LogId partition) const;
   TopicId topic_id() const;  // of the source; zero if the metadata does not have it
+
+  // record_mover_carry.cc: records that wait for long move to the end of their own log.
+  void begin_carry(std::int64_t now_ms);
+  bool is_worth_carrying(std::int64_t after_ms);
+  bool is_carry(const partition::MovePlan& plan);
 
   // record_mover_room.cc: whether the moves may use the reserve of nearly full disks.
   bool frees_room();
@@ -111,7 +127,13 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   // At most partition::kOpenPlansMax. Invariant: no two have the same target, or the same group.
   std::list<Move> moves_;
   std::uint64_t last_number_;
-  Offset scheduled_end_;                          // with what is proposed
+  Offset scheduled_end_;             // with what is proposed
+  Offset read_end_{0};               // of a queue: no job from scheduled_end_ up to here has to be scheduled
+  bool must_note_ = false;           // a command must say so, since some of those jobs were not read
+  Offset carry_below_{0};            // the end of the current round; 0: there is none
+  std::int64_t carry_look_us_ = 0;   // monotonic
+  std::int64_t carry_again_us_ = 0;  // monotonic; until then a large round must free more
+  std::weak_ptr<void> carry_pause_;
   std::string last_group_;                        // whose dead letters began to move; groups take turns
   std::set<partition::WaitingRecord> cancelled_;  // by commands that are under way, which the replica bounds
   ReadAhead read_ahead_;

@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::size_t kScheduledAtOnce = 16'384;  // records
 constexpr std::int64_t kLettersAtOnce = 4'096;
-constexpr std::size_t kCopyGrowsBytes = 32;  // by its deltas and its header with the due time, at most
 
 }  // namespace
 
@@ -25,19 +24,79 @@ void RecordMover::schedule() {
   const partition::Partition& state = host_.partition();
   const bool is_under_way = state.moves().scheduled_end() < scheduled_end_;
   const bool is_full = std::ssize(state.moves().waiting()) >= partition::kWaitingRecordsMax;
-  const Offset from = std::max(scheduled_end_, host_.log_start()), end = state.last_stable_offset();
-  if (host_.queue_settings().delivery_topic.empty() || is_under_way || is_full || from >= end) return;
-  const auto stretch = read_log(from, kStepBytes);
-  if (!stretch) return;
-  partition::ScheduleRecords command{.end = from, .records = {}};
+  if (is_under_way) return;
+  if (host_.queue_settings().delays_jobs()) return schedule_jobs();
+  if (host_.queue_settings().delivery_topic.empty() || is_full) return;
+  partition::ScheduleRecords command{.end = std::max(scheduled_end_, host_.log_start()), .records = {}};
+  if (read_on(command) && propose(command)) scheduled_end_ = command.end;
+}
+
+bool RecordMover::read_on(partition::ScheduleRecords& schedule) {
+  const Offset from = schedule.end, end = host_.partition().last_stable_offset();
+  const auto stretch = from < end ? read_log(from, kStepBytes) : std::nullopt;
+  if (!stretch) return false;
   std::size_t bytes = 0;
   const bool is_whole = std::ranges::all_of(stretch->batches, [&](const Slice& payload) {
     const RecordBatchView batch = *RecordBatchView::parse(payload.bytes());
-    return batch.base_offset() >= end || (bytes < kStepBytes && add_to(command, batch, bytes));
+    if (batch.base_offset() >= end) return true;
+    if (bytes >= kStepBytes) return false;
+    if (!host_.queue_settings().delays_jobs()) return add_to(schedule, batch, bytes);
+    add_jobs_to(schedule, batch, bytes);
+    return schedule.end >= offset_behind(batch);
   });
-  if (is_whole) command.end = std::min(stretch->end, end);
-  if (command.end == from) return wake(is_whole ? 0 : kLookMs);
-  if (propose(command)) scheduled_end_ = command.end;
+  if (is_whole) schedule.end = std::min(stretch->end, end);
+  if (schedule.end == from) wake(is_whole ? 0 : kLookMs);
+  return schedule.end > from;
+}
+
+bool RecordMover::has_jobs_to_schedule() {
+  const partition::Partition& state = host_.partition();
+  read_end_ = std::max({read_end_, scheduled_end_, host_.log_start()});
+  if (read_end_ >= host_.plain_from()) read_end_ = std::max(read_end_, state.last_stable_offset());
+  must_note_ |= read_end_ - std::max(scheduled_end_, host_.log_start()) >= partition::kUnnotedRecordsMax;
+  return must_note_ || read_end_ < state.last_stable_offset();
+}
+
+// Jobs that are not set aside cost a command only now and then, so that the next leader need not read them again.
+void RecordMover::schedule_jobs() {
+  // Produce keeps the bound. Only the records of an adopted topic can go far beyond it.
+  const bool is_full = std::ssize(host_.partition().moves().waiting()) >= 2 * partition::kWaitingRecordsMax;
+  if (is_full || !has_jobs_to_schedule()) return;
+  // No group finishes a job that is set aside before it is scheduled. So the groups have had these records as ordinary
+  // ones, before the topic became a queue.
+  if (const Offset finished = host_.unfinished_from(); finished > read_end_) {
+    read_end_ = std::min(finished, host_.partition().last_stable_offset());
+    must_note_ = true;
+  }
+  partition::ScheduleRecords command{.end = read_end_, .records = {}};
+  if (read_on(command)) wake();
+  if (must_note_ || !command.records.empty()) {
+    if (!propose(command)) return;
+    scheduled_end_ = command.end;
+    must_note_ = false;
+  }
+  read_end_ = command.end;
+}
+
+// A batch that cannot be unpacked has no delays, as for the index.
+void RecordMover::add_jobs_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch,
+                              std::size_t& bytes) {
+  Offset end = offset_behind(batch);
+  const auto add = [&](const RecordBatchView::Record& record) {
+    const Offset offset = batch.base_offset() + record.offset_delta;
+    if (offset < schedule.end) return true;
+    if (schedule.records.size() == kScheduledAtOnce) {
+      end = offset;
+      return false;
+    }
+    const auto job = partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
+    if (job.is_set_aside)
+      schedule.records.push_back({job.due_ms, offset, static_cast<std::uint32_t>(record.whole.size())});
+    return true;
+  };
+  if (host_.partition().has_committed_records(batch))
+    bytes += kafka::unpack_each(batch, limits::kRequestBytesMax, add).value_or(kStepBytes);
+  schedule.end = std::max(schedule.end, end);
 }
 
 bool RecordMover::add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch,
@@ -51,7 +110,7 @@ bool RecordMover::add_to(partition::ScheduleRecords& schedule, const RecordBatch
           const Offset offset = batch.base_offset() + record.offset_delta;
           if (offset < schedule.end) return true;
           const auto times = partition::RecordTimes::of(record);
-          is_whole = schedule.records.size() < kScheduledAtOnce && (arrival_ms || !times.delivery_delay.ms);
+          is_whole = schedule.records.size() < kScheduledAtOnce && (arrival_ms || !times.delivery_delay_ms);
           if (!is_whole) return false;
           schedule.records.push_back({times.due_ms(arrival_ms.value_or(0)), offset,
                                       static_cast<std::uint32_t>(record.whole.size())});
@@ -77,7 +136,10 @@ void RecordMover::begin_due() {
   read_ahead_.drop_if_used_up(waiting);
   if (waiting.empty()) return;
   const std::int64_t now_ms = std::max<std::int64_t>(shard_.due_clock().now_ms(witness_ms()), 0);
-  if (waiting.front().due_ms > now_ms) return wake(std::min(waiting.front().due_ms - now_ms, kLookMs));
+  if (waiting.front().due_ms > now_ms) {
+    begin_carry(now_ms);
+    return wake(std::min(waiting.front().due_ms - now_ms, kLookMs));
+  }
   const auto target = free_target({});
   if (!target) return;
   partition::MovePlan plan;
@@ -160,6 +222,8 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
 // This broker's metadata may be behind. So a missing setting or topic never ends a record: it waits.
 std::optional<RecordMover::Target> RecordMover::free_target(const std::string& group) {
   wake(kLookMs);
+  if (group.empty() && host_.queue_settings().delays_jobs())
+    return Target{host_.id(), limits::kMessageBytesMax};
   const metadata::Cluster& cluster = shard_.cluster();
   const std::string name =
       group.empty() ? host_.queue_settings().delivery_topic : settings_of(group).dead_letter_topic;

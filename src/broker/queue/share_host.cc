@@ -1,14 +1,12 @@
 #include "broker/queue/share_host.h"
 
-#include "broker/queue/due_clock.h"
+#include "broker/queue/job_indexes.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
-#include "kafka/compression.h"
-#include "partition/record_times.h"
 
 #include <algorithm>
-#include <iterator>
+#include <limits>
 
 namespace kontiki::broker {
 namespace {
@@ -17,10 +15,6 @@ using kafka::ErrorCode;
 
 constexpr std::int64_t kBusyRetryMs = 100;
 constexpr std::size_t kDeferredMax = 100'000;
-constexpr std::size_t kReadBytesMin = 4u << 10;  // at once
-constexpr std::size_t kReadBytesMax = 128u << 10;
-constexpr std::size_t kReadBytesPerRecord = 1024;  // expected
-constexpr std::size_t kPassedBytesMax = 4u << 20;  // that one request reads without taking them
 
 share::Change change_of(const std::string& group, std::vector<share::Part> parts) {
   return {.group = group, .start = {}, .lock = {}, .parts = std::move(parts)};
@@ -36,12 +30,16 @@ bool gives_back(const share::Change& change) {
 }  // namespace
 
 ShareHost::ShareHost(ShardContext& shard, PartitionHost& host)
-    : shard_(shard), host_(host), leader_(host.partition().share_groups(), now_ms()) {
+    : shard_(shard),
+      host_(host),
+      leader_(host.partition().share_groups(), now_ms()),
+      indexes_(std::make_unique<JobIndexes>(shard, host, leader_, uncommitted_)) {
   arm(0);
 }
 
 ShareHost::~ShareHost() {
   shard_.deadlines().cancel(timer_);
+  shard_.deadlines().cancel(tend_timer_);
   is_astray_ = false;  // nothing is tried again
   for (Proposed& proposed : proposed_) proposed.done(ErrorCode::kNotLeaderOrFollower);
   for (Deferred& task : deferred_) task(false);
@@ -62,7 +60,9 @@ share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {
       settings.backoff_ms == 0 || (is_queue && settings.backoff_ms == settings.backoff_max_ms);
   const std::int64_t percent = is_exact ? 100 : 80 + static_cast<std::int64_t>(shard_.prng().below(41));
   return {.record_lock_duration_ms = settings.record_lock_duration_ms,
-          .delivery_count_limit = settings.delivery_count_limit,
+          .delivery_count_limit = settings.delivery_count_limit == metadata::kUnlimitedTries
+                                      ? std::numeric_limits<std::int32_t>::max()
+                                      : settings.delivery_count_limit,
           .partition_max_record_locks = settings.partition_max_record_locks,
           .renew_acknowledge_enable = settings.renew_acknowledge_enable,
           .has_dead_letters = !settings.dead_letter_topic.empty(),
@@ -126,12 +126,7 @@ ShareHost::Decided ShareHost::decide(const ShareRequest& request, Done done) {
     if (request.session != ShareRequest::kNoSession)
       sessions_[{request.group, request.member}] = request.session;
     begin_for_fetch(request.group, change, decided);
-    if (has_window(request.group)) {
-      share::Change acquired = acquire(request, settings, answer, decided);
-      leader_.proposed(acquired);
-      change.lock = std::move(acquired.lock);
-      std::ranges::move(acquired.parts, std::back_inserter(change.parts));
-    }
+    if (has_window(request.group)) acquire(request, settings, change, answer, decided);
   }
   Renewal renewal{request.group, request.member, std::move(said.renewals),
                   now_ms() + settings.record_lock_duration_ms};
@@ -171,89 +166,6 @@ share::Acknowledged ShareHost::acknowledge(const ShareRequest& request, const sh
   for (std::size_t type = 0; type < metrics.acknowledged.size(); ++type)
     metrics.acknowledged[type] += static_cast<std::uint64_t>(said->records[type]);
   return std::move(*said);
-}
-
-share::Change ShareHost::acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
-                                 ShareAnswer& answer, Decided& decided) {
-  if (settings.is_paused) return change_of(request.group, {});
-  const partition::Partition& partition = host_.partition();
-  const Offset end = settings.reads_committed ? partition.last_stable_offset() : partition.high_watermark();
-  share::Acquisition acquisition(leader_.live(), request.group,
-                                 {request.member, request.lock_ms.value_or(settings.record_lock_duration_ms)},
-                                 rules_of(settings), request.records_max, host_.log_start());
-  const auto is_record = [&](const RecordBatchView& batch) {
-    return settings.reads_committed ? partition.has_committed_records(batch) : !batch.is_control();
-  };
-  std::size_t passed_bytes = 0;
-  while (const auto at = acquisition.next(end)) {
-    if (passed_bytes >= kPassedBytesMax) {
-      is_cut_short_ = true;
-      break;
-    }
-    const auto left =
-        static_cast<std::size_t>(request.records_max - share::records_in(acquisition.acquired()));
-    const std::size_t step = std::clamp(left * kReadBytesPerRecord, kReadBytesMin, kReadBytesMax);
-    FetchAnswer read = host_.fetch(
-        {.fetch_offset = at->value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()},
-        settings.reads_committed ? 1 : 0,
-        {.step_bytes = step,
-         .bytes_max = request.bytes_max - std::min(request.bytes_max, decided.bytes),
-         .whole_first = request.is_first && answer.batches.empty()});
-    if (read.missing) {
-      decided.missing = std::move(read.missing);
-      decided.missing_from = *at;
-      break;
-    }
-    if (read.batches.empty() && read.skipped_bytes == 0) break;  // no more fits, or it cannot be read
-    if (read.batches.empty() && !read.more) acquisition.pass(end - 1);
-    for (Slice& bytes : read.batches) {
-      const RecordBatchView batch = *RecordBatchView::parse(bytes.bytes());
-      const Offset last = batch.base_offset() + std::int64_t{batch.last_offset_delta()};
-      const auto next = acquisition.next(end);
-      if (!next || passed_bytes >= kPassedBytesMax) break;
-      if (*next > last) continue;  // others have it
-      if (*next < batch.base_offset()) acquisition.pass(batch.base_offset() - 1);
-      if (!is_record(batch)) {
-        acquisition.pass(last);
-        passed_bytes += bytes.size();
-      } else if (host_.queue_settings().has_ttl ? take_alive(acquisition, batch, passed_bytes)
-                                                : acquisition.take(last)) {
-        decided.bytes += bytes.size();
-        answer.batches.push_back(std::move(bytes));
-      }
-    }
-  }
-  answer.acquired = acquisition.acquired();
-  decided.records = share::records_in(answer.acquired);
-  if (acquisition.is_out_of_room()) note_without_room(request.group);
-  count_delivered(answer.acquired);
-  return std::move(acquisition).change();
-}
-
-void ShareHost::count_delivered(const std::vector<share::Part>& acquired) {
-  ShareMetrics& metrics = shard_.metrics().share;
-  for (const share::Part& part : acquired)
-    (part.deliveries == 1 ? metrics.delivered : metrics.delivered_again) +=
-        static_cast<std::uint64_t>(part.last - part.first + 1);
-}
-
-bool ShareHost::take_alive(share::Acquisition& acquisition, const RecordBatchView& batch,
-                           std::size_t& bytes) {
-  const Offset last = batch.base_offset() + std::int64_t{batch.last_offset_delta()};
-  const std::int64_t wall_ms = shard_.due_clock().now_ms(batch.max_timestamp());
-  const std::size_t bytes_max = shard_.options().limits.decompressed_bytes_max;
-  bool has_taken = false;
-  // A batch that cannot be unpacked is older than the setting, and does not expire.
-  bytes += kafka::unpack_each(batch, bytes_max, [&](const RecordBatchView::Record& record) {
-             const std::int64_t timestamp =
-                 batch.is_log_append_time() ? batch.max_timestamp() : record.timestamp;
-             if (!partition::RecordTimes::of(record).has_expired(timestamp, wall_ms)) return true;
-             const Offset offset = batch.base_offset() + record.offset_delta;
-             has_taken |= acquisition.take(offset - 1);
-             if (acquisition.discard(offset)) ++shard_.metrics().share.expired;
-             return true;
-           }).value_or(bytes_max);
-  return acquisition.take(last) || has_taken;
 }
 
 void ShareHost::end_session(const std::string& group, const std::string& member, std::int64_t session) {
@@ -364,7 +276,8 @@ bool ShareHost::applied(const EntryHeader& header) {
     if (is_ours) {
       leader_.applied(done.change, now_ms());
       leader_.renew(done.renewal.group, done.renewal.member, done.renewal.ranges, done.renewal.until_ms);
-      has_news |= gives_back(done.change);
+      share::JobIndex* index = leader_.index(done.change.group);
+      has_news |= gives_back(done.change) || (index != nullptr && index->take_news());
       arm(0);
     }
     done.done(is_ours ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower);
@@ -394,6 +307,7 @@ void ShareHost::expire() {
   if (is_astray_ && proposed_.empty()) {
     leader_ = share::Leader(host_.partition().share_groups(), now_ms());
     is_astray_ = false;
+    changed();
   }
   run_deferred();
   const auto is_due = [&] {

@@ -15,6 +15,7 @@
 #include "model/ids.h"
 #include "partition/partition.h"
 #include "share/acquisition.h"
+#include "share/backlog.h"
 #include "share/leader.h"
 #include "share/verdict.h"
 
@@ -30,6 +31,7 @@
 
 namespace kontiki::broker {
 
+class JobIndexes;
 class PartitionHost;
 class ShardContext;
 
@@ -47,6 +49,7 @@ struct ShareRequest {
   bool is_first = true;          // of a member's partitions: one batch may be larger than bytes_max
   std::optional<std::int32_t> lock_ms = {};  // none: as the settings say
   bool several_of_a_key = false;             // of an ordered group: several of a key at once
+  bool isolates_suspects = true;             // as of share::Choice
   bool only_looks = false;                   // it acquires nothing; see ShareHost::has_jobs()
 };
 
@@ -117,12 +120,17 @@ class ShareHost {
   // When the lock or the back-off of this record ends; -1 if it has none, or that has not begun.
   std::int64_t ends_in_ms(std::string_view group, Offset offset) const;
 
+  // Empty unless the group has a window and an index, as it has in a queue.
+  share::Backlog backlog(const std::string& group);
+
   // Proposes the plan, which takes its dead letters out of their window. False if that cannot be done now, or if
   // they are not there any more.
   bool propose_plan(const partition::MovePlan& plan);
 
   // An entry was applied. True if somebody may get records now that could not before.
   bool applied(const EntryHeader& header);
+  // The log or the topic's settings have changed.
+  void changed();
 
  private:
   using Committed = std::move_only_function<void(kafka::ErrorCode)>;
@@ -169,10 +177,23 @@ class ShareHost {
   Offset start_of(const std::string& group, const metadata::TopicHold& hold);
   std::optional<Offset> first_offset_since(std::int64_t wall_ms);
   void note_without_room(const std::string& group);
-  share::Change acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
-                        ShareAnswer& answer, Decided& decided);
-  // Like Acquisition::take for the whole batch, without the records that have expired. `bytes` counts what was unpacked.
-  bool take_alive(share::Acquisition& acquisition, const RecordBatchView& batch, std::size_t& bytes);
+  // share_host_acquire.cc. acquire() adds to the change, and the leader knows of that at once.
+  void acquire(const ShareRequest& request, const metadata::GroupSettings& settings, share::Change& change,
+               ShareAnswer& answer, Decided& decided);
+  // Does nothing if the group needs no index. True: the index is behind the log, and may find more jobs in a moment.
+  bool read_index(const ShareRequest& request, const metadata::GroupSettings& settings, Decided& decided);
+  share::Acquisition acquisition_for(const ShareRequest& request, const metadata::GroupSettings& settings,
+                                     Offset end);
+  Offset end_for(
+      const metadata::GroupSettings& settings) const;  // of the committed records that may be handed out
+  void read_batches(share::Acquisition& acquisition, const ShareRequest& request,
+                    const metadata::GroupSettings& settings, ShareAnswer& answer, Decided& decided);
+  // share_host_index.cc
+  void tend_in(std::int64_t delay_ms);  // at the latest
+  void tend();
+  bool tend(const std::string& group);  // true: a member that waits may get a job
+  std::vector<share::Part> leftovers_of(const std::string& group, const metadata::GroupSettings& settings);
+
   void propose(share::Change change, Renewal renewal, Committed done);
   void propose(Slice command, share::Change change, Renewal renewal, Committed done);
   // `done` when all that the answer rests on is committed.
@@ -198,6 +219,10 @@ class ShareHost {
   std::map<std::pair<std::string, std::string>, std::int64_t> sessions_;
   Deadlines::Id timer_ = Deadlines::Id::kNone;
   std::int64_t timer_ms_ = 0;  // meaningful while timer_ is set
+  std::unique_ptr<JobIndexes> indexes_;
+  bool is_loading_ = false;  // for an index
+  Deadlines::Id tend_timer_ = Deadlines::Id::kNone;
+  std::int64_t tend_ms_ = 0;  // meaningful while tend_timer_ is set
 };
 
 }  // namespace kontiki::broker

@@ -48,17 +48,6 @@ ShareHost::Decided ShareHost::take(const ShareRequest& request, Done done) {
   });
 }
 
-bool ShareHost::has_jobs(const std::string& group) {
-  const metadata::GroupSettings settings = settings_of(group);
-  if (settings.is_paused) return false;
-  if (!has_window(group)) return leader_.live().room_of(group) > 0;  // a take begins it
-  const partition::Partition& partition = host_.partition();
-  const share::Acquisition acquisition(leader_.live(), group, {}, rules_of(settings), 1, host_.log_start());
-  return acquisition
-      .next(settings.reads_committed ? partition.last_stable_offset() : partition.high_watermark())
-      .has_value();
-}
-
 void ShareHost::rule(std::string group, share::Verdicts verdicts, RuledDone done) {
   defer([this, group = std::move(group), verdicts = std::move(verdicts),
          done = std::move(done)](bool may) mutable {

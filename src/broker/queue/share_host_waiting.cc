@@ -1,6 +1,7 @@
 // ShareHost: members that wait get a batch in the batch's own commit. The acquisition stands behind the batch in
 // the log, so no replica ever has it without the batch.
 
+#include "broker/queue/job_indexes.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -29,12 +30,13 @@ bool ShareHost::hand_out(Waiting& waiting) {
   if (uncommitted_.empty() || window == nullptr || window->end() >= end) return false;
   const auto session = sessions_.find({request.group, request.member});
   if (session == sessions_.end() || session->second != request.session) return true;  // its member is gone
-  if (host_.queue_settings().has_ttl || !may_decide()) return false;
+  const share::JobIndex* index = leader_.index(request.group);
+  if (!may_decide() || (index != nullptr && index->end() >= end && index->ready() == 0)) return false;
   const metadata::GroupSettings settings = settings_of(request.group);
-  if (settings.is_paused) return false;
-  share::Acquisition acquisition(leader_.live(), request.group,
-                                 {request.member, settings.record_lock_duration_ms}, rules_of(settings),
-                                 request.records_max, host_.log_start());
+  Decided ignored;  // tend() loads what is missing
+  read_index(request, settings, ignored);
+  const bool has_index = leader_.index(request.group) != nullptr;
+  share::Acquisition acquisition = acquisition_for(request, settings, end);
   if (settings.reads_committed && host_.partition().last_stable_offset() < host_.partition().high_watermark())
     return false;
   ShareAnswer answer;
@@ -46,6 +48,7 @@ bool ShareHost::hand_out(Waiting& waiting) {
     // An older record comes first.
     if (!next || *next < batch.base_offset()) break;
     if (batch.is_control() || (settings.reads_committed && batch.is_transactional())) break;
+    if (!has_index && partition::move_number(batch)) break;  // its jobs may be for another group
     if (*next > last) continue;
     bytes += payload.size();
     if (bytes > request.bytes_max && !answer.batches.empty()) break;

@@ -111,6 +111,7 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
   if (Rare* rare = rare_.find()) {
     rare->astray.clear();
     rare->emptied.clear();
+    rare->plain_from = share::kOffsetMax;
   }
   order_.role_changed(leads_now, shard_.clock().monotonic_us());
   shard_.queue_events().lead_ended(*this);

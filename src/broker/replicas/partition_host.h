@@ -109,6 +109,12 @@ class PartitionHost final : public ReplicaHost {
   };
   std::optional<ShareProgress> share_progress(std::string_view group) const;
   const metadata::QueueSettings& queue_settings() const { return rare_->queue; }
+  // From this offset on, no record has a time in its headers, is moved here or belongs to a transaction.
+  Offset plain_from() const { return rare_->plain_from; }
+  // Below this offset all share groups of the topic have finished all records, by what is committed.
+  Offset unfinished_from() const;
+  // Those who wait for this partition look at it again.
+  void wake();
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
   // returns or while the group applies.
   void take_moved(const Slice& batch, MoveDone done);
@@ -227,11 +233,12 @@ class PartitionHost final : public ReplicaHost {
   void command_late(Index index, Term term);
   void finish(Commanded command, kafka::ErrorCode error);
   void fail_all(kafka::ErrorCode error);
-  void wake();
   void set_queue_settings(const metadata::QueueSettings& settings);
   Offset to_be_moved_from() const;  // no record below has yet to be moved
-  // The refusal, if too many records wait, or a header with a time cannot be read.
-  std::optional<ProduceResult> refused_by_queue(const Slice& batch);
+  // The refusal, if too many records wait, or a header with a time is wrong. A batch with a relative delay for
+  // a queue gets the broker's time.
+  std::optional<ProduceResult> refused_by_queue(const Slice& batch, partition::Admission& admission);
+  bool has_room_to_wait(std::int64_t records) const;
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;
   ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const;
   // kNone if this is the leader and the client's idea of its epoch is right.
@@ -279,6 +286,7 @@ class PartitionHost final : public ReplicaHost {
     // From which offset to which compaction has left no records: who reads on there goes on behind it.
     std::map<Offset, Offset> emptied;
     metadata::QueueSettings queue;
+    Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && astray.empty() && loads.is_empty() &&

@@ -94,7 +94,7 @@ bool PartitionHost::try_produce(Queued& next) {
       return true;
     case partition::Admission::Verdict::kAppend:
       if (!has_room()) return false;
-      if (auto refusal = refused_by_queue(batch)) {
+      if (auto refusal = refused_by_queue(batch, admission)) {
         done(std::move(*refusal));
         return true;
       }
@@ -224,6 +224,9 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   }
   const auto view = RecordBatchView::parse(batch.bytes());
   CHECK(view.has_value(), "an admitted batch parses");
+  if (Rare* rare = rare_.find();
+      rare != nullptr && (view->is_transactional() || partition::move_number(*view)))
+    rare->plain_from = share::kOffsetMax;
   partition_.appended(*view, admission.base_offset, term, jobs);
   const Index of_batch = *index + (proposals.size() - 1);
   pending_.push_back({of_batch, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),

@@ -14,39 +14,44 @@ namespace kontiki::broker {
 void PartitionHost::set_queue_settings(const metadata::QueueSettings& settings) {
   if (settings == rare_->queue) return;
   rare_.edit().queue = settings;
+  rare_.edit().plain_from = share::kOffsetMax;
   wake();  // the queue may have been paused
   shard_.queue_events().changed(*this);
 }
 
-std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch) {
-  const bool delays = !rare_->queue.delivery_topic.empty(), has_ttl = rare_->queue.has_ttl;
-  if (!delays && !has_ttl) return std::nullopt;
-  const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
-  if (delays && view.record_count() > partition::kWaitingRecordsMax)
-    return failure(kafka::ErrorCode::kMessageTooLarge,
-                   "the batch has more records than may wait: send smaller ones");
+// A queue notes how far it has read only now and then, and few of its unread records wait.
+bool PartitionHost::has_room_to_wait(std::int64_t records) const {
   const partition::Moves& moves = partition_.moves();
-  const std::int64_t unread = partition_.log_end_offset() - std::max(moves.scheduled_end(), log_start());
-  if (delays && std::ssize(moves.waiting()) + unread + view.record_count() > partition::kWaitingRecordsMax) {
-    note_refused(sequence_of(batch));
-    return failure(kafka::ErrorCode::kNotEnoughReplicas,
-                   fmt::format("at most {} records wait in a partition: try later, or add partitions",
-                               partition::kWaitingRecordsMax));
-  }
+  std::int64_t unread = partition_.log_end_offset() - std::max(moves.scheduled_end(), log_start());
+  if (rare_->queue.delays_jobs()) unread = std::max<std::int64_t>(unread - partition::kUnnotedRecordsMax, 0);
+  for (const partition::MovePlan& plan : moves.plans())
+    if (plan.target == id_) records += std::ssize(plan.due);
+  return std::ssize(moves.waiting()) + unread + records <= partition::kWaitingRecordsMax;
+}
+
+std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch,
+                                                             partition::Admission& admission) {
+  const metadata::QueueSettings& topic = rare_->queue;
+  const bool moves_all = !topic.delivery_topic.empty();
+  const partition::ObeyedTimes obeyed{
+      .delays = moves_all || topic.delays_jobs(), .ttl = topic.obeys_ttl(), .is_queue = topic.delays_jobs()};
+  if (!obeyed.delays && !obeyed.ttl) return std::nullopt;
+  const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
   std::vector<std::int32_t> bad;
-  std::string_view header;
+  std::string mistake;
+  std::int64_t waiting = moves_all ? view.record_count() : 0;
+  bool is_plain = true, has_relative_delay = false;
   const std::size_t bytes_max = shard_.options().limits.decompressed_bytes_max;
   const auto unpacked = kafka::unpack_each(view, bytes_max, [&](const RecordBatchView::Record& record) {
     const auto times = partition::RecordTimes::of(record);
-    if (delays && times.delivery_time.is_unreadable)
-      header = partition::kDeliveryTimeHeader;
-    else if (delays && times.delivery_delay.is_unreadable)
-      header = partition::kDeliveryDelayHeader;
-    else if (has_ttl && times.ttl.is_unreadable)
-      header = partition::kTtlHeader;
-    else
-      return true;
-    partition::note_bad_record(bad, record.offset_delta);
+    if (!times.has_headers) return true;
+    is_plain = false;
+    has_relative_delay |= times.delivery_delay_ms.has_value();
+    if (obeyed.is_queue && partition::JobTimes::of(id_, view, record, times).is_set_aside) ++waiting;
+    if (auto found = partition::mistake_in_times(record, obeyed)) {
+      if (bad.empty()) mistake = std::move(*found);
+      partition::note_bad_record(bad, record.offset_delta);
+    }
     return true;
   });
   if (!unpacked && unpacked.error() == kafka::UnpackError::kTooLarge)
@@ -54,12 +59,25 @@ std::optional<ProduceResult> PartitionHost::refused_by_queue(const Slice& batch)
         kafka::ErrorCode::kMessageTooLarge,
         fmt::format("the batch has more than {} bytes without compression: send smaller ones", bytes_max));
   if (!unpacked) return failure(kafka::ErrorCode::kInvalidRecord, "the compressed records cannot be read");
-  if (bad.empty()) return std::nullopt;
-  ProduceResult refusal = failure(
-      kafka::ErrorCode::kInvalidRecord,
-      fmt::format("the header {} must hold milliseconds, as digits or as a big-endian number", header));
-  refusal.bad_records = std::move(bad);
-  return refusal;
+  if (!bad.empty()) {
+    ProduceResult refusal = failure(kafka::ErrorCode::kInvalidRecord, std::move(mistake));
+    refusal.bad_records = std::move(bad);
+    return refusal;
+  }
+  if (waiting > partition::kWaitingRecordsMax)
+    return failure(kafka::ErrorCode::kMessageTooLarge,
+                   "the batch has more records than may wait: send smaller ones");
+  if (waiting > 0 && !has_room_to_wait(waiting)) {
+    note_refused(sequence_of(batch));
+    return failure(kafka::ErrorCode::kNotEnoughReplicas,
+                   fmt::format("at most {} records wait in a partition: try later, or add partitions",
+                               partition::kWaitingRecordsMax));
+  }
+  // The delay counts from the timestamp, and a producer's clock may be wrong.
+  if (obeyed.is_queue && has_relative_delay)
+    admission.max_timestamp = admission.log_append_time_ms = shard_.dating_ms();
+  rare_.edit().plain_from = is_plain ? std::min(plain_from(), admission.base_offset) : share::kOffsetMax;
+  return std::nullopt;
 }
 
 void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
@@ -99,7 +117,7 @@ Offset PartitionHost::to_be_moved_from() const {
   return first;
 }
 
-void PartitionHost::adjust(storage::Retention& retention) const {
+Offset PartitionHost::unfinished_from() const {
   // Nothing is finished before the first group begins.
   Offset unfinished = partition_.share_groups().is_empty() ? Offset(0) : share::kOffsetMax;
   for (const auto& [group, window] : partition_.share_groups().windows())
@@ -107,6 +125,11 @@ void PartitionHost::adjust(storage::Retention& retention) const {
   // A group that reads the topic has finished nothing before its window is committed.
   for (const auto& [group, hold] : holds())
     if (partition_.share_groups().find(group) == nullptr) unfinished = Offset(0);
+  return unfinished;
+}
+
+void PartitionHost::adjust(storage::Retention& retention) const {
+  const Offset unfinished = unfinished_from();
   Offset needed = to_be_moved_from();
   if (rare_->queue.keeps_unfinished) needed = std::min(needed, unfinished);
   retention.keep_from = std::max(needed, partition_.deleted_below());

@@ -41,6 +41,7 @@ struct TakeJobsRequest {
   std::int32_t max_bytes = 1 << 20;  // the first batch may be larger
   std::int32_t lock_ms = -1;         // -1: as the group or the queue says
   bool several_of_a_key = false;     // of an ordered queue
+  bool isolates_suspects = true;     // jobs that have often failed come with fewer others
 
   friend bool operator==(const TakeJobsRequest&, const TakeJobsRequest&) = default;
   template <class V>
@@ -56,6 +57,7 @@ struct TakeJobsRequest {
     v("max_bytes", max_bytes);
     v("lock_ms", lock_ms);
     v("several_of_a_key", several_of_a_key);
+    v("isolates_suspects", isolates_suspects);
   }
 };
 

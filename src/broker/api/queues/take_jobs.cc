@@ -104,6 +104,7 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
                                                    limits.fetch_response_bytes_max),
                   .lock_ms = lock_ms,
                   .several_of_a_key = request.several_of_a_key,
+                  .isolates_suspects = request.isolates_suspects,
                   .only_looks = is_watch},
       .wait_us =
           std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000, 0, limits.fetch_wait_us_max),

@@ -1,0 +1,106 @@
+// JobIndexes: fills the index of each share group that needs one from the partition's log, and moves its clocks. It
+// proposes nothing. See docs/design/job-index.md.
+//
+// Owned by the ShareHost, whose leader has the indexes themselves. Used only on the partition's shard.
+#pragma once
+
+#include "base/slice.h"
+#include "broker/replicas/missing.h"
+#include "metadata/group_configs.h"
+#include "model/record_batch.h"
+#include "share/job_index.h"
+#include "share/leader.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace kontiki::broker {
+
+class PartitionHost;
+class ShardContext;
+
+class JobIndexes {
+ public:
+  // An index has at most so many entries, plus kLookAhead. Jobs behind them wait.
+  static constexpr std::size_t kEntriesMax = 120'000;
+  // While a job is ready, reading stops at so many entries that are due, or so far ahead of the workers.
+  static constexpr std::size_t kLookAhead = 20'000;
+  static constexpr std::size_t kLookAheadBytes = 256u << 20;
+
+  // `uncommitted`: the newest batches of the log.
+  JobIndexes(ShardContext& shard, PartitionHost& host, share::Leader& leader,
+             const std::deque<Slice>& uncommitted);
+
+  // The group's index at this moment. Null if it has no window, or needs no index with these settings.
+  share::JobIndex* current(const std::string& group, const metadata::GroupSettings& settings);
+  void forget_ended();
+
+  // All further functions need a group that current() has given an index.
+  struct Read {
+    std::optional<Missing> missing = {};  // load it, and read again
+    Offset missing_from = kNoOffset;
+    bool is_cut_short = false;  // by `bytes_max`
+  };
+  // Reads on until `wanted` jobs are ready.
+  Read read(const std::string& group, std::int64_t wanted, std::size_t bytes_max);
+  // A job that is set aside leaves the group's window only once it is among the waiting records.
+  Offset passable_end(const std::string& group) const;
+  // When the next job is due or expires; share::kNoDeadline: never.
+  std::int64_t next_change_in_ms(const std::string& group);
+  share::Backlog backlog(const std::string& group);
+
+ private:
+  struct Rules {
+    bool is_ordered = false;
+    bool delays = false;
+    bool has_ttl = false;
+    bool reads_committed = false;
+    friend bool operator==(const Rules&, const Rules&) = default;
+  };
+  struct Step {
+    Offset end;
+    std::size_t bytes = 0;
+  };
+  struct Reading {
+    Rules rules = {};
+    Offset set_aside_end{0};         // behind the last job that is set aside
+    Offset opaque_end{0};            // behind the last batch that could not be unpacked
+    std::deque<Step> ahead = {};     // what was read beyond the window; bounded by kLookAheadBytes
+    std::size_t ahead_bytes = 0;     // their sum
+    Offset first_ready = kNoOffset;  // when its time was last read
+    std::int64_t ready_since_ms = -1;
+  };
+  struct Place {  // of one group, for the length of a call
+    const std::string& group;
+    Reading& reading;
+    share::JobIndex& index;
+    const share::Window& window;
+  };
+
+  Place place_of(const std::string& group);
+  Offset end_of(const Rules& rules) const;  // of the committed records that the group may get
+  bool wants_more(const Place& at, std::int64_t wanted);
+  // False if there is nothing to be read now. `bytes` counts what was looked at.
+  bool read_step(const Place& at, Read& result, std::size_t& bytes);
+  std::size_t add(const Place& at, const RecordBatchView& batch);
+  void add(const Place& at, const RecordBatchView& batch, const RecordBatchView::Record& record);
+  bool add_opaque(const Place& at);
+  void advance(const Place& at);
+  std::int64_t due_now_ms();
+  std::int64_t ready_since_ms(const Place& at);
+
+  ShardContext& shard_;
+  PartitionHost& host_;
+  share::Leader& leader_;
+  const std::deque<Slice>& uncommitted_;
+  const std::int64_t wall_ahead_ms_;                      // of the steady clock, when the lead began
+  std::map<std::string, Reading, std::less<>> readings_;  // by group
+  std::int64_t witness_ms_ = -1;                          // for DueClock: the newest timestamp that was read
+};
+
+}  // namespace kontiki::broker

@@ -1,0 +1,160 @@
+// ShareHost: the records that a request gets. An acquisition chooses their offsets, and the log gives their batches.
+
+#include "base/limits.h"
+#include "broker/queue/job_indexes.h"
+#include "broker/queue/moved_batch.h"
+#include "broker/queue/share_host.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+#include "kafka/compression.h"
+#include "kafka/job_headers.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kReadBytesMin = 4u << 10;  // at once
+constexpr std::size_t kReadBytesMax = 128u << 10;
+constexpr std::size_t kReadBytesPerRecord = 1024;  // expected
+constexpr std::size_t kPassedBytesMax = 4u << 20;  // that one request reads without taking them
+
+// Like Acquisition::take for a moved batch, which may have jobs that were sent back to other groups. `bytes` counts
+// what was unpacked.
+bool take_own(share::Acquisition& acquisition, const RecordBatchView& batch, const std::string& group,
+              std::size_t& bytes) {
+  bool has_taken = false;
+  bytes += kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+             if (kafka::is_for_group(record, group)) return true;
+             const Offset offset = batch.base_offset() + record.offset_delta;
+             has_taken |= acquisition.take(offset - 1);
+             acquisition.pass(offset);
+             return true;
+           }).value_or(kPassedBytesMax);
+  return acquisition.take(offset_behind(batch) - 1) || has_taken;
+}
+
+}  // namespace
+
+share::Acquisition ShareHost::acquisition_for(const ShareRequest& request,
+                                              const metadata::GroupSettings& settings, Offset end) {
+  return {leader_.live(),
+          request.group,
+          {request.member, request.lock_ms.value_or(settings.record_lock_duration_ms)},
+          rules_of(settings),
+          settings.is_paused ? 0 : request.records_max,
+          host_.log_start(),
+          {.index = leader_.index(request.group),
+           .end = end,
+           .several_of_a_key = request.several_of_a_key,
+           .isolates_suspects = request.isolates_suspects}};
+}
+
+Offset ShareHost::end_for(const metadata::GroupSettings& settings) const {
+  const partition::Partition& partition = host_.partition();
+  return settings.reads_committed ? partition.last_stable_offset() : partition.high_watermark();
+}
+
+bool ShareHost::read_index(const ShareRequest& request, const metadata::GroupSettings& settings,
+                           Decided& decided) {
+  const share::JobIndex* index = indexes_->current(request.group, settings);
+  if (index == nullptr) return false;
+  JobIndexes::Read read = indexes_->read(request.group, request.records_max, kPassedBytesMax);
+  const bool is_behind = read.is_cut_short || read.missing;
+  is_behind ? tend_in(0) : changed();
+  if (read.missing && index->ready() == 0) {
+    decided.missing = std::move(read.missing);
+    decided.missing_from = read.missing_from;
+  }
+  return is_behind;
+}
+
+bool ShareHost::has_jobs(const std::string& group) {
+  const metadata::GroupSettings settings = settings_of(group);
+  if (settings.is_paused) return false;
+  if (!has_window(group)) return leader_.live().room_of(group) > 0;  // a take begins it
+  const ShareRequest request{.group = group, .records_max = 1};
+  Decided ignored;  // tend() loads what is missing
+  return read_index(request, settings, ignored) ||
+         acquisition_for(request, settings, end_for(settings)).next(end_for(settings)).has_value();
+}
+
+void ShareHost::acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
+                        share::Change& change, ShareAnswer& answer, Decided& decided) {
+  const auto add = [&](share::Change more) {
+    leader_.proposed(more);
+    change.lock = std::move(more.lock);
+    std::ranges::move(more.parts, std::back_inserter(change.parts));
+  };
+  read_index(request, settings, decided);
+  if (leader_.index(request.group) != nullptr)
+    add({.group = request.group, .start = {}, .lock = {}, .parts = leftovers_of(request.group, settings)});
+  share::Acquisition acquisition = acquisition_for(request, settings, end_for(settings));
+  read_batches(acquisition, request, settings, answer, decided);
+  answer.acquired = acquisition.acquired();
+  decided.records = share::records_in(answer.acquired);
+  if (acquisition.is_out_of_room()) note_without_room(request.group);
+  count_delivered(answer.acquired);
+  add(std::move(acquisition).change());
+}
+
+void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest& request,
+                             const metadata::GroupSettings& settings, ShareAnswer& answer, Decided& decided) {
+  const Offset end = end_for(settings);
+  const bool has_index = leader_.index(request.group) != nullptr;
+  const auto is_record = [&](const RecordBatchView& batch) {
+    return settings.reads_committed ? host_.partition().has_committed_records(batch) : !batch.is_control();
+  };
+  std::size_t passed_bytes = 0;
+  while (const auto at = acquisition.next(end)) {
+    if (passed_bytes >= kPassedBytesMax) {
+      is_cut_short_ = true;
+      break;
+    }
+    const auto left =
+        static_cast<std::size_t>(request.records_max - share::records_in(acquisition.acquired()));
+    const std::size_t step = std::clamp(left * kReadBytesPerRecord, kReadBytesMin, kReadBytesMax);
+    FetchAnswer read = host_.fetch(
+        {.fetch_offset = at->value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()},
+        settings.reads_committed ? 1 : 0,
+        {.step_bytes = step,
+         .bytes_max = request.bytes_max - std::min(request.bytes_max, decided.bytes),
+         .whole_first = request.is_first && answer.batches.empty()});
+    if (read.missing) {
+      decided.missing = std::move(read.missing);
+      decided.missing_from = *at;
+      break;
+    }
+    if (read.batches.empty() && read.skipped_bytes == 0) break;  // no more fits, or it cannot be read
+    if (read.batches.empty() && !read.more) acquisition.pass(end - 1);
+    for (Slice& bytes : read.batches) {
+      const RecordBatchView batch = *RecordBatchView::parse(bytes.bytes());
+      const Offset last = offset_behind(batch) - 1;
+      const auto next = acquisition.next(end);
+      if (!next || passed_bytes >= kPassedBytesMax) break;
+      if (*next > last) continue;  // others have it
+      if (*next < batch.base_offset()) acquisition.pass(batch.base_offset() - 1);
+      if (!is_record(batch)) {
+        acquisition.pass(last);
+        passed_bytes += bytes.size();
+      } else if (!has_index && partition::move_number(batch)
+                     ? take_own(acquisition, batch, request.group, passed_bytes)
+                     : acquisition.take(last)) {
+        decided.bytes += bytes.size();
+        answer.batches.push_back(std::move(bytes));
+      }
+    }
+  }
+}
+
+void ShareHost::count_delivered(const std::vector<share::Part>& acquired) {
+  ShareMetrics& metrics = shard_.metrics().share;
+  for (const share::Part& part : acquired)
+    (part.deliveries == 1 ? metrics.delivered : metrics.delivered_again) +=
+        static_cast<std::uint64_t>(part.last - part.first + 1);
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,91 @@
+// ShareHost: the work for its indexes that no request asks for. It reads ahead, wakes members when a job is due, and
+// finishes what needs no delivery, such as a job whose ttl has ended.
+
+#include "broker/queue/job_indexes.h"
+#include "broker/queue/share_host.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kTendAfterChangeMs = 20;  // requests do most of the work themselves
+constexpr std::int64_t kTendRetryMs = 100;
+constexpr std::int64_t kTendClocksMs = 1'000;   // clocks change without notice
+constexpr std::size_t kTendBytes = 256u << 10;  // that are read before the shard serves others
+constexpr std::size_t kBacklogBytes = 4u << 20;
+constexpr std::int64_t kAllJobs = std::numeric_limits<std::int64_t>::max();
+
+}  // namespace
+
+void ShareHost::changed() {
+  const metadata::QueueSettings& topic = host_.queue_settings();
+  if (topic.obeys_ttl() || leader_.has_indexes()) tend_in(kTendAfterChangeMs);
+}
+
+void ShareHost::tend_in(std::int64_t delay_ms) {
+  const std::int64_t at_ms = now_ms() + delay_ms;
+  if (tend_timer_ != Deadlines::Id::kNone && tend_ms_ <= at_ms) return;
+  shard_.deadlines().cancel(tend_timer_);
+  tend_ms_ = at_ms;
+  tend_timer_ = shard_.deadlines().after(delay_ms * 1000, [this] {
+    tend_timer_ = Deadlines::Id::kNone;
+    tend();
+  });
+}
+
+void ShareHost::tend() {
+  indexes_->forget_ended();
+  bool has_news = false;
+  for (const auto& [group, window] : leader_.live().windows()) {
+    if (!host_.serves()) return;  // a read has found damage
+    has_news |= tend(group);
+  }
+  if (has_news) host_.wake();
+}
+
+bool ShareHost::tend(const std::string& group) {
+  const metadata::GroupSettings settings = settings_of(group);
+  const bool had_index = leader_.index(group) != nullptr;
+  share::JobIndex* index = indexes_->current(group, settings);
+  if (index == nullptr) return had_index;
+  const std::int64_t ready = index->ready();
+  const JobIndexes::Read read = indexes_->read(group, kAllJobs, kTendBytes);
+  if (read.missing && !std::exchange(is_loading_, true))
+    host_.load(read.missing_from, *read.missing, [&shard = shard_, id = host_.id()] {
+      PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
+      ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
+      if (share == nullptr) return;
+      share->is_loading_ = false;
+      share->tend_in(0);
+    });
+  if (read.is_cut_short) tend_in(0);
+  if (!may_decide())
+    tend_in(kTendRetryMs);
+  else
+    give_back(group, leftovers_of(group, settings));
+  const std::int64_t wait_ms = indexes_->next_change_in_ms(group);
+  if (wait_ms != share::kNoDeadline) tend_in(std::min(wait_ms, kTendClocksMs));
+  return index->take_news() || index->ready() > ready;
+}
+
+std::vector<share::Part> ShareHost::leftovers_of(const std::string& group,
+                                                 const metadata::GroupSettings& settings) {
+  share::Leftovers found = share::leftovers(leader_.live(), group, *leader_.index(group), rules_of(settings),
+                                            host_.log_start(), indexes_->passable_end(group));
+  shard_.metrics().share.expired += static_cast<std::uint64_t>(found.expired);
+  return std::move(found.parts);
+}
+
+share::Backlog ShareHost::backlog(const std::string& group) {
+  if (indexes_->current(group, settings_of(group)) == nullptr) return {};
+  indexes_->read(group, kAllJobs, kBacklogBytes);
+  tend_in(kTendAfterChangeMs);
+  return indexes_->backlog(group);
+}
+
+}  // namespace kontiki::broker

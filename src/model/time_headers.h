@@ -1,0 +1,28 @@
+// The headers by which a producer delays a record or lets it expire. Pure.
+#pragma once
+
+#include "model/record_headers.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kontiki {
+
+inline constexpr std::string_view kDeliveryTimeHeader = "x-opt-delivery-time";
+inline constexpr std::string_view kDeliveryDelayHeader = "x-opt-delivery-delay";
+inline constexpr std::string_view kDeliveryIdHeader = "x-opt-delivery-id";
+inline constexpr std::string_view kTtlHeader = "ttl";
+
+inline constexpr std::int64_t kTooLargeMs = 100'000'000'000'000;
+
+// ASCII digits, or 1 to 8 bytes big-endian that are not all printable. None for anything else, and from 10^14
+// on, where microseconds since 1970 lie.
+std::optional<std::int64_t> read_milliseconds(Bytes value);
+
+// For a header with a time: a sentence for its producer, if it cannot be read or looks like a mistake. A queue refuses
+// more than other topics.
+std::optional<std::string> mistake_in_time(const RecordHeader& header, bool is_queue);
+
+}  // namespace kontiki

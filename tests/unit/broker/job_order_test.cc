@@ -1,0 +1,191 @@
+// Which job a worker gets in a cluster: order by key, delays in the queue itself, and a ttl without a worker.
+
+#include "broker/queue/share_host.h"
+#include "kafka/messages/cancel_delayed.h"
+#include "queue_fixture.h"
+
+#include <gmock/gmock.h>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Pair;
+using testing::StartsWith;
+
+class JobOrderTest : public QueuesTest {
+ protected:
+  static constexpr const char* kYear = "31536000000";
+
+  void make_queue() {
+    set_topic("queue.enable", "true");
+    run(1);
+  }
+  NewRecord job(std::optional<std::string_view> key, std::string_view header = {},
+                std::string_view text = {}) {
+    NewRecord made(now_ms(), key ? std::optional(as_bytes(*key)) : std::nullopt, as_bytes("v"));
+    if (!header.empty()) made.add({header, as_bytes(text)});
+    return made;
+  }
+  share::Backlog backlog() { return host().share()->backlog("t"); }
+  // Sends 3 MB of jobs without a delay, and waits for two passes of retention. That keeps blocks of 64 offsets.
+  void send_many(bool accepts) {
+    const std::string value(20'000, 'x');
+    for (int i = 0; i < 14; ++i) send(std::vector(10, NewRecord(now_ms(), std::nullopt, as_bytes(value))));
+    if (accepts) {
+      ShareClient a = member("many");
+      for (auto got = a.get(a.fetch(40)); !got.empty(); got = a.get(a.fetch(40)))
+        EXPECT_EQ(a.acknowledge(1, got.front().first, got.back().first), ErrorCode::kNone);
+    }
+    run(600);
+  }
+};
+
+TEST_F(JobOrderTest, AKeyWaitsThroughABackOffADeadLetterAndALeadersDeath) {
+  use_dead_letters();
+  set("share.ordered", "true");
+  set("share.release.backoff.mode", "fixed");
+  send({job("a"), job("a"), job("b"), job(std::nullopt), job(std::nullopt), job("a")});
+  ShareClient a = member("a");
+  EXPECT_THAT(a.get(a.fetch()), ElementsAre(Pair(0, 1), Pair(2, 1), Pair(3, 1), Pair(4, 1)));
+  EXPECT_EQ(a.acknowledge(1, 2, 4), ErrorCode::kNone);
+  EXPECT_THAT(a.get(a.fetch_and(2, 0, 0)), IsEmpty());
+  world.crash(leader());
+  ShareClient b = member("b");
+  EXPECT_EQ(b.get(b.fetch(9, 5'000)), delivered(0, 0, 2));
+  EXPECT_EQ(host().share()->backlog("g").blocking_key, "a");
+  EXPECT_THAT(b.get(b.fetch_and(3, 0, 0)), IsEmpty());
+  EXPECT_EQ(b.get(b.fetch(9, 5'000)), delivered(1, 1));
+  EXPECT_EQ(b.get(b.fetch_and(1, 1, 1)), delivered(5, 5));
+}
+
+TEST_F(JobOrderTest, AWaitingWorkerGetsNoJobOfABusyKeyUntilThatIsFree) {
+  set("share.ordered", "true");
+  send({job("a")});
+  ShareClient a = member("a"), b = member("b");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
+  b.client().send(b.fetch(9, 4'000), kShareVersion);
+  world.sim().run_for(kSecond / 10);
+  send({job("a")});
+  world.sim().run_for(kSecond / 10);
+  EXPECT_EQ(host().partition().share_groups().find("g")->acquired_records(), 1);
+  EXPECT_EQ(a.acknowledge(1, 0, 0), ErrorCode::kNone);
+  world.sim().run_for(kSecond / 100);
+  EXPECT_NE(host().partition().share_groups().find("g")->held_by("b"), nullptr);
+}
+
+TEST_F(JobOrderTest, AShortDelayWaitsInPlaceAndCountsFromTheArrival) {
+  make_queue();
+  NewRecord late(now_ms() - 50'000, std::nullopt, as_bytes("v"));
+  late.add({kDelay, as_bytes("20000")});
+  const std::int64_t sent_ms = now_ms();
+  send({late, job("a")});
+  EXPECT_EQ(backlog().delayed, 1);
+  world.crash(leader());
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch(9, 2'000)), delivered(1, 1));
+  EXPECT_EQ(a.get(a.fetch(9, 25'000)), delivered(0, 0));
+  EXPECT_THAT(now_ms() - sent_ms, testing::AllOf(testing::Ge(20'000), testing::Lt(20'200)));
+  EXPECT_EQ(host().partition().high_watermark(), Offset(2));
+}
+
+TEST_F(JobOrderTest, ALongDelayIsSetAsideAndComesBackOnceForEachGroup) {
+  make_queue();
+  send({job(std::nullopt, kDelay, "100000"), job("a")});
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch(9, 2'000)), delivered(1, 1));
+  EXPECT_EQ(a.acknowledge(1, 1, 1), ErrorCode::kNone);
+  run(1);
+  EXPECT_EQ(host().share_progress("g")->lag, 0);
+  EXPECT_EQ(backlog().delayed_elsewhere, 1);
+  world.crash(leader());
+  run(90);
+  ShareClient b = member("b");
+  EXPECT_THAT(b.get(b.fetch()), IsEmpty());
+  EXPECT_EQ(b.get(b.fetch(9, 15'000)), delivered(2, 2));
+  run(200);
+  EXPECT_EQ(host().partition().high_watermark(), Offset(3));
+  EXPECT_EQ(host().share_progress("t")->lag, 2);
+}
+
+// The request comes before the schedule is proposed.
+TEST_F(JobOrderTest, AJobThatIsSetAsideStaysUnfinishedUntilItIsScheduled) {
+  make_queue();
+  PartitionHost& at = host();
+  at.produce(batch_from(std::vector{job("a", kDelay, kYear)}), world.sim().now_us() + kSecond,
+             [](const ProduceResult&) {});
+  at.share()->serve({.group = "t", .member = "m", .records_max = 1, .bytes_max = 1024},
+                    [](ErrorCode, const ShareAnswer&) {});
+  EXPECT_EQ(at.share()->proposed_start("t"), Offset(0));
+  run(1);
+  EXPECT_EQ(at.share_start("t"), Offset(1));
+  EXPECT_EQ(at.partition().moves().waiting().size(), 1U);
+}
+
+TEST_F(JobOrderTest, OnlyAJobThatIsSetAsideIsCancelled) {
+  make_queue();
+  std::vector<NewRecord> jobs{job("a", kDelay, kYear), job("a", kDelay, "5000")};
+  for (NewRecord& one : jobs) one.add({"x-opt-delivery-id", as_bytes("id")});
+  send(jobs);
+  send({jobs.back()});
+  const auto answer = world.client(leader()).call(
+      kafka::CancelDelayedRequest{.topic = "t", .id = Slice::copy_of(std::string_view("id"))}, 0);
+  EXPECT_EQ(std::pair(answer.error_code, answer.cancelled), std::pair(ErrorCode::kNone, 1));
+  EXPECT_EQ(backlog().delayed_elsewhere, 0);
+}
+
+TEST_F(JobOrderTest, AJobThatWaitsForAYearKeepsNoOtherRecord) {
+  set_topic("delivery.topic", kOut);
+  set_topic("retention.ms", "1000");
+  send({job("a", kDelay, kYear)});
+  send_many(false);
+  EXPECT_GT(host().log_start(), Offset(100));
+  EXPECT_EQ(host().partition().high_watermark(), Offset(142));
+  EXPECT_EQ(host().partition().moves().waiting().size(), 1U);
+  EXPECT_EQ(host(kOut).partition().high_watermark(), Offset(140));
+}
+
+TEST_F(JobOrderTest, AQueueCarriesItsWaitingJobsPastTheFinishedOnes) {
+  make_queue();
+  set_topic("retention.unfinished", "false");
+  set_topic("retention.ms", "60000");
+  send({job("a", kDelay, kYear)});
+  send_many(true);
+  EXPECT_GT(host().log_start(), Offset(100));
+  EXPECT_EQ(backlog().delayed_elsewhere, 1);
+  ShareClient a = member("a");
+  EXPECT_THAT(a.get(a.fetch()), IsEmpty());
+}
+
+TEST_F(JobOrderTest, ATtlEndsWithoutAWorker) {
+  make_queue();
+  set_topic("record.ttl.enable", "true", "dlq.t");
+  send({job("a"), job("b", "ttl", "500"), job("c", "ttl", "60000")});
+  run(5);
+  EXPECT_EQ(host("dlq.t").share_start("kontiki-dlq.dlq.t"), Offset(0)) << "the letter does not expire";
+  EXPECT_THAT(moved("dlq.t"), ElementsAre(StartsWith("v ttl=500 ")));
+  EXPECT_EQ(host().share_progress("t")->lag, 2);
+}
+
+TEST_F(JobOrderTest, ADelayThatLooksLikeAMistakeIsRefused) {
+  make_queue();
+  const auto refusal = [&](const char* header, std::string_view value) {
+    const auto answer = try_send(batch_from(std::vector{job("a", header, value)}));
+    EXPECT_EQ(answer.error_code, ErrorCode::kInvalidRecord) << value;
+    EXPECT_THAT(answer.error_message.value_or(""), HasSubstr(header));
+    return answer.error_message.value_or("");
+  };
+  EXPECT_THAT(refusal(kDelay, "2000\n"), HasSubstr("line end"));
+  EXPECT_THAT(refusal(kDelay, "-5"), HasSubstr("negative"));
+  EXPECT_THAT(refusal(kDelay, "\xff\xff\xff\xfb"), HasSubstr("negative"));
+  EXPECT_THAT(refusal(kDelay, std::to_string(now_ms())), HasSubstr(kTime));
+  EXPECT_THAT(refusal(kTime, std::to_string(now_ms() / 1000)), HasSubstr("looks like seconds"));
+  EXPECT_THAT(refusal(kTime, "60000"), HasSubstr(kDelay));
+  EXPECT_THAT(refusal("ttl", "5s"), HasSubstr("milliseconds"));
+}
+
+}  // namespace
+}  // namespace kontiki::broker
