@@ -2,6 +2,7 @@
 
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
+#include "client/commands/produce_delay.h"
 #include "client/connection/client.h"
 #include "client/records/key_router.h"
 #include "client/records/record_format.h"
@@ -134,6 +135,8 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   if (!topic) return unexpected(topic.error());
   if (const auto exists = choose_partitions(*topic, {options.partition}); !exists)
     return unexpected(exists.error());
+  if (options.has_delay)
+    if (auto delays = check_topic_delays(io, options); !delays) return delays;
 
   catch_interrupts();  // Ctrl-C ends the input; the lines before it are still delivered
   LineReader lines(*file ? fileno(file->get()) : io.in,
@@ -192,6 +195,7 @@ void add_produce_command(Syntax kontiki) {
       .on_value("-H,--header NAME=VALUE", take_pair(options.headers),
                 "add this header to every message; may be repeated")
       .repeated();
+  add_delay_flag(command, options);
   command.text("-z,--compression CODEC", options.compression, "none, gzip, snappy, lz4 or zstd")
       .one_of({"none", "gzip", "snappy", "lz4", "zstd"});
   command.text("-a,--acks ACKS", options.acks, "all (a majority has the message on disk), 1 or 0")

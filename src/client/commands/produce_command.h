@@ -18,6 +18,7 @@ struct ProduceOptions {
   std::string key_delimiter;                                 // empty: no keys
   bool keeps_cr = false;                                     // each line as it is, Windows' line ends too
   std::vector<std::pair<std::string, std::string>> headers;  // of every message
+  bool has_delay = false;                                    // among the headers
   std::string compression = "none";
   std::string acks = "all";
   std::optional<bool> idempotent;  // default: with acks=all

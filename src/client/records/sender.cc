@@ -4,6 +4,7 @@
 #include "client/connection/silence.h"
 #include "client/terminal/line_reader.h"
 #include "client/terminal/table.h"
+#include "model/time_headers.h"
 
 #include <fmt/format.h>
 
@@ -78,6 +79,10 @@ void Sender::count_failure(rd_kafka_resp_err_t error) {
 
 void Sender::send(const RecordView& record) {
   topic_ = record.topic;
+  for (const auto& [name, value] : record.headers)
+    if (!mistaken_time_ &&
+        (name == kDeliveryTimeHeader || name == kDeliveryDelayHeader || name == kTtlHeader))
+      mistaken_time_ = mistake_in_time({name, value.transform(as_bytes)}, true);
   Headers headers = headers_of(record);
   const auto enqueue = [&] {
     return rd_kafka_producev(client_->handle(), RD_KAFKA_V_TOPIC(topic_.c_str()),
@@ -130,8 +135,11 @@ Failure Sender::not_delivered() const {
   for (const auto& [error, count] : failures_) {
     reasons +=
         fmt::format("{}{} for {}", reasons.empty() ? "" : "; ", describe(error), count_of(count, "message"));
+    // librdkafka drops the broker's message.
     if (error == RD_KAFKA_RESP_ERR_INVALID_RECORD)
-      reasons += " (if the topic is compacted, every message needs a key: see --key-delimiter)";
+      reasons += fmt::format(
+          " ({})", mistaken_time_.value_or(
+                       "if the topic is compacted, every message needs a key: see --key-delimiter"));
     if (error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED)
       reasons += " (sending takes the right to write to the topic)";
     if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) {

@@ -41,8 +41,9 @@ class Sender {
   std::optional<Progress> progress_;
   std::uint64_t delivered_ = 0;
   std::map<rd_kafka_resp_err_t, std::uint64_t> failures_;
-  std::string failed_topic_;  // of the latest failure
-  std::string topic_;         // of the latest record
+  std::optional<std::string> mistaken_time_;  // the first header that a topic with delays would refuse
+  std::string failed_topic_;                  // of the latest failure
+  std::string topic_;                         // of the latest record
   std::unique_ptr<Client> client_;
 };
 

@@ -1,5 +1,6 @@
 // Writes messages: the REST Proxy's v2 requests, and one message as `kontiki consume --json` writes it.
 #include "gateway/calls/json_spans.h"
+#include "gateway/messages/delay.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
@@ -67,7 +68,8 @@ class Screening {
 };
 
 Outcome<> add_records(Call& call, const std::string& body, Embedded format,
-                      std::optional<std::int64_t> partition, Outbox& outbox, Screening& screening) {
+                      std::optional<std::int64_t> partition, const Delay& delay, Outbox& outbox,
+                      Screening& screening) {
   const auto parsed = records::parse_json(body);
   if (!parsed) return check_body(parsed.error());
   std::string error;
@@ -95,6 +97,7 @@ Outcome<> add_records(Call& call, const std::string& body, Embedded format,
     const auto record = outbox.add(own, time_ms, key, value);
     if (!record) return unexpected(record.error());
     add_headers(**record, headers);
+    delay.add_to(**record);
     screening.add(**record, key.has_value());
   }
   return {};
@@ -139,9 +142,10 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   std::string body = co_await call.body();
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[0]);
   const auto settings = co_await applied_settings(*call.client, call.arguments[0]);
+  const Delay delay = co_await delay_of(call, call.arguments[0]);
   std::optional<Screening> screening;
   const Outbox::Fill fill = [&](Outbox& empty) {
-    return add_records(call, body, format, partition, empty, screening.emplace(settings));
+    return add_records(call, body, format, partition, delay, empty, screening.emplace(settings));
   };
   Outbox outbox = co_await Outbox::filled(*call.client, topic, turn, fill);
   std::string().swap(body);
@@ -156,6 +160,7 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   const auto message = parser.parse(body);
   if (!message) co_await check_body(message.error());
   const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
+  const Delay delay = co_await delay_of(call, call.arguments[0]);
   Outbox outbox(topic, turn);
   std::optional<std::int64_t> partition;
   if (message->partition >= 0) partition = message->partition;
@@ -163,6 +168,7 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
       message->timestamp_ms < 0 ? call.services.loop.clock.wall_ms() : message->timestamp_ms;
   NewRecord* record = co_await outbox.add(partition, time_ms, message->key, message->value);
   for (const auto& [name, value] : message->headers) record->add({name, value.transform(as_bytes)});
+  delay.add_to(*record);
   auto outcomes = co_await outbox.send(*call.client);
   const Outbox::Written written = co_await std::move(outcomes.front());
   call.change = fmt::format("partition {}, offset {}", written.partition, written.offset);
@@ -176,7 +182,7 @@ void add_produce_routes(Routes& routes) {
   add_proxy_route(routes, {"POST", "/topics/{}", Effect::kMessages, kAnyNames, v2}, kProduceParameters);
   add_proxy_route(routes, {"POST", "/topics/{}/partitions/{}", Effect::kMessages, kAnyNames, v2},
                   kProduceParameters);
-  routes.add({"POST", "/api/topics/{}/messages", Effect::kChanges, "",
+  routes.add({"POST", "/api/topics/{}/messages", Effect::kChanges, "delay",
               [turn = std::size_t{0}](Call& call) mutable { return produce_one(call, turn++); }});
 }
 

@@ -2,6 +2,7 @@
 // for each, in their order. The records that have arrived together are written together.
 #include "cli/times.h"
 #include "gateway/calls/json_spans.h"
+#include "gateway/messages/delay.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
@@ -38,7 +39,7 @@ V3Data data_of(Call& call, const JsonFields& record, std::string_view text, std:
 }
 
 // Returns the part of the report that is known before the record is written.
-Outcome<json::object> add_v3_record(Call& call, Outbox& outbox, std::string_view text) {
+Outcome<json::object> add_v3_record(Call& call, const Delay& delay, Outbox& outbox, std::string_view text) {
   const auto parsed = records::parse_json(text);
   std::string error = parsed ? "" : parsed.error();
   if (!parsed) return unexpected(check_body(error).error());
@@ -54,6 +55,7 @@ Outcome<json::object> add_v3_record(Call& call, Outbox& outbox, std::string_view
   const auto record = outbox.add(partition, time_ms, key.bytes, value.bytes);
   if (!record) return unexpected(record.error());
   add_headers(**record, headers);
+  delay.add_to(**record);
   json::object report;
   if (!key.report.is_null()) report["key"] = std::move(key.report);
   if (!value.report.is_null()) report["value"] = std::move(value.report);
@@ -66,10 +68,11 @@ std::string failure_line(const Problem& problem) {
 
 Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& texts, std::size_t turn) {
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[1]);
+  const Delay delay = co_await delay_of(call, call.arguments[1]);
   std::vector<Outcome<json::object>> added;
   const Outbox::Fill fill = [&](Outbox& empty) {
     added.clear();
-    for (const std::string& text : texts) added.push_back(add_v3_record(call, empty, text));
+    for (const std::string& text : texts) added.push_back(add_v3_record(call, delay, empty, text));
     return Outcome<>();
   };
   Outbox outbox = co_await Outbox::filled(*call.client, topic, turn, fill);

@@ -11,7 +11,9 @@ namespace kontiki::gateway {
 void add_proxy_route(Routes& routes, Route route, const Names& parameters = {});
 
 inline constexpr Names kProduceParameters{
-    .refused = "partition partition_id key headers timestamp timestamp_ms delay ttl", .harmless = "async"};
+    .obeyed = "delay",
+    .refused = "partition partition_id key headers timestamp timestamp_ms delay_ms ttl",
+    .harmless = "async"};
 // The REST Proxy, too, ignores a schema unless the Content-Type names a format that has one.
 inline constexpr Names kV2BodyNames{
     .obeyed = "records",

@@ -1,0 +1,19 @@
+// The parameter `delay` of the routes that send messages.
+#pragma once
+
+#include "gateway/calls/call.h"
+#include "model/record_headers.h"
+
+#include <string>
+
+namespace kontiki::gateway {
+
+struct Delay {
+  std::string ms = {};  // digits; empty: the request has no delay
+  void add_to(NewRecord& record) const;
+};
+
+// Refuses a delay for a topic that would deliver the messages at once.
+Task<Delay> delay_of(Call& call, const std::string& topic);
+
+}  // namespace kontiki::gateway
