@@ -101,8 +101,9 @@ TEST_F(QueuesTest, ExpiredRecordsAreSkippedOrBecomeDeadLetters) {
   run(1);
   ShareClient a = member("a");
   EXPECT_THAT(a.get(a.fetch()), ElementsAre(std::pair(0, 1), std::pair(2, 1)));
-  send({record("d", "ttl", "500")});
   use_dead_letters();
+  send({record("d", "ttl", "500")});
+  run(1);
   EXPECT_THAT(a.get(a.fetch(1, 500)), IsEmpty());
   EXPECT_THAT(moved(), ElementsAre(letter("d ttl=500", 3, 0, "expired")));
 }
