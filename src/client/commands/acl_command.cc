@@ -1,10 +1,10 @@
 // `kontiki acl`: the access rules of users (kontiki server --acls true).
+#include "client/commands/acl_rules.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/connection/ask.h"
 #include "client/connection/routes.h"
 #include "client/requests/access.h"
-#include "client/requests/acl_rules.h"
 #include "client/requests/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"

@@ -4,8 +4,8 @@
 #include "cli/suggestion.h"
 #include "client/connection/client_config.h"
 #include "client/connection/profiles.h"
-#include "client/requests/settings.h"
 #include "client/terminal/line_reader.h"
+#include "client/terminal/setting_units.h"
 #include "metadata/acl_words.h"
 #include "metadata/topic_configs.h"
 

@@ -6,6 +6,7 @@
 #include "client/requests/offsets.h"
 #include "client/requests/settings.h"
 #include "client/terminal/json.h"
+#include "client/terminal/setting_units.h"
 #include "client/terminal/table.h"
 #include "metadata/topic_configs.h"
 

@@ -1,8 +1,8 @@
 #include "client/requests/access.h"
 
+#include "client/commands/acl_rules.h"
 #include "client/connection/ask.h"
 #include "client/connection/routes.h"
-#include "client/requests/acl_rules.h"
 #include "kafka/messages/describe_acls.h"
 
 #include <optional>

@@ -42,9 +42,4 @@ Outcome<void> await_setting(Routes& routes, SettingsOf kind, const std::string& 
 // The settings that a new topic of this name would get. Creates nothing.
 Outcome<SettingValues> default_topic_settings(Routes& routes, const std::string& name);
 
-// Converts "7d" and "1GiB" to the numbers that brokers take, if the name ends in ".ms" or ".bytes".
-Result<std::string, std::string> without_units(const std::string& setting, const std::string& value);
-// The reverse, for display. Empty if the value has no shorter form.
-std::string with_units(const std::string& setting, const std::string& value);
-
 }  // namespace kontiki::client

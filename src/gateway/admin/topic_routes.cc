@@ -1,10 +1,10 @@
 // Topics: their list, their partitions, their settings; making and deleting them.
 #include "cli/units.h"
 #include "gateway/admin/handlers.h"
-#include "gateway/admin/removal.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
 #include "remote/offsets.h"
+#include "remote/removal.h"
 #include "remote/settings.h"
 
 #include <fmt/format.h>

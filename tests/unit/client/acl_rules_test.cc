@@ -1,5 +1,5 @@
 // A rule that is made has an effect: nobody takes for locked what it leaves open.
-#include "client/requests/acl_rules.h"
+#include "client/commands/acl_rules.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

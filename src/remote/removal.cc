@@ -1,4 +1,4 @@
-#include "gateway/admin/removal.h"
+#include "remote/removal.h"
 
 #include "remote/groups.h"
 #include "remote/offsets.h"
@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 namespace {
 
 using ByPartition = metadata::RemovalFacts::ByPartition;
@@ -66,4 +66,4 @@ Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
   co_return preview.count(facts);
 }
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

@@ -1,4 +1,4 @@
-#include "client/requests/restart_lock.h"
+#include "client/commands/restart_lock.h"
 
 #include "env/network.h"
 #include "kafka/messages/heartbeat.h"

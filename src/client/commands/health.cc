@@ -1,4 +1,4 @@
-#include "client/requests/health.h"
+#include "client/commands/health.h"
 
 #include "client/connection/ask.h"
 #include "client/connection/raw_call.h"

@@ -1,15 +1,14 @@
 // Asks the cluster for the facts of a metadata::RemovalPreview. Arguments outlive the Task.
 #pragma once
 
-#include "gateway/cluster/clients.h"
 #include "metadata/removal_preview.h"
 #include "remote/settings.h"
 
 #include <string>
 
-namespace kontiki::gateway {
+namespace kontiki::remote {
 
 Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
                                         const SettingChanges& changes);
 
-}  // namespace kontiki::gateway
+}  // namespace kontiki::remote

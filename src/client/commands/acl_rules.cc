@@ -1,4 +1,4 @@
-#include "client/requests/acl_rules.h"
+#include "client/commands/acl_rules.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
