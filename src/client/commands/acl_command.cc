@@ -2,13 +2,9 @@
 #include "client/commands/acl_rules.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/ask.h"
-#include "client/connection/routes.h"
-#include "client/requests/access.h"
-#include "client/requests/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "kafka/messages/delete_acls.h"
+#include "remote/access.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -23,40 +19,33 @@ namespace {
 int add_rules(Io& io, const AclOptions& options, std::int8_t permission) {
   const auto rules = acl_rules(options, permission);
   if (!rules) return fail(io, rules.error());
-  return run_connected(io, connect_inspector, [&](Routes& routes) {
-    auto created = create_rules(routes.client(), *rules);
+  return run_in_session(io, [&](Session& session) {
+    auto created = session.run(remote::create_rules(session.client(), *rules), "add the rule",
+                               "`kontiki acl list` shows which rules were added");
     if (created) fmt::print(io.out, "{} for {}\n", count_of(rules->size(), "rule"), options.user);
     return created;
   });
 }
 
-Outcome<void> remove_rules(Io& io, Routes& routes, const AclOptions& options) {
+Outcome<void> remove_rules(Io& io, Session& session, const AclOptions& options) {
   if (auto confirmed = confirm(io, "remove rules of " + options.user); !confirmed) return confirmed;
-  const auto answer =
-      ask(routes.client(), kafka::DeleteAclsRequest{acl_filters(options)}, 3, kAccessChangeSeconds);
-  if (!answer)
-    return unexpected(
-        unanswered(routes.client(), "no broker answered; `kontiki acl list` shows which rules are left"));
-  std::size_t removed = 0;
-  for (const auto& result : answer->filter_results) {
-    if (result.error_code != kafka::ErrorCode::kNone)
-      return unexpected(refused("remove the rule", result.error_code, result.error_message));
-    removed += result.matching_acls.size();
-  }
-  if (removed == 0)
+  const auto removed = session.run(remote::delete_rules(session.client(), acl_filters(options)),
+                                   "remove the rule", "`kontiki acl list` shows which rules are left");
+  if (!removed) return unexpected(removed.error());
+  if (*removed == 0)
     return failed(ExitCode::kNotFound,
                   fmt::format("there is no such rule for {}; see `kontiki acl list`", options.user));
-  fmt::print(io.out, "removed {} of {}\n", count_of(removed, "rule"), options.user);
+  fmt::print(io.out, "removed {} of {}\n", count_of(*removed, "rule"), options.user);
   return {};
 }
 
-Outcome<void> print_rules(Io& io, Routes& routes, const AclOptions& options) {
-  const auto listed = list_rules(routes.client());
+Outcome<void> print_rules(Io& io, Session& session, const AclOptions& options) {
+  const auto listed = session.run(remote::list_rules(session.client()), "list the rules");
   if (!listed) return unexpected(listed.error());
   if (!listed->why_off.empty()) fmt::print(io.err, "kontiki: {}\n", listed->why_off);
   Table table({"user", "may", "what", "from"});
   json::array rules;
-  for (const AccessRule& rule : listed->rules) {
+  for (const remote::AccessRule& rule : listed->rules) {
     const std::string user = rule.principal.substr(rule.principal.find(':') + 1);
     const std::string name = rule.resource_name + (rule.resource_pattern_type == kAclPrefixed ? "*" : "");
     const std::string operation = acl_operation_name(rule.operation);

@@ -1,16 +1,11 @@
 // `kontiki user`: the users that may log in, beside those of each broker's --users file.
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/ask.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
-#include "client/requests/access.h"
 #include "client/terminal/json.h"
 #include "client/terminal/line_reader.h"
 #include "client/terminal/table.h"
-#include "kafka/messages/alter_user_scram_credentials.h"
 #include "metadata/acl_words.h"
-#include "sasl/scram.h"
+#include "remote/access.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -29,45 +24,23 @@ struct UserOptions {
   std::string name;
 };
 
-unexpected<Failure> user_unanswered(const Client& client) {
-  return unexpected(
-      unanswered(client, "no broker answered; `kontiki user list` shows whether the user was changed"));
-}
+constexpr std::string_view kUserDoubt = "`kontiki user list` shows whether the user was changed";
 
-std::vector<std::string> mechanisms_of(const ScramUser& user) {
-  std::vector<std::string> names;
-  for (const auto& credential : user.credential_infos)
-    names.emplace_back(credential.mechanism == 2 ? "SCRAM-SHA-512" : "SCRAM-SHA-256");
-  return names;
-}
-
-Outcome<void> alter(Client& client, const kafka::AlterUserScramCredentialsRequest& request) {
-  const auto answer = ask(client, request, 0, kAccessChangeSeconds);
-  if (!answer || answer->results.empty()) return user_unanswered(client);
-  const auto& result = answer->results.front();
-  if (result.error_code == kafka::ErrorCode::kNone) return {};
-  return unexpected(refused("change user " + result.user, result.error_code, result.error_message));
-}
-
-int run_list(Io& io, const UserOptions& options) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, "");
-  if (!client) return fail(io, client.error());
-  const auto users = list_users(**client);
-  if (!users) return fail(io, users.error());
-  if (options.json) {
-    json::array all;
-    for (const auto& user : *users) {
-      const auto names = mechanisms_of(user);
-      all.push_back({{"user", user.user}, {"mechanisms", json::array(names.begin(), names.end())}});
-    }
-    print_json(io.out, json::value(std::move(all)));
-    return 0;
-  }
+Outcome<void> print_users(Io& io, Session& session, const UserOptions& options) {
+  const auto users = session.run(remote::list_users(session.client()), "list the users");
+  if (!users) return unexpected(users.error());
+  json::array all;
   Table table({"user", "mechanisms"});
-  for (const auto& user : *users)
-    table.add({user.user, fmt::format("{}", fmt::join(mechanisms_of(user), ", "))});
-  table.print(io.out);
-  return 0;
+  for (const auto& user : *users) {
+    const auto names = remote::mechanisms_of(user);
+    all.push_back({{"user", user.user}, {"mechanisms", json::array(names.begin(), names.end())}});
+    table.add({user.user, fmt::format("{}", fmt::join(names, ", "))});
+  }
+  if (options.json)
+    print_json(io.out, all);
+  else
+    table.print(io.out);
+  return {};
 }
 
 // While it lives, a terminal does not show what is typed.
@@ -101,41 +74,29 @@ int run_add(Io& io, const UserOptions& options) {
   if (lines.error()) return fail(io, {ExitCode::kUsage, *lines.error()});
   if (!line || line->empty())
     return fail(io, {ExitCode::kUsage, "the password must be the first line of the standard input"});
-  const std::string password(*line);
-  kafka::AlterUserScramCredentialsRequest request;
-  for (const auto mechanism : {ScramMechanism::kSha256, ScramMechanism::kSha512}) {
-    const std::string salt = sasl::random_salt();
-    const auto salted = sasl::salted_password(mechanism, password, salt, sasl::kScramIterationsMin);
-    request.upsertions.push_back({options.name, static_cast<std::int8_t>(mechanism),
-                                  sasl::kScramIterationsMin, Slice::copy_of(salt), Slice::copy_of(salted)});
-  }
-  auto client = Client::connect(RD_KAFKA_CONSUMER, "");
-  if (!client) return fail(io, client.error());
-  if (const auto added = alter(**client, request); !added) return fail(io, added.error());
-  fmt::print(io.out, "user {} can log in\n", options.name);
-  return 0;
+  return run_in_session(io, [&](Session& session) {
+    auto added = session.run(remote::store_password(session.client(), options.name, *line),
+                             "change user " + options.name, kUserDoubt);
+    if (added) fmt::print(io.out, "user {} can log in\n", options.name);
+    return added;
+  });
 }
 
-int run_delete(Io& io, const UserOptions& options) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, "");
-  if (!client) return fail(io, client.error());
-  const auto users = list_users(**client);
-  if (!users) return fail(io, users.error());
+Outcome<void> remove_user(Io& io, Session& session, const UserOptions& options) {
+  const auto users = session.run(remote::list_users(session.client()), "list the users");
+  if (!users) return unexpected(users.error());
   // The exact name wins, because a user may really be called "User:bob".
-  auto user = std::ranges::find(*users, options.name, &ScramUser::user);
+  auto user = std::ranges::find(*users, options.name, &remote::ScramUser::user);
   if (user == users->end())
-    user = std::ranges::find(*users, metadata::without_user_prefix(options.name), &ScramUser::user);
+    user = std::ranges::find(*users, metadata::without_user_prefix(options.name), &remote::ScramUser::user);
   if (user == users->end())
-    return fail(io, {ExitCode::kNotFound,
-                     fmt::format("user {} does not exist; see `kontiki user list`", options.name)});
-  if (const auto confirmed = confirm(io, "delete user " + user->user); !confirmed)
-    return fail(io, confirmed.error());
-  kafka::AlterUserScramCredentialsRequest request;
-  for (const auto& credential : user->credential_infos)
-    request.deletions.push_back({user->user, credential.mechanism});
-  if (const auto deleted = alter(**client, request); !deleted) return fail(io, deleted.error());
-  fmt::print(io.out, "deleted user {}\n", user->user);
-  return 0;
+    return failed(ExitCode::kNotFound,
+                  fmt::format("user {} does not exist; see `kontiki user list`", options.name));
+  if (auto confirmed = confirm(io, "delete user " + user->user); !confirmed) return confirmed;
+  auto deleted =
+      session.run(remote::delete_user(session.client(), *user), "change user " + user->user, kUserDoubt);
+  if (deleted) fmt::print(io.out, "deleted user {}\n", user->user);
+  return deleted;
 }
 
 }  // namespace
@@ -144,13 +105,13 @@ void add_user_commands(Syntax kontiki) {
   const Syntax user =
       kontiki.family("user", "Manage the users that may log in (needs kontiki server --users)");
   const Syntax list = user.command("list", "List the users that the cluster stores", "kontiki user list");
-  list.json(runs_on_cluster<UserOptions>(list, run_list).json);
+  list.json(runs_connected(list, print_users).json);
   const Syntax add =
       user.command("add", "Add a user or change its password, which is the first line of standard input",
                    "kontiki user add alice < password.txt");
   add_user_argument(add, runs_on_cluster<UserOptions>(add, run_add).name, "name of the user");
   const Syntax remove = user.command("delete", "Delete a user", "kontiki user delete alice");
-  remove.text("USER", runs_on_cluster(remove, run_delete).name, "name of the user").required();
+  remove.text("USER", runs_connected(remove, remove_user).name, "name of the user").required();
   add_yes_flag(remove);
 }
 

@@ -1,13 +1,8 @@
 // Users and access rules.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/survey.h"
-#include "kafka/messages/alter_user_scram_credentials.h"
-#include "kafka/messages/create_acls.h"
-#include "kafka/messages/delete_acls.h"
-#include "kafka/messages/describe_acls.h"
-#include "kafka/messages/describe_user_scram_credentials.h"
 #include "metadata/acl_words.h"
-#include "sasl/scram.h"
+#include "remote/access.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -15,40 +10,19 @@
 namespace kontiki::gateway {
 namespace {
 
-using Rule = kafka::CreateAclsRequest::Creation;
-
-constexpr std::int32_t kMetadataChangeMs = 30'000;
-
-Task<kafka::DescribeUserScramCredentialsResponse> read_users(Call& call, std::optional<std::string> name) {
-  kafka::DescribeUserScramCredentialsRequest request;
-  if (name) request.users->push_back({*name});
-  if (!name) request.users.reset();
-  auto response = co_await call.client->call(call.client->home(), request, 0);
-  co_await check(response.error_code, "list the users", response.error_message);
-  co_return response;
-}
+using Rule = remote::AccessRule;
 
 Task<Answer> show_users(Call& call) {
-  const auto reading = read_users(call, std::nullopt);
-  const auto response = co_await reading;
+  const auto listing = remote::list_users(*call.client);
+  const auto stored = co_await listing;
   const ClusterSurvey survey = co_await survey_cluster(call);
   json::array users;
-  for (const auto& user : response.results) {
-    json::array mechanisms;
-    for (const auto& one : user.credential_infos)
-      mechanisms.emplace_back(static_cast<ScramMechanism>(one.mechanism) == ScramMechanism::kSha256
-                                  ? "SCRAM-SHA-256"
-                                  : "SCRAM-SHA-512");
-    users.push_back(json::object{{"name", user.user}, {"mechanisms", std::move(mechanisms)}});
+  for (const auto& user : stored) {
+    const auto names = remote::mechanisms_of(user);
+    users.push_back(
+        json::object{{"name", user.user}, {"mechanisms", json::array(names.begin(), names.end())}});
   }
   co_return Answer(json::object{{"users", std::move(users)}, {"rules_apply", survey.has_rules}});
-}
-
-Task<Answer> alter_user(Call& call, const kafka::AlterUserScramCredentialsRequest& request) {
-  const auto response = co_await call.client->call(call.client->home(), request, 0, kMetadataChangeMs);
-  for (const auto& one : response.results)
-    co_await check(one.error_code, "change the user", one.error_message);
-  co_return Answer(json::object());
 }
 
 // The exact name wins, because a user may really be called "User:bob".
@@ -68,25 +42,18 @@ Task<Answer> set_password(Call& call) {
   const std::string_view password = fields.text("password");
   if (password.empty()) fields.reject("password", "a text that is not empty");
   co_await check_body(error);
-  kafka::AlterUserScramCredentialsRequest request;
-  for (const auto mechanism : {ScramMechanism::kSha256, ScramMechanism::kSha512}) {
-    const std::string salt = sasl::random_salt();
-    request.upsertions.push_back(
-        {name, static_cast<std::int8_t>(mechanism), sasl::kScramIterationsMin, Slice::copy_of(salt),
-         Slice::copy_of(sasl::salted_password(mechanism, password, salt, sasl::kScramIterationsMin))});
-  }
-  co_return co_await alter_user(call, request);
+  co_await remote::store_password(*call.client, name, password);
+  co_return Answer(json::object());
 }
 
 Task<Answer> remove_user(Call& call) {
   const std::string name = co_await user_in_query(call);
-  const auto reading = read_users(call, name);
-  const auto known = co_await reading;
-  const auto& user = *co_await only_entry(known.results);
+  const auto listing = remote::list_users(*call.client, name);
+  const auto known = co_await listing;
+  const auto& user = *co_await only_entry(known);
   co_await check(user.error_code, "delete the user", user.error_message);
-  kafka::AlterUserScramCredentialsRequest request;
-  for (const auto& one : user.credential_infos) request.deletions.push_back({name, one.mechanism});
-  co_return co_await alter_user(call, request);
+  co_await remote::delete_user(*call.client, user);
+  co_return Answer(json::object());
 }
 
 // ---- rules ----------------------------------------------------------------------------------------------
@@ -140,41 +107,28 @@ Task<Rule> rule_in_body(Call& call, bool is_new) {
   co_return rule;
 }
 
+// A broker without --acls has no rules that apply, which /api/users says.
 Task<Answer> show_rules(Call& call) {
-  const kafka::DescribeAclsRequest request{metadata::kAclAny, std::nullopt, metadata::kAclAny,
-                                           std::nullopt,      std::nullopt, metadata::kAclAny,
-                                           metadata::kAclAny};
-  const auto response = co_await call.client->call(call.client->home(), request, 3);
-  // A broker without --acls has no rules that apply, which /api/users says.
-  if (response.error_code != kafka::ErrorCode::kSecurityDisabled)
-    co_await check(response.error_code, "list the rules", response.error_message);
+  const remote::AccessRules listed = co_await remote::list_rules(*call.client);
   json::array rules;
-  for (const auto& resource : response.resources)
-    for (const auto& one : resource.acls)
-      rules.push_back(rule_json({resource.resource_type, resource.resource_name, resource.pattern_type,
-                                 one.principal, one.host, one.operation, one.permission_type}));
+  for (const Rule& rule : listed.rules) rules.push_back(rule_json(rule));
   co_return Answer(json::object{{"rules", std::move(rules)}});
 }
 
 Task<Answer> add_rule(Call& call) {
   const Rule rule = co_await rule_in_body(call, true);
-  const kafka::CreateAclsRequest request{{rule}};
-  const auto response = co_await call.client->call(call.client->home(), request, 3, kMetadataChangeMs);
-  for (const auto& one : response.results) co_await check(one.error_code, "add the rule", one.error_message);
+  const std::vector<Rule> rules{rule};
+  co_await remote::create_rules(*call.client, rules);
   co_return Answer(rule_json(rule));
 }
 
 // False: the cluster has no such rule.
 Task<bool> delete_rule(Client& client, const Rule& rule) {
-  kafka::DeleteAclsRequest request;
-  request.filters.push_back({rule.resource_type, rule.resource_name, rule.resource_pattern_type,
-                             rule.principal, rule.host, rule.operation, rule.permission_type});
-  const auto response = co_await client.call(client.home(), request, 3, kMetadataChangeMs);
-  const auto& result = *co_await only_entry(response.filter_results);
-  co_await check(result.error_code, "delete the rule", result.error_message);
-  for (const auto& one : result.matching_acls)
-    co_await check(one.error_code, "delete the rule", one.error_message);
-  co_return !result.matching_acls.empty();
+  std::vector<remote::RuleFilter> filters;
+  filters.push_back({rule.resource_type, rule.resource_name, rule.resource_pattern_type, rule.principal,
+                     rule.host, rule.operation, rule.permission_type});
+  const std::size_t count = co_await remote::delete_rules(client, filters);
+  co_return count > 0;
 }
 
 // The exact name wins here too: an older broker stored a rule for "User:bob" under that name.
