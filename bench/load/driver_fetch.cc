@@ -3,7 +3,7 @@
 // be the limit. A "message" of theirs is what one answer has of one partition. Everything else is the driver
 // "kafka".
 #include "client/connection/client.h"
-#include "client/requests/offsets.h"
+#include "client/connection/offsets.h"
 #include "driver.h"
 #include "kafka/codec.h"
 #include "kafka/frame.h"

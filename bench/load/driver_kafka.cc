@@ -1,10 +1,10 @@
 // The driver for everything that speaks the Kafka protocol, through librdkafka, the client that users have.
 #include "base/prng.h"
 #include "client/connection/client.h"
-#include "client/requests/admin.h"
-#include "client/requests/offsets.h"
+#include "client/connection/offsets.h"
 #include "driver.h"
 #include "readable.h"
+#include "remote/settings.h"
 #include "share_member.h"
 
 #include <fmt/format.h>
@@ -229,7 +229,9 @@ class KafkaDriver : public Driver {
     auto client = Client::connect(RD_KAFKA_CONSUMER, options_.servers);
     if (!client) fail(client.error().message);
     if (!(*client)->topic(topic)) {
-      const auto created = client::create_topic(**client, {topic, partitions, replicas, {}});
+      client::Session& session = (*client)->session();
+      const auto created = session.run(
+          remote::create_topic(session.client(), {topic, partitions, static_cast<std::int16_t>(replicas)}));
       // It may exist by now, and be on its way only: the look at its partitions decides.
       if (!created) fmt::print(stderr, "kontiki_bench: {}\n", created.error().message);
     }

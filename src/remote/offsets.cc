@@ -1,6 +1,7 @@
 #include "remote/offsets.h"
 
 #include "kafka/messages/alter_share_group_offsets.h"
+#include "kafka/messages/delete_records.h"
 #include "kafka/messages/describe_log_dirs.h"
 #include "kafka/messages/describe_share_group_offsets.h"
 #include "kafka/messages/list_offsets.h"
@@ -18,9 +19,9 @@ using kafka::ErrorCode;
 
 // Adds the offsets that the leader gives, and fails if it refuses any.
 Task<> list_offsets(Client& client, std::int32_t leader, const std::vector<TopicPartition>& partitions,
-                    std::int64_t time_ms, Offsets& into) {
+                    std::int64_t time_ms, Isolation isolation, Offsets& into) {
   kafka::ListOffsetsRequest request;
-  request.isolation_level = 1;
+  request.isolation_level = static_cast<std::int8_t>(isolation);
   for (const TopicPartition& one : partitions)
     entry_for(request.topics, &kafka::ListOffsetsRequest::Topic::name, one.topic)
         .partitions.push_back({.partition_index = one.partition, .timestamp = time_ms});
@@ -36,25 +37,19 @@ Task<> list_offsets(Client& client, std::int32_t leader, const std::vector<Topic
   co_await std::move(outcome);
 }
 
-// Asks all leaders at once for the partitions that `into` lacks, and fails if one is still missing.
-Task<> complete_offsets(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms,
-                        Offsets& into) {
-  std::vector<TopicPartition> missing;
-  for (const TopicPartition& one : partitions)
-    if (!into.contains(one)) missing.push_back(one);
-  const auto led = co_await client.by_leader(missing);
-  std::vector<Task<>> asked;
-  for (const auto& [leader, its] : led) asked.push_back(list_offsets(client, leader, its, time_ms, into));
-  Outcome<> outcome;
-  for (const Task<>& one : asked) {
-    auto answered = co_await attempt(one);
-    if (outcome) outcome = std::move(answered);
+Task<> delete_records_once(Client& client, const Offsets& ends, std::string_view action) {
+  constexpr Wait kDeleting(10'000);
+  std::map<std::int32_t, kafka::DeleteRecordsRequest> by_leader;
+  for (const auto& end : ends) {
+    const std::int32_t leader = co_await client.leader_of(end.first);
+    entry_for(by_leader[leader].topics, &kafka::DeleteRecordsRequest::Topic::name, end.first.topic)
+        .partitions.push_back({end.first.partition, end.second});
   }
-  co_await std::move(outcome);
-  for (const TopicPartition& one : missing) {
-    if (into.contains(one)) continue;
-    co_await client.leader_of(one);
-    co_await check(ErrorCode::kLeaderNotAvailable, "find the offsets of a partition");
+  for (auto& one : by_leader) {
+    one.second.timeout_ms = kDeleting.ms;
+    const auto response = co_await client.call(one.first, one.second, kDeleting);
+    const auto* first = co_await only_entry(response.topics);
+    for (const auto& partition : first->partitions) co_await check(partition.error_code, action);
   }
 }
 
@@ -108,13 +103,35 @@ Task<OffsetsByGroup> fetch_offsets(Client& client, std::int32_t coordinator,
 
 }  // namespace
 
-Task<Offsets> offsets_at(Client& client, const std::vector<TopicPartition>& partitions,
-                         std::int64_t time_ms) {
+Task<> complete_offsets(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms,
+                        Isolation isolation, Offsets& into) {
+  std::vector<TopicPartition> missing;
+  for (const TopicPartition& one : partitions)
+    if (!into.contains(one)) missing.push_back(one);
+  const auto led = co_await client.by_leader(missing);
+  std::vector<Task<>> asked;
+  for (const auto& [leader, its] : led)
+    asked.push_back(list_offsets(client, leader, its, time_ms, isolation, into));
+  Outcome<> outcome;
+  for (const Task<>& one : asked) {
+    auto answered = co_await attempt(one);
+    if (outcome) outcome = std::move(answered);
+  }
+  co_await std::move(outcome);
+  for (const TopicPartition& one : missing) {
+    if (into.contains(one)) continue;
+    co_await client.leader_of(one);
+    co_await check(ErrorCode::kLeaderNotAvailable, "find the offsets of a partition");
+  }
+}
+
+Task<Offsets> offsets_at(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms,
+                         Isolation isolation) {
   // The ends come first, so that no record is missed that arrives between the two questions.
   Offsets ends;
-  if (time_ms >= 0) ends = co_await offsets_at(client, partitions, kEnd);
+  if (time_ms >= 0) ends = co_await offsets_at(client, partitions, kEnd, isolation);
   Offsets found;
-  auto step = [&] { return complete_offsets(client, partitions, time_ms, found); };
+  auto step = [&] { return complete_offsets(client, partitions, time_ms, isolation, found); };
   co_await client.insist(step);
   for (auto& [partition, offset] : found)
     if (offset < 0) offset = ends[partition];
@@ -122,12 +139,17 @@ Task<Offsets> offsets_at(Client& client, const std::vector<TopicPartition>& part
 }
 
 Task<Offsets> known_offsets_at(Client& client, const std::vector<TopicPartition>& partitions,
-                               std::int64_t time_ms) {
+                               std::int64_t time_ms, Isolation isolation) {
   Offsets found;
-  const Task<> asked = complete_offsets(client, partitions, time_ms, found);
+  const Task<> asked = complete_offsets(client, partitions, time_ms, isolation, found);
   const Outcome<> outcome = co_await attempt(asked);
   if (!outcome) client.forget_topics();
   co_return found;
+}
+
+Task<> delete_records(Client& client, const Offsets& ends, std::string_view action) {
+  auto step = [&] { return delete_records_once(client, ends, action); };
+  co_await client.insist(step);
 }
 
 Task<Offsets> sizes_on(Client& client, std::int32_t node, std::vector<TopicPartition> partitions) {

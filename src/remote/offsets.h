@@ -10,15 +10,29 @@
 
 namespace kontiki::remote {
 
+enum class Isolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };
+
 // In place of a time.
-inline constexpr std::int64_t kEnd = -1;  // behind the last record that is not in an open transaction
+inline constexpr std::int64_t kEnd = -1;  // the high watermark, or with kCommitted the first open transaction
 inline constexpr std::int64_t kBeginning = -2;
 
+// -1 if it is not there.
+inline std::int64_t offset_in(const Offsets& offsets, const TopicPartition& partition) {
+  const auto found = offsets.find(partition);
+  return found == offsets.end() ? -1 : found->second;
+}
+
 // The first offset at or after a time, or the end if there is none.
-Task<Offsets> offsets_at(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms);
-// Asks once, and leaves out the partitions whose leader gives no offset. For kEnd and kBeginning.
+Task<Offsets> offsets_at(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms,
+                         Isolation isolation = Isolation::kCommitted);
+// Asks once, and leaves out the partitions whose leader gives no offset. It gives -1 if all records are older than the time.
 Task<Offsets> known_offsets_at(Client& client, const std::vector<TopicPartition>& partitions,
-                               std::int64_t time_ms);
+                               std::int64_t time_ms, Isolation isolation = Isolation::kCommitted);
+// The step of both: asks all leaders at once for the partitions that `into` lacks, and fails if one is still missing.
+Task<> complete_offsets(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms,
+                        Isolation isolation, Offsets& into);
+// Deletes the records before each offset, in one topic.
+Task<> delete_records(Client& client, const Offsets& ends, std::string_view action);
 // The bytes of each partition on a broker. Empty if the broker does not answer, or the user may not describe the cluster.
 Task<Offsets> sizes_on(Client& client, std::int32_t node, std::vector<TopicPartition> partitions);
 

@@ -1,6 +1,5 @@
 // Counts the jobs of queues, and removes them.
 #include "kafka/dead_letter.h"
-#include "kafka/messages/delete_records.h"
 #include "kafka/messages/describe_share_records.h"
 #include "remote/groups.h"
 #include "remote/queues.h"
@@ -16,7 +15,6 @@ namespace {
 using PartitionCounts = kafka::DescribeShareRecordsResponse::Partition;
 
 constexpr std::size_t kCountedAtOnce = 8;  // queues; each takes a connection
-constexpr std::int32_t kPurgeMs = 10'000;
 
 // Of all partitions of the topic. It asks each leader once.
 Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& name,
@@ -82,24 +80,6 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
   // A letter on its way may be in its topic already, or not yet.
   counts.dead = letters ? std::max<std::int64_t>(counts.dead + *letters, is_moving ? 1 : 0) : -1;
   co_return counts;
-}
-
-Task<> delete_jobs(Client& client, const Offsets& ends) {
-  std::vector<TopicPartition> partitions;
-  for (const auto& end : ends) partitions.push_back(end.first);
-  for (const TopicPartition& one : partitions) co_await client.leader_of(one);
-  const auto led = co_await client.by_leader(partitions);
-  for (const auto& one : led) {
-    kafka::DeleteRecordsRequest request;
-    request.timeout_ms = kPurgeMs;
-    for (const TopicPartition& partition : one.second)
-      entry_for(request.topics, &kafka::DeleteRecordsRequest::Topic::name, partition.topic)
-          .partitions.push_back({partition.partition, ends.at(partition)});
-    const auto response = co_await client.call(one.first, request, Wait{kPurgeMs});
-    for (const auto& topic : response.topics)
-      for (const auto& partition : topic.partitions)
-        co_await check(partition.error_code, fmt::format("purge the queue '{}'", topic.name));
-  }
 }
 
 // Whether the queue's dead letters are in a topic that exists for it alone.
@@ -188,8 +168,7 @@ Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
   const auto partitions = partitions_of(*topic);
   // A repeat after a change of leaders names the same ends, and so deletes no newer job.
   const Offsets ends = co_await offsets_at(client, partitions, kEnd);
-  auto step = [&] { return delete_jobs(client, ends); };
-  co_await client.insist(step);
+  co_await delete_records(client, ends, fmt::format("purge the queue '{}'", name));
   co_return counts.ready + counts.locked + counts.waiting;
 }
 

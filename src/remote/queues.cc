@@ -1,7 +1,6 @@
 // Finds, creates and changes queues.
 #include "remote/queues.h"
 
-#include "kafka/messages/create_partitions.h"
 #include "metadata/names.h"
 #include "metadata/queue_configs.h"
 #include "remote/offsets.h"
@@ -15,7 +14,6 @@ namespace kontiki::remote {
 namespace {
 
 constexpr std::size_t kRulesAtOnce = 500;  // topics in one request
-constexpr std::int32_t kGrowQueueMs = 30'000;
 constexpr std::int64_t kSpreadRulesUs = 2 * kSecondUs;
 
 using RulesByTopic = std::map<std::string, metadata::QueueRules>;
@@ -80,15 +78,6 @@ Task<> claim_group(Client& client, const std::string& name) {
   co_await std::move(claimed);
 }
 
-Task<> add_partitions(Client& client, const std::string& name, std::int32_t count) {
-  kafka::CreatePartitionsRequest request;
-  request.timeout_ms = kGrowQueueMs;
-  request.topics.push_back({name, count, std::nullopt});
-  const auto response = co_await client.call(client.home(), request, Wait{kGrowQueueMs});
-  for (const auto& one : response.results)
-    co_await check(one.error_code, fmt::format("change the partitions of '{}'", name), one.error_message);
-}
-
 // Checks all before it changes anything.
 Task<Queue> change_topic(Client& client, const std::string& name, const QueueChange& change, bool adopts) {
   SettingChanges settings = co_await settings_of(change);
@@ -103,7 +92,7 @@ Task<Queue> change_topic(Client& client, const std::string& name, const QueueCha
   if (!settings.empty() && (grows || adopts))
     co_await change_settings(client, SettingsOf::kTopic, name, settings, true);
   if (adopts) co_await claim_group(client, name);
-  if (grows) co_await add_partitions(client, name, *change.partitions);
+  if (grows) co_await grow_topic(client, name, *change.partitions);
   if (!settings.empty()) co_await change_settings(client, SettingsOf::kTopic, name, settings);
   const Queue queue = co_await find_queue(client, name);
   co_await await_leaders(client, queue);

@@ -21,8 +21,6 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
 
 Problem problem_of(const records::Unreadable& unreadable, const TopicPartition& in);
 
-enum class Isolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };
-
 class Reader {
  public:
   // `reset`: kBeginning or kEnd, for a position outside its partition.

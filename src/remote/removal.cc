@@ -34,26 +34,28 @@ Task<std::vector<ByPartition>> share_starts_in(Client& client, const std::string
 
 Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
                                         const SettingChanges& changes) {
-  const auto settings = co_await read_settings(client, client.home(), SettingsOf::kTopic, name);
+  const auto settings = co_await read_settings(client, SettingsOf::kTopic, name);
   metadata::Configs values;
   metadata::Configs defaults;
   for (const Setting& setting : settings) {
     values[setting.name] = setting.value.value_or("");
-    if (!setting.synonyms.empty()) defaults[setting.name] = setting.synonyms.back().value.value_or("");
+    if (const auto usual = default_of(setting)) defaults[setting.name] = *usual;
   }
   const metadata::RemovalPreview preview(std::move(values), defaults, changes, client.loop().clock.wall_ms());
   const TopicRef topic = co_await client.topic(name);
   const auto partitions = partitions_of(*topic);
   metadata::RemovalFacts facts;
   facts.partitions = static_cast<std::int32_t>(partitions.size());
-  Offsets found = co_await offsets_at(client, partitions, kBeginning);
+  Offsets found = co_await known_offsets_at(client, partitions, kBeginning, Isolation::kUncommitted);
   facts.starts = by_number(found);
-  found = co_await offsets_at(client, partitions, kEnd);
+  found = co_await known_offsets_at(client, partitions, kEnd, Isolation::kUncommitted);
   facts.ends = by_number(found);
   const std::vector<std::int64_t> times_ms = preview.times_ms();
   for (const std::int64_t time_ms : times_ms) {
-    found = co_await offsets_at(client, partitions, time_ms);
+    found = co_await known_offsets_at(client, partitions, time_ms, Isolation::kUncommitted);
     facts.offsets_at[time_ms] = by_number(found);
+    for (auto& [number, offset] : facts.offsets_at[time_ms])
+      if (offset < 0 && facts.ends.contains(number)) offset = facts.ends[number];
   }
   if (preview.needs_sizes()) {
     const auto led = co_await client.by_leader(partitions);

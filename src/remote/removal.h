@@ -8,6 +8,7 @@
 
 namespace kontiki::remote {
 
+// The counts are -1 if a partition has no leader.
 Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
                                         const SettingChanges& changes);
 

@@ -6,9 +6,9 @@
 #include "brokers.h"
 #include "cli/command.h"
 #include "client/commands/cluster_command.h"
-#include "client/requests/admin.h"
 #include "packages.h"
 #include "receiving.h"
+#include "remote/settings.h"
 #include "sending.h"
 
 #include <fmt/format.h>
@@ -98,7 +98,9 @@ class Demo {
     auto client = client::Client::connect(RD_KAFKA_CONSUMER, addresses_);
     if (!client) return unexpected(client.error());
     client_ = std::move(*client);
-    if (auto created = client::create_topic(*client_, {kTopic, kPartitions, kBrokers, {}}); !created)
+    client::Session& session = client_->session();
+    if (auto created = session.run(remote::create_topic(session.client(), {kTopic, kPartitions, kBrokers}));
+        !created)
       return created;
     fmt::print("Topic {}: {} partitions, {} replicas each\n", kTopic, kPartitions, kBrokers);
     return wait_for(

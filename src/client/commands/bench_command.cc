@@ -3,16 +3,14 @@
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/routes.h"
-#include "client/records/range_reader.h"
+#include "client/commands/topic_command.h"
+#include "client/connection/offsets.h"
 #include "client/records/record_format.h"
 #include "client/records/sender.h"
-#include "client/requests/admin.h"
-#include "client/requests/offsets.h"
-#include "client/requests/settings.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 
@@ -48,9 +46,9 @@ double seconds_since(SteadyClock::time_point start) {
 
 class Bench {
  public:
-  Bench(Io& io, Routes& routes, const BenchOptions& options, std::string topic)
+  Bench(Io& io, Session& session, const BenchOptions& options, std::string topic)
       : io_(io),
-        routes_(routes),
+        session_(session),
         options_(options),
         topic_(std::move(topic)),
         value_(static_cast<std::size_t>(options.message_bytes), '\0') {
@@ -59,10 +57,15 @@ class Bench {
   }
 
   Outcome<void> run() {
-    if (auto known = await_setting(routes_, SettingsOf::kTopic, topic_, "retention.ms",
-                                   options_.topic.configs.front().second);
+    const auto& [setting, value] = options_.topic.configs.front();
+    if (auto known = session_.run(
+            remote::await_setting(session_.client(), remote::SettingsOf::kTopic, topic_, setting, value),
+            fmt::format("confirm {} of topic '{}'", setting, topic_));
         !known)
       return known;
+    const auto topic = session_.topic(topic_);
+    if (!topic) return unexpected(topic.error());
+    replicas_ = topic->replication_factor();
     // Latency comes first, while the disks have no backlog.
     for (const auto phase : {&Bench::measure_latency, &Bench::measure_producing, &Bench::measure_consuming}) {
       if (auto measured = (this->*phase)(); !measured) return measured;
@@ -127,25 +130,45 @@ class Bench {
   }
 
   Outcome<void> measure_consuming() {
-    const auto ranges = log_ranges(routes_, topic_);
+    const auto ranges = log_ranges(session_, topic_);
     if (!ranges) return unexpected(ranges.error());
+    const auto client = Client::connect(RD_KAFKA_CONSUMER, "", {{"fetch.wait.max.ms", "100"}});
+    if (!client) return unexpected(client.error());
+    const TopicHandle topic(rd_kafka_topic_new((*client)->handle(), topic_.c_str(), nullptr));
+    const Queue queue(rd_kafka_queue_new((*client)->handle()));
     const auto start = SteadyClock::now();
-    auto read = read_ranges(routes_.client(), topic_, *ranges, [&](const RecordView&) {
-      ++consumed_.messages;
-      return !interrupted();
-    });
+    std::int64_t all = 0;
+    for (const auto& [partition, range] : *ranges) {
+      all += range.end - range.begin;
+      rd_kafka_consume_start_queue(topic.get(), partition, range.begin, queue.get());
+    }
+    const rd_kafka_resp_err_t error = count_messages(queue.get(), all);
     consumed_.seconds = seconds_since(start);
-    return read;
+    for (const auto& [partition, range] : *ranges) rd_kafka_consume_stop(topic.get(), partition);
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
+    return unexpected((*client)->failure(error, fmt::format("read topic '{}'", topic_)));
+  }
+
+  rd_kafka_resp_err_t count_messages(rd_kafka_queue_t* queue, std::int64_t all) {
+    constexpr int kPollMs = 100, kSilentPollsMax = 300;
+    for (int silent = 0; consumed_.messages < all && !interrupted(); ++silent) {
+      if (silent == kSilentPollsMax) return RD_KAFKA_RESP_ERR__TIMED_OUT;
+      const Message message(rd_kafka_consume_queue(queue, kPollMs));
+      if (!message || exit_code_of(message->err) == ExitCode::kUnreachable) continue;
+      if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR) return message->err;
+      ++consumed_.messages;
+      silent = 0;
+    }
+    return RD_KAFKA_RESP_ERR_NO_ERROR;
   }
 
   void print_figures() const {
-    const std::size_t replicas = routes_.topic(topic_)->replication_factor();
     json::object all{{"message_bytes", options_.message_bytes},
                      {"partitions", options_.topic.partitions},
-                     {"replication_factor", replicas}};
+                     {"replication_factor", replicas_}};
     std::string text = fmt::format(
         "messages of {}, {}, replication factor {}, acks=all\n", cli::size_text(options_.message_bytes),
-        count_of(static_cast<std::size_t>(options_.topic.partitions), "partition"), replicas);
+        count_of(static_cast<std::size_t>(options_.topic.partitions), "partition"), replicas_);
     for (const auto& [name, phase] : {std::pair("produce", produced_), std::pair("consume", consumed_)}) {
       const double rate = static_cast<double>(phase.messages) / phase.seconds;
       all[name] = {{"messages", phase.messages}, {"seconds", phase.seconds}, {"messages_per_second", rate}};
@@ -162,25 +185,26 @@ class Bench {
   }
 
   Io& io_;
-  Routes& routes_;
+  Session& session_;
   const BenchOptions& options_;
   const std::string topic_;
   std::string value_;
+  std::size_t replicas_ = 0;
   std::int64_t sent_bytes_ = 0;
   std::vector<double> latencies_ms_;
   Throughput produced_;
   Throughput consumed_;
 };
 
-Outcome<void> run_bench(Io& io, Routes& routes, const BenchOptions& options) {
+Outcome<void> run_bench(Io& io, Session& session, const BenchOptions& options) {
   if (options.message_bytes > 1'000'000) return failed(ExitCode::kUsage, "--size must be at most 1MB");
   if (auto confirmed = confirm(io, "put the cluster under full load"); !confirmed) return confirmed;
   TopicToCreate topic = options.topic;
   topic.name = fmt::format("kontiki-bench-{:08x}", std::random_device()());
   catch_interrupts();
-  if (auto created = create_topic(routes.client(), topic); !created) return created;
-  auto measured = Bench(io, routes, options, topic.name).run();
-  const auto deleted = delete_topics(routes.client(), {topic.name}).front();
+  if (auto created = create_topic(session, topic); !created) return created;
+  auto measured = Bench(io, session, options, topic.name).run();
+  const auto deleted = delete_topic(session, topic.name);
   if (deleted) return measured;
   exit_with(io, measured);
   return failed(deleted.error().code,
@@ -193,7 +217,7 @@ void add_bench_command(Syntax kontiki) {
   const Syntax command =
       kontiki.command("bench", "Measure throughput and latency of a cluster with a temporary topic",
                       "kontiki bench\nkontiki bench --size 100 --duration 30s --max-bytes 10GiB");
-  auto& options = runs_connected(command, run_bench, connect_reader);
+  auto& options = runs_connected(command, run_bench);
   command.size("--size BYTES", options.message_bytes, "size of a message (default 1KiB)");
   command.duration("--duration DURATION", options.duration_ms,
                    "length of each of the two phases that write (default 5s)");

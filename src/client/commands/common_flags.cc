@@ -54,6 +54,15 @@ int run_in_session(Io& io, const std::function<Outcome<void>(Session&)>& run, co
   return session ? exit_with(io, run(**session)) : fail(io, session.error());
 }
 
+Outcome<void> require_queue_requests(Session& session) {
+  const auto is_offered = session.run(session.client().has_own_apis(), "list the features of the cluster");
+  if (!is_offered) return unexpected(is_offered.error());
+  if (*is_offered) return {};
+  return failed(
+      ExitCode::kRefused,
+      "this cluster does not offer this command yet; run every broker with this version of Kontiki and with --share-groups true");
+}
+
 Outcome<void> confirm(Io& io, const std::string& action) {
   const ClientConfig& config = client_config();
   if (config.profile.empty()) return {};

@@ -57,6 +57,9 @@ Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Session&, cons
   return *options;
 }
 
+// kRefused, with the remedy, unless the cluster serves Kontiki's own requests about delays and dead letters.
+Outcome<void> require_queue_requests(Session& session);
+
 // If a profile chose the cluster, this names the profile and its brokers on standard error. On a terminal it also asks,
 // unless the flag of add_yes_flag() was given. `action`: "delete topic orders".
 Outcome<void> confirm(Io& io, const std::string& action);

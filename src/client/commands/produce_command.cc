@@ -143,7 +143,7 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
                    options.keeps_cr ? LineReader::Bytes::kAll : LineReader::Bytes::kText,
                    options.json || options.input == "json" ? kJsonLineBytesMax : LineReader::kLineBytesMax);
   LineParser parser(io, options, static_cast<std::int32_t>(topic->partitions.size()));
-  KeyRouter router(sender.client(), *topic, io.err);
+  KeyRouter router(sender.client(), *topic);
   const auto read = send_lines(sender, lines, parser, router);
   auto flushed = sender.flush();
   parser.print_warnings();

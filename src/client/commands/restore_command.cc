@@ -2,9 +2,9 @@
 #include "base/limits.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/restore_plan.h"
+#include "client/commands/topic_command.h"
 #include "client/records/sender.h"
 #include "client/requests/access.h"
-#include "client/requests/admin.h"
 #include "client/requests/group_admin.h"
 #include "client/requests/offsets.h"
 #include "client/requests/settings.h"
@@ -70,8 +70,9 @@ class Restore {
     for (const SavedTopic& topic : manifest_.topics) {
       if (!goes_on()) return unexpected(*stop_);
       if (plan_.begun.contains(topic.name)) continue;
-      if (auto created = create_topic(
-              routes_.client(), {topic.name, topic.partitions, topic.replication_factor, loading_settings()});
+      if (auto created =
+              create_topic(routes_.client().session(),
+                           {topic.name, topic.partitions, topic.replication_factor, loading_settings()});
           !created)
         return created;
     }

@@ -1,15 +1,10 @@
 #include "client/commands/topic_alter.h"
 
 #include "client/commands/common_flags.h"
-#include "client/connection/ask.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
-#include "client/requests/removal.h"
-#include "client/requests/settings.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "kafka/messages/create_partitions.h"
 #include "metadata/key_partitioner.h"
+#include "remote/removal.h"
 
 #include <fmt/format.h>
 
@@ -18,8 +13,7 @@
 namespace kontiki::client {
 namespace {
 
-constexpr std::int16_t kPartitionsVersion = 3;
-constexpr int kTopicChangeSeconds = 15;  // a majority of the metadata's brokers has to agree
+using remote::SettingChanges;
 
 SettingChanges changes_in(const AlterOptions& options) {
   SettingChanges changes(options.set.begin(), options.set.end());
@@ -28,7 +22,7 @@ SettingChanges changes_in(const AlterOptions& options) {
 }
 
 // Says on standard error what the change can cost. A count that fails stops no change.
-metadata::Removal warn_of_effects(Io& io, Client& client, const AlterOptions& options) {
+metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& options) {
   const SettingChanges changes = changes_in(options);
   if (const auto rule = changes.find(std::string(metadata::kKeyPartitioner));
       rule != changes.end() && rule->second)
@@ -37,8 +31,8 @@ metadata::Removal warn_of_effects(Io& io, Client& client, const AlterOptions& op
         "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
         rule->first);
   if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};
-  Routes routes(client, io.err);
-  const auto counted = preview_removal(routes, options.topic, changes);
+  const auto counted =
+      session.run(remote::preview_removal(session.client(), options.topic, changes), "count the messages");
   const metadata::Removal removal = counted.value_or(metadata::Removal{-1, -1});
   const auto messages = [](std::int64_t count) {
     return count_of(static_cast<std::size_t>(count), "message");
@@ -58,37 +52,31 @@ metadata::Removal warn_of_effects(Io& io, Client& client, const AlterOptions& op
   return removal;
 }
 
-Outcome<void> alter_configs(Client& client, const AlterOptions& options) {
+Outcome<void> alter_configs(Session& session, const AlterOptions& options) {
   const auto changed =
-      change_settings(client, SettingsOf::kTopic, options.topic, changes_in(options), options.dry_run);
+      session.run(remote::change_settings(session.client(), remote::SettingsOf::kTopic, options.topic,
+                                          changes_in(options), options.dry_run),
+                  fmt::format("alter topic '{}'", options.topic),
+                  fmt::format("the settings of topic '{}' may or may not have changed", options.topic));
   if (!changed) return unexpected(with_setting_hint(changed.error(), options.set));
   return {};
 }
 
-Outcome<void> add_partitions(Client& client, const AlterOptions& options, bool validate_only) {
-  kafka::CreatePartitionsRequest request;
-  request.topics.push_back({options.topic, *options.partitions, std::nullopt});
-  request.timeout_ms = (kTopicChangeSeconds - 5) * 1000;
-  request.validate_only = validate_only;
-  const auto answer = ask(client, request, kPartitionsVersion, kTopicChangeSeconds);
-  if (!answer || answer->results.empty())
-    return unexpected(unanswered(
-        client, "no broker answered; `kontiki topic describe` shows whether the partitions were added"));
-  const auto& result = answer->results.front();
-  if (result.error_code == kafka::ErrorCode::kNone) return {};
-  return unexpected(
-      refused(fmt::format("alter topic '{}'", options.topic), result.error_code, result.error_message));
+Outcome<void> add_partitions(Session& session, const AlterOptions& options, bool validate_only) {
+  return session.run(remote::grow_topic(session.client(), options.topic, *options.partitions, validate_only),
+                     fmt::format("alter topic '{}'", options.topic),
+                     "`kontiki topic describe` shows whether the partitions were added");
 }
 
 // Partitions that will be refused are noticed before the settings are changed: all or nothing, as far as it
 // can be known beforehand.
-Outcome<void> alter(Client& client, const AlterOptions& options) {
+Outcome<void> alter(Session& session, const AlterOptions& options) {
   const bool configs = !options.set.empty() || !options.unset.empty();
   if (configs && options.partitions)
-    if (auto checked = add_partitions(client, options, true); !checked) return checked;
+    if (auto checked = add_partitions(session, options, true); !checked) return checked;
   if (configs)
-    if (auto altered = alter_configs(client, options); !altered) return altered;
-  return options.partitions ? add_partitions(client, options, options.dry_run) : Outcome<void>{};
+    if (auto altered = alter_configs(session, options); !altered) return altered;
+  return options.partitions ? add_partitions(session, options, options.dry_run) : Outcome<void>{};
 }
 
 void print(Io& io, const AlterOptions& options, const metadata::Removal& removal) {
@@ -133,15 +121,13 @@ Outcome<void> check(const AlterOptions& options) {
 
 int run_topic_alter(Io& io, const AlterOptions& options) {
   if (auto checked = check(options); !checked) return fail(io, checked.error());
-  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
-  if (!client) return fail(io, client.error());
-  const metadata::Removal removal = warn_of_effects(io, **client, options);
-  if (const auto confirmed = options.dry_run ? Outcome<void>{} : confirm(io, "alter topic " + options.topic);
-      !confirmed)
-    return fail(io, confirmed.error());
-  if (auto altered = alter(**client, options); !altered) return fail(io, altered.error());
-  print(io, options, removal);
-  return 0;
+  return run_in_session(io, [&](Session& session) {
+    const metadata::Removal removal = warn_of_effects(io, session, options);
+    auto altered = options.dry_run ? Outcome<void>{} : confirm(io, "alter topic " + options.topic);
+    if (altered) altered = alter(session, options);
+    if (altered) print(io, options, removal);
+    return altered;
+  });
 }
 
 void add_alter_command(Syntax topic) {

@@ -12,7 +12,6 @@
 namespace kontiki::client {
 
 struct AlterOptions {
-  std::string brokers;
   bool json = false;
   bool dry_run = false;
   std::string topic;

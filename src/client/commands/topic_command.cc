@@ -5,15 +5,10 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/reassignments.h"
 #include "client/commands/topic_alter.h"
-#include "client/connection/ask.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
-#include "client/requests/offsets.h"
-#include "client/requests/settings.h"
-#include "client/requests/topic_ids.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "env/network.h"
+#include "remote/offsets.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -29,43 +24,40 @@ namespace {
 
 struct DescribedTopic {
   TopicInfo info;
-  std::optional<Uuid> id;
-  std::vector<std::int64_t> earliest;  // by partition, -1 if unknown
-  std::vector<std::int64_t> latest;
-  std::optional<std::vector<ConfigEntry>> configs;
+  remote::Offsets starts = {};
+  remote::Offsets ends = {};
+  std::optional<remote::SettingValues> configs = {};  // its own; none if the cluster does not say
+
+  // -1 if it is not known.
+  std::int64_t earliest(std::int32_t partition) const { return offset_in(starts, {info.name, partition}); }
+  std::int64_t latest(std::int32_t partition) const { return offset_in(ends, {info.name, partition}); }
 };
 
 std::string offset_text(std::int64_t offset) {
   return offset < 0 ? "?" : std::to_string(offset);
 }
 
-DescribedTopic describe_topic(Client& client, TopicInfo info) {
-  DescribedTopic described{std::move(info), {}, {}, {}, {}};
-  std::vector<std::int32_t> led;  // the others would only be waited for
-  for (const PartitionInfo& partition : described.info.partitions) {
-    if (partition.leader >= 0) led.push_back(partition.id);
-  }
-  const auto earliest = query_offsets(client, described.info.name, led, OffsetKind::kEarliest);
-  const auto latest = query_offsets(client, described.info.name, led, OffsetKind::kLatest);
-  std::size_t next = 0;
-  for (const PartitionInfo& partition : described.info.partitions) {
-    const bool known = partition.leader >= 0;
-    described.earliest.push_back(known ? earliest[next] : -1);
-    described.latest.push_back(known ? latest[next] : -1);
-    if (known) ++next;
-  }
+DescribedTopic describe_topic(Session& session, TopicInfo info) {
+  const auto offsets = [&, partitions = partitions_in(info)](std::int64_t which) {
+    return session
+        .wait(remote::known_offsets_at(session.client(), partitions, which, remote::Isolation::kUncommitted))
+        .value_or(remote::Offsets());
+  };
+  DescribedTopic described{std::move(info), offsets(remote::kBeginning), offsets(remote::kEnd)};
+  if (const auto settings = session.wait(
+          remote::read_settings(session.client(), remote::SettingsOf::kTopic, described.info.name)))
+    described.configs = remote::own_values_of(*settings);
   return described;
 }
 
 void print_text(Io& io, const DescribedTopic& topic) {
   fmt::print(io.out, "{}: {}, replication factor {}{}\n", topic.info.name,
              count_of(topic.info.partitions.size(), "partition"), topic.info.replication_factor(),
-             topic.id ? ", id " + topic.id->text() : "");
+             topic.info.id ? ", id " + topic.info.id->text() : "");
   Table table({"partition", "leader", "replicas", "in step", "earliest", "latest"});
-  for (std::size_t i = 0; i < topic.info.partitions.size(); ++i) {
-    const PartitionInfo& p = topic.info.partitions[i];
+  for (const PartitionInfo& p : topic.info.partitions) {
     table.add({std::to_string(p.id), p.leader < 0 ? "none" : std::to_string(p.leader), join(p.replicas),
-               join(p.in_sync), offset_text(topic.earliest[i]), offset_text(topic.latest[i])});
+               join(p.in_sync), offset_text(topic.earliest(p.id)), offset_text(topic.latest(p.id))});
   }
   table.print(io.out, "  ");
   if (!topic.configs) {
@@ -73,51 +65,38 @@ void print_text(Io& io, const DescribedTopic& topic) {
   } else if (topic.configs->empty()) {
     fmt::print(io.out, "  settings: all as by default\n");
   } else {
-    for (const ConfigEntry& entry : *topic.configs) fmt::print(io.out, "  {}={}\n", entry.name, entry.value);
+    for (const auto& [name, value] : *topic.configs) fmt::print(io.out, "  {}={}\n", name, value);
   }
 }
 
 json::value to_json(const DescribedTopic& topic) {
   json::array partitions;
-  for (std::size_t i = 0; i < topic.info.partitions.size(); ++i) {
-    const PartitionInfo& p = topic.info.partitions[i];
+  for (const PartitionInfo& p : topic.info.partitions) {
     partitions.push_back({{"partition", p.id},
                           {"leader", p.leader},
                           {"replicas", json::array(p.replicas.begin(), p.replicas.end())},
                           {"in_step", json::array(p.in_sync.begin(), p.in_sync.end())},
-                          {"earliest", number_json(topic.earliest[i])},
-                          {"latest", number_json(topic.latest[i])}});
+                          {"earliest", number_json(topic.earliest(p.id))},
+                          {"latest", number_json(topic.latest(p.id))}});
   }
   json::value configs(nullptr);
   if (topic.configs) {
     json::object& entries = configs.emplace_object();
-    for (const ConfigEntry& entry : *topic.configs) entries[entry.name] = entry.value;
+    for (const auto& [name, value] : *topic.configs) entries[name] = value;
   }
   return {{"topic", topic.info.name},
-          {"id", topic.id ? json::value(topic.id->text()) : json::value(nullptr)},
+          {"id", topic.info.id ? json::value(topic.info.id->text()) : json::value(nullptr)},
           {"replication_factor", topic.info.replication_factor()},
           {"partitions", std::move(partitions)},
           {"settings", std::move(configs)}};
 }
 
-// From the first broker that answers.
-std::vector<std::optional<Uuid>> topic_ids(Client& client, const std::vector<std::string>& names) {
-  std::vector<std::optional<Uuid>> ids(names.size());
-  const auto brokers = client.brokers();
-  if (!brokers) return ids;
-  for (std::size_t i = 0; i < std::min(kBrokersAsked, brokers->size()) && !ids.front(); ++i) {
-    if (const auto address = env::parse_address((*brokers)[i].address))
-      ids = query_topic_ids(*address, names);
-  }
-  return ids;
-}
-
 // Until every partition of a new topic has a leader, or the time to wait for that is over.
-Outcome<TopicInfo> wait_for_leaders(Client& client, const std::string& name) {
+Outcome<TopicInfo> wait_for_leaders(Session& session, const std::string& name) {
   constexpr std::chrono::milliseconds kTopicPause{50};
   const auto deadline = std::chrono::steady_clock::now() + kReachTimeout;
   while (true) {
-    auto topic = client.topic(name);
+    auto topic = session.topic(name);
     bool is_led = topic.has_value();
     if (topic) {
       for (const PartitionInfo& partition : topic->partitions) is_led = is_led && partition.leader >= 0;
@@ -127,35 +106,29 @@ Outcome<TopicInfo> wait_for_leaders(Client& client, const std::string& name) {
   }
 }
 
-void print_retention(Io& io, Client& client, const std::string& topic) {
-  Routes routes(client, io.err);
-  auto settings = read_settings(routes, SettingsOf::kTopic, topic);
-  // The broker that answers may not know the new topic yet.
-  for (int tries = 20; tries > 0 && !settings && settings.error().code == ExitCode::kNotFound; --tries) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    settings = read_settings(routes, SettingsOf::kTopic, topic);
-  }
+// The broker that has shown the new topic answers this too.
+void print_retention(Io& io, Session& session, const std::string& topic) {
+  const auto settings =
+      session.run(remote::read_settings(session.client(), remote::SettingsOf::kTopic, topic),
+                  fmt::format("read the settings of topic '{}'", topic));
   if (!settings)
     return fmt::print(io.err, "kontiki: its retention is not known: {}\n", settings.error().message);
+  remote::SettingValues values = remote::values_of(*settings);
   constexpr std::int64_t kDayMs = 86'400'000;
-  const std::int64_t ms = cli::parse_duration_ms((*settings)["retention.ms"].value).value_or(-1);
-  if (ms < 0 || !(*settings)["cleanup.policy"].value.contains("delete")) return;
+  const std::int64_t ms = cli::parse_duration_ms(values["retention.ms"]).value_or(-1);
+  if (ms < 0 || !values["cleanup.policy"].contains("delete")) return;
   fmt::print(
       io.out, "messages are deleted after {}; to keep them: kontiki topic alter {} --set retention.ms=-1\n",
       ms % kDayMs == 0 ? count_of(static_cast<std::size_t>(ms / kDayMs), "day") : cli::duration_text(ms),
       topic);
 }
 
-}  // namespace
-
-int run_topic_create(Io& io, const TopicOptions& options) {
+Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& options) {
   const TopicToCreate& topic = options.created;
-  auto client = connect_inspector(options.brokers);
-  if (!client) return fail(io, client.error());
-  if (auto created = create_topic(**client, topic); !created)
-    return fail(io, with_setting_hint(created.error(), topic.configs));
-  const auto info = wait_for_leaders(**client, topic.name);
-  if (!info) return fail(io, info.error());
+  if (auto created = create_topic(session, topic); !created)
+    return unexpected(with_setting_hint(created.error(), topic.configs));
+  const auto info = wait_for_leaders(session, topic.name);
+  if (!info) return unexpected(info.error());
   if (options.json) {
     const json::value answer{{"topic", topic.name},
                              {"partitions", info->partitions.size()},
@@ -164,49 +137,64 @@ int run_topic_create(Io& io, const TopicOptions& options) {
   } else {
     fmt::print(io.out, "created topic {} with {}, replication factor {}\n", topic.name,
                count_of(info->partitions.size(), "partition"), info->replication_factor());
-    print_retention(io, **client, topic.name);
+    print_retention(io, session, topic.name);
   }
-  return 0;
+  return {};
 }
 
-int run_topic_describe(Io& io, const TopicOptions& options) {
-  auto client = connect_inspector(options.brokers);
-  if (!client) return fail(io, client.error());
-  const auto configs = describe_configs(**client, options.names);
-  const auto ids = topic_ids(**client, options.names);
-  json::array all;
-  for (std::size_t i = 0; i < options.names.size(); ++i) {
-    auto info = (*client)->topic(options.names[i]);
-    if (!info) return fail(io, info.error());
-    DescribedTopic described = describe_topic(**client, std::move(*info));
-    described.configs = configs[i];
-    described.id = ids[i];
-    if (options.json) {
-      all.push_back(to_json(described));
-    } else {
-      print_text(io, described);
+Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& options) {
+  Outcome<void> outcome = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
+  if (!outcome) return outcome;
+  for (const std::string& name : options.names) {
+    auto deleted = delete_topic(session, name);
+    if (deleted) {
+      fmt::print(io.out, "deleted topic {}\n", name);
+      continue;
     }
+    if (deleted.error().code == ExitCode::kUnreachable) return deleted;
+    fail(io, deleted.error());
+    outcome = failed(deleted.error().code, "");
+  }
+  return outcome;
+}
+
+}  // namespace
+
+Outcome<void> create_topic(Session& session, const TopicToCreate& topic) {
+  constexpr std::int32_t kPartitionsMax = 100'000, kReplicasMax = 10'000;
+  const std::string what = fmt::format("create topic '{}'", topic.name);
+  if (topic.partitions > kPartitionsMax || topic.replication_factor > kReplicasMax)
+    return failed(ExitCode::kUsage,
+                  fmt::format("cannot {}: no topic has more than {} partitions or {} replicas", what,
+                              kPartitionsMax, kReplicasMax));
+  remote::NewTopic wanted{topic.name, topic.partitions, static_cast<std::int16_t>(topic.replication_factor)};
+  for (const auto& [name, value] : topic.configs)
+    if (!wanted.settings.emplace(name, value).second)
+      return unexpected(refused(what, kafka::ErrorCode::kInvalidRequest, name + " is given more than once"));
+  const auto made = session.run(remote::create_topic(session.client(), wanted), what,
+                                "`kontiki topic list` shows whether the topic was created");
+  if (!made) return unexpected(made.error());
+  return {};
+}
+
+Outcome<void> delete_topic(Session& session, const std::string& name) {
+  return session.run(remote::delete_topic(session.client(), name), fmt::format("delete topic '{}'", name),
+                     "`kontiki topic list` shows which topics are left");
+}
+
+Outcome<void> describe_topics(Io& io, Session& session, const TopicOptions& options) {
+  json::array all;
+  for (const std::string& name : options.names) {
+    auto info = session.topic(name);
+    if (!info) return unexpected(info.error());
+    const DescribedTopic described = describe_topic(session, std::move(*info));
+    if (options.json)
+      all.push_back(to_json(described));
+    else
+      print_text(io, described);
   }
   if (options.json) print_json(io.out, all);
-  return 0;
-}
-
-int run_topic_delete(Io& io, const TopicOptions& options) {
-  auto client = connect_inspector(options.brokers);
-  if (!client) return fail(io, client.error());
-  if (const auto confirmed = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
-      !confirmed)
-    return fail(io, confirmed.error());
-  const auto outcomes = delete_topics(**client, options.names);
-  int code = 0;
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    if (outcomes[i]) {
-      fmt::print(io.out, "deleted topic {}\n", options.names[i]);
-    } else {
-      code = fail(io, outcomes[i].error());
-    }
-  }
-  return code;
+  return {};
 }
 
 void add_topic_commands(Syntax kontiki) {
@@ -214,7 +202,7 @@ void add_topic_commands(Syntax kontiki) {
   const Syntax create = topic.command(
       "create", "Create a topic; by default its messages are deleted after seven days",
       "kontiki topic create orders -p 6\nkontiki topic create logs --set retention.ms=30d --set retention.bytes=10GiB");
-  auto& creating = runs_on_cluster(create, run_topic_create);
+  auto& creating = runs_connected(create, run_topic_create);
   create.text("NAME", creating.created.name, "name of the topic").required();
   create.number("-p,--partitions N", creating.created.partitions, 1, Syntax::kIntMax,
                 "number of partitions (default: the brokers' default)");
@@ -225,20 +213,20 @@ void add_topic_commands(Syntax kontiki) {
 
   const Syntax list = topic.command("list", "List all topics with their sizes",
                                     "kontiki topic list\nkontiki topic list --json --sizes");
-  auto& listing = runs_on_cluster(list, run_topic_list);
+  auto& listing = runs_connected(list, list_topics);
   list.json(listing.json);
   list.boolean("--sizes", listing.with_sizes, "add messages and bytes to the JSON");
   list.boolean("--names", listing.names_only, "write only the names");
 
   const Syntax show = topic.command("describe", "Show leaders, replicas, offsets and settings of topics",
                                     "kontiki topic describe orders");
-  auto& showing = runs_on_cluster(show, run_topic_describe);
+  auto& showing = runs_connected(show, describe_topics);
   show.texts("TOPIC", showing.names, "names of topics").greedy().required();
   show.json(showing.json);
 
   const Syntax remove =
       topic.command("delete", "Delete topics and all their messages", "kontiki topic delete orders");
-  remove.texts("TOPIC", runs_on_cluster(remove, run_topic_delete).names, "names of topics")
+  remove.texts("TOPIC", runs_connected(remove, run_topic_delete).names, "names of topics")
       .greedy()
       .required();
   add_yes_flag(remove);

@@ -1,7 +1,7 @@
 // `kontiki topic`: create, list, describe and delete; the rest in topic_alter.h and reassignments.h.
 #pragma once
 
-#include "client/requests/admin.h"
+#include "client/commands/common_flags.h"
 #include "client/terminal/shared.h"
 
 #include <string>
@@ -9,8 +9,16 @@
 
 namespace kontiki::client {
 
+struct TopicToCreate {
+  std::string name;
+  std::int32_t partitions = -1;          // -1: as many as the brokers' default says
+  std::int32_t replication_factor = -1;  // same
+  NamedValues configs;
+};
+Outcome<void> create_topic(Session& session, const TopicToCreate& topic);
+Outcome<void> delete_topic(Session& session, const std::string& name);
+
 struct TopicOptions {
-  std::string brokers;
   bool json = false;
   std::vector<std::string> names;
   bool names_only = false;
@@ -18,9 +26,7 @@ struct TopicOptions {
   TopicToCreate created = {};
 };
 
-int run_topic_create(Io& io, const TopicOptions& options);
-int run_topic_list(Io& io, const TopicOptions& options);
-int run_topic_describe(Io& io, const TopicOptions& options);
-int run_topic_delete(Io& io, const TopicOptions& options);
+Outcome<void> list_topics(Io& io, Session& session, const TopicOptions& options);
+Outcome<void> describe_topics(Io& io, Session& session, const TopicOptions& options);
 
 }  // namespace kontiki::client

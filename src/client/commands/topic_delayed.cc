@@ -2,9 +2,8 @@
 #include "base/utf8.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/requests/offsets.h"
-#include "client/requests/queue_admin.h"
-#include "client/requests/topic_ids.h"
+#include "client/connection/offsets.h"
+#include "client/records/waiting_messages.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
@@ -46,7 +45,7 @@ struct DelayedList {
   std::int64_t unread = 0;
 };
 
-Outcome<void> list_partition(Routes& routes, const DelayedOptions& options, std::int32_t partition,
+Outcome<void> list_partition(Session& session, const DelayedOptions& options, std::int32_t partition,
                              DelayedList& list) {
   kafka::ListDelayedRequest request;
   request.topic = options.topic;
@@ -55,7 +54,7 @@ Outcome<void> list_partition(Routes& routes, const DelayedOptions& options, std:
   std::size_t left = options.count;
   do {
     request.records_max = static_cast<std::int32_t>(std::min<std::size_t>(left, kDelayedPerRequest));
-    auto asked = next_delayed_page(routes, request);
+    auto asked = next_delayed_page(session, request);
     if (!asked) return unexpected(asked.error());
     page = std::move(*asked);
     for (const auto& record : page.records) list.first.push_back({partition, record});
@@ -75,11 +74,11 @@ std::string id_text(const Slice& id) {
   return is_utf8(id.text()) ? std::string(id.text()) : fmt::format("0x{:02x}", fmt::join(id.bytes(), ""));
 }
 
-Outcome<void> list_delayed(Io& io, Routes& routes, const DelayedOptions& options,
+Outcome<void> list_delayed(Io& io, Session& session, const DelayedOptions& options,
                            const OffsetRanges& partitions, const std::string& topic_id) {
   DelayedList list;
   for (const auto& [partition, range] : partitions)
-    if (auto listed = list_partition(routes, options, partition, list); !listed) return listed;
+    if (auto listed = list_partition(session, options, partition, list); !listed) return listed;
   Table table({"due", "partition", "offset", "bytes", "id"});
   json::array messages;
   for (const auto& [partition, record] : list.first) {
@@ -107,7 +106,7 @@ Outcome<void> list_delayed(Io& io, Routes& routes, const DelayedOptions& options
   return {};
 }
 
-Outcome<std::size_t> cancel_in_partition(Routes& routes, const DelayedOptions& options,
+Outcome<std::size_t> cancel_in_partition(Session& session, const DelayedOptions& options,
                                          std::int32_t partition, const std::string& what) {
   constexpr int kSearchSeconds = 60;  // a search by id reads all waiting messages
   kafka::CancelDelayedRequest request;
@@ -120,21 +119,17 @@ Outcome<std::size_t> cancel_in_partition(Routes& routes, const DelayedOptions& o
   std::size_t total = 0;
   for (std::int32_t cancelled = kDelayedPerRequest; cancelled == kDelayedPerRequest;) {
     request.token = std::uniform_int_distribution<std::int64_t>(1)(random);
-    const auto asked =
-        at_leader(routes, {options.topic, partition}, what, [&](const BrokerInfo& leader) -> Answered {
-          const auto answer = raw_call(env::parse_address(leader.address).value_or(env::Address{}), request,
-                                       0, kSearchSeconds);
-          if (!answer) return std::nullopt;
-          cancelled = answer->cancelled;
-          return answer->error_code;
-        });
-    if (!asked) return unexpected(asked.error());
+    const auto answer = session.run(session.client().ask_leader({options.topic, partition}, request, what,
+                                                                remote::Wait(request.timeout_ms)),
+                                    what);
+    if (!answer) return unexpected(answer.error());
+    cancelled = answer->cancelled;
     total += static_cast<std::size_t>(cancelled);
   }
   return total;
 }
 
-Outcome<void> cancel_delayed(Io& io, Routes& routes, const DelayedOptions& options,
+Outcome<void> cancel_delayed(Io& io, Session& session, const DelayedOptions& options,
                              const OffsetRanges& partitions) {
   if (options.cancel_offset >= 0 && partitions.size() != 1)
     return failed(ExitCode::kUsage, "--cancel-offset needs one partition; give it with --partition");
@@ -145,7 +140,7 @@ Outcome<void> cancel_delayed(Io& io, Routes& routes, const DelayedOptions& optio
   if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
   std::size_t total = 0;
   for (const auto& [partition, range] : partitions) {
-    const auto cancelled = cancel_in_partition(routes, options, partition, what);
+    const auto cancelled = cancel_in_partition(session, options, partition, what);
     if (!cancelled && total > 0)
       fmt::print(io.err, "cancelled {} in other partitions\n", count_of(total, "message"));
     if (!cancelled) return unexpected(cancelled.error());
@@ -163,13 +158,13 @@ Outcome<void> cancel_delayed(Io& io, Routes& routes, const DelayedOptions& optio
           options.topic));
 }
 
-Outcome<void> run_delayed(Io& io, Routes& routes, const DelayedOptions& options) {
-  if (auto offered = require_queue_requests(routes); !offered) return offered;
-  const auto partitions = log_ranges(routes, options.topic, options.partitions);
+Outcome<void> run_delayed(Io& io, Session& session, const DelayedOptions& options) {
+  if (auto offered = require_queue_requests(session); !offered) return offered;
+  const auto partitions = log_ranges(session, options.topic, options.partitions);
   if (!partitions) return unexpected(partitions.error());
-  auto ids = read_topic_ids(routes);
-  if (!ids) return unexpected(ids.error());
-  const std::string id = (*ids)[options.topic].text();
+  const auto topic = session.topic(options.topic);
+  if (!topic) return unexpected(topic.error());
+  const std::string id = topic->id.value_or(Uuid()).text();
   if (!options.topic_id.empty() && options.topic_id != id)
     return failed(
         ExitCode::kNotFound,
@@ -177,8 +172,8 @@ Outcome<void> run_delayed(Io& io, Routes& routes, const DelayedOptions& options)
             "topic '{}' has the id {}, not {}; it may have been deleted and created again, so list its messages anew",
             options.topic, id, printable(options.topic_id)));
   const bool cancels = !options.cancel_id.empty() || options.cancel_offset >= 0;
-  return cancels ? cancel_delayed(io, routes, options, *partitions)
-                 : list_delayed(io, routes, options, *partitions, id);
+  return cancels ? cancel_delayed(io, session, options, *partitions)
+                 : list_delayed(io, session, options, *partitions, id);
 }
 
 }  // namespace

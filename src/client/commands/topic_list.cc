@@ -1,21 +1,16 @@
 // `kontiki topic list`: all topics with their sizes.
 #include "cli/units.h"
 #include "client/commands/topic_command.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
-#include "client/requests/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "kafka/messages/describe_log_dirs.h"
 #include "metadata/names.h"
+#include "remote/offsets.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
 
 namespace kontiki::client {
@@ -27,31 +22,37 @@ struct TopicSize {
 };
 
 // The size of the largest replica. Brokers that do not answer, or refuse, add nothing.
-std::map<TopicPartition, std::int64_t> replica_sizes(Routes& routes) {
-  std::map<TopicPartition, std::int64_t> sizes;
-  for (const BrokerInfo& broker : routes.cluster().brokers) {
-    const auto answer = routes.to(broker).call(kafka::DescribeLogDirsRequest{std::nullopt}, 1);
-    if (!answer) continue;
-    for (const auto& folder : answer->results)
-      for (const auto& topic : folder.topics)
-        for (const auto& partition : topic.partitions) {
-          std::int64_t& size = sizes[{topic.name, partition.partition_index}];
-          size = std::max(size, partition.partition_size);
-        }
-  }
+remote::Offsets replica_sizes(Session& session, const ClusterInfo& cluster) {
+  std::map<std::int32_t, std::vector<TopicPartition>> held;
+  for (const TopicInfo& topic : cluster.topics)
+    for (const PartitionInfo& partition : topic.partitions)
+      for (const std::int32_t node : partition.replicas) held[node].push_back({topic.name, partition.id});
+  std::vector<tasks::Task<remote::Offsets>> asked;
+  for (const BrokerInfo& broker : cluster.brokers)
+    if (held.contains(broker.id))
+      asked.push_back(remote::sizes_on(session.client(), broker.id, held[broker.id]));
+  remote::Offsets sizes;
+  for (const auto& one : asked)
+    for (const auto& [partition, size] : session.wait(one).value_or(remote::Offsets()))
+      sizes[partition] = std::max(sizes[partition], size);
   return sizes;
 }
 
-std::map<std::string, TopicSize> topic_sizes(Routes& routes) {
-  std::set<TopicPartition> all;
-  for (const TopicInfo& topic : routes.cluster().topics) all.merge(all_partitions(topic));
-  auto begins = list_offsets(routes, all, kEarliestTime);
-  auto ends = list_offsets(routes, all, kLatestTime);
-  const auto bytes = replica_sizes(routes);
+std::map<std::string, TopicSize> topic_sizes(Session& session, const ClusterInfo& cluster) {
+  std::vector<TopicPartition> all;
+  for (const TopicInfo& topic : cluster.topics)
+    std::ranges::move(partitions_in(topic), std::back_inserter(all));
+  const auto offsets = [&](std::int64_t which) {
+    return session
+        .wait(remote::known_offsets_at(session.client(), all, which, remote::Isolation::kUncommitted))
+        .value_or(remote::Offsets());
+  };
+  const remote::Offsets begins = offsets(remote::kBeginning), ends = offsets(remote::kEnd);
+  const remote::Offsets bytes = replica_sizes(session, cluster);
   std::map<std::string, TopicSize> sizes;
   for (const TopicPartition& one : all) {
     TopicSize& size = sizes[one.topic];
-    const std::int64_t begin = begins[one].offset, end = ends[one].offset;
+    const std::int64_t begin = offset_in(begins, one), end = offset_in(ends, one);
     const bool is_counted =
         size.messages >= 0 && begin >= 0 && end >= 0 && !metadata::is_internal_topic(one.topic);
     size.messages = is_counted ? size.messages + end - begin : -1;
@@ -62,20 +63,18 @@ std::map<std::string, TopicSize> topic_sizes(Routes& routes) {
 
 }  // namespace
 
-int run_topic_list(Io& io, const TopicOptions& options) {
-  const auto client = connect_inspector(options.brokers);
-  if (!client) return fail(io, client.error());
-  Routes routes(**client, io.err);
-  if (const auto loaded = routes.load(); !loaded) return fail(io, loaded.error());
+Outcome<void> list_topics(Io& io, Session& session, const TopicOptions& options) {
+  const auto cluster = session.cluster();
+  if (!cluster) return unexpected(cluster.error());
   if (options.names_only) {
-    for (const TopicInfo& topic : routes.cluster().topics) fmt::print(io.out, "{}\n", topic.name);
-    return 0;
+    for (const TopicInfo& topic : cluster->topics) fmt::print(io.out, "{}\n", topic.name);
+    return {};
   }
   std::map<std::string, TopicSize> sizes;
-  if (!options.json || options.with_sizes) sizes = topic_sizes(routes);
+  if (!options.json || options.with_sizes) sizes = topic_sizes(session, *cluster);
   Table table({"topic", "partitions", "replication factor", "messages", "size"});
   json::array all;
-  for (const TopicInfo& topic : routes.cluster().topics) {
+  for (const TopicInfo& topic : cluster->topics) {
     const auto [messages, bytes] = sizes[topic.name];
     table.add({topic.name, std::to_string(topic.partitions.size()),
                std::to_string(topic.replication_factor()), number_text(messages),
@@ -87,7 +86,7 @@ int run_topic_list(Io& io, const TopicOptions& options) {
     all.push_back(std::move(one));
   }
   print_rows(io.out, options.json, all, table, "no topics");
-  return 0;
+  return {};
 }
 
 }  // namespace kontiki::client

@@ -2,16 +2,15 @@
 #include "cli/colour.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/routes.h"
-#include "client/requests/offsets.h"
-#include "client/requests/settings.h"
 #include "client/terminal/json.h"
 #include "client/terminal/setting_units.h"
 #include "client/terminal/table.h"
 #include "metadata/topic_configs.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 
+#include <map>
 #include <string>
 
 namespace kontiki::client {
@@ -22,7 +21,14 @@ struct SettingsOptions {
   bool json = false;
 };
 
-void print_settings(Io& io, const SettingsOptions& options, const SettingsByName& settings) {
+struct ShownSetting {
+  std::string value;
+  bool is_own = false;
+  std::string documentation;
+};
+using ShownSettings = std::map<std::string, ShownSetting>;
+
+void print_settings(Io& io, const SettingsOptions& options, const ShownSettings& settings) {
   json::array all;
   for (const auto& [name, setting] : settings) {
     all.push_back({{"name", name},
@@ -40,14 +46,19 @@ void print_settings(Io& io, const SettingsOptions& options, const SettingsByName
 
 int run_topic_settings(Io& io, const SettingsOptions& options) {
   if (!options.topic.empty())
-    return run_connected(io, connect_inspector, [&](Routes& routes) -> Outcome<void> {
-      if (auto exists = routes.load(options.topic); !exists) return exists;
-      const auto settings = read_settings(routes, SettingsOf::kTopic, options.topic);
+    return run_in_session(io, [&](Session& session) -> Outcome<void> {
+      if (const auto exists = session.topic(options.topic); !exists) return unexpected(exists.error());
+      const auto settings =
+          session.run(remote::read_settings(session.client(), remote::SettingsOf::kTopic, options.topic),
+                      fmt::format("read the settings of topic '{}'", options.topic));
       if (!settings) return unexpected(settings.error());
-      print_settings(io, options, *settings);
+      ShownSettings shown;
+      for (const remote::Setting& one : *settings)
+        shown[one.name] = {one.value.value_or(""), remote::is_own(one), one.documentation.value_or("")};
+      print_settings(io, options, shown);
       return {};
     });
-  SettingsByName defaults;
+  ShownSettings defaults;
   for (const metadata::TopicConfig& config : metadata::topic_configs())
     defaults[std::string(config.name)] = {std::string(config.default_value), false,
                                           std::string(config.documentation)};

@@ -1,13 +1,10 @@
 // `kontiki topic trim`: deletes the oldest messages of a topic.
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
-#include "client/requests/offsets.h"
+#include "client/connection/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "kafka/messages/delete_records.h"
 
 #include <fmt/format.h>
 
@@ -32,48 +29,47 @@ struct TrimOptions {
 };
 
 // The offsets to delete in each partition.
-Outcome<OffsetRanges> plan_trim(Routes& routes, const TrimOptions& options) {
+Outcome<OffsetRanges> plan_trim(Session& session, const TrimOptions& options) {
   if (!options.all && !options.before_ms && options.before_offset < 0)
     return failed(ExitCode::kUsage, "give --before, --before-offset or --all");
-  auto ranges = log_ranges(routes, options.topic, options.partitions);
+  auto ranges = log_ranges(session, options.topic, options.partitions);
   if (!ranges || options.all) return ranges;
-  std::vector<std::int32_t> partitions;
-  for (const auto& [partition, range] : *ranges) partitions.push_back(partition);
-  const auto kept = options.before_ms
-                        ? query_offsets_at(routes.client(), options.topic, partitions, *options.before_ms)
-                        : std::vector(partitions.size(), options.before_offset);
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, range] : *ranges) partitions.push_back({options.topic, partition});
+  Outcome<remote::Offsets> kept;
+  if (options.before_ms)
+    kept = session.run(
+        remote::offsets_at(session.client(), partitions, *options.before_ms, remote::Isolation::kUncommitted),
+        fmt::format("look up offsets of topic '{}'", options.topic));
   if (!kept) return unexpected(kept.error());
-  for (std::size_t i = 0; i < partitions.size(); ++i) {
-    OffsetRange& range = (*ranges)[partitions[i]];
+  for (const TopicPartition& one : partitions) {
+    OffsetRange& range = (*ranges)[one.partition];
     if (options.before_offset > range.end)
       return failed(
           ExitCode::kNotFound,
           fmt::format(
               "partition {} of topic '{}' ends at offset {}, before {}; choose partitions with --partition, or use --all",
-              partitions[i], options.topic, range.end, options.before_offset));
-    if ((*kept)[i] >= 0) range.end = std::max(range.begin, std::min((*kept)[i], range.end));
+              one.partition, options.topic, range.end, options.before_offset));
+    range.end =
+        std::max(range.begin, std::min(options.before_ms ? (*kept)[one] : options.before_offset, range.end));
   }
   return ranges;
 }
 
-Answered delete_records(Routes& routes, const std::string& topic, const OffsetRanges& ranges) {
-  if (!routes.load(topic)) return std::nullopt;
-  std::map<const BrokerInfo*, std::vector<kafka::DeleteRecordsRequest::Partition>> by_leader;
+Outcome<void> delete_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
+                            const std::string& what) {
+  remote::Offsets ends;
   for (const auto& [partition, range] : ranges)
-    if (range.begin < range.end)
-      by_leader[routes.leader({topic, partition})].push_back({partition, range.end});
-  if (by_leader.contains(nullptr)) return kafka::ErrorCode::kLeaderNotAvailable;
-  for (const auto& [leader, partitions] : by_leader) {
-    const auto answer = routes.to(*leader).call(kafka::DeleteRecordsRequest{{{topic, partitions}}, 4000}, 1);
-    if (!answer || answer->topics.empty()) return std::nullopt;
-    for (const auto& one : answer->topics.front().partitions)
-      if (one.error_code != kafka::ErrorCode::kNone) return one.error_code;
-  }
-  return kafka::ErrorCode::kNone;
+    if (range.begin < range.end) ends[{topic, partition}] = range.end;
+  const auto deleted = session.wait(remote::delete_records(session.client(), ends, what), what);
+  if (deleted) return {};
+  if (deleted.error().error != kafka::ErrorCode::kPolicyViolation)
+    return unexpected(session.failure(deleted.error(), what));
+  return unexpected(refused(what, deleted.error().error, "its cleanup.policy does not include \"delete\""));
 }
 
-Outcome<void> run_trim(Io& io, Routes& routes, const TrimOptions& options) {
-  const auto ranges = plan_trim(routes, options);
+Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
+  const auto ranges = plan_trim(session, options);
   if (!ranges) return unexpected(ranges.error());
   Table table({"partition", "earliest before", "earliest after"});
   json::array partitions;
@@ -86,13 +82,7 @@ Outcome<void> run_trim(Io& io, Routes& routes, const TrimOptions& options) {
   const std::string messages = fmt::format("{} of topic {}", count_of(total, "message"), options.topic);
   if (!options.dry_run) {
     if (auto confirmed = confirm(io, "delete " + messages); !confirmed) return confirmed;
-    Answered last;
-    auto done = routes.insist("delete " + messages,
-                              [&] { return last = delete_records(routes, options.topic, *ranges); });
-    if (last == kafka::ErrorCode::kPolicyViolation)
-      return unexpected(
-          refused("delete " + messages, *last, "its cleanup.policy does not include \"delete\""));
-    if (!done) return done;
+    if (auto done = delete_ranges(session, options.topic, *ranges, "delete " + messages); !done) return done;
   }
   if (options.json) {
     print_json(io.out, {{"topic", options.topic},

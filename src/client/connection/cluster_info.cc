@@ -28,6 +28,13 @@ ClusterInfo info_of(const kafka::MetadataResponse& cluster) {
   return info;
 }
 
+TopicIds topic_ids_of(const ClusterInfo& cluster) {
+  TopicIds ids;
+  for (const TopicInfo& topic : cluster.topics)
+    if (topic.id) ids[topic.name] = *topic.id;
+  return ids;
+}
+
 std::vector<TopicPartition> partitions_in(const TopicInfo& topic) {
   std::vector<TopicPartition> all;
   for (const PartitionInfo& partition : topic.partitions) all.push_back({topic.name, partition.id});

@@ -6,6 +6,7 @@
 #include "remote/client.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,6 +51,8 @@ struct ClusterInfo {
 
 TopicInfo info_of(const kafka::MetadataResponse::Topic& topic);
 ClusterInfo info_of(const kafka::MetadataResponse& cluster);
+using TopicIds = std::map<std::string, Uuid>;
+TopicIds topic_ids_of(const ClusterInfo& cluster);
 std::vector<TopicPartition> partitions_in(const TopicInfo& topic);
 
 }  // namespace kontiki::client

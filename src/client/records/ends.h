@@ -3,7 +3,7 @@
 #pragma once
 
 #include "client/connection/client.h"
-#include "client/requests/offsets.h"
+#include "client/connection/offsets.h"
 
 #include <cstddef>
 #include <cstdint>

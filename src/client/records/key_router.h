@@ -3,7 +3,6 @@
 #pragma once
 
 #include "client/connection/client.h"
-#include "client/connection/routes.h"
 #include "client/terminal/times.h"
 #include "kafka/partitioner.h"
 
@@ -15,17 +14,17 @@ namespace kontiki::client {
 
 class KeyRouter {
  public:
-  KeyRouter(Client& client, TopicInfo topic, std::FILE* err);
+  KeyRouter(Client& client, TopicInfo topic);
 
   // -1 leaves the choice to librdkafka: the topic has no rule, or the client file names a partitioner. The first call asks
   // the cluster. Later calls notice new partitions and a new rule within half a minute.
   Outcome<std::int32_t> partition_of(std::string_view key);
 
  private:
-  Answered read_rule(const BrokerInfo& broker);
-  void refresh();
+  tasks::Task<> read_rule();
+  tasks::Task<> refresh();
 
-  Routes routes_;
+  Session& session_;
   TopicInfo topic_;
   const bool is_overruled_;
   std::optional<kafka::Partitioner> partitioner_;

@@ -3,6 +3,8 @@
 #include "client/requests/offsets.h"
 #include "client/requests/queue_admin.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string_view>
 
@@ -13,6 +15,17 @@ constexpr std::string_view kDueTimeHeader = "x-opt-delivery-time";
 constexpr std::string_view kDelayHeader = "x-opt-delivery-delay";
 
 }  // namespace
+
+Outcome<kafka::ListDelayedResponse> next_delayed_page(Session& session, kafka::ListDelayedRequest& request) {
+  const std::string what = fmt::format("list the waiting messages of topic '{}'", request.topic);
+  auto page = session.run(session.client().ask_leader({request.topic, request.partition}, request, what,
+                                                      remote::Wait(request.timeout_ms)),
+                          what);
+  if (!page || page->records.empty()) return page;
+  request.after_due_ms = page->records.back().due_ms;
+  request.after_offset = page->records.back().offset;
+  return page;
+}
 
 Outcome<WaitingMessages> WaitingMessages::list(Routes& inspector, const std::string& topic) {
   const auto ranges = log_ranges(inspector, topic);

@@ -3,8 +3,10 @@
 #pragma once
 
 #include "client/connection/routes.h"
+#include "client/connection/session.h"
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
+#include "kafka/messages/list_delayed.h"
 
 #include <cstdint>
 #include <map>
@@ -13,6 +15,9 @@
 #include <vector>
 
 namespace kontiki::client {
+
+// Asks for one page, and moves `request` behind it.
+Outcome<kafka::ListDelayedResponse> next_delayed_page(Session& session, kafka::ListDelayedRequest& request);
 
 class WaitingMessages {
  public:

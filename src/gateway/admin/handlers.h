@@ -29,10 +29,4 @@ inline json::array ids_json(const std::vector<std::int32_t>& ids) {
   return json::array(ids.begin(), ids.end());
 }
 
-// -1 if there is none.
-inline std::int64_t offset_in(const Offsets& offsets, const TopicPartition& partition) {
-  const auto found = offsets.find(partition);
-  return found == offsets.end() ? -1 : found->second;
-}
-
 }  // namespace kontiki::gateway

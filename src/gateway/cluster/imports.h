@@ -37,6 +37,7 @@ using remote::kEnd;
 using remote::Link;
 using remote::Member;
 using remote::NewTopic;
+using remote::offset_in;
 using remote::Offsets;
 using remote::only_entry;
 using remote::Outbox;

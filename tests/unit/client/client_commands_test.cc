@@ -168,9 +168,9 @@ TEST_F(Commands, DescribeShowsLeadersReplicasAndOffsets) {
   rd_kafka_mock_partition_set_leader(cluster_.get(), "orders", 0, 2);
   CapturedIo in("a\nb\n");
   ASSERT_EQ(produce(in), 0);
-  TopicOptions options{cluster_.brokers(), true, {"orders"}};
+  TopicOptions options{true, {"orders"}};
   CapturedIo captured;
-  ASSERT_EQ(run_topic_describe(captured.io, options), 0) << captured.err();
+  ASSERT_EQ(run_at(cluster_.brokers(), describe_topics, captured.io, options), 0) << captured.err();
   const auto topic = boost::json::parse(captured.out()).at(0);
   EXPECT_EQ(topic.at("replication_factor").to_number<int>(), 3);
   const auto& partition = topic.at("partitions").at(0);
@@ -179,18 +179,18 @@ TEST_F(Commands, DescribeShowsLeadersReplicasAndOffsets) {
   EXPECT_EQ(partition.at("latest").to_number<int>(), 2);
   options.json = false;
   CapturedIo text;
-  ASSERT_EQ(run_topic_describe(text.io, options), 0);
+  ASSERT_EQ(run_at(cluster_.brokers(), describe_topics, text.io, options), 0);
   EXPECT_THAT(text.out(), HasSubstr("orders: 2 partitions, replication factor 3\n"));
 }
 
 TEST_F(Commands, ListNamesEveryTopic) {
   CapturedIo none;
-  ASSERT_EQ(run_topic_list(none.io, {cluster_.brokers(), false, {}}), 0);
+  ASSERT_EQ(run_at(cluster_.brokers(), list_topics, none.io), 0);
   EXPECT_EQ(none.out(), "no topics\n");
   cluster_.create_topic("b", 2, 3);
   cluster_.create_topic("a", 1, 3);
   CapturedIo captured;
-  ASSERT_EQ(run_topic_list(captured.io, {cluster_.brokers(), false, {}}), 0);
+  ASSERT_EQ(run_at(cluster_.brokers(), list_topics, captured.io), 0);
   EXPECT_EQ(captured.out(),
             "topic  partitions  replication factor  messages  size\n"
             "a      1           3                   0         -\n"
@@ -234,7 +234,7 @@ TEST_F(Commands, ClusterCountsLeadersAndReplicas) {
 
 TEST(UnreachableCluster, IsToldInsteadOfWaitedForByEveryCommand) {
   CapturedIo list;
-  EXPECT_EQ(run_topic_list(list.io, {kNowhere, false, {}}), static_cast<int>(ExitCode::kUnreachable));
+  EXPECT_EQ(run_at(kNowhere, list_topics, list.io), static_cast<int>(ExitCode::kUnreachable));
   EXPECT_THAT(list.err(), HasSubstr("no answer from 127.0.0.1:1"));
   EXPECT_THAT(list.err(), HasSubstr("Connection refused"));
   EXPECT_THAT(list.err(), HasSubstr("--brokers"));

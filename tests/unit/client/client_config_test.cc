@@ -52,10 +52,10 @@ TEST_F(ClientFile, BrokersOfTheCommandWinOverThoseOfTheFile) {
   for (const char* key : {"bootstrap.servers=", "metadata.broker.list="}) {
     set_client_config(read(key + production.brokers() + "\n"));
     CapturedIo named;
-    ASSERT_EQ(run_topic_list(named.io, {test.brokers(), false, {}}), 0) << named.err();
+    ASSERT_EQ(run_at(test.brokers(), list_topics, named.io), 0) << named.err();
     EXPECT_THAT(named.out(), ::testing::AllOf(HasSubstr("test"), ::testing::Not(HasSubstr("production"))));
     CapturedIo usual;
-    ASSERT_EQ(run_topic_list(usual.io, {"", false, {}}), 0) << usual.err();
+    ASSERT_EQ(run_at("", list_topics, usual.io), 0) << usual.err();
     EXPECT_THAT(usual.out(), ::testing::AllOf(HasSubstr("production"), ::testing::Not(HasSubstr("test"))));
   }
 }

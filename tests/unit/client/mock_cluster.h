@@ -2,6 +2,7 @@
 // client commands against. Owned by one test.
 #pragma once
 
+#include "client/commands/common_flags.h"
 #include "client/connection/rdkafka.h"
 #include "client/terminal/shared.h"
 
@@ -74,5 +75,12 @@ class CapturedIo {
   std::size_t out_size_ = 0;
   std::size_t err_size_ = 0;
 };
+
+// The exit code of a command that connects first.
+template <class Options>
+int run_at(const std::string& brokers, Outcome<void> (*run)(Io&, Session&, const Options&), Io& io,
+           const Options& options = {}) {
+  return run_in_session(io, [&](Session& session) { return run(io, session, options); }, brokers);
+}
 
 }  // namespace kontiki::client
