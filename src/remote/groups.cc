@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cctype>
 #include <utility>
 
@@ -24,16 +25,24 @@ Group::Member member_from(const Described& member) {
 // Of the two kinds whose coordinator assigns the partitions.
 template <class Described>
 void take_members(const Described& found, Group& group) {
+  group.state = found.group_state;
+  group.protocol_type = group.type;
+  group.protocol = found.assignor_name;
   for (const auto& member : found.members) {
     auto& partitions = group.members.emplace_back(member_from(member)).partitions;
+    if constexpr (requires { member.instance_id; }) group.members.back().instance_id = member.instance_id;
     for (const auto& topic : member.assignment.topic_partitions)
       for (const std::int32_t number : topic.partitions) partitions.push_back({topic.topic_name, number});
   }
 }
 
 void take_members(const kafka::DescribeGroupsResponse::Group& found, Group& group) {
+  group.state = found.group_state;
+  group.protocol_type = found.protocol_type;
+  group.protocol = found.protocol_data;
   for (const auto& member : found.members) {
     auto& partitions = group.members.emplace_back(member_from(member)).partitions;
+    group.members.back().instance_id = member.group_instance_id;
     const auto assignment =
         kafka::decode_embedded<kafka::ConsumerProtocolAssignment>(member.member_assignment);
     if (found.protocol_type != "consumer" || !assignment) continue;
@@ -42,24 +51,29 @@ void take_members(const kafka::DescribeGroupsResponse::Group& found, Group& grou
   }
 }
 
-// One request for all groups of this type that have members. They have one coordinator.
+// One request for all groups of this type. They have one coordinator.
 template <class Request>
-Task<> add_members(Client& client, std::vector<std::string> Request::* names, std::int16_t version,
-                   std::string_view type, std::vector<Group>& groups) {
+Task<> add_members(Client& client, std::vector<std::string> Request::* names, std::string_view type,
+                   std::vector<Group>& groups) {
   Request request;
   std::map<std::string, Group*> asked;
   for (Group& group : groups)
-    if (group.type == type && group.state != "Empty") {
+    if (group.type == type) {
       (request.*names).push_back(group.name);
       asked[group.name] = &group;
     }
   if (asked.empty()) co_return;
-  const auto response = co_await client.call(groups.front().coordinator, request, version);
-  for (const auto& found : response.groups)
-    if (asked.contains(found.group_id)) take_members(found, *asked[found.group_id]);
+  const auto response = co_await client.call(groups.front().coordinator, request);
+  for (const auto& found : response.groups) {
+    if (kafka::is_retriable(found.error_code)) co_await check(found.error_code, "list the groups");
+    if (found.error_code == kafka::ErrorCode::kNone && found.group_state != "Dead" &&
+        asked.contains(found.group_id))
+      take_members(found, *asked[found.group_id]);
+  }
 }
 
-Task<std::vector<Group>> groups_at(Client& client, std::int32_t node, const std::string& filter) {
+Task<std::vector<Group>> groups_at(Client& client, std::int32_t node, const std::string& filter,
+                                   bool with_offsets) {
   const kafka::ListGroupsRequest request;
   const auto response = co_await client.call(node, request, 5);
   co_await check(response.error_code, "list the groups");
@@ -70,15 +84,17 @@ Task<std::vector<Group>> groups_at(Client& client, std::int32_t node, const std:
     if (!one.group_id.contains(filter)) continue;
     Group& group = groups.emplace_back(Group{one.group_id, one.group_type, one.group_state, node});
     for (char& c : group.type) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    (group.is_share() ? share_names : other_names).push_back(group.name);
+    if (group.type.empty()) group.type = "classic";  // Kafka before 3.8 has no others
+    group.protocol_type = one.protocol_type;
+    if (with_offsets) (group.is_share() ? share_names : other_names).push_back(group.name);
   }
   auto offsets = co_await offsets_of_groups(client, node, other_names, false);
   auto share_offsets = co_await offsets_of_groups(client, node, share_names, true);
   offsets.merge(share_offsets);
   for (Group& group : groups) group.offsets = std::move(offsets[group.name]);
-  co_await add_members(client, &kafka::DescribeGroupsRequest::groups, 6, "classic", groups);
-  co_await add_members(client, &kafka::ConsumerGroupDescribeRequest::group_ids, 1, "consumer", groups);
-  co_await add_members(client, &kafka::ShareGroupDescribeRequest::group_ids, 1, "share", groups);
+  co_await add_members(client, &kafka::DescribeGroupsRequest::groups, "classic", groups);
+  co_await add_members(client, &kafka::ConsumerGroupDescribeRequest::group_ids, "consumer", groups);
+  co_await add_members(client, &kafka::ShareGroupDescribeRequest::group_ids, "share", groups);
   co_return groups;
 }
 
@@ -87,14 +103,16 @@ template <class Request>
 Task<bool> describe_as(Client& client, std::string_view type, Group& group) {
   Request request;
   request.group_ids.push_back(group.name);
-  const auto response = co_await client.call(group.coordinator, request, 1);
+  const auto asking = client.call(group.coordinator, request);
+  auto answer = co_await attempt(asking);
+  if (!answer && answer.error().error == kafka::ErrorCode::kUnsupportedVersion) co_return false;
+  const auto response = co_await std::move(answer);
   const auto& found = *co_await only_entry(response.groups);
   if (found.error_code == kafka::ErrorCode::kGroupIdNotFound ||
       found.error_code == kafka::ErrorCode::kUnsupportedVersion)
     co_return false;
   co_await check(found.error_code, "describe the group", found.error_message);
   group.type = type;
-  group.state = found.group_state;
   take_members(found, group);
   co_return true;
 }
@@ -105,8 +123,9 @@ Task<> describe_classic(Client& client, Group& group) {
   const auto response = co_await client.call(group.coordinator, request, 6);
   const auto& found = *co_await only_entry(response.groups);
   co_await check(found.error_code, "describe the group", found.error_message);
+  // Versions before 6 say so that there is no such group.
+  if (found.group_state == "Dead") co_await check(kafka::ErrorCode::kGroupIdNotFound, "describe the group");
   group.type = "classic";
-  group.state = found.group_state;
   take_members(found, group);
 }
 
@@ -121,16 +140,19 @@ Task<Group> describe_once(Client& client, const std::string& name) {
 
 }  // namespace
 
-Task<std::vector<Group>> list_groups(Client& client, const std::string& filter) {
+Task<std::vector<Group>> list_groups(Client& client, const std::string& filter, bool with_offsets) {
   auto step = [&]() -> Task<std::vector<Group>> {
     const auto brokers = co_await client.running_brokers();
     std::vector<Task<std::vector<Group>>> asked;
-    for (const std::int32_t node : brokers) asked.push_back(groups_at(client, node, filter));
+    for (const std::int32_t node : brokers) asked.push_back(groups_at(client, node, filter, with_offsets));
     std::vector<Group> all;
     for (const auto& one : asked) {
       auto groups = co_await one;
       std::ranges::move(groups, std::back_inserter(all));
     }
+    // Two brokers list a group whose coordinator is moving.
+    std::ranges::sort(all, {}, &Group::name);
+    all.erase(std::ranges::unique(all, {}, &Group::name).begin(), all.end());
     co_return all;
   };
   co_return co_await client.insist(step);
@@ -143,13 +165,24 @@ Task<Group> describe_group(Client& client, const std::string& name) {
   co_return group;
 }
 
+Task<> move_offsets(Client& client, const std::string& group, bool is_share, const GroupOffsets& offsets) {
+  const Member outsider;
+  const Task<> moving =
+      is_share ? set_share_offsets(client, group, offsets) : commit(client, group, outsider, offsets);
+  co_await moving;
+}
+
 Task<> delete_group(Client& client, const std::string& name) {
   kafka::DeleteGroupsRequest request;
   request.groups_names.push_back(name);
+  bool may_be_done = false;  // by a try whose coordinator died, or lost its lead, before it could say so
   auto step = [&]() -> Task<> {
     const std::int32_t coordinator = co_await client.coordinator_of(name);
-    const auto response = co_await client.call(coordinator, request, 2);
+    const bool is_repeat = std::exchange(may_be_done, true);
+    const auto response = co_await client.call(coordinator, request);
     const auto& result = *co_await only_entry(response.results);
+    if (result.error_code == kafka::ErrorCode::kGroupIdNotFound && is_repeat) co_return;
+    may_be_done = is_repeat || result.error_code == kafka::ErrorCode::kNotCoordinator;
     co_await check(result.error_code, fmt::format("delete the group '{}'", name));
   };
   co_await client.insist(step);

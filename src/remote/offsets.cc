@@ -59,7 +59,12 @@ Task<OffsetsByGroup> fetch_committed(Client& client, std::int32_t coordinator,
                                      const std::vector<std::string>& groups) {
   kafka::OffsetFetchRequest request;
   for (const std::string& group : groups) request.groups.push_back({group, {}, -1, std::nullopt});
-  const auto response = co_await client.call(coordinator, request, 8);
+  // Kafka before 3.0 takes only one group.
+  request.group_id = groups.front();
+  request.topics.reset();
+  auto response = co_await client.call(coordinator, request);
+  if (response.groups.empty())
+    response.groups.push_back({groups.front(), response.topics, response.error_code});
   OffsetsByGroup all;
   for (const auto& group : response.groups) {
     GroupOffsets offsets;
@@ -85,12 +90,15 @@ Task<OffsetsByGroup> fetch_share_starts(Client& client, std::int32_t coordinator
   OffsetsByGroup all;
   for (const auto& group : response.groups) {
     GroupOffsets offsets;
+    ErrorCode error = group.error_code;
     for (const auto& topic : group.topics)
-      for (const auto& one : topic.partitions)
-        if (one.error_code == ErrorCode::kNone && one.start_offset >= 0)
+      for (const auto& one : topic.partitions) {
+        if (one.error_code != ErrorCode::kNone) error = one.error_code;
+        if (one.start_offset >= 0)
           offsets[{topic.topic_name, one.partition_index}] = {one.start_offset, "", one.lag};
+      }
     all[group.group_id] = std::move(offsets);
-    if (const auto checked = check(group.error_code, "read the offsets of the group"); !checked)
+    if (const auto checked = check(error, "read the offsets of the group"); !checked)
       all[group.group_id] = unexpected(checked.error());
   }
   co_return all;

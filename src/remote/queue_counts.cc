@@ -1,8 +1,8 @@
 // Counts the jobs of queues, and removes them.
 #include "kafka/dead_letter.h"
-#include "kafka/messages/describe_share_records.h"
 #include "remote/groups.h"
 #include "remote/queues.h"
+#include "remote/share_records.h"
 
 #include <fmt/format.h>
 
@@ -22,24 +22,12 @@ Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& 
   const std::string action = fmt::format("count the jobs of '{}'", name);
   const TopicRef topic = co_await client.topic(name);
   const auto partitions = partitions_of(*topic);
-  const auto led = co_await client.by_leader(partitions);
+  const ShareRecords found = co_await describe_share_records(client, group, partitions, 0);
   std::vector<PartitionCounts> all;
-  for (const auto& one : led) {
-    kafka::DescribeShareRecordsRequest request;
-    request.group_id = group;
-    request.ranges_max = 0;
-    request.topics.push_back({name, {}});
-    for (const TopicPartition& partition : one.second)
-      request.topics[0].partitions.push_back(partition.partition);
-    auto response = co_await client.call(one.first, request);
-    co_await check(response.error_code, action);
-    const auto* answered = co_await only_entry(response.topics);
-    for (const PartitionCounts& counts : answered->partitions) {
-      co_await check(counts.error_code, action);
-      all.push_back(counts);
-    }
+  for (const auto& one : found) {
+    co_await check(one.second.error_code, action);
+    all.push_back(one.second);
   }
-  if (all.size() != partitions.size()) co_await check(kafka::ErrorCode::kLeaderNotAvailable, action);
   co_return all;
 }
 

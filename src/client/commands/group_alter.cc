@@ -1,8 +1,7 @@
 // `kontiki group alter`: changes the settings of a share group, which need not exist yet.
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/routes.h"
-#include "client/requests/settings.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 
@@ -19,8 +18,8 @@ struct GroupAlterOptions {
   std::vector<std::string> unset;
 };
 
-Outcome<void> alter_group(Io& io, Routes& routes, const GroupAlterOptions& options) {
-  SettingChanges changes(options.set.begin(), options.set.end());
+Outcome<void> alter_group(Io& io, Session& session, const GroupAlterOptions& options) {
+  remote::SettingChanges changes(options.set.begin(), options.set.end());
   for (const std::string& name : options.unset) changes[name] = std::nullopt;
   if (changes.empty())
     return failed(ExitCode::kUsage, "nothing to change; give --set NAME=VALUE or --unset NAME");
@@ -30,8 +29,11 @@ Outcome<void> alter_group(Io& io, Routes& routes, const GroupAlterOptions& optio
   if (const auto topic = changes.find("errors.deadletterqueue.topic.name");
       topic != changes.end() && topic->second)
     changes.try_emplace("errors.deadletterqueue.copy.record.enable", "true");
-  if (auto changed = change_settings(routes.client(), SettingsOf::kGroup, options.group, changes); !changed)
-    return changed;
+  auto changed = session.run(
+      remote::change_settings(session.client(), remote::SettingsOf::kGroup, options.group, changes),
+      fmt::format("alter group '{}'", options.group),
+      fmt::format("the settings of group '{}' may or may not have changed", options.group));
+  if (!changed) return changed;
   fmt::print(io.out, "altered group {}\n", options.group);
   for (const auto& [name, value] : changes)
     fmt::print(io.out, "  {}{}\n", name, value ? "=" + *value : " has its default again");

@@ -4,9 +4,6 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/group_records.h"
 #include "client/commands/reset_offsets.h"
-#include "client/connection/client.h"
-#include "client/records/batch_reader.h"
-#include "client/requests/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
@@ -30,23 +27,31 @@ struct GroupOptions {
 };
 
 struct DescribedGroup {
-  GroupInfo info;
+  remote::Group info;
+  std::string coordinator_address;
   std::vector<GroupPosition> positions;
-  ShareRecords records = {};  // empty unless it is a share group, and the cluster tells them
+  remote::ShareRecords records = {};  // empty unless it is a share group, and the cluster tells them
 };
 
+std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicPartition> partitions) {
+  std::ranges::sort(partitions);
+  std::map<std::string, std::vector<std::int32_t>> numbers;
+  for (const TopicPartition& one : partitions) numbers[one.topic].push_back(one.partition);
+  return numbers;
+}
+
 void print_text(Io& io, const DescribedGroup& group) {
-  const GroupInfo& info = group.info;
+  const remote::Group& info = group.info;
   fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name, info.state,
              info.is_share()         ? ", share group"
              : info.protocol.empty() ? ""
                                      : ", protocol " + info.protocol,
-             count_of(info.members.size(), "member"), info.coordinator.id, info.coordinator.address);
+             count_of(info.members.size(), "member"), info.coordinator, group.coordinator_address);
   if (!info.members.empty()) {
     Table members({"member", "instance", "client", "host", "partitions"});
-    for (const GroupMember& member : info.members)
+    for (const remote::Group::Member& member : info.members)
       members.add({member.id, or_dash(member.instance_id.value_or("")), or_dash(member.client_id),
-                   or_dash(member.host), text_of(member.assigned)});
+                   or_dash(member.host), text_of(by_topic(member.partitions))});
     members.print(io.out, "  ");
   }
   if (group.positions.empty()) {
@@ -65,30 +70,31 @@ void print_text(Io& io, const DescribedGroup& group) {
   if (!group.records.empty()) print_share_records(io.out, group.records);
 }
 
-json::value members_json(const GroupInfo& info) {
+json::value members_json(const remote::Group& info) {
   json::array members;
-  for (const GroupMember& member : info.members) {
+  for (const remote::Group::Member& member : info.members) {
     members.push_back(
         {{"member", member.id},
          {"instance", member.instance_id ? json::value(*member.instance_id) : json::value(nullptr)},
          {"client", member.client_id},
          {"host", member.host},
-         {"partitions", partitions_json(member.assigned)}});
+         {"partitions", partitions_json(by_topic(member.partitions))}});
   }
   return members;
 }
 
-json::object summary_json(const GroupInfo& info) {
+json::object summary_json(const remote::Group& info) {
   return {{"group", info.name},
           {"state", info.state},
           {"protocol_type", info.protocol_type},
           {"protocol", info.protocol},
-          {"coordinator", info.coordinator.id}};
+          {"coordinator", info.coordinator}};
 }
 
-std::set<TopicPartition> assigned_to(const GroupInfo& group) {
+std::set<TopicPartition> assigned_to(const remote::Group& group) {
   std::set<TopicPartition> assigned;
-  for (const GroupPosition& one : positions_of(group, {})) assigned.insert({one.topic, one.partition});
+  for (const remote::Group::Member& member : group.members)
+    assigned.insert(member.partitions.begin(), member.partitions.end());
   return assigned;
 }
 
@@ -117,49 +123,7 @@ json::value to_json(const DescribedGroup& group) {
   return all;
 }
 
-// A user who may not read the topic gets the lag in offsets, without an age.
-void find_first_unread(Routes& routes, GroupPosition& position) {
-  if (position.lag() == 0) position.age_ms = 0;
-  if (position.lag() <= 0 || position.end < 0) return;
-  const TopicPartition from{position.topic, position.partition};
-  const auto first =
-      fetch_first(routes, from, {std::max(position.committed, position.earliest), position.end});
-  if (!first) return;
-  position.first_unread = first->records.empty() ? position.end : first->records.front().offset;
-  const std::int64_t timestamp_ms = first->records.empty() ? -1 : first->records.front().timestamp_ms;
-  position.age_ms = timestamp_ms < 0 ? 0 : std::max<std::int64_t>(wall_clock_ms() - timestamp_ms, 0);
-}
-
 }  // namespace
-
-std::vector<GroupPosition> positions_of(const GroupInfo& group, const std::vector<GroupOffset>& offsets) {
-  std::map<std::pair<std::string, std::int32_t>, GroupPosition> all;
-  const auto at = [&](const std::string& topic, std::int32_t partition) -> GroupPosition& {
-    GroupPosition& position = all[{topic, partition}];
-    position.topic = topic;
-    position.partition = partition;
-    return position;
-  };
-  for (const GroupOffset& offset : offsets) {
-    GroupPosition& position = at(offset.topic, offset.partition);
-    position.committed = offset.offset;
-    position.metadata = offset.metadata;
-    position.unfinished = offset.unfinished;
-  }
-  for (const GroupMember& member : group.members)
-    for (const auto& [topic, partitions] : member.assigned)
-      for (const std::int32_t partition : partitions)
-        at(topic, partition).member = group.is_share() ? "" : member.id;
-  std::vector<GroupPosition> sorted;
-  for (auto& [key, position] : all) sorted.push_back(std::move(position));
-  return sorted;
-}
-
-std::optional<std::int64_t> total_lag(const std::vector<GroupPosition>& positions) {
-  LagSum total;
-  for (const GroupPosition& position : positions) total.add(position.lag(), position.age_ms);
-  return total.messages() < 0 ? std::nullopt : std::optional(total.messages());
-}
 
 std::string text_of(const std::map<std::string, std::vector<std::int32_t>>& partitions) {
   std::string text;
@@ -174,71 +138,56 @@ json::object partitions_json(const std::map<std::string, std::vector<std::int32_
   return all;
 }
 
-Outcome<std::vector<GroupPosition>> look_up_positions(Routes& routes, const GroupInfo& group) {
-  const auto committed = GroupAdmin(routes).offsets(group);
-  if (!committed) return unexpected(committed.error());
-  std::vector<GroupOffset> offsets;
-  std::set<std::string> topics;
-  for (const GroupPosition& one : positions_of(group, *committed))
-    if (topics.insert(one.topic).second && routes.topic(one.topic) != nullptr)
-      for (const PartitionInfo& partition : routes.topic(one.topic)->partitions)
-        offsets.push_back({one.topic, partition.id, -1, ""});
-  offsets.insert(offsets.end(), committed->begin(), committed->end());
-  std::vector<GroupPosition> positions = positions_of(group, offsets);
-  std::set<TopicPartition> partitions;
-  for (const GroupPosition& position : positions) partitions.insert({position.topic, position.partition});
-  auto begins = list_offsets(routes, partitions, kEarliestTime);
-  auto ends = list_offsets(routes, partitions, kLatestTime);
-  for (GroupPosition& position : positions) {
-    position.earliest = begins[{position.topic, position.partition}].offset;
-    position.end = ends[{position.topic, position.partition}].offset;
-    find_first_unread(routes, position);
-  }
-  return positions;
-}
-
 namespace {
 
-Outcome<void> list_groups(Io& io, Routes& routes, const GroupOptions& options) {
-  const auto groups = GroupAdmin(routes).list();
+Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options) {
+  const auto groups = session.run(remote::list_groups(session.client(), "", false), "list the groups");
   if (!groups) return unexpected(groups.error());
   if (options.names_only) {
-    for (const GroupInfo& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
+    for (const remote::Group& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
     return {};
   }
   json::array all;
   Table table({"group", "state", "protocol type", "members", "coordinator"});
-  for (const GroupInfo& group : *groups) {
+  for (const remote::Group& group : *groups) {
     json::object one = summary_json(group);
     one["members"] = group.members.size();
     all.push_back(std::move(one));
     table.add({group.name, group.state, or_dash(group.protocol_type), std::to_string(group.members.size()),
-               std::to_string(group.coordinator.id)});
+               std::to_string(group.coordinator)});
   }
   print_rows(io.out, options.json, all, table, "no groups");
   return {};
 }
 
-Outcome<void> describe_groups(Io& io, Routes& routes, const GroupOptions& options) {
+tasks::Task<> add_records(remote::Client& client, DescribedGroup& group, std::int32_t ranges_max) {
+  if (!group.info.is_share()) co_return;
+  const bool tells_records = co_await client.has_own_apis();
+  if (!tells_records) co_return;
+  std::vector<TopicPartition> partitions;
+  for (const GroupPosition& position : group.positions)
+    partitions.push_back({position.topic, position.partition});
+  group.records = co_await remote::describe_share_records(client, group.info.name, partitions, ranges_max);
+}
+
+Outcome<void> describe_groups(Io& io, Session& session, const GroupOptions& options) {
   json::array all;
   for (const std::string& name : options.names) {
-    auto info = GroupAdmin(routes).describe(name);
+    const std::string what = fmt::format("describe group '{}'", name);
+    auto info = session.run(remote::describe_group(session.client(), name), what);
     if (!info) return unexpected(info.error());
-    if (auto loaded = routes.load(); !loaded) return loaded;
-    auto positions = look_up_positions(routes, *info);
+    auto positions = session.run(remote::look_up_positions(session.client(), *info), what);
     if (!positions) return unexpected(positions.error());
     // An unread partition gets a row if a member has it, or if it adds to the lag.
     const std::set<TopicPartition> assigned = assigned_to(*info);
     std::erase_if(*positions, [&](const GroupPosition& one) {
       return one.committed < 0 && one.lag() == 0 && !assigned.contains({one.topic, one.partition});
     });
-    DescribedGroup described{std::move(*info), std::move(*positions)};
-    const auto has_records = described.info.is_share() ? has_queue_requests(routes) : false;
-    if (!has_records) return unexpected(has_records.error());
-    std::set<TopicPartition> partitions;
-    for (const GroupPosition& position : described.positions)
-      partitions.insert({position.topic, position.partition});
-    if (*has_records) described.records = describe_share_records(routes, name, partitions, options.ranges);
+    DescribedGroup described{std::move(*info), "", std::move(*positions)};
+    for (const BrokerInfo& broker : session.dialer().brokers())
+      if (broker.id == described.info.coordinator) described.coordinator_address = broker.address;
+    if (auto added = session.run(add_records(session.client(), described, options.ranges), what); !added)
+      return added;
     if (options.json)
       all.push_back(to_json(described));
     else
@@ -249,9 +198,9 @@ Outcome<void> describe_groups(Io& io, Routes& routes, const GroupOptions& option
 }
 
 // The group of a redrive is the only record of which letters are done.
-Outcome<void> warn_of_returning_letters(Io& io, Routes& routes, const std::string& group) {
+Outcome<void> warn_of_returning_letters(Io& io, Session& session, const std::string& group) {
   const std::string topic = group.substr(kafka::kRedriveGroupPrefix.size());
-  if (const auto exists = routes.load(topic); !exists && exists.error().code == ExitCode::kNotFound)
+  if (const auto exists = session.topic(topic); !exists && exists.error().code == ExitCode::kNotFound)
     return {};
   fmt::print(
       io.err,
@@ -263,14 +212,16 @@ Outcome<void> warn_of_returning_letters(Io& io, Routes& routes, const std::strin
   return await_yes(io);
 }
 
-Outcome<void> delete_groups(Io& io, Routes& routes, const GroupOptions& options) {
+Outcome<void> delete_groups(Io& io, Session& session, const GroupOptions& options) {
   for (const std::string& name : options.names)
     if (name.starts_with(kafka::kRedriveGroupPrefix))
-      if (auto warned = warn_of_returning_letters(io, routes, name); !warned) return warned;
+      if (auto warned = warn_of_returning_letters(io, session, name); !warned) return warned;
   Outcome<void> outcome = confirm(io, fmt::format("delete group {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {
-    if (const auto removed = GroupAdmin(routes).remove(name); !removed) {
+    if (const auto removed =
+            session.run(remote::delete_group(session.client(), name), fmt::format("delete group '{}'", name));
+        !removed) {
       fail(io, removed.error());
       outcome = failed(removed.error().code, "");
     } else {

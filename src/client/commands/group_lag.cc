@@ -2,8 +2,6 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/group_command.h"
-#include "client/connection/routes.h"
-#include "client/requests/group_admin.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 
@@ -32,22 +30,28 @@ struct Lag {
   auto severity() const { return std::tuple(sum.messages() < 0, sum.age_ms(), sum.messages()); }
 };
 
-Outcome<std::vector<Lag>> measure_lags(Routes& routes, const LagOptions& options) {
-  GroupAdmin admin(routes);
-  auto groups = options.groups.empty() ? admin.list() : std::vector<GroupInfo>{};
+Outcome<std::vector<Lag>> measure_lags(Session& session, const LagOptions& options) {
+  remote::Client& client = session.client();
+  Outcome<std::vector<remote::Group>> groups;
+  if (options.groups.empty()) groups = session.run(remote::list_groups(client, "", false), "list the groups");
   if (!groups) return unexpected(groups.error());
+  for (remote::Group& group : *groups) {
+    auto offsets = session.run(remote::offsets_of_group(client, group.name, group.is_share()),
+                               fmt::format("read the offsets of group '{}'", group.name));
+    if (!offsets) return unexpected(offsets.error());
+    group.offsets = std::move(*offsets);
+  }
   for (const std::string& name : std::set(options.groups.begin(), options.groups.end())) {
-    auto group = admin.describe(name);
+    auto group = session.run(remote::describe_group(client, name), fmt::format("describe group '{}'", name));
     if (!group) return unexpected(group.error());
     groups->push_back(std::move(*group));
   }
-  if (const auto loaded = routes.load(); !loaded) return unexpected(loaded.error());
   std::vector<Lag> lags;
-  for (const GroupInfo& group : *groups) {
-    const auto positions = look_up_positions(routes, group);
+  for (const remote::Group& group : *groups) {
+    const auto positions = session.run(remote::look_up_positions(client, group), "list the topics");
     if (!positions) return unexpected(positions.error());
     for (const GroupPosition& position : *positions) {
-      if (routes.topic(position.topic) == nullptr) continue;  // deleted
+      if (!position.has_topic) continue;
       if (lags.empty() || lags.back().group != group.name || lags.back().topic != position.topic)
         lags.push_back({group.name, position.topic, group.members.size()});
       lags.back().sum.add(position.lag(), position.age_ms);
@@ -60,8 +64,8 @@ Outcome<std::vector<Lag>> measure_lags(Routes& routes, const LagOptions& options
   return lags;
 }
 
-Outcome<void> run_lag(Io& io, Routes& routes, const LagOptions& options) {
-  const auto lags = measure_lags(routes, options);
+Outcome<void> run_lag(Io& io, Session& session, const LagOptions& options) {
+  const auto lags = measure_lags(session, options);
   if (!lags) return unexpected(lags.error());
   Table table({"group", "topic", "members", "messages", "seconds"});
   json::array all;

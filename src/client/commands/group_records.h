@@ -1,15 +1,15 @@
 // The part of `kontiki group describe` that shows the unfinished messages of a share group.
 #pragma once
 
-#include "client/requests/queue_admin.h"
 #include "client/terminal/json.h"
+#include "remote/share_records.h"
 
 #include <cstdio>
 
 namespace kontiki::client {
 
-void print_share_records(std::FILE* out, const ShareRecords& records);
+void print_share_records(std::FILE* out, const remote::ShareRecords& records);
 // Adds the counts and ranges to the JSON of a partition.
-void add_share_records(json::object& partition, const ShareRecords::mapped_type& records);
+void add_share_records(json::object& partition, const remote::ShareRecords::mapped_type& records);
 
 }  // namespace kontiki::client

@@ -1,13 +1,11 @@
 #include "client/commands/reset_offsets.h"
 
 #include "client/commands/common_flags.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
-#include "client/requests/group_admin.h"
-#include "client/requests/offsets.h"
+#include "client/connection/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "remote/groups.h"
 
 #include <fmt/format.h>
 
@@ -40,39 +38,33 @@ Outcome<std::vector<std::int32_t>> choose(const TopicInfo& topic, const TopicPar
   return chosen;
 }
 
-Outcome<std::vector<Reset>> plan_topic(Client& client, const ResetOptions& options,
-                                       const TopicPartitions& wanted,
-                                       const std::vector<GroupOffset>& committed) {
-  const auto topic = client.topic(wanted.topic);
+Outcome<std::vector<Reset>> plan_topic(Session& session, const ResetOptions& options,
+                                       const TopicPartitions& wanted, const remote::GroupOffsets& committed) {
+  const auto topic = session.topic(wanted.topic);
   if (!topic) return unexpected(topic.error());
   const auto partitions = choose(*topic, wanted);
   if (!partitions) return unexpected(partitions.error());
-  const auto earliest = query_offsets(client, topic->name, *partitions, OffsetKind::kEarliest);
-  const auto latest = query_offsets(client, topic->name, *partitions, OffsetKind::kLatest);
-  std::vector<std::int64_t> at_time = latest;
-  if (options.to.kind == ResetTo::Kind::kTime) {
-    auto found = query_offsets_at(client, topic->name, *partitions, options.to.value);
-    if (!found) return unexpected(found.error());
-    at_time = std::move(*found);
-  }
+  auto ranges = log_ranges(session, topic->name, *partitions, remote::Isolation::kCommitted);
+  if (!ranges) return unexpected(ranges.error());
+  Outcome<remote::Offsets> at_time;
+  if (options.to.kind == ResetTo::Kind::kTime)
+    at_time = session.run(
+        remote::offsets_at(session.client(), partitions_in(topic->name, *partitions), options.to.value),
+        fmt::format("look up offsets of topic '{}'", topic->name));
+  if (!at_time) return unexpected(at_time.error());
   std::map<std::int32_t, std::int64_t> before;
-  for (const GroupOffset& offset : committed)
-    if (offset.topic == topic->name && offset.offset >= 0) before[offset.partition] = offset.offset;
+  for (const auto& [at, one] : committed)
+    if (at.topic == topic->name) before[at.partition] = one.offset;
   // A shift of a whole topic leaves out the partitions in which the group has no offset.
   const bool skips_unread =
       options.to.kind == ResetTo::Kind::kShift && wanted.partitions.empty() && !before.empty();
   std::vector<Reset> resets;
-  for (std::size_t i = 0; i < partitions->size(); ++i) {
-    Reset reset{topic->name, (*partitions)[i], -1, 0};
+  for (const auto& [number, range] : *ranges) {
+    Reset reset{topic->name, number, -1, 0};
     if (skips_unread && !before.contains(reset.partition)) continue;
-    if (earliest[i] < 0 || latest[i] < 0)
-      return unexpected(Failure{ExitCode::kUnreachable,
-                                fmt::format("the leader of partition {} of topic '{}' did not report its "
-                                            "offsets; try again",
-                                            reset.partition, reset.topic)});
     if (const auto found = before.find(reset.partition); found != before.end()) reset.before = found->second;
-    const std::int64_t time = at_time[i] < 0 ? latest[i] : at_time[i];
-    const auto after = new_offset(options.to, reset.before, {earliest[i], latest[i], time});
+    const auto after = new_offset(options.to, reset.before,
+                                  {range.begin, range.end, offset_in(*at_time, {topic->name, number})});
     if (!after)
       return unexpected(
           Failure{after.error().code, fmt::format("partition {} of topic '{}': {}", reset.partition,
@@ -83,11 +75,12 @@ Outcome<std::vector<Reset>> plan_topic(Client& client, const ResetOptions& optio
   return resets;
 }
 
-Outcome<GroupInfo> idle_group(GroupAdmin& admin, const std::string& group) {
-  auto info = admin.describe(group);
+Outcome<remote::Group> idle_group(Session& session, const std::string& group) {
+  auto info =
+      session.run(remote::describe_group(session.client(), group), fmt::format("describe group '{}'", group));
   // One that does not exist yet is made by its first offsets.
-  if (!info && info.error().code == ExitCode::kNotFound) return GroupInfo{group, "", "", "", {}, {}};
-  if (!info || !info->is_in_use()) return info;
+  if (!info && info.error().code == ExitCode::kNotFound) return remote::Group{group, "", ""};
+  if (!info || info->members.empty()) return info;
   return unexpected(Failure{
       ExitCode::kRefused,
       fmt::format(
@@ -114,6 +107,29 @@ void print(Io& io, const ResetOptions& options, const std::vector<Reset>& resets
                reset.before < 0 ? "-" : std::to_string(reset.before), std::to_string(reset.after)});
   table.print(io.out);
   if (options.dry_run) fmt::print(io.out, "nothing was changed (--dry-run)\n");
+}
+
+Outcome<void> run_reset_offsets(Io& io, Session& session, const ResetOptions& options) {
+  const auto group = idle_group(session, options.group);
+  if (!group) return unexpected(group.error());
+  std::vector<Reset> resets;
+  for (const TopicPartitions& wanted : options.topics) {
+    auto planned = plan_topic(session, options, wanted, group->offsets);
+    if (!planned) return unexpected(planned.error());
+    for (Reset& reset : *planned) resets.push_back(std::move(reset));
+  }
+  if (!options.dry_run) {
+    remote::GroupOffsets offsets;
+    for (const Reset& reset : resets) offsets[{reset.topic, reset.partition}].offset = reset.after;
+    if (auto confirmed = confirm(io, "reset the offsets of group " + options.group); !confirmed)
+      return confirmed;
+    auto moved =
+        session.run(remote::move_offsets(session.client(), options.group, group->is_share(), offsets),
+                    fmt::format("set the offsets of group '{}'", options.group));
+    if (!moved) return moved;
+  }
+  print(io, options, resets);
+  return {};
 }
 
 }  // namespace
@@ -159,38 +175,12 @@ Outcome<std::int64_t> new_offset(const ResetTo& to, std::int64_t committed, cons
   return within(shifted);
 }
 
-int run_reset_offsets(Io& io, const ResetOptions& options) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
-  if (!client) return fail(io, client.error());
-  Routes routes(**client, io.err);
-  GroupAdmin admin(routes);
-  const auto group = idle_group(admin, options.group);
-  if (!group) return fail(io, group.error());
-  const auto committed = admin.offsets(*group);
-  if (!committed) return fail(io, committed.error());
-  std::vector<Reset> resets;
-  for (const TopicPartitions& wanted : options.topics) {
-    auto planned = plan_topic(**client, options, wanted, *committed);
-    if (!planned) return fail(io, planned.error());
-    for (Reset& reset : *planned) resets.push_back(std::move(reset));
-  }
-  if (!options.dry_run) {
-    std::vector<GroupOffset> offsets;
-    for (const Reset& reset : resets) offsets.push_back({reset.topic, reset.partition, reset.after, ""});
-    if (const auto confirmed = confirm(io, "reset the offsets of group " + options.group); !confirmed)
-      return fail(io, confirmed.error());
-    if (const auto done = admin.commit(*group, offsets); !done) return fail(io, done.error());
-  }
-  print(io, options, resets);
-  return 0;
-}
-
 void add_reset_offsets_command(Syntax group) {
   using Kind = ResetTo::Kind;
   const Syntax command = group.command(
       "reset-offsets", "Set the position of a group that has no members",
       "kontiki group reset-offsets billing -t orders --to-time -1h --dry-run\nkontiki group reset-offsets billing -t orders:0,1 --to-earliest");
-  auto& options = runs_on_cluster(command, run_reset_offsets);
+  auto& options = runs_connected(command, run_reset_offsets);
   command.text("GROUP", options.group, "name of the group").required();
   const auto take_topic = [&options](const std::string& text) -> Syntax::Taken {
     const auto topic = parse_topic_partitions(text);

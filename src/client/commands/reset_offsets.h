@@ -36,14 +36,12 @@ struct LogRange {
 Outcome<std::int64_t> new_offset(const ResetTo& to, std::int64_t committed, const LogRange& log);
 
 struct ResetOptions {
-  std::string brokers;
   bool json = false;
   std::string group;
   std::vector<TopicPartitions> topics;
   ResetTo to;
   bool dry_run = false;
 };
-int run_reset_offsets(Io& io, const ResetOptions& options);
 
 // For `kontiki group`.
 void add_reset_offsets_command(Syntax group);

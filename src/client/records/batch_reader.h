@@ -22,7 +22,4 @@ using records::FetchedRecords;
 Outcome<FetchedRecords> read_batches(const TopicPartition& from, const Slice& batches, std::size_t count_max,
                                      const std::function<bool(std::int64_t)>& wanted);
 
-// Fetches the first record in `range` that is not aborted. The result has no record if the range has none.
-Outcome<FetchedRecords> fetch_first(Routes& routes, const TopicPartition& from, OffsetRange range);
-
 }  // namespace kontiki::client

@@ -154,10 +154,7 @@ Task<Answer> rewind_group(Call& call) {
   if (!call.is_dry_run) {
     if (!group.members.empty())
       co_await check(kafka::ErrorCode::kNonEmptyGroup, "move the offsets of the group");
-    const Member outsider;
-    const Task<> moving = group.is_share() ? set_share_offsets(*call.client, name, moved)
-                                           : commit(*call.client, name, outsider, moved);
-    co_await moving;
+    co_await move_offsets(*call.client, name, group.is_share(), moved);
   }
   co_return Answer(json::object{{"partitions", std::move(shown)}});
 }

@@ -75,13 +75,14 @@ TEST(NewOffset, StaysWithinTheLog) {
 }
 
 TEST(GroupPositions, JoinWhatIsCommittedWithWhoReadsIt) {
-  GroupInfo group;
+  remote::Group group;
   group.members.resize(2);
   group.members[0].id = "a";
-  group.members[0].assigned = {{"orders", {0, 2}}};
+  group.members[0].partitions = {{"orders", 0}, {"orders", 2}};
   group.members[1].id = "b";
-  group.members[1].assigned = {{"bills", {7}}};
-  auto positions = positions_of(group, {{"orders", 0, 5, "note"}, {"orders", 1, 9, ""}});
+  group.members[1].partitions = {{"bills", 7}};
+  group.offsets = {{{"orders", 0}, {5, "note"}}, {{"orders", 1}, {9, ""}}};
+  auto positions = positions_of(group);
   ASSERT_EQ(positions.size(), 4u);
   EXPECT_EQ(positions[0].topic, "bills");
   EXPECT_EQ(positions[0].member, "b");
@@ -102,10 +103,10 @@ TEST(GroupPositions, JoinWhatIsCommittedWithWhoReadsIt) {
   EXPECT_EQ(positions[2].lag(), 0);
   EXPECT_EQ(positions[3].lag(), 0);
   EXPECT_EQ(total_lag(positions), 18);
-  EXPECT_EQ(total_lag({}), std::nullopt) << "no partition is known";
+  EXPECT_EQ(remote::total_lag({}), std::nullopt) << "no partition is known";
   positions[1].end = -1;
   EXPECT_EQ(total_lag(positions), std::nullopt) << "nobody may take it for 0";
-  EXPECT_EQ(text_of(group.members[0].assigned), "orders:0,2");
+  EXPECT_EQ(text_of({{"orders", {0, 2}}}), "orders:0,2");
   EXPECT_EQ(text_of({}), "none");
 }
 

@@ -1,0 +1,26 @@
+// The unfinished records of a share group, as the leaders of their partitions know them. The cluster must serve Kontiki's
+// own requests. Arguments outlive the Tasks.
+#pragma once
+
+#include "kafka/messages/describe_share_records.h"
+#include "remote/offsets.h"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace kontiki::remote {
+
+using ShareRecords = std::map<TopicPartition, kafka::DescribeShareRecordsResponse::Partition>;
+
+// It asks each leader once. A partition whose leader does not answer, or refuses, has an error_code.
+Task<ShareRecords> describe_share_records(Client& client, const std::string& group,
+                                          const std::vector<TopicPartition>& partitions,
+                                          std::int32_t ranges_max);
+// The first unfinished offset of the group in those of `partitions` where it has begun. It waits for the answer of each leader.
+// A record counts as unfinished until its dead letter is written.
+Task<Offsets> share_starts(Client& client, const std::string& group,
+                           const std::vector<TopicPartition>& partitions);
+
+}  // namespace kontiki::remote
