@@ -6,6 +6,7 @@
 #include "brokers.h"
 #include "cli/command.h"
 #include "client/commands/cluster_command.h"
+#include "client/connection/client.h"
 #include "packages.h"
 #include "receiving.h"
 #include "remote/settings.h"

@@ -3,9 +3,6 @@
 #include "base/limits.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/reassignments.h"
-#include "client/connection/ask.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "kafka/messages/alter_partition_reassignments.h"
@@ -25,7 +22,7 @@
 namespace kontiki::client {
 namespace {
 
-constexpr int kClusterChangeSeconds = 35;        // longer than a broker tries to get a majority to agree
+constexpr remote::Wait kClusterChange(30'000);   // as long as a broker tries to get a majority to agree
 constexpr std::size_t kPartitionsAtOnce = 1000;  // in one request
 
 // ---- spread ---------------------------------------------------------------------------------------------
@@ -129,21 +126,20 @@ std::size_t replicas_moved(const std::vector<Move>& moves) {
   return count;
 }
 
-Outcome<void> carry_out(Client& client, std::span<const Move> moves) {
+Outcome<void> carry_out(Session& session, std::span<const Move> moves) {
   while (!moves.empty()) {
     const auto some = moves.first(std::min(moves.size(), kPartitionsAtOnce));
     moves = moves.subspan(some.size());
     kafka::AlterPartitionReassignmentsRequest request;
-    request.timeout_ms = (kClusterChangeSeconds - 5) * 1000;
+    request.timeout_ms = kClusterChange.ms;
     for (const Move& move : some) {
       if (request.topics.empty() || request.topics.back().name != move.topic)
         request.topics.push_back({move.topic, {}});
       request.topics.back().partitions.push_back({move.partition, numbers(move.after)});
     }
-    const auto answer = ask(client, request, 0, kClusterChangeSeconds);
-    if (!answer)
-      return unexpected(
-          unanswered(client, "no broker answered; `kontiki cluster` shows which moves have started"));
+    const auto answer = session.run(session.client().ask_any(request, kClusterChange), "move the replicas",
+                                    "`kontiki cluster` shows which moves have started");
+    if (!answer) return unexpected(answer.error());
     for (const auto& topic : answer->responses)
       for (const auto& partition : topic.partitions)
         if (partition.error_code != kafka::ErrorCode::kNone)
@@ -153,6 +149,8 @@ Outcome<void> carry_out(Client& client, std::span<const Move> moves) {
                           partition.partition_index, topic.name,
                           partition.error_message.value_or("the cluster gives no reason"),
                           kafka::to_string(partition.error_code))});
+    if (answer->error_code != kafka::ErrorCode::kNone)
+      return unexpected(refused("move the replicas", answer->error_code, answer->error_message));
   }
   return {};
 }
@@ -187,21 +185,17 @@ void print_moves(Io& io, const SpreadOptions& options, const std::vector<Move>& 
   }
 }
 
-int run_spread(Io& io, const SpreadOptions& options) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, "");
-  if (!client) return fail(io, client.error());
-  kafka::MetadataRequest all;
-  all.topics.reset();
-  const auto cluster = ask(**client, all, 12, kClusterChangeSeconds);
-  const auto under_way = list_reassignments(**client);
-  if (!cluster || !under_way)
-    return fail(io, unanswered(**client, "cannot list the partitions: no broker answered"));
+Outcome<void> run_spread(Io& io, Session& session, const SpreadOptions& options) {
+  const auto cluster = session.run(session.client().ask_metadata({std::nullopt}), "list the partitions");
+  if (!cluster) return unexpected(cluster.error());
+  const auto under_way = list_reassignments(session);
+  if (!under_way) return unexpected(under_way.error());
   const auto moves = plan(*cluster, *under_way, options.without, options.replicas);
-  if (!moves) return fail(io, moves.error());
+  if (!moves) return unexpected(moves.error());
   if (!options.dry_run)
-    if (const auto done = carry_out(**client, *moves); !done) return fail(io, done.error());
+    if (auto done = carry_out(session, *moves); !done) return done;
   print_moves(io, options, *moves);
-  return 0;
+  return {};
 }
 
 // ---- remove ---------------------------------------------------------------------------------------------
@@ -210,21 +204,17 @@ struct RemoveOptions {
   std::int32_t id = 0;
 };
 
-int run_remove(Io& io, const RemoveOptions& options) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, "");
-  if (!client) return fail(io, client.error());
-  if (const auto confirmed = confirm(io, fmt::format("remove broker {}", options.id)); !confirmed)
-    return fail(io, confirmed.error());
-  const auto answer = ask(**client, kafka::UnregisterBrokerRequest{options.id}, 0, kClusterChangeSeconds);
-  if (!answer)
-    return fail(
-        io, unanswered(**client,
-                       "no broker answered; run the command again to see whether the broker was removed"));
+Outcome<void> run_remove(Io& io, Session& session, const RemoveOptions& options) {
+  const std::string what = fmt::format("remove broker {}", options.id);
+  if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
+  const auto answer =
+      session.run(session.client().ask_any(kafka::UnregisterBrokerRequest{options.id}, kClusterChange), what,
+                  "run the command again to see whether the broker was removed");
+  if (!answer) return unexpected(answer.error());
   if (answer->error_code != kafka::ErrorCode::kNone)
-    return fail(
-        io, refused(fmt::format("remove broker {}", options.id), answer->error_code, answer->error_message));
+    return unexpected(refused(what, answer->error_code, answer->error_message));
   fmt::print(io.out, "broker {} was removed from the cluster\n", options.id);
-  return 0;
+  return {};
 }
 
 }  // namespace
@@ -233,7 +223,7 @@ void add_cluster_changes(Syntax cluster) {
   const Syntax spread =
       cluster.command("spread", "Spread the replicas evenly, after adding a broker or before removing one",
                       "kontiki cluster spread --dry-run\nkontiki cluster spread --without 4");
-  auto& spreading = runs_on_cluster(spread, run_spread);
+  auto& spreading = runs_connected(spread, run_spread);
   spread.ids("--without ID,...", spreading.without, "move all replicas off these brokers").comma_separated();
   spread.number("--replicas N", spreading.replicas, 1, limits::kReplicasMax,
                 "give every partition at least this many replicas");
@@ -243,7 +233,7 @@ void add_cluster_changes(Syntax cluster) {
   const Syntax remove = cluster.command(
       "remove", "Remove a stopped broker that has no replicas and is not a seed", "kontiki cluster remove 4");
   remove
-      .number("ID", runs_on_cluster(remove, run_remove).id, 0, Syntax::kIntMax, "the --node-id of the broker")
+      .number("ID", runs_connected(remove, run_remove).id, 0, Syntax::kIntMax, "the --node-id of the broker")
       .required();
   add_yes_flag(remove);
 }

@@ -2,6 +2,7 @@
 
 #include "client/commands/client_commands.h"
 #include "client/commands/cluster_changes.h"
+#include "client/commands/common_flags.h"
 #include "client/commands/reassignments.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
@@ -146,27 +147,25 @@ ClusterSummary summarize(const ClusterInfo& cluster) {
   return summary;
 }
 
-int run_cluster(Io& io, const std::string& brokers, bool as_json) {
-  auto client = Client::connect(RD_KAFKA_CONSUMER, brokers);
-  if (!client) return fail(io, client.error());
-  const auto cluster = (*client)->cluster();
-  if (!cluster) return fail(io, cluster.error());
+Outcome<void> show_cluster(Io& io, Session& session, const bool& as_json) {
+  const auto cluster = session.cluster();
+  if (!cluster) return unexpected(cluster.error());
   const ClusterSummary summary = summarize(*cluster);
-  const auto moves = list_reassignments(**client);
+  const auto listed = list_reassignments(session);
+  const auto moves = listed ? std::optional(*listed) : std::nullopt;  // the user may lack the right
   if (as_json) {
     print_json(io.out, to_json(*cluster, summary, moves));
   } else {
     print_text(io, *cluster, summary);
     print_moves(io, *cluster, moves);
   }
-  return 0;
+  return {};
 }
 
 void add_cluster_command(Syntax kontiki) {
   const Syntax cluster = kontiki.command("cluster", "Show, check and change the brokers of a cluster",
                                          "kontiki cluster\nkontiki cluster health");
-  cluster.json(runs_on_cluster<bool>(
-      cluster, [](Io& io, const bool& as_json) { return run_cluster(io, "", as_json); }));
+  cluster.json(runs_connected(cluster, show_cluster));
   add_health_commands(cluster);
   add_cluster_changes(cluster);
 }

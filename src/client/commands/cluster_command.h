@@ -1,7 +1,7 @@
 // `kontiki cluster`: brokers, controller, leaders, and partitions that miss a replica.
 #pragma once
 
-#include "client/connection/client.h"
+#include "client/connection/session.h"
 #include "client/terminal/shared.h"
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace kontiki::client {
 
-int run_cluster(Io& io, const std::string& brokers, bool as_json);
+Outcome<void> show_cluster(Io& io, Session& session, const bool& as_json);
 
 // What the metadata of a cluster adds up to. Pure.
 struct ClusterSummary {

@@ -5,8 +5,6 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/health.h"
 #include "client/commands/restart_lock.h"
-#include "client/connection/routes.h"
-#include "client/requests/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/shell_command.h"
@@ -41,10 +39,9 @@ using Judge = std::function<Finding(const Survey&)>;
 
 // A new client each time, because the cluster may not have started yet.
 Finding look_once(const Judge& judge) {
-  const auto client = connect_inspector("");
-  if (!client) return {client.error().code, {client.error().message}};
-  Routes routes(**client);
-  const auto survey = survey_cluster(routes);
+  const auto session = Session::connect("");
+  if (!session) return {session.error().code, {session.error().message}};
+  const auto survey = survey_cluster(**session);
   return survey ? judge(*survey) : Finding{survey.error().code, {survey.error().message}};
 }
 
@@ -159,8 +156,8 @@ int run_restart(Io& io, const HealthOptions& options) {
     return finding.code == ExitCode::kDegraded && survey.metadata.leader >= 0 ? Finding{} : finding;
   });
   if (first.code != ExitCode::kOk) return exit_with(io, must_not_stop(options, first));
-  return run_connected(io, connect_inspector, [&](Routes& routes) -> Outcome<void> {
-    RestartLock lock(routes, options.broker);
+  return run_in_session(io, [&](Session& session) -> Outcome<void> {
+    RestartLock lock(session, options.broker);
     if (auto taken = take_restart_lock(io, options, lock); !taken) return taken;
     const auto restarted = restart_under_lock(io, options, lock);
     if (const auto released = lock.release(); !released)

@@ -1,7 +1,5 @@
 #include "client/commands/health.h"
 
-#include "client/connection/ask.h"
-#include "client/connection/raw_call.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_quorum.h"
 #include "kafka/messages/list_partition_reassignments.h"
@@ -13,6 +11,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string_view>
 
@@ -25,11 +24,17 @@ bool lists(const std::vector<std::int32_t>& ids, std::int32_t id) {
   return std::ranges::count(ids, id) > 0;
 }
 
-// A leader notices a follower that is behind before the other brokers learn of it. False: the broker does not answer.
-bool add_view_of(RawConnection& broker, ClusterInfo& cluster) {
-  const auto view = broker.call(kafka::MetadataRequest{std::nullopt}, 7);
-  // A broker without a majority closes the connection instead, but it still describes the cluster.
-  if (!view) return broker.call(kafka::DescribeClusterRequest{}, 0).has_value();
+// A leader notices a follower that is behind before the other brokers learn of it. It fails if the broker does not answer.
+tasks::Task<> add_view_of(remote::Client& client, std::int32_t broker, ClusterInfo& cluster) {
+  const kafka::MetadataRequest request{std::nullopt};
+  const auto asking = client.call(broker, request);
+  const auto view = co_await attempt(asking);
+  if (!view) {
+    // A broker without a majority closes the connection instead, but it still describes the cluster.
+    const kafka::DescribeClusterRequest describing;
+    co_await client.call(broker, describing);
+    co_return;
+  }
   for (const auto& seen : view->topics) {
     const auto topic = std::ranges::lower_bound(cluster.topics, seen.name.value_or(""), {}, &TopicInfo::name);
     if (topic == cluster.topics.end() || topic->name != seen.name) continue;
@@ -39,14 +44,13 @@ bool add_view_of(RawConnection& broker, ClusterInfo& cluster) {
         std::erase_if(topic->partitions[number].in_sync,
                       [&](std::int32_t id) { return !lists(partition.isr_nodes, id); });
   }
-  return true;
 }
 
-Outcome<void> add_quorum(RawConnection& broker, Survey& survey) {
+Outcome<void> add_quorum(Session& session, std::int32_t broker, Survey& survey) {
   const std::string what = "read the state of the metadata";
-  const auto answer =
-      broker.call(kafka::DescribeQuorumRequest{{{std::string(metadata::kMetadataTopic), {{0}}}}}, 0);
-  if (!answer) return failed(ExitCode::kUnreachable, fmt::format("cannot {}: no broker answered", what));
+  const kafka::DescribeQuorumRequest request{{{std::string(metadata::kMetadataTopic), {{0}}}}};
+  const auto answer = session.run(session.client().call(broker, request), what);
+  if (!answer) return unexpected(answer.error());
   if (answer->error_code != ErrorCode::kNone) return unexpected(refused(what, answer->error_code));
   for (const auto& topic : answer->topics)
     for (const auto& log : topic.partitions) {
@@ -94,28 +98,35 @@ void for_each_log(const Survey& survey,
 
 }  // namespace
 
-Outcome<Survey> survey_cluster(Routes& routes) {
-  if (const auto loaded = routes.load(); !loaded) return unexpected(loaded.error());
-  Survey survey{routes.cluster(), {}, {0, -1, {}, {}}, {}};
+Outcome<Survey> survey_cluster(Session& session) {
+  const auto cluster = session.cluster();
+  if (!cluster) return unexpected(cluster.error());
+  Survey survey{*cluster, {}, {0, -1, {}, {}}, {}};
   for_each_log(survey, [&](const std::string&, const PartitionInfo& partition) {
     survey.down.insert(partition.replicas.begin(), partition.replicas.end());
   });
-  RawConnection* running = nullptr;
-  for (const BrokerInfo& broker : routes.cluster().brokers) {
-    survey.down.insert(broker.id);
-    if (!add_view_of(routes.to(broker), survey.cluster)) continue;
-    survey.down.erase(broker.id);
-    running = &routes.to(broker);
+  remote::Client& client = session.client();
+  std::map<std::int32_t, tasks::Task<>> views;
+  for (const BrokerInfo& broker : cluster->brokers)
+    views[broker.id] = add_view_of(client, broker.id, survey.cluster);
+  std::int32_t running = -1;
+  for (const auto& [id, view] : views) {
+    survey.down.insert(id);
+    if (!session.wait(view)) continue;
+    survey.down.erase(id);
+    running = id;
   }
-  if (running == nullptr) return unexpected(unanswered(routes.client(), "no broker answered"));
-  if (const auto added = add_quorum(*running, survey); !added) return unexpected(added.error());
-  const auto moves = running->call(kafka::ListPartitionReassignmentsRequest{}, 0);
-  if (!moves) return failed(ExitCode::kUnreachable, "cannot list the reassignments: no broker answered");
+  if (running < 0) return unexpected(session.failure(remote::unanswered(running).error()));
+  if (const auto added = add_quorum(session, running, survey); !added) return unexpected(added.error());
+  const auto moves =
+      session.run(client.call(running, kafka::ListPartitionReassignmentsRequest{}), "list the reassignments");
+  if (!moves) return unexpected(moves.error());
   for (const auto& topic : moves->topics)
     for (const auto& partition : topic.partitions)
       survey.moving.insert({topic.name, partition.partition_index});
-  // Only this request shows a stopped broker that has no replicas. Kafka 3 does not answer it.
-  if (const auto registered = running->call(kafka::DescribeClusterRequest{.include_fenced_brokers = true}, 2))
+  // Only this request shows a stopped broker that has no replicas. Kafka 3 shows none.
+  if (const auto registered =
+          session.wait(client.call(running, kafka::DescribeClusterRequest{.include_fenced_brokers = true})))
     for (const auto& broker : registered->brokers)
       if (broker.is_fenced) survey.down.insert(broker.broker_id);
   return survey;

@@ -1,8 +1,7 @@
 // The health of a cluster, and whether it can do without a broker. Only survey_cluster() sends requests.
 #pragma once
 
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
+#include "client/connection/session.h"
 #include "client/terminal/shared.h"
 
 #include <cstdint>
@@ -18,7 +17,7 @@ struct Survey {
   PartitionInfo metadata;  // the voters of the metadata as replicas
   std::set<TopicPartition> moving;
 };
-Outcome<Survey> survey_cluster(Routes& routes);
+Outcome<Survey> survey_cluster(Session& session);
 
 struct Finding {
   ExitCode code = ExitCode::kOk;

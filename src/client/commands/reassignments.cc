@@ -1,8 +1,6 @@
 #include "client/commands/reassignments.h"
 
 #include "client/commands/common_flags.h"
-#include "client/connection/ask.h"
-#include "client/connection/routes.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "kafka/messages/alter_partition_reassignments.h"
@@ -13,50 +11,34 @@
 namespace kontiki::client {
 namespace {
 
-constexpr int kReassignSeconds = 15;  // a majority of the metadata's brokers has to agree
+constexpr remote::Wait kReassigning(13'000);  // a majority of the metadata's brokers has to agree
 
 // How many the partition has; 0: not known.
-std::size_t replicas_of(Client& client, const ReassignOptions& options) {
-  const auto topic = client.topic(options.topic);
+std::size_t replicas_of(Session& session, const ReassignOptions& options) {
+  const auto topic = session.topic(options.topic);
   const auto partition = static_cast<std::size_t>(options.partition);
   return topic && partition < topic->partitions.size() ? topic->partitions[partition].replicas.size() : 0;
 }
 
-}  // namespace
-
-std::optional<std::vector<Reassigned>> list_reassignments(Client& client) {
-  const auto answer = ask(client, kafka::ListPartitionReassignmentsRequest{}, 0, 2);
-  if (!answer || answer->error_code != kafka::ErrorCode::kNone) return std::nullopt;
-  std::vector<Reassigned> all;
-  for (const auto& topic : answer->topics)
-    for (const auto& p : topic.partitions)
-      all.push_back({topic.name, p.partition_index, p.replicas, p.adding_replicas, p.removing_replicas});
-  return all;
-}
-
-int run_topic_reassign(Io& io, const ReassignOptions& options) {
-  if (options.cancels != options.replicas.empty())
-    return fail(io, {ExitCode::kUsage, "give either --replicas 1,2,3 or --cancel"});
-  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers);
-  if (!client) return fail(io, client.error());
-  const std::size_t before = replicas_of(**client, options);
+Outcome<void> reassign(Io& io, Session& session, const ReassignOptions& options) {
+  const std::size_t before = replicas_of(session, options);
   kafka::AlterPartitionReassignmentsRequest request;
-  request.timeout_ms = (kReassignSeconds - 2) * 1000;
+  request.timeout_ms = kReassigning.ms;
   auto& topic = request.topics.emplace_back();
   topic.name = options.topic;
   auto& partition = topic.partitions.emplace_back();
   partition.partition_index = options.partition;
   if (!options.replicas.empty()) partition.replicas = options.replicas;
-  const auto answer = ask(**client, request, 0, kReassignSeconds);
-  if (!answer || answer->responses.empty() || answer->responses.front().partitions.empty())
-    return fail(io, unanswered(**client,
-                               "no broker answered; "
-                               "`kontiki cluster` shows whether the reassignment has started"));
-  const auto& result = answer->responses.front().partitions.front();
-  if (result.error_code != kafka::ErrorCode::kNone)
-    return fail(io,
-                refused(fmt::format("reassign partition {} of topic {}", options.partition, options.topic),
-                        result.error_code, result.error_message));
+  const std::string what = fmt::format("reassign partition {} of topic {}", options.partition, options.topic);
+  const auto answer = session.run(session.client().ask_any(request, kReassigning), what,
+                                  "`kontiki cluster` shows whether the reassignment has started");
+  if (!answer) return unexpected(answer.error());
+  for (const auto& of_topic : answer->responses)
+    for (const auto& result : of_topic.partitions)
+      if (result.error_code != kafka::ErrorCode::kNone)
+        return unexpected(refused(what, result.error_code, result.error_message));
+  if (answer->error_code != kafka::ErrorCode::kNone)
+    return unexpected(refused(what, answer->error_code, answer->error_message));
   if (options.json) {
     const json::value told{{"topic", options.topic},
                            {"partition", options.partition},
@@ -73,7 +55,28 @@ int run_topic_reassign(Io& io, const ReassignOptions& options) {
       fmt::print(io.out, "it will have fewer replicas than now: {} instead of {}\n", options.replicas.size(),
                  before);
   }
-  return 0;
+  return {};
+}
+
+}  // namespace
+
+Outcome<std::vector<Reassigned>> list_reassignments(Session& session) {
+  constexpr const char* kWhat = "list the reassignments";
+  const auto answer =
+      session.run(session.client().ask_any(kafka::ListPartitionReassignmentsRequest{}), kWhat);
+  if (!answer) return unexpected(answer.error());
+  if (answer->error_code != kafka::ErrorCode::kNone) return unexpected(refused(kWhat, answer->error_code));
+  std::vector<Reassigned> all;
+  for (const auto& topic : answer->topics)
+    for (const auto& p : topic.partitions)
+      all.push_back({topic.name, p.partition_index, p.replicas, p.adding_replicas, p.removing_replicas});
+  return all;
+}
+
+int run_topic_reassign(Io& io, const ReassignOptions& options) {
+  if (options.cancels != options.replicas.empty())
+    return fail(io, {ExitCode::kUsage, "give either --replicas 1,2,3 or --cancel"});
+  return run_in_session(io, [&](Session& session) { return reassign(io, session, options); });
 }
 
 void add_reassign_command(Syntax topic) {

@@ -1,11 +1,10 @@
 // Reassignments as the client commands ask for them and about them. On the command's thread.
 #pragma once
 
-#include "client/connection/client.h"
+#include "client/connection/session.h"
 #include "client/terminal/shared.h"
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,11 +18,10 @@ struct Reassigned {
   std::vector<std::int32_t> removing;
 };
 
-// What is under way, by topic and partition; none if the cluster does not say.
-std::optional<std::vector<Reassigned>> list_reassignments(Client& client);
+// What is under way, by topic and partition.
+Outcome<std::vector<Reassigned>> list_reassignments(Session& session);
 
 struct ReassignOptions {
-  std::string brokers;
   bool json = false;
   std::string topic;
   std::int32_t partition = 0;

@@ -1,6 +1,5 @@
 #include "client/commands/restart_lock.h"
 
-#include "env/network.h"
 #include "kafka/messages/heartbeat.h"
 #include "kafka/messages/join_group.h"
 #include "kafka/messages/leave_group.h"
@@ -20,69 +19,57 @@ using kafka::ErrorCode;
 
 constexpr std::int32_t kLockSessionMs = 45'000;  // the default of Kafka's clients, which every cluster allows
 constexpr std::int32_t kLockRebalanceMs = 10'000;
-constexpr int kLockJoinSeconds = 60;  // the coordinator first waits for group.initial.rebalance.delay.ms
+constexpr remote::Wait kLockJoin(55'000);  // the coordinator first waits for group.initial.rebalance.delay.ms
 constexpr std::chrono::seconds kLockRenewal{3};
-
-template <class Response>
-Answered lock_error_of(const std::optional<Response>& answer) {
-  return answer ? Answered(answer->error_code) : std::nullopt;
-}
 
 }  // namespace
 
-RestartLock::RestartLock(Routes& routes, std::int32_t broker)
-    : routes_(routes), name_(fmt::format("broker-{}-{:08x}", broker, std::random_device()())) {}
+RestartLock::RestartLock(Session& session, std::int32_t broker)
+    : session_(session), name_(fmt::format("broker-{}-{:08x}", broker, std::random_device()())) {}
 
-Outcome<void> RestartLock::at_coordinator(const char* verb, const Routes::BrokerAttempt& attempt) {
-  return routes_.at_coordinator(CoordinatorOf::kGroup, kGroup, fmt::format("{} the lock for restarts", verb),
-                                attempt);
+// With an instance id, a repeated request replaces the member of a request whose answer was lost.
+tasks::Task<> RestartLock::join() {
+  kafka::JoinGroupRequest request;
+  request.group_id = kGroup;
+  request.session_timeout_ms = kLockSessionMs;
+  request.rebalance_timeout_ms = kLockRebalanceMs;
+  request.group_instance_id = name_;
+  request.protocol_type = "lock";
+  request.protocols.push_back({name_, {}});
+  remote::Client& client = session_.client();
+  const std::int32_t coordinator = co_await client.coordinator_of(request.group_id);
+  const auto joined = co_await client.call(coordinator, request, kLockJoin);
+  co_await tasks::check(joined.error_code, "join the group");
+  kafka::SyncGroupRequest sync;
+  sync.group_id = kGroup;
+  sync.generation_id = generation_ = joined.generation_id;
+  sync.member_id = joined.member_id;
+  sync.group_instance_id = name_;
+  const auto synced = co_await client.call(coordinator, sync);
+  co_await tasks::check(synced.error_code, "join the group");
+  member_id_ = joined.member_id;
 }
 
 Outcome<RestartLock::Attempt> RestartLock::try_take() {
-  // With an instance id, a repeated request replaces the member of a request whose answer was lost.
-  kafka::JoinGroupRequest join;
-  join.group_id = kGroup;
-  join.session_timeout_ms = kLockSessionMs;
-  join.rebalance_timeout_ms = kLockRebalanceMs;
-  join.group_instance_id = name_;
-  join.protocol_type = "lock";
-  join.protocols.push_back({name_, {}});
-  Attempt result = Attempt::kTaken;
-  const auto asked = at_coordinator("take", [&](const BrokerInfo& coordinator) -> Answered {
-    const auto address = env::parse_address(coordinator.address).value_or(env::Address{});
-    const auto joined = raw_call(address, join, 5, kLockJoinSeconds);
-    if (lock_error_of(joined) == ErrorCode::kInconsistentGroupProtocol) {
-      result = Attempt::kBusy;
-      return ErrorCode::kNone;
-    }
-    if (lock_error_of(joined) != ErrorCode::kNone) return lock_error_of(joined);
-    kafka::SyncGroupRequest sync;
-    sync.group_id = kGroup;
-    sync.generation_id = generation_ = joined->generation_id;
-    sync.member_id = member_id_ = joined->member_id;
-    sync.group_instance_id = name_;
-    return lock_error_of(routes_.to(coordinator).call(sync, 3));
-  });
+  constexpr const char* kWhat = "take the lock for restarts";
+  auto step = [this] { return join(); };
+  const auto joined = session_.wait(session_.client().insist(step));
   renewed_ = SteadyClock::now();
-  if (!asked || result == Attempt::kBusy) member_id_.clear();
-  if (asked) return result;
-  // Routes reports a refusal of FindCoordinator only by its name.
-  if (asked.error().message.contains(kafka::to_string(ErrorCode::kGroupAuthorizationFailed)))
-    return Attempt::kForbidden;
-  return unexpected(asked.error());
+  if (joined) return Attempt::kTaken;
+  if (joined.error().error == ErrorCode::kInconsistentGroupProtocol) return Attempt::kBusy;
+  if (joined.error().error == ErrorCode::kGroupAuthorizationFailed) return Attempt::kForbidden;
+  return unexpected(session_.failure(joined.error(), kWhat));
 }
 
 Outcome<void> RestartLock::confirm() {
+  constexpr const char* kWhat = "renew the lock for restarts";
   if (member_id_.empty()) return {};
   renewed_ = SteadyClock::now();
   const kafka::HeartbeatRequest request{kGroup, generation_, member_id_, name_};
-  bool is_lost = false;
-  const auto confirmed = at_coordinator("renew", [&](const BrokerInfo& coordinator) {
-    const Answered error = lock_error_of(routes_.to(coordinator).call(request, 3));
-    is_lost = error == ErrorCode::kUnknownMemberId;
-    return error;
-  });
-  if (!is_lost) return confirmed;
+  const auto confirmed = session_.wait(session_.client().ask_coordinator(kGroup, request, kWhat), kWhat);
+  if (confirmed) return {};
+  if (confirmed.error().error != ErrorCode::kUnknownMemberId)
+    return unexpected(session_.failure(confirmed.error(), kWhat));
   return failed(ExitCode::kDegraded, "the lock for restarts has expired; run the command again");
 }
 
@@ -94,9 +81,10 @@ void RestartLock::keep() {
 Outcome<void> RestartLock::release() {
   if (member_id_.empty()) return {};
   const kafka::LeaveGroupRequest request{kGroup, "", {{std::exchange(member_id_, {}), name_, std::nullopt}}};
-  return at_coordinator("release", [&](const BrokerInfo& coordinator) {
-    return lock_error_of(routes_.to(coordinator).call(request, 3));
-  });
+  constexpr const char* kWhat = "release the lock for restarts";
+  const auto left = session_.run(session_.client().ask_coordinator(kGroup, request, kWhat), kWhat);
+  if (!left) return unexpected(left.error());
+  return {};
 }
 
 }  // namespace kontiki::client

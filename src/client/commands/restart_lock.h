@@ -1,12 +1,12 @@
 // RestartLock: a lock in the cluster that lets one broker restart at a time. Owned by one command, whose thread it
-// blocks. The Routes must outlive it.
+// blocks. The Session must outlive it.
 //
 // The holder is the only member of a classic group, so brokers of every released version serve the lock. Each
 // candidate names a protocol of its own, and a coordinator refuses a member that shares no protocol with the others.
 // The membership outlives a change of the coordinator, and ends by its session timeout if the holder dies.
 #pragma once
 
-#include "client/connection/routes.h"
+#include "client/connection/session.h"
 #include "client/terminal/shared.h"
 #include "client/terminal/times.h"
 
@@ -20,7 +20,7 @@ class RestartLock {
   static constexpr const char* kGroup = "kontiki-restart";
   enum class Attempt { kTaken, kBusy, kForbidden };
 
-  RestartLock(Routes& routes, std::int32_t broker);
+  RestartLock(Session& session, std::int32_t broker);
   RestartLock(const RestartLock&) = delete;
   RestartLock& operator=(const RestartLock&) = delete;
 
@@ -33,9 +33,9 @@ class RestartLock {
   Outcome<void> release();
 
  private:
-  Outcome<void> at_coordinator(const char* verb, const Routes::BrokerAttempt& attempt);
+  tasks::Task<> join();
 
-  Routes& routes_;
+  Session& session_;
   const std::string name_;  // of this candidate: its instance id and its protocol
   std::string member_id_;   // empty while the lock is not held
   std::int32_t generation_ = 0;

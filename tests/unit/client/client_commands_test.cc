@@ -222,7 +222,7 @@ TEST_F(Commands, AnOffsetOutOfRangeIsToldWithTheRange) {
 TEST_F(Commands, ClusterCountsLeadersAndReplicas) {
   cluster_.create_topic("orders", 6, 3);
   CapturedIo captured;
-  ASSERT_EQ(run_cluster(captured.io, cluster_.brokers(), true), 0) << captured.err();
+  ASSERT_EQ(run_at(cluster_.brokers(), show_cluster, captured.io, true), 0) << captured.err();
   const auto answer = boost::json::parse(captured.out());
   EXPECT_EQ(answer.at("partitions").to_number<int>(), 6);
   EXPECT_EQ(answer.at("replicas_in_step").to_number<int>(), 18);
