@@ -10,23 +10,22 @@ namespace kontiki::remote {
 namespace {
 
 constexpr std::int16_t kFetchVersion = 12;
-constexpr std::int32_t kFetchBytes = 256 << 10;
 constexpr std::size_t kUnpackedBytes = 4u << 20;
 constexpr std::size_t kUncountedBytes = 16u << 10;
 constexpr std::int32_t kFetchWaitMs = 10'000;
 constexpr std::int64_t kTroubleUs = 100 * kMillisecondUs;
 
 kafka::FetchRequest fetch_request(const std::vector<std::pair<TopicPartition, std::int64_t>>& offsets,
-                                  std::int32_t wait_ms, Isolation isolation) {
+                                  std::int32_t wait_ms, Isolation isolation, std::int32_t bytes) {
   kafka::FetchRequest request;
   request.max_wait_ms = wait_ms;
   request.min_bytes = 1;
-  request.max_bytes = kFetchBytes;
+  request.max_bytes = bytes;
   request.isolation_level = static_cast<std::int8_t>(isolation);
   for (const auto& [one, offset] : offsets)
     entry_for(request.topics, &kafka::FetchRequest::Topic::topic, one.topic)
         .partitions.push_back(
-            {.partition = one.partition, .fetch_offset = offset, .partition_max_bytes = kFetchBytes});
+            {.partition = one.partition, .fetch_offset = offset, .partition_max_bytes = bytes});
   return request;
 }
 
@@ -75,7 +74,7 @@ Problem problem_of(const records::Unreadable& unreadable, const TopicPartition& 
 }
 
 Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& from, std::int64_t offset) {
-  const kafka::FetchRequest request = fetch_request({{from, offset}}, 0, Isolation::kCommitted);
+  const kafka::FetchRequest request = fetch_request({{from, offset}}, 0, Isolation::kCommitted, kFetchBytes);
   const std::vector<TopicPartition> partitions{from};
   auto step = [&]() -> Task<records::FetchedRecords> {
     const std::int32_t leader = co_await client.leader_of(from);
@@ -98,8 +97,12 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
   co_return co_await client.insist(step);
 }
 
-Reader::Reader(ClientRef client, std::int64_t reset, Isolation isolation)
-    : client_(std::move(client)), reset_(reset), isolation_(isolation), answered_(client_->loop()) {}
+Reader::Reader(ClientRef client, std::int64_t reset, Isolation isolation, std::int32_t fetch_bytes)
+    : client_(std::move(client)),
+      reset_(reset),
+      isolation_(isolation),
+      fetch_bytes_(fetch_bytes),
+      answered_(client_->loop()) {}
 
 Task<bool> Reader::leave_replaced_topics(bool asks_again) {
   std::set<std::string> names;
@@ -142,7 +145,7 @@ Task<> Reader::start_fetches() {
                                                                                std::ssize(in_turn)));
     Fetch& fetch = fetches_[leader];
     fetch.asked = std::move(asked);
-    fetch.request = fetch_request(in_turn, kFetchWaitMs, isolation_);
+    fetch.request = fetch_request(in_turn, kFetchWaitMs, isolation_, fetch_bytes_);
     fetch.answer = client_->call(leader, fetch.request, kFetchVersion, kFetchWaitMs);
     fetch.answer.when_done([this] { answered_.notify(); });
   }

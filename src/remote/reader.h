@@ -1,6 +1,6 @@
 // Reader: reads the records of some partitions, from all their leaders at once. Owned by a stream or a consumer.
 //
-// Bounded: one fetch for each leader, whose answer has 256 KiB or one batch. A read unpacks 4 MiB of that, or one
+// Bounded: one fetch for each leader, whose answer has `fetch_bytes` or one batch. A read unpacks 4 MiB of that, or one
 // batch, and only while the budget of answers is not overdrawn. The caller counts the result before it waits again.
 #pragma once
 
@@ -21,10 +21,13 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
 
 Problem problem_of(const records::Unreadable& unreadable, const TopicPartition& in);
 
+inline constexpr std::int32_t kFetchBytes = 256 << 10;
+
 class Reader {
  public:
   // `reset`: kBeginning or kEnd, for a position outside its partition.
-  Reader(ClientRef client, std::int64_t reset, Isolation isolation = Isolation::kCommitted);
+  Reader(ClientRef client, std::int64_t reset, Isolation isolation = Isolation::kCommitted,
+         std::int32_t fetch_bytes = kFetchBytes);
 
   // The next offset of each partition. The owner may change it at any time, also during a read.
   Offsets& positions() { return positions_; }
@@ -48,6 +51,7 @@ class Reader {
   const ClientRef client_;
   const std::int64_t reset_;
   const Isolation isolation_;
+  const std::int32_t fetch_bytes_;
   Offsets positions_;
   std::map<std::string, Uuid>
       topic_ids_;  // of the positions; a fetch has only names, so no broker checks them

@@ -2,17 +2,10 @@
 #include "client/commands/backup_groups.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
 #include "client/records/backup_folder.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
 #include "client/records/waiting_messages.h"
-#include "client/requests/access.h"
-#include "client/requests/offsets.h"
-#include "client/requests/queue_admin.h"
-#include "client/requests/settings.h"
-#include "client/requests/topic_ids.h"
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
 #include "client/terminal/progress.h"
@@ -45,13 +38,12 @@ constexpr const char* kInheritedSettings[] = {"cleanup.policy",         "retenti
                                               "retention.bytes",        "max.message.bytes",
                                               "message.timestamp.type", "key.partitioner"};
 
-Outcome<void> save_topics(Routes& routes, const BackupOptions& options, Manifest& manifest) {
+Outcome<void> save_topics(Session& session, const BackupOptions& options, Manifest& manifest) {
   for (const std::string& name : options.topics)
-    if (auto exists = routes.load(name); !exists) return exists;
-  if (auto loaded = routes.load(); !loaded) return loaded;
-  const auto ids = read_topic_ids(routes);
-  if (!ids) return unexpected(ids.error());
-  for (const TopicInfo& topic : routes.cluster().topics) {
+    if (const auto exists = session.topic(name); !exists) return unexpected(exists.error());
+  const auto cluster = session.cluster();
+  if (!cluster) return unexpected(cluster.error());
+  for (const TopicInfo& topic : cluster->topics) {
     const bool is_internal =
         metadata::is_internal_topic(topic.name) || topic.name == "__share_group_state";  // Kafka has it
     if (is_internal || (!options.topics.empty() && std::ranges::count(options.topics, topic.name) == 0))
@@ -59,42 +51,45 @@ Outcome<void> save_topics(Routes& routes, const BackupOptions& options, Manifest
     if (topic.partitions.empty())
       return unexpected(
           refused(fmt::format("save topic '{}'", topic.name), kafka::ErrorCode::kLeaderNotAvailable));
-    const auto settings = read_settings(routes, SettingsOf::kTopic, topic.name);
+    const auto settings =
+        session.run(remote::read_settings(session.client(), remote::SettingsOf::kTopic, topic.name),
+                    fmt::format("read the settings of topic '{}'", topic.name));
     if (!settings) return unexpected(settings.error());
     SavedTopic saved{topic.name,
                      static_cast<std::int32_t>(topic.partitions.size()),
                      static_cast<std::int32_t>(topic.replication_factor()),
-                     own_settings(*settings),
+                     remote::own_values_of(*settings),
                      {},
-                     {}};
-    if (const auto id = ids->find(topic.name); id != ids->end()) saved.id = id->second;
+                     {},
+                     topic.id};
+    const SettingValues all = remote::values_of(*settings);
     for (const char* name : kInheritedSettings)
-      if (const auto found = settings->find(name); found != settings->end() && !found->second.is_own)
-        saved.inherited[name] = found->second.value;
+      if (all.contains(name) && !saved.settings.contains(name)) saved.inherited[name] = all.at(name);
     manifest.topics.push_back(std::move(saved));
   }
   return {};
 }
 
 // Offsets mean nothing in a topic that was deleted and created again meanwhile.
-Outcome<void> check_same_topics(Routes& routes, const Manifest& manifest) {
-  auto ids = read_topic_ids(routes);
-  if (!ids) return unexpected(ids.error());
+Outcome<void> check_same_topics(Session& session, const Manifest& manifest) {
+  const auto cluster = session.cluster();
+  if (!cluster) return unexpected(cluster.error());
+  TopicIds ids = topic_ids_of(*cluster);
   for (const SavedTopic& topic : manifest.topics)
-    if (topic.id && (*ids)[topic.name] != *topic.id)
+    if (topic.id && ids[topic.name] != *topic.id)
       return failed(ExitCode::kRefused,
                     fmt::format("topic '{}' was deleted during the backup; make a new one in an empty folder",
                                 topic.name));
   return {};
 }
 
-Outcome<void> save_access(Client& client, Manifest& manifest) {
-  auto rules = list_rules(client);
+Outcome<void> save_access(Session& session, Manifest& manifest) {
+  auto rules = session.run(remote::list_rules(session.client()), "list the rules");
   if (!rules) return unexpected(rules.error());
   manifest.rules = std::move(rules->rules);
-  const auto users = list_users(client);
+  const auto users = session.run(remote::list_users(session.client()), "list the users");
   if (!users) return unexpected(users.error());
-  for (const ScramUser& user : *users) manifest.users.push_back(user.user);
+  for (const remote::ScramUser& user : *users) manifest.users.push_back(user.user);
   return {};
 }
 
@@ -113,17 +108,17 @@ void warn_of_open_transactions(Io& io, const std::string& topic, const OffsetRan
 }
 
 // `waiting`: null saves all records.
-Outcome<void> save_records(Io& io, Routes& inspector, Routes& reader, const std::string& folder,
-                           SavedTopic& topic, WaitingMessages* waiting) {
-  const auto written = log_ranges(inspector, topic.name);
-  const auto ranges = written ? log_ranges(reader, topic.name) : written;
+Outcome<void> save_records(Io& io, Session& session, const std::string& folder, SavedTopic& topic,
+                           WaitingMessages* waiting) {
+  const auto written = log_ranges(session, topic.name);
+  const auto ranges = written ? log_ranges(session, topic.name, {}, remote::Isolation::kCommitted) : written;
   if (!ranges) return unexpected(ranges.error());
   warn_of_open_transactions(io, topic.name, *written, *ranges);
   topic.partitions = static_cast<std::int32_t>(ranges->size());
   auto file = NewFile::create(records_path(folder, topic.name));
   if (!file) return unexpected(file.error());
   Progress progress(io.err, "saved");
-  auto read = read_ranges(reader.client(), topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
+  auto read = read_ranges(session, topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
     if (waiting != nullptr && !waiting->select(record)) return true;
     const std::string line = to_json_line(record);
     topic.records.add(std::string_view(line).substr(0, line.size() - 1));
@@ -134,8 +129,8 @@ Outcome<void> save_records(Io& io, Routes& inspector, Routes& reader, const std:
   return read ? file->finish() : read;
 }
 
-Outcome<void> save_all_records(Io& io, Routes& routes, const std::string& folder, Manifest& manifest) {
-  const auto lists_waiting = has_queue_requests(routes);
+Outcome<void> save_all_records(Io& io, Session& session, const std::string& folder, Manifest& manifest) {
+  const auto lists_waiting = session.run(session.client().has_own_apis(), "list the features of the cluster");
   if (!lists_waiting) return unexpected(lists_waiting.error());
   // These lists are older than the records of the targets. So a message that becomes due meanwhile is in one or both.
   std::map<std::string, WaitingMessages> waiting;
@@ -143,36 +138,33 @@ Outcome<void> save_all_records(Io& io, Routes& routes, const std::string& folder
     const auto target = topic.settings.find(std::string(metadata::kDeliveryTopic));
     topic.has_only_waiting = *lists_waiting && target != topic.settings.end() && !target->second.empty();
     if (!topic.has_only_waiting) continue;
-    auto listed = WaitingMessages::list(routes, topic.name);
+    auto listed = WaitingMessages::list(session, topic.name);
     if (!listed) return unexpected(listed.error());
     waiting[topic.name] = std::move(*listed);
   }
-  const auto client = connect_reader("");
-  if (!client) return unexpected(client.error());
-  Routes reader(**client, io.err);
   for (SavedTopic& topic : manifest.topics)
-    if (auto saved = save_records(io, routes, reader, folder, topic,
-                                  topic.has_only_waiting ? &waiting[topic.name] : nullptr);
+    if (auto saved =
+            save_records(io, session, folder, topic, topic.has_only_waiting ? &waiting[topic.name] : nullptr);
         !saved)
       return saved;
   return {};
 }
 
-Outcome<void> run_backup(Io& io, Routes& routes, const BackupOptions& options) {
+Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {
   std::error_code unreadable;
   if (std::filesystem::exists(options.folder, unreadable) &&
       !std::filesystem::is_empty(options.folder, unreadable))
     return failed(ExitCode::kUsage, fmt::format("{} is not an empty folder; name a new one", options.folder));
   Manifest manifest;
-  if (auto saved = save_topics(routes, options, manifest); !saved) return saved;
+  if (auto saved = save_topics(session, options, manifest); !saved) return saved;
   if (options.topics.empty())
-    if (auto saved = save_access(routes.client(), manifest); !saved) return saved;
+    if (auto saved = save_access(session, manifest); !saved) return saved;
   // Offsets are saved before records. A restored group may then read a record again, but it never skips one.
-  if (auto saved = save_groups(io, routes, manifest); !saved) return saved;
+  if (auto saved = save_groups(io, session, manifest); !saved) return saved;
   if (!options.topics.empty()) manifest.keep_only(options.topics);
   if (options.with_records)
-    if (auto saved = save_all_records(io, routes, options.folder, manifest); !saved) return saved;
-  if (auto checked = check_same_topics(routes, manifest); !checked) return checked;
+    if (auto saved = save_all_records(io, session, options.folder, manifest); !saved) return saved;
+  if (auto checked = check_same_topics(session, manifest); !checked) return checked;
   if (auto written = write_manifest(options.folder, manifest); !written) return written;
   if (options.json) {
     print_json(io.out, {{"topics", manifest.topics.size()},

@@ -1,8 +1,9 @@
 #include "client/commands/backup_groups.h"
 
-#include "client/requests/queue_admin.h"
 #include "kafka/dead_letter.h"
 #include "metadata/names.h"
+#include "remote/groups.h"
+#include "remote/share_records.h"
 
 #include <fmt/format.h>
 
@@ -15,54 +16,55 @@
 namespace kontiki::client {
 namespace {
 
-// The leader of each coordinator; -1 if it has none. None if no broker answers.
-std::optional<std::vector<std::int32_t>> coordinator_leaders(Routes& routes) {
-  if (!routes.load()) return std::nullopt;
+// The leader of each coordinator; -1 if it has none. Empty if there is none yet, or the user may not see them.
+tasks::Task<std::vector<std::int32_t>> coordinator_leaders(remote::Client& client) {
+  const std::string name(metadata::kGroupsTopic);
+  const auto asking = client.current_topic(name);
+  const auto topic = co_await attempt(asking);
+  if (!topic && topic.error().passes()) co_await unexpected(topic.error());
   std::vector<std::int32_t> leaders;
-  if (const TopicInfo* topic = routes.topic(std::string(metadata::kGroupsTopic)))
-    for (const PartitionInfo& partition : topic->partitions) leaders.push_back(partition.leader);
-  return leaders;
+  if (topic)
+    for (const auto& partition : (*topic)->partitions) leaders.push_back(partition.leader_id);
+  co_return leaders;
 }
 
 // A broker lists the groups of the coordinators that it leads, so a list that is made during an election lacks some.
-Outcome<std::vector<GroupInfo>> list_every_group(Routes& routes) {
-  Outcome<std::vector<GroupInfo>> groups;
-  const auto settled = routes.insist("list the groups", [&]() -> Answered {
-    const auto before = coordinator_leaders(routes);
-    if (!before) return std::nullopt;
-    if (std::ranges::count(*before, -1) > 0) return kafka::ErrorCode::kCoordinatorNotAvailable;
-    groups = GroupAdmin(routes).list();
-    return !groups || coordinator_leaders(routes) == before ? kafka::ErrorCode::kNone
-                                                            : kafka::ErrorCode::kCoordinatorNotAvailable;
-  });
-  if (!settled) return unexpected(settled.error());
-  return groups;
+tasks::Task<std::vector<remote::Group>> list_every_group(remote::Client& client) {
+  const std::string any;
+  const auto before = co_await coordinator_leaders(client);
+  auto groups = co_await remote::list_groups(client, any, false);
+  const auto after = co_await coordinator_leaders(client);
+  if (before != after || std::ranges::count(before, -1) > 0)
+    co_await tasks::check(kafka::ErrorCode::kCoordinatorNotAvailable, "list the groups");
+  co_return groups;
 }
 
-void add_partitions(const SavedTopic& topic, std::set<TopicPartition>& into) {
-  for (std::int32_t number = 0; number < topic.partitions; ++number) into.insert({topic.name, number});
+void add_partitions(const SavedTopic& topic, std::vector<TopicPartition>& into) {
+  for (std::int32_t number = 0; number < topic.partitions; ++number) into.push_back({topic.name, number});
 }
 
 class GroupSaver {
  public:
-  GroupSaver(Io& io, Routes& routes, Manifest& manifest, bool asks_leaders)
-      : io_(io), routes_(routes), manifest_(manifest), asks_leaders_(asks_leaders) {
+  GroupSaver(Io& io, Session& session, Manifest& manifest, bool asks_leaders)
+      : io_(io), session_(session), manifest_(manifest), asks_leaders_(asks_leaders) {
     for (const SavedTopic& topic : manifest.topics) add_partitions(topic, partitions_);
   }
 
   Outcome<void> run() {
-    auto configured = groups_with_settings(routes_);
+    auto configured =
+        session_.run(remote::groups_with_settings(session_.client()), "list the groups that have settings");
     if (!may_go_on(configured)) return unexpected(configured.error());
     configured_ = std::move(configured).value_or(std::set<std::string>{});
-    const auto listed = list_every_group(routes_);
+    auto step = [this] { return list_every_group(session_.client()); };
+    const auto listed = session_.run(session_.client().insist(step), "list the groups");
     if (!listed) return unexpected(listed.error());
-    for (const GroupInfo& group : *listed)
+    for (const remote::Group& group : *listed)
       if (auto added = add_listed(group); !added) return added;
     // The coordinators know neither a group that has only settings, nor every position of a redrive.
     for (const std::string& name : configured_)
       if (auto added = add_unlisted(name, partitions_); !may_go_on(added)) return added;
     for (const SavedTopic& topic : manifest_.topics) {
-      std::set<TopicPartition> own;
+      std::vector<TopicPartition> own;
       add_partitions(topic, own);
       if (auto added = add_unlisted(kafka::redrive_group(topic.name), own);
           !added && !is_denied(added.error()))
@@ -74,6 +76,9 @@ class GroupSaver {
   }
 
  private:
+  static std::string reading_offsets(const std::string& group) {
+    return fmt::format("read the offsets of group '{}'", group);
+  }
   static bool is_denied(const Failure& failure) { return failure.message.contains(kLacksPermission); }
 
   // A backup has what its user may see.
@@ -85,22 +90,25 @@ class GroupSaver {
   }
 
   // Kontiki's DescribeShareGroupOffsets passes over a partition without a leader, unless the request names it.
-  Outcome<std::vector<GroupOffset>> ask_leaders(const std::string& group,
-                                                const std::set<TopicPartition>& partitions) {
-    const auto starts = share_starts(routes_, group, partitions);
+  Outcome<remote::GroupOffsets> ask_leaders(const std::string& group,
+                                            const std::vector<TopicPartition>& partitions) {
+    const auto starts =
+        session_.run(remote::share_starts(session_.client(), group, partitions), reading_offsets(group));
     if (!starts) return unexpected(starts.error());
-    std::vector<GroupOffset> offsets;
-    for (const auto& [at, start] : *starts) offsets.push_back({at.topic, at.partition, start, ""});
+    remote::GroupOffsets offsets;
+    for (const auto& [at, start] : *starts) offsets[at].offset = start;
     return offsets;
   }
 
-  Outcome<void> add_listed(const GroupInfo& group) {
-    auto offsets = group.is_share() && asks_leaders_ ? ask_leaders(group.name, partitions_)
-                                                     : GroupAdmin(routes_).offsets(group);
+  Outcome<void> add_listed(const remote::Group& group) {
+    auto offsets =
+        group.is_share() && asks_leaders_
+            ? ask_leaders(group.name, partitions_)
+            : session_.run(remote::offsets_of_group(session_.client(), group.name, group.is_share()),
+                           reading_offsets(group.name));
     if (!offsets) return unexpected(offsets.error());
-    std::erase_if(*offsets, [&](const GroupOffset& one) {
-      return one.offset < 0 ||
-             !std::ranges::binary_search(manifest_.topics, one.topic, {}, &SavedTopic::name);
+    std::erase_if(*offsets, [&](const auto& one) {
+      return !std::ranges::binary_search(manifest_.topics, one.first.topic, {}, &SavedTopic::name);
     });
     const bool is_needed = group.is_share() && !offsets->empty();
     found_[group.name] = {group.name, group.is_share(), {}, std::move(*offsets)};
@@ -109,36 +117,38 @@ class GroupSaver {
     return is_needed || !may_go_on(added) ? added : Outcome<void>{};
   }
 
-  Outcome<void> add_unlisted(const std::string& name, const std::set<TopicPartition>& partitions) {
+  Outcome<void> add_unlisted(const std::string& name, const std::vector<TopicPartition>& partitions) {
     if (found_.contains(name)) return {};
-    auto offsets = asks_leaders_ ? ask_leaders(name, partitions) : std::vector<GroupOffset>{};
+    auto offsets = asks_leaders_ ? ask_leaders(name, partitions) : remote::GroupOffsets{};
     if (!offsets) return unexpected(offsets.error());
     found_[name] = {name, true, {}, std::move(*offsets)};
     return configured_.contains(name) ? add_settings(name) : Outcome<void>{};
   }
 
   Outcome<void> add_settings(const std::string& name) {
-    const auto settings = read_settings(routes_, SettingsOf::kGroup, name);
+    const auto settings =
+        session_.run(remote::read_settings(session_.client(), remote::SettingsOf::kGroup, name),
+                     fmt::format("read the settings of group '{}'", name));
     if (!settings) return unexpected(settings.error());
-    found_[name].settings = own_settings(*settings);
+    found_[name].settings = remote::own_values_of(*settings);
     return {};
   }
 
   Io& io_;
-  Routes& routes_;
+  Session& session_;
   Manifest& manifest_;
   const bool asks_leaders_;
-  std::set<TopicPartition> partitions_;  // of all saved topics
-  std::set<std::string> configured_;     // the groups that have settings
+  std::vector<TopicPartition> partitions_;  // of all saved topics
+  std::set<std::string> configured_;        // the groups that have settings
   std::map<std::string, SavedGroup> found_;
 };
 
 }  // namespace
 
-Outcome<void> save_groups(Io& io, Routes& routes, Manifest& manifest) {
-  const auto asks_leaders = has_queue_requests(routes);
+Outcome<void> save_groups(Io& io, Session& session, Manifest& manifest) {
+  const auto asks_leaders = session.run(session.client().has_own_apis(), "list the features of the cluster");
   if (!asks_leaders) return unexpected(asks_leaders.error());
-  return GroupSaver(io, routes, manifest, *asks_leaders).run();
+  return GroupSaver(io, session, manifest, *asks_leaders).run();
 }
 
 }  // namespace kontiki::client

@@ -1,7 +1,7 @@
 // The part of `kontiki backup` that finds all groups, with their settings and offsets. It blocks the command's thread.
 #pragma once
 
-#include "client/connection/routes.h"
+#include "client/connection/session.h"
 #include "client/records/backup_folder.h"
 #include "client/terminal/shared.h"
 
@@ -9,6 +9,6 @@ namespace kontiki::client {
 
 // Adds the groups that have settings, or offsets in the topics of the manifest. It waits for elections, and fails rather than
 // leave out a group or a partition whose leader does not answer.
-Outcome<void> save_groups(Io& io, Routes& routes, Manifest& manifest);
+Outcome<void> save_groups(Io& io, Session& session, Manifest& manifest);
 
 }  // namespace kontiki::client

@@ -63,6 +63,15 @@ Outcome<void> require_queue_requests(Session& session) {
       "this cluster does not offer this command yet; run every broker with this version of Kontiki and with --share-groups true");
 }
 
+Outcome<void> require_share_groups(Session& session) {
+  const auto is_offered =
+      session.run(session.client().serves(kafka::ApiKey::kShareFetch), "list the features of the cluster");
+  if (!is_offered) return unexpected(is_offered.error());
+  if (*is_offered) return {};
+  return failed(ExitCode::kRefused,
+                "this cluster does not offer share groups; run every broker with --share-groups true");
+}
+
 Outcome<void> confirm(Io& io, const std::string& action) {
   const ClientConfig& config = client_config();
   if (config.profile.empty()) return {};

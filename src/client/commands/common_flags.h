@@ -59,6 +59,8 @@ Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Session&, cons
 
 // kRefused, with the remedy, unless the cluster serves Kontiki's own requests about delays and dead letters.
 Outcome<void> require_queue_requests(Session& session);
+// The same for share groups.
+Outcome<void> require_share_groups(Session& session);
 
 // If a profile chose the cluster, this names the profile and its brokers on standard error. On a terminal it also asks,
 // unless the flag of add_yes_flag() was given. `action`: "delete topic orders".

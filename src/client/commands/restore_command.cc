@@ -4,14 +4,10 @@
 #include "client/commands/restore_plan.h"
 #include "client/commands/topic_command.h"
 #include "client/records/sender.h"
-#include "client/requests/access.h"
-#include "client/requests/group_admin.h"
-#include "client/requests/offsets.h"
-#include "client/requests/settings.h"
-#include "client/requests/share_admin.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "metadata/topic_configs.h"
+#include "remote/groups.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,10 +23,12 @@
 namespace kontiki::client {
 namespace {
 
+using remote::SettingChanges;
+
 class Restore {
  public:
-  Restore(Io& io, Routes& routes, const RestoreOptions& options, RestorePlan& plan)
-      : io_(io), routes_(routes), options_(options), plan_(plan), manifest_(plan.manifest) {}
+  Restore(Io& io, Session& session, const RestoreOptions& options, RestorePlan& plan)
+      : io_(io), session_(session), options_(options), plan_(plan), manifest_(plan.manifest) {}
 
   Outcome<void> run() {
     if (!plan_.begun.empty()) fmt::print(io_.err, "kontiki: an interrupted restore is continued\n");
@@ -47,7 +45,9 @@ class Restore {
       if (goes_on()) restore_settings(group);
     finish_topics(false);
     if (stop_) return incomplete(*stop_);
-    if (!manifest_.rules.empty() && succeeded(create_rules(routes_.client(), manifest_.rules)))
+    if (!manifest_.rules.empty() &&
+        succeeded(session_.run(remote::create_rules(session_.client(), manifest_.rules), "add the rule",
+                               "`kontiki acl list` shows which rules were added")))
       rules_ = manifest_.rules.size();
     print_result(users_without_password());
     if (problems_.empty()) return {};
@@ -70,22 +70,25 @@ class Restore {
     for (const SavedTopic& topic : manifest_.topics) {
       if (!goes_on()) return unexpected(*stop_);
       if (plan_.begun.contains(topic.name)) continue;
-      if (auto created =
-              create_topic(routes_.client().session(),
-                           {topic.name, topic.partitions, topic.replication_factor, loading_settings()});
+      if (auto created = create_topic(
+              session_, {topic.name, topic.partitions, topic.replication_factor, loading_settings()});
           !created)
         return created;
     }
     for (const SavedTopic& topic : manifest_.topics)
-      if (auto known = await_setting(routes_, SettingsOf::kTopic, topic.name, "retention.ms", "-1"); !known)
+      if (auto known = session_.run(remote::await_setting(session_.client(), remote::SettingsOf::kTopic,
+                                                          topic.name, "retention.ms", "-1"),
+                                    fmt::format("confirm retention.ms of topic '{}'", topic.name));
+          !known)
         return known;
-    const auto ids = read_topic_ids(routes_);
-    if (!ids) return unexpected(ids.error());
+    const auto cluster = session_.cluster();
+    if (!cluster) return unexpected(cluster.error());
+    const TopicIds ids = topic_ids_of(*cluster);
     const auto sender =
         Sender::connect("", {{"compression.type", "lz4"}, {"message.timeout.ms", "300000"}}, io_.err);
     if (!sender) return unexpected(sender.error());
     for (const SavedTopic& topic : manifest_.topics)
-      if (auto loaded = load_records(**sender, topic, *ids); !loaded) return loaded;
+      if (auto loaded = load_records(**sender, topic, ids); !loaded) return loaded;
     return {};
   }
 
@@ -106,7 +109,7 @@ class Restore {
           io_.err,
           "kontiki: topic '{}' has {} without content whose original is not restored; a redrive refuses those\n",
           topic.name, count_of(lost_letters, "dead letter"));
-    const auto ranges = log_ranges(routes_, topic.name);
+    const auto ranges = log_ranges(session_, topic.name);
     if (!ranges) return unexpected(ranges.error());
     for (const auto& [partition, range] : *ranges)
       if (range.end != plan_.offsets.count({topic.name, partition}))
@@ -116,32 +119,29 @@ class Restore {
     return {};
   }
 
-  std::vector<GroupOffset> translated_offsets(const SavedGroup& group) const {
-    std::map<TopicPartition, GroupOffset> by_partition;
-    for (GroupOffset one : group.offsets) {
+  remote::GroupOffsets translated_offsets(const SavedGroup& group) const {
+    remote::GroupOffsets offsets;
+    for (const auto& [at, one] : group.offsets) {
       // A share group would begin at the end of a partition that it had not read yet, such as an added one, and skip its backlog.
-      if (group.is_share && !by_partition.contains({one.topic, 0}))
-        if (const auto topic = std::ranges::find(manifest_.topics, one.topic, &SavedTopic::name);
+      if (group.is_share && !offsets.contains({at.topic, 0}))
+        if (const auto topic = std::ranges::find(manifest_.topics, at.topic, &SavedTopic::name);
             topic != manifest_.topics.end())
           for (std::int32_t number = 0; number < topic->partitions; ++number)
-            by_partition[{one.topic, number}] = {one.topic, number, 0, ""};
-      one.offset = plan_.offsets.translate({one.topic, one.partition}, one.offset);
-      by_partition[{one.topic, one.partition}] = one;
+            offsets[{at.topic, number}].offset = 0;
+      offsets[at] = {plan_.offsets.translate(at, one.offset), one.metadata};
     }
-    std::vector<GroupOffset> offsets;
-    for (auto& [partition, one] : by_partition) offsets.push_back(std::move(one));
     return offsets;
   }
 
   void restore_offsets(const SavedGroup& group) {
     if (group.offsets.empty()) return;
-    GroupInfo info;
-    info.name = group.name;
-    if (group.is_share) info.protocol_type = kShareType;
-    auto restored = group.is_share ? require_share_groups(routes_) : Outcome<void>{};
+    auto restored = group.is_share ? require_share_groups(session_) : Outcome<void>{};
     if (!restored)
       restored.error().message = fmt::format("group '{}': {}", group.name, restored.error().message);
-    if (restored) restored = GroupAdmin(routes_).commit(info, translated_offsets(group));
+    if (restored)
+      restored = session_.run(
+          remote::move_offsets(session_.client(), group.name, group.is_share, translated_offsets(group)),
+          fmt::format("set the offsets of group '{}'", group.name));
     if (!succeeded(restored)) failed_groups_.insert(group.name);
   }
 
@@ -149,14 +149,16 @@ class Restore {
     SettingChanges changes(group.settings.begin(), group.settings.end());
     // The group may be at work on other topics of this cluster.
     if (!options_.topics.empty() && !changes.empty()) {
-      const auto present = read_settings(routes_, SettingsOf::kGroup, group.name);
+      const auto present =
+          session_.run(remote::read_settings(session_.client(), remote::SettingsOf::kGroup, group.name),
+                       fmt::format("read the settings of group '{}'", group.name));
       if (!present) {
         succeeded(unexpected(present.error()));
         return;
       }
-      for (const auto& [name, value] : own_settings(*present)) changes.erase(name);
+      for (const auto& [name, value] : remote::own_values_of(*present)) changes.erase(name);
     }
-    if (!apply(SettingsOf::kGroup, group.name, changes) && group.offsets.empty())
+    if (!apply(remote::SettingsOf::kGroup, group.name, changes) && group.offsets.empty())
       failed_groups_.insert(group.name);
   }
 
@@ -164,7 +166,7 @@ class Restore {
     for (const SavedTopic& topic : manifest_.topics)
       if (topic.settings.contains(std::string(metadata::kTakesDeadLetters)) == of_dead_letters &&
           !plan_.finished.contains(topic.name) && goes_on())
-        apply(SettingsOf::kTopic, topic.name, final_settings(topic));
+        apply(remote::SettingsOf::kTopic, topic.name, final_settings(topic));
   }
 
   SettingChanges final_settings(const SavedTopic& topic) {
@@ -189,14 +191,21 @@ class Restore {
     return changes;
   }
 
+  Outcome<void> change_some(remote::SettingsOf kind, const std::string& name, const SettingChanges& changes) {
+    const std::string owner =
+        fmt::format("{} '{}'", kind == remote::SettingsOf::kTopic ? "topic" : "group", name);
+    return session_.run(remote::change_settings(session_.client(), kind, name, changes), "alter " + owner,
+                        fmt::format("the settings of {} may or may not have changed", owner));
+  }
+
   // A backup of Kafka may have settings that Kontiki refuses. Then the others are set one by one. False if one is not set.
-  bool apply(SettingsOf kind, const std::string& name, const SettingChanges& changes) {
+  bool apply(remote::SettingsOf kind, const std::string& name, const SettingChanges& changes) {
     if (changes.empty()) return true;
-    const auto all = change_settings(routes_.client(), kind, name, changes);
+    const auto all = change_some(kind, name, changes);
     if (all || all.error().code == ExitCode::kUnreachable) return succeeded(all);
     bool is_whole = true;
     for (const auto& change : changes) {
-      if (succeeded(change_settings(routes_.client(), kind, name, {change}))) continue;
+      if (succeeded(change_some(kind, name, {change}))) continue;
       is_whole = false;
       if (change.first != "cleanup.policy" && change.first != metadata::kDeliveryTopic) continue;
       // Retention would delete records that should be compacted, or that still wait.
@@ -218,8 +227,8 @@ class Restore {
     std::vector<std::string> missing = manifest_.users;
     if (missing.empty()) return missing;
     // All saved users are listed if the cluster does not show its own.
-    if (const auto present = list_users(routes_.client()))
-      for (const ScramUser& user : *present) std::erase(missing, user.user);
+    if (const auto present = session_.wait(remote::list_users(session_.client())))
+      for (const remote::ScramUser& user : *present) std::erase(missing, user.user);
     return missing;
   }
 
@@ -241,7 +250,7 @@ class Restore {
   }
 
   Io& io_;
-  Routes& routes_;
+  Session& session_;
   const RestoreOptions& options_;
   RestorePlan& plan_;
   const Manifest& manifest_;
@@ -254,11 +263,11 @@ class Restore {
 int run_restore(Io& io, const RestoreOptions& options) {
   auto manifest = read_manifest(options.folder);
   if (!manifest) return fail(io, manifest.error());
-  return run_connected(io, connect_inspector, [&](Routes& routes) -> Outcome<void> {
-    auto plan = plan_restore(io, routes, options, std::move(*manifest));
+  return run_in_session(io, [&](Session& session) -> Outcome<void> {
+    auto plan = plan_restore(io, session, options, std::move(*manifest));
     if (!plan) return unexpected(plan.error());
     catch_interrupts();
-    return Restore(io, routes, options, *plan).run();
+    return Restore(io, session, options, *plan).run();
   });
 }
 

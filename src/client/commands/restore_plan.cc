@@ -59,8 +59,8 @@ struct RecordPrint {
 
 class RestorePlanner {
  public:
-  RestorePlanner(Io& io, Routes& routes, const RestoreOptions& options, RestorePlan& plan)
-      : io_(io), routes_(routes), options_(options), plan_(plan), topics_(plan.manifest.topics) {}
+  RestorePlanner(Io& io, Session& session, const RestoreOptions& options, RestorePlan& plan)
+      : io_(io), session_(session), options_(options), plan_(plan), topics_(plan.manifest.topics) {}
 
   Outcome<void> run() {
     if (auto checked = check_cluster(); !checked) return checked;
@@ -81,10 +81,11 @@ class RestorePlanner {
 
  private:
   Outcome<void> check_cluster() {
-    if (auto loaded = routes_.load(); !loaded) return loaded;
-    const auto brokers = std::ssize(routes_.cluster().brokers);
+    const auto cluster = session_.cluster();
+    if (!cluster) return unexpected(cluster.error());
+    const auto brokers = std::ssize(cluster->brokers);
     for (SavedTopic& topic : topics_) {
-      if (routes_.topic(topic.name) != nullptr) plan_.begun[topic.name];
+      if (cluster->topic(topic.name) != nullptr) plan_.begun[topic.name];
       if (options_.replication_factor > 0) topic.replication_factor = options_.replication_factor;
       if (topic.replication_factor > brokers && !plan_.begun.contains(topic.name))
         return failed(
@@ -94,7 +95,7 @@ class RestorePlanner {
                 topic.name, topic.replication_factor, brokers, brokers));
       if (!topic.has_only_waiting || options_.topics.empty()) continue;
       const std::string& target = topic.settings[std::string(metadata::kDeliveryTopic)];
-      if (routes_.topic(target) == nullptr && std::ranges::count(options_.topics, target) == 0)
+      if (cluster->topic(target) == nullptr && std::ranges::count(options_.topics, target) == 0)
         return failed(
             ExitCode::kUsage,
             fmt::format("topic '{0}' delivers to '{1}', which does not exist; add --topic {1}, or create it",
@@ -109,7 +110,8 @@ class RestorePlanner {
   }
 
   Outcome<void> learn_defaults(const std::string& name) {
-    auto defaults = default_topic_settings(routes_, name);
+    auto defaults = session_.run(remote::default_topic_settings(session_.client(), name),
+                                 fmt::format("create topic '{}'", name));
     if (!defaults) return unexpected(defaults.error());
     plan_.defaults = std::move(*defaults);
     return {};
@@ -117,10 +119,13 @@ class RestorePlanner {
 
   Outcome<void> look_at_existing() {
     for (auto& [name, ranges] : plan_.begun) {
-      auto settings = read_settings(routes_, SettingsOf::kTopic, name);
+      const auto settings =
+          session_.run(remote::read_settings(session_.client(), remote::SettingsOf::kTopic, name),
+                       fmt::format("read the settings of topic '{}'", name));
       if (!settings) return unexpected(settings.error());
+      SettingValues values = remote::values_of(*settings);
       if (!std::ranges::all_of(loading_settings(),
-                               [&](const auto& one) { return (*settings)[one.first].value == one.second; }))
+                               [&](const auto& one) { return values[one.first] == one.second; }))
         plan_.finished.insert(name);
     }
     // A restore creates all its topics before it finishes one.
@@ -132,24 +137,22 @@ class RestorePlanner {
       if (auto learnt = learn_defaults(topics_.front().name.substr(0, 200) + "-defaults");
           !learnt && learnt.error().code != ExitCode::kRefused)
         return learnt;
-    const auto reader = connect_reader("");
-    if (!reader) return unexpected(reader.error());
     for (auto& [name, ranges] : plan_.begun) {
-      auto found = log_ranges(routes_, name);
+      auto found = log_ranges(session_, name);
       if (!found) return unexpected(found.error());
       ranges = std::move(*found);
       if (!plan_.finished.contains(name))
-        if (auto read = read_last_records(**reader, name, ranges); !read) return read;
+        if (auto read = read_last_records(name, ranges); !read) return read;
     }
     return {};
   }
 
-  Outcome<void> read_last_records(Client& reader, const std::string& topic, OffsetRanges ranges) {
+  Outcome<void> read_last_records(const std::string& topic, OffsetRanges ranges) {
     for (auto& [partition, range] : ranges) {
       if (range.begin != 0) return holds_other_messages(topic);
       range.begin = std::max<std::int64_t>(range.end - 1, 0);
     }
-    return read_ranges(reader, topic, ranges, [&](const RecordView& record) {
+    return read_ranges(session_, topic, ranges, [&](const RecordView& record) {
       last_[{topic, record.partition}] = RecordPrint::of(record);
       return true;
     });
@@ -201,7 +204,7 @@ class RestorePlanner {
   }
 
   Io& io_;
-  Routes& routes_;
+  Session& session_;
   const RestoreOptions& options_;
   RestorePlan& plan_;
   std::vector<SavedTopic>& topics_;
@@ -221,7 +224,8 @@ NamedValues loading_settings() {
           {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
 }
 
-Outcome<RestorePlan> plan_restore(Io& io, Routes& routes, const RestoreOptions& options, Manifest manifest) {
+Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
+                                  Manifest manifest) {
   for (const std::string& name : options.topics)
     if (std::ranges::count(manifest.topics, name, &SavedTopic::name) == 0)
       return failed(ExitCode::kNotFound,
@@ -229,7 +233,7 @@ Outcome<RestorePlan> plan_restore(Io& io, Routes& routes, const RestoreOptions& 
   if (!options.topics.empty()) manifest.keep_only(options.topics);
   RestoredOffsets offsets(manifest.topics);
   RestorePlan plan{std::move(manifest), std::move(offsets)};
-  if (const auto checked = RestorePlanner(io, routes, options, plan).run(); !checked)
+  if (const auto checked = RestorePlanner(io, session, options, plan).run(); !checked)
     return unexpected(checked.error());
   return plan;
 }

@@ -38,6 +38,6 @@ struct RestorePlan {
 };
 
 // Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.
-Outcome<RestorePlan> plan_restore(Io& io, Routes& routes, const RestoreOptions& options, Manifest manifest);
+Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options, Manifest manifest);
 
 }  // namespace kontiki::client

@@ -48,17 +48,16 @@ SavedTopic saved_topic(const JsonFields& fields) {
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
   SavedGroup group{
-      std::string(fields.text("group")), fields.text("type") == kShareType, fields.texts("settings"), {}};
+      std::string(fields.text("group")), fields.text("type") == "share", fields.texts("settings"), {}};
   for (const json::value& one : fields.array("offsets")) {
     const JsonFields offset(one, error);
-    group.offsets.push_back({std::string(offset.text("topic")), count_field(offset, "partition", 0),
-                             offset.number("offset", 0, Syntax::kLongMax),
-                             std::string(offset.text("metadata"))});
+    group.offsets[{std::string(offset.text("topic")), count_field(offset, "partition", 0)}] = {
+        offset.number("offset", 0, Syntax::kLongMax), std::string(offset.text("metadata"))};
   }
   return group;
 }
 
-AccessRule saved_rule(const JsonFields& fields) {
+remote::AccessRule saved_rule(const JsonFields& fields) {
   const auto code = [&](std::string_view name) {
     return static_cast<std::int8_t>(fields.number(name, 0, 127));
   };
@@ -88,7 +87,7 @@ void Manifest::keep_only(const std::vector<std::string>& names) {
   const std::set<std::string> kept(names.begin(), names.end());
   std::erase_if(topics, [&](const SavedTopic& topic) { return !kept.contains(topic.name); });
   for (SavedGroup& group : groups)
-    std::erase_if(group.offsets, [&](const GroupOffset& one) { return !kept.contains(one.topic); });
+    std::erase_if(group.offsets, [&](const auto& one) { return !kept.contains(one.first.topic); });
   std::erase_if(groups, [&](const SavedGroup& group) {
     const auto letters = group.settings.find(std::string(metadata::kDeadLetterTopic));
     return group.offsets.empty() && (letters == group.settings.end() || !kept.contains(letters->second));
@@ -111,17 +110,17 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                       {"only_waiting", topic.has_only_waiting}});
   for (const SavedGroup& group : manifest.groups) {
     json::array offsets;
-    for (const GroupOffset& one : group.offsets)
-      offsets.push_back({{"topic", one.topic},
-                         {"partition", one.partition},
+    for (const auto& [at, one] : group.offsets)
+      offsets.push_back({{"topic", at.topic},
+                         {"partition", at.partition},
                          {"offset", one.offset},
                          {"metadata", one.metadata}});
     groups.push_back({{"group", group.name},
-                      {"type", group.is_share ? kShareType : "consumer"},
+                      {"type", group.is_share ? "share" : "consumer"},
                       {"settings", settings_json(group.settings)},
                       {"offsets", offsets}});
   }
-  for (const AccessRule& rule : manifest.rules)
+  for (const remote::AccessRule& rule : manifest.rules)
     rules.push_back({{"resource_type", rule.resource_type},
                      {"name", rule.resource_name},
                      {"pattern_type", rule.resource_pattern_type},

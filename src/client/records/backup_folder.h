@@ -3,10 +3,10 @@
 
 #include "base/uuid.h"
 #include "client/records/range_reader.h"
-#include "client/requests/access.h"
-#include "client/requests/group_admin.h"
-#include "client/requests/settings.h"
 #include "client/terminal/shared.h"
+#include "remote/access.h"
+#include "remote/offsets.h"
+#include "remote/settings.h"
 
 #include <cstdint>
 #include <optional>
@@ -15,6 +15,8 @@
 #include <vector>
 
 namespace kontiki::client {
+
+using remote::SettingValues;
 
 // Describes the lines of a file of records, so that a restore notices damage.
 struct RecordTally {
@@ -40,13 +42,13 @@ struct SavedGroup {
   std::string name;
   bool is_share = false;
   SettingValues settings;
-  std::vector<GroupOffset> offsets;
+  remote::GroupOffsets offsets;
 };
 
 struct Manifest {
   std::vector<SavedTopic> topics;
   std::vector<SavedGroup> groups;
-  std::vector<AccessRule> rules;
+  std::vector<remote::AccessRule> rules;
   std::vector<std::string> users;
 
   std::size_t messages() const;

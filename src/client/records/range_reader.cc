@@ -2,6 +2,7 @@
 
 #include "client/connection/rdkafka.h"
 #include "client/terminal/times.h"
+#include "remote/reader.h"
 
 #include <fmt/format.h>
 
@@ -135,6 +136,43 @@ Outcome<void> read_ranges(Client& client, const std::string& topic, const Offset
   return RangeReading(client, topic).run(ranges, visit);
 }
 
+Outcome<void> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
+                          const RecordVisitor& visit, remote::Isolation isolation) {
+  constexpr std::int32_t kRangeFetchBytes = 1 << 20;
+  const std::string what = fmt::format("read topic '{}'", topic);
+  remote::Reader reader(session.shared_client(), remote::kBeginning, isolation, kRangeFetchBytes);
+  remote::Offsets& positions = reader.positions();
+  for (const auto& [partition, range] : ranges)
+    if (range.begin < range.end) positions[{topic, partition}] = range.begin;
+  auto heard_at = SteadyClock::now();
+  while (!positions.empty()) {
+    const remote::Offsets before = positions;
+    const auto fetched = session.wait(reader.read(tasks::kSecondUs));
+    if (!fetched) return unexpected(session.failure(fetched.error(), what));
+    if (positions.empty())
+      return failed(ExitCode::kNotFound, fmt::format("cannot {}: it was deleted and created again", what));
+    for (const auto& [at, offset] : before)
+      if (positions[at] < offset) return unexpected(refused(what, kafka::ErrorCode::kOffsetOutOfRange));
+    for (const RecordView& record : fetched->records) {
+      if (record.offset >= ranges.at(record.partition).end) continue;
+      const auto goes_on = visit(record);
+      if (!goes_on) return unexpected(goes_on.error());
+      if (!*goes_on) return {};
+    }
+    if (positions != before) {
+      heard_at = SteadyClock::now();
+    } else if (const auto exists = session.topic(topic);
+               !exists && exists.error().code == ExitCode::kNotFound) {
+      return unexpected(exists.error());
+    } else if (SteadyClock::now() - heard_at > kRangeSilenceMax) {
+      return unexpected(session.failure(remote::unanswered(remote::kAnyBroker).error(), what));
+    }
+    std::erase_if(positions,
+                  [&](const auto& one) { return one.second >= ranges.at(one.first.partition).end; });
+  }
+  return {};
+}
+
 Outcome<std::vector<std::int64_t>> offsets_of_last(Client& client, const std::string& topic,
                                                    const std::vector<std::int32_t>& partitions,
                                                    std::int64_t count) {
@@ -151,10 +189,13 @@ Outcome<std::vector<std::int64_t>> offsets_of_last(Client& client, const std::st
   std::vector<std::int64_t> missing(partitions.size(), count);
   while (!open.empty()) {
     std::map<std::int32_t, std::vector<std::int64_t>> found;
-    const auto read = read_ranges(client, topic, open, [&](const RecordView& record) {
-      found[record.partition].push_back(record.offset);
-      return true;
-    });
+    const auto read = read_ranges(
+        client.session(), topic, open,
+        [&](const RecordView& record) {
+          found[record.partition].push_back(record.offset);
+          return true;
+        },
+        isolation_of(client));
     if (!read) return unexpected(read.error());
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       const auto range = open.extract(partitions[i]);

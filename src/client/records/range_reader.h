@@ -1,9 +1,9 @@
-// Reads fixed ranges of offsets through librdkafka. It blocks the command's thread.
+// Reads fixed ranges of offsets. It blocks the command's thread.
 #pragma once
 
 #include "client/connection/client.h"
+#include "client/connection/offsets.h"
 #include "client/records/record_format.h"
-#include "client/requests/offsets.h"
 #include "client/terminal/shared.h"
 
 #include <cstdint>
@@ -26,6 +26,9 @@ using RecordVisitor = std::function<Outcome<bool>(const RecordView&)>;
 // Fails if no broker sends anything for 30 s.
 Outcome<void> read_ranges(Client& client, const std::string& topic, const OffsetRanges& ranges,
                           const RecordVisitor& visit);
+Outcome<void> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
+                          const RecordVisitor& visit,
+                          remote::Isolation isolation = remote::Isolation::kCommitted);
 
 // The offset in each partition from which it has `count` messages, or all that it has. Transactions and compaction leave
 // gaps, so the messages are read and counted. Above kMessagesSought the offsets are counted instead.

@@ -4,8 +4,8 @@
 // It takes 16 bytes for each gap in the saved offsets, and a map entry for each letter that has no topic id.
 #pragma once
 
+#include "client/connection/cluster_info.h"
 #include "client/records/backup_folder.h"
-#include "client/requests/topic_ids.h"
 #include "kafka/dead_letter.h"
 
 #include <cstdint>

@@ -1,7 +1,6 @@
 #include "client/records/waiting_messages.h"
 
-#include "client/requests/offsets.h"
-#include "client/requests/queue_admin.h"
+#include "client/connection/offsets.h"
 
 #include <fmt/format.h>
 
@@ -27,12 +26,12 @@ Outcome<kafka::ListDelayedResponse> next_delayed_page(Session& session, kafka::L
   return page;
 }
 
-Outcome<WaitingMessages> WaitingMessages::list(Routes& inspector, const std::string& topic) {
-  const auto ranges = log_ranges(inspector, topic);
+Outcome<WaitingMessages> WaitingMessages::list(Session& session, const std::string& topic) {
+  const auto ranges = log_ranges(session, topic);
   if (!ranges) return unexpected(ranges.error());
   WaitingMessages all;
   for (const auto& [number, range] : *ranges) {
-    auto listed = list_partition(inspector, {topic, number}, range.end);
+    auto listed = list_partition(session, {topic, number}, range.end);
     if (!listed) return unexpected(listed.error());
     all.partitions_[number] = std::move(*listed);
   }
@@ -42,7 +41,7 @@ Outcome<WaitingMessages> WaitingMessages::list(Routes& inspector, const std::str
 // A page says how far the schedule is behind the end of the log, but not where that end is. So a producer at work makes
 // the schedule look shorter, and a message that is cancelled would look new. The question is repeated until the end has not
 // moved, or the schedule covers what was there at first.
-Outcome<WaitingMessages::Partition> WaitingMessages::list_partition(Routes& inspector,
+Outcome<WaitingMessages::Partition> WaitingMessages::list_partition(Session& session,
                                                                     const TopicPartition& partition,
                                                                     std::int64_t end) {
   constexpr int kAttemptsMax = 100;
@@ -51,17 +50,17 @@ Outcome<WaitingMessages::Partition> WaitingMessages::list_partition(Routes& insp
       .topic = partition.topic, .partition = partition.partition, .records_max = 0};
   const std::int64_t first_end = end;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    const auto page = next_delayed_page(inspector, request);
+    const auto page = next_delayed_page(session, request);
     if (!page) return unexpected(page.error());
     found.scheduled_end = std::max(found.scheduled_end, end - page->unread);
     if (found.scheduled_end >= first_end) break;
-    const auto now = log_ranges(inspector, partition.topic, {partition.partition});
+    const auto now = log_ranges(session, partition.topic, {partition.partition});
     if (!now) return unexpected(now.error());
     if (std::exchange(end, now->begin()->second.end) == now->begin()->second.end) break;
   }
   request.records_max = 1000;
   for (bool has_more = true; has_more;) {
-    const auto page = next_delayed_page(inspector, request);
+    const auto page = next_delayed_page(session, request);
     if (!page) return unexpected(page.error());
     for (const auto& record : page->records) found.due.emplace_back(record.offset, record.due_ms);
     has_more = page->has_more;

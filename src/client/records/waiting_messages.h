@@ -2,7 +2,6 @@
 // Owned by one `kontiki backup`. It takes 16 bytes for each, and a partition has a million at most.
 #pragma once
 
-#include "client/connection/routes.h"
 #include "client/connection/session.h"
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
@@ -21,8 +20,8 @@ Outcome<kafka::ListDelayedResponse> next_delayed_page(Session& session, kafka::L
 
 class WaitingMessages {
  public:
-  // The cluster must have Kontiki's own requests. `inspector` is a client of connect_inspector().
-  static Outcome<WaitingMessages> list(Routes& inspector, const std::string& topic);
+  // The cluster must have Kontiki's own requests.
+  static Outcome<WaitingMessages> list(Session& session, const std::string& topic);
 
   // Whether the record waits. A relative delay would begin again after a restore, so the due time replaces it. The record
   // is valid until the next call.
@@ -33,7 +32,7 @@ class WaitingMessages {
     std::int64_t scheduled_end = 0;                          // all messages from here on wait
     std::vector<std::pair<std::int64_t, std::int64_t>> due;  // offset and time, by offset
   };
-  static Outcome<Partition> list_partition(Routes& inspector, const TopicPartition& partition,
+  static Outcome<Partition> list_partition(Session& session, const TopicPartition& partition,
                                            std::int64_t end);
 
   std::map<std::int32_t, Partition> partitions_;
