@@ -258,8 +258,7 @@ class KafkaDriver : public Driver {
 
   std::unique_ptr<Consumer> make_worker(const std::string& topic, std::int32_t messages_max,
                                         OnMessage on_message) override {
-    if (!workers_client_) workers_client_ = connect(RD_KAFKA_CONSUMER, options_, {});
-    return make_share_member(*workers_client_, topic, messages_max, std::move(on_message));
+    return make_share_member(options_.servers, topic, messages_max, std::move(on_message));
   }
 
  private:
@@ -273,7 +272,6 @@ class KafkaDriver : public Driver {
   }
 
   DriverOptions options_;
-  std::unique_ptr<Client> workers_client_;  // finds the brokers while a worker is made
 };
 
 const DriverRegistration kRegistered("kafka", [](const DriverOptions& options) -> std::unique_ptr<Driver> {

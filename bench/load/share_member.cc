@@ -2,7 +2,7 @@
 
 #include "base/prng.h"
 #include "base/uuid.h"
-#include "client/connection/routes.h"
+#include "client/connection/session.h"
 #include "client/records/batch_reader.h"
 #include "clock.h"
 #include "kafka/messages/share_fetch.h"
@@ -18,21 +18,20 @@ namespace {
 
 class ShareMember : public Consumer {
  public:
-  ShareMember(client::Client& client, const std::string& topic, std::int32_t records_max,
+  ShareMember(const std::string& servers, const std::string& topic, std::int32_t records_max,
               OnMessage on_message)
-      : routes_(client), from_{topic, 0}, on_message_(std::move(on_message)) {
+      : from_{topic, 0}, on_message_(std::move(on_message)) {
     Prng random(static_cast<std::uint64_t>(now_ns()));
     heartbeat_ = {"workers-of-" + topic, Uuid::random(random).text(), 0, {}, std::vector{topic}};
-    if (const auto loaded = routes_.load(topic); !loaded) fail(loaded.error().message);
-    if (routes_.topic(topic)->partitions.size() != 1 || routes_.leader(from_) == nullptr)
+    auto session = client::Session::connect(servers);
+    if (!session) fail(session.error().message);
+    session_ = std::move(*session);
+    const auto info = session_->topic(topic);
+    if (!info) fail(info.error().message);
+    if (info->partitions.size() != 1 || info->partitions.front().leader < 0)
       fail(fmt::format("--take: topic {} must have one partition, with a leader", topic));
-    const auto joined =
-        routes_.at_coordinator(client::CoordinatorOf::kGroup, heartbeat_.group_id, "join the share group",
-                               [this](const client::BrokerInfo& broker) {
-                                 coordinator_ = broker;
-                                 return send_heartbeat();
-                               });
-    if (!joined) fail(joined.error().message);
+    leader_ = info->partitions.front().leader;
+    send_heartbeat();
     fetch_.group_id = heartbeat_.group_id;
     fetch_.member_id = heartbeat_.member_id;
     fetch_.min_bytes = 1;
@@ -44,7 +43,7 @@ class ShareMember : public Consumer {
   }
 
   void poll(std::chrono::microseconds) override {
-    if (now_ns() >= heartbeat_due_ns_) require(send_heartbeat(), "a heartbeat");
+    if (now_ns() >= heartbeat_due_ns_) send_heartbeat();
     fetch();
   }
 
@@ -53,27 +52,31 @@ class ShareMember : public Consumer {
   static constexpr std::int32_t kAnswerBytes = 50 << 20;
   static constexpr std::int8_t kAccept = 1;
 
-  static void require(client::Answered error, std::string_view what) {
+  static void require(kafka::ErrorCode error, std::string_view what) {
     if (error == kafka::ErrorCode::kNone) return;
-    fail(fmt::format("{} of a share group's member failed: {}", what,
-                     error ? kafka::to_string(*error) : "no answer"));
+    fail(fmt::format("{} of a share group's member failed: {}", what, kafka::to_string(error)));
   }
 
-  // A member without a partition gets an error that passes, so that joining is tried again.
-  client::Answered send_heartbeat() {
-    const auto answer = routes_.to(coordinator_).call(heartbeat_, 1);
-    if (!answer) return std::nullopt;
-    if (answer->error_code != kafka::ErrorCode::kNone) return answer->error_code;
-    heartbeat_.member_epoch = answer->member_epoch;
-    heartbeat_due_ns_ = now_ns() + to_ns(answer->heartbeat_interval_ms / 1000.0);
-    if (answer->assignment && !answer->assignment->topic_partitions.empty())
-      topic_id_ = answer->assignment->topic_partitions.front().topic_id;
-    return topic_id_ == Uuid() ? kafka::ErrorCode::kCoordinatorLoadInProgress : kafka::ErrorCode::kNone;
+  // A new member may get its partition only with a later answer.
+  void send_heartbeat() {
+    constexpr const char* kWhat = "stay in the share group";
+    const std::int64_t deadline_ns = now_ns() + to_ns(15.0);
+    do {
+      if (now_ns() > deadline_ns) fail("a share group's member got no partition");
+      const auto answer =
+          session_->run(session_->client().ask_coordinator(heartbeat_.group_id, heartbeat_, kWhat), kWhat);
+      if (!answer) fail(answer.error().message);
+      heartbeat_.member_epoch = answer->member_epoch;
+      heartbeat_due_ns_ = now_ns() + to_ns(answer->heartbeat_interval_ms / 1000.0);
+      if (answer->assignment && !answer->assignment->topic_partitions.empty())
+        topic_id_ = answer->assignment->topic_partitions.front().topic_id;
+    } while (topic_id_ == Uuid() && session_->wait(session_->loop().pause(100 * tasks::kMillisecondUs)));
   }
 
   void fetch() {
-    const auto answer = routes_.to(*routes_.leader(from_)).call(fetch_, 2);
-    require(answer ? client::Answered(answer->error_code) : std::nullopt, "a fetch");
+    const auto answer = session_->run(session_->client().call(leader_, fetch_, remote::Wait(kWaitMs)));
+    if (!answer) fail(answer.error().message);
+    require(answer->error_code, "a fetch");
     ++fetch_.share_session_epoch;
     fetch_.topics.clear();
     for (const auto& topic : answer->responses)
@@ -99,11 +102,11 @@ class ShareMember : public Consumer {
     fetch_.topics.push_back({topic_id_, {std::move(accepted)}});
   }
 
-  client::Routes routes_;
+  std::unique_ptr<client::Session> session_;
   const client::TopicPartition from_;
   const OnMessage on_message_;
 
-  client::BrokerInfo coordinator_;
+  std::int32_t leader_ = -1;
   Uuid topic_id_;
   std::int64_t heartbeat_due_ns_ = 0;
   // The next request of each kind.
@@ -113,9 +116,9 @@ class ShareMember : public Consumer {
 
 }  // namespace
 
-std::unique_ptr<Consumer> make_share_member(client::Client& client, const std::string& topic,
+std::unique_ptr<Consumer> make_share_member(const std::string& servers, const std::string& topic,
                                             std::int32_t records_max, OnMessage on_message) {
-  return std::make_unique<ShareMember>(client, topic, records_max, std::move(on_message));
+  return std::make_unique<ShareMember>(servers, topic, records_max, std::move(on_message));
 }
 
 }  // namespace kontiki::bench

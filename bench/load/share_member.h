@@ -3,7 +3,6 @@
 // before it. Any error ends the program, a change of leaders included. The threads are as in driver.h.
 #pragma once
 
-#include "client/connection/client.h"
 #include "driver.h"
 
 #include <cstdint>
@@ -13,7 +12,7 @@
 namespace kontiki::bench {
 
 // Returns when the member has joined and gets all records that are written from now on. `client` must outlive it.
-std::unique_ptr<Consumer> make_share_member(client::Client& client, const std::string& topic,
+std::unique_ptr<Consumer> make_share_member(const std::string& servers, const std::string& topic,
                                             std::int32_t records_max, OnMessage on_message);
 
 }  // namespace kontiki::bench
