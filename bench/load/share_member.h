@@ -11,7 +11,7 @@
 
 namespace kontiki::bench {
 
-// Returns when the member has joined and gets all records that are written from now on. `client` must outlive it.
+// Returns when the member has joined and gets all records that are written from now on.
 std::unique_ptr<Consumer> make_share_member(const std::string& servers, const std::string& topic,
                                             std::int32_t records_max, OnMessage on_message);
 

@@ -245,7 +245,7 @@ Task<std::int32_t> Client::coordinator_of(const std::string& key, CoordinatorOf 
 Task<std::string> Client::cluster_id() {
   if (cluster_id_.empty()) {
     const kafka::DescribeClusterRequest request;
-    const auto response = co_await call(home(), request, 0);
+    const auto response = co_await call(home(), request);
     if (response.cluster_id.empty())
       co_await refuse(Code::kUnavailable, "The cluster has no id yet. Try again.");
     cluster_id_ = response.cluster_id;

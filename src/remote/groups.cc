@@ -75,7 +75,7 @@ Task<> add_members(Client& client, std::vector<std::string> Request::* names, st
 Task<std::vector<Group>> groups_at(Client& client, std::int32_t node, const std::string& filter,
                                    bool with_offsets) {
   const kafka::ListGroupsRequest request;
-  const auto response = co_await client.call(node, request, 5);
+  const auto response = co_await client.call(node, request);
   co_await check(response.error_code, "list the groups");
   std::vector<Group> groups;
   std::vector<std::string> share_names;
@@ -120,7 +120,7 @@ Task<bool> describe_as(Client& client, std::string_view type, Group& group) {
 Task<> describe_classic(Client& client, Group& group) {
   kafka::DescribeGroupsRequest request;
   request.groups.push_back(group.name);
-  const auto response = co_await client.call(group.coordinator, request, 6);
+  const auto response = co_await client.call(group.coordinator, request);
   const auto& found = *co_await only_entry(response.groups);
   co_await check(found.error_code, "describe the group", found.error_message);
   // Versions before 6 say so that there is no such group.

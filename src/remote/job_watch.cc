@@ -116,7 +116,7 @@ Task<> JobWatch::watch_at(Client& client, std::int32_t leader, const kafka::Take
   while (true) {
     while (waiters_.empty()) co_await arrived_.wait();
     const std::int64_t asked_us = client.loop().now_us();
-    const auto response = co_await client.call(leader, request, 0, kWatchWaitMs);
+    const auto response = co_await client.call(leader, request, Wait(kWatchWaitMs));
     if (client.loop().now_us() - asked_us > kWatchTroubleUs) pause_us = 0;
     if (response.error_code == kafka::ErrorCode::kNone) lock_ms_ = response.lock_ms;
     if (response.has_jobs) {

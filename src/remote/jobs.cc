@@ -91,7 +91,7 @@ class Search {
 
 Task<bool> serves_jobs(Client& client) {
   const kafka::ApiVersionsRequest request{"kontiki", "1"};
-  const auto response = co_await client.call(client.home(), request, 3);
+  const auto response = co_await client.call(client.home(), request);
   co_await check(response.error_code, "ask the broker for its features");
   const auto is_own = [](const auto& feature) { return feature.name == kafka::kOwnApisFeature; };
   co_return std::ranges::any_of(response.finalized_features, is_own) &&
@@ -229,7 +229,7 @@ class Takers::State {
                                  name.group, request.topic_id);
       const Receipt take{.member = request.member_id, .is_of_session = !is_served_};
       const auto asking =
-          is_served_ ? client.call(leader, request, 0) : take_by_session(client, leader, request);
+          is_served_ ? client.call(leader, request) : take_by_session(client, leader, request);
       const kafka::TakeJobsResponse response = co_await asking;
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
         co_await prepare_group(client, name);

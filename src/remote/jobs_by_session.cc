@@ -7,7 +7,6 @@
 namespace kontiki::remote {
 namespace {
 
-constexpr std::int16_t kSessionVersion = 2;
 constexpr std::int32_t kOpeningEpoch = 0;
 constexpr std::int32_t kClosingEpoch = -1;
 
@@ -35,7 +34,7 @@ Task<kafka::TakeJobsResponse> take_by_session(Client& client, std::int32_t leade
   for (const std::int32_t partition : take.partitions)
     request.topics[0].partitions.push_back({partition, {}});
   auto link = co_await client.take_link(leader);
-  const auto response = co_await link->call(request, kSessionVersion, take.max_wait_ms);
+  const auto response = co_await link->call(request, Wait(take.max_wait_ms));
   co_await check(response.error_code, "take jobs", response.error_message);
 
   kafka::TakeJobsResponse taken{.lock_ms = response.acquisition_lock_timeout_ms};
@@ -47,7 +46,7 @@ Task<kafka::TakeJobsResponse> take_by_session(Client& client, std::int32_t leade
       if (!one.acquired_records.empty())
         last.forgotten_topics_data[0].partitions.push_back(one.partition_index);
     }
-  const auto ended = co_await link->call(last, kSessionVersion);
+  const auto ended = co_await link->call(last);
   co_await check(ended.error_code, "take jobs", ended.error_message);
   client.give_back(std::move(link));
   co_return taken;
@@ -69,7 +68,7 @@ Task<> settle_by_session(Client& client, const QueueName& queue,
   // A session without partitions releases nothing when it ends.
   const kafka::ShareFetchRequest opening =
       empty_share_fetch(queue.group, first.receipt.member, kOpeningEpoch);
-  const auto opened = co_await link->call(opening, kSessionVersion);
+  const auto opened = co_await link->call(opening);
   co_await check(opened.error_code, action, opened.error_message);
 
   kafka::ShareAcknowledgeRequest request;
@@ -83,7 +82,7 @@ Task<> settle_by_session(Client& client, const QueueName& queue,
     if (const std::int64_t offset = verdict->receipt.offset;
         batches.empty() || batches.back().last_offset < offset)
       batches.push_back({offset, offset, {static_cast<std::int8_t>(first.kind)}});
-  const auto response = co_await link->call(request, kSessionVersion);
+  const auto response = co_await link->call(request);
   co_await check(response.error_code, action, response.error_message);
   client.give_back(std::move(link));
   const auto* of_topic = co_await only_entry(response.responses);

@@ -25,7 +25,7 @@ Task<> list_offsets(Client& client, std::int32_t leader, const std::vector<Topic
   for (const TopicPartition& one : partitions)
     entry_for(request.topics, &kafka::ListOffsetsRequest::Topic::name, one.topic)
         .partitions.push_back({.partition_index = one.partition, .timestamp = time_ms});
-  const auto response = co_await client.call(leader, request, 7);
+  const auto response = co_await client.call(leader, request);
   Outcome<> outcome;
   for (const auto& topic : response.topics)
     for (const auto& one : topic.partitions) {
@@ -86,7 +86,7 @@ Task<OffsetsByGroup> fetch_share_starts(Client& client, std::int32_t coordinator
                                         const std::vector<std::string>& groups) {
   kafka::DescribeShareGroupOffsetsRequest request;
   for (const std::string& group : groups) request.groups.push_back({group, std::nullopt});
-  const auto response = co_await client.call(coordinator, request, 1);
+  const auto response = co_await client.call(coordinator, request);
   OffsetsByGroup all;
   for (const auto& group : response.groups) {
     GroupOffsets offsets;
@@ -165,7 +165,7 @@ Task<Offsets> sizes_on(Client& client, std::int32_t node, std::vector<TopicParti
   for (const TopicPartition& one : partitions)
     entry_for(*request.topics, &kafka::DescribeLogDirsRequest::Topic::topic, one.topic)
         .partitions.push_back(one.partition);
-  const auto asked = client.call(node, request, 4);
+  const auto asked = client.call(node, request);
   const auto response = co_await attempt(asked);
   Offsets sizes;
   if (!response) co_return sizes;
@@ -209,7 +209,7 @@ Task<> commit(Client& client, const std::string& group, const Member& member, co
     const std::int32_t coordinator = co_await client.coordinator_of(group);
     request.member_id = member.id;
     request.generation_id_or_member_epoch = member.epoch;
-    const auto response = co_await client.call(coordinator, request, 9);
+    const auto response = co_await client.call(coordinator, request);
     for (const auto& topic : response.topics)
       for (const auto& one : topic.partitions) {
         if (one.error_code == ErrorCode::kUnknownTopicOrPartition)
@@ -233,7 +233,7 @@ Task<> set_share_offsets(Client& client, const std::string& group, const GroupOf
   const std::string action = fmt::format("use '{}' as a share group", group);
   auto step = [&]() -> Task<> {
     const std::int32_t coordinator = co_await client.coordinator_of(group);
-    const auto response = co_await client.call(coordinator, request, 0);
+    const auto response = co_await client.call(coordinator, request);
     co_await check(response.error_code, action, response.error_message);
     for (const auto& topic : response.responses)
       for (const auto& one : topic.partitions) co_await check(one.error_code, action, one.error_message);

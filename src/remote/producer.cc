@@ -32,7 +32,7 @@ Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse:
   }
   auto step = [&]() -> Task<ProducerState> {
     const kafka::InitProducerIdRequest request;
-    const auto response = co_await client.call(client.home(), request, 4);
+    const auto response = co_await client.call(client.home(), request);
     co_await check(response.error_code, "write messages");
     co_return ProducerState{response.producer_id, response.producer_epoch, {}};
   };
@@ -118,7 +118,7 @@ Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, const 
   request.topic_data.push_back({to.topic, {{partition, batch}}});
   const std::int32_t leader = co_await client.leader_of(to);
   const bool was_open = std::exchange(may_be_written, true);
-  const auto response = co_await client.call(leader, request, 9, kProduceMs);
+  const auto response = co_await client.call(leader, request, Wait(kProduceMs));
   const auto* of_topic = co_await only_entry(response.responses);
   const auto& answer = *co_await only_entry(of_topic->partition_responses);
   if (answer.error_code == kafka::ErrorCode::kNone) co_return answer;

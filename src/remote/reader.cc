@@ -9,7 +9,6 @@
 namespace kontiki::remote {
 namespace {
 
-constexpr std::int16_t kFetchVersion = 12;
 constexpr std::size_t kUnpackedBytes = 4u << 20;
 constexpr std::size_t kUncountedBytes = 16u << 10;
 constexpr std::int32_t kFetchWaitMs = 10'000;
@@ -78,7 +77,7 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
   const std::vector<TopicPartition> partitions{from};
   auto step = [&]() -> Task<records::FetchedRecords> {
     const std::int32_t leader = co_await client.leader_of(from);
-    const auto response = co_await client.call(leader, request, kFetchVersion);
+    const auto response = co_await client.call(leader, request);
     co_await check(response.error_code, reading(from));
     const auto* of_topic = co_await only_entry(response.responses);
     const auto& answer = *co_await only_entry(of_topic->partitions);
@@ -146,7 +145,7 @@ Task<> Reader::start_fetches() {
     Fetch& fetch = fetches_[leader];
     fetch.asked = std::move(asked);
     fetch.request = fetch_request(in_turn, kFetchWaitMs, isolation_, fetch_bytes_);
-    fetch.answer = client_->call(leader, fetch.request, kFetchVersion, kFetchWaitMs);
+    fetch.answer = client_->call(leader, fetch.request, Wait(kFetchWaitMs));
     fetch.answer.when_done([this] { answered_.notify(); });
   }
   if (served < partitions.size())

@@ -108,7 +108,7 @@ class Settlement {
                                   one.receipt.member, static_cast<std::int8_t>(one.kind), one.ms.value_or(-1),
                                   one.reason.substr(0, kafka::SettleJobsRequest::kReasonBytesMax)});
     }
-    const auto calling = client_.call(leader, request, 0);
+    const auto calling = client_.call(leader, request);
     const auto response = co_await attempt(calling);
     Outcome<> answered =
         response ? check_jobs(response->error_code, kSettleAction) : unexpected(response.error());

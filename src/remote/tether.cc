@@ -62,7 +62,7 @@ Task<> Tether::send(Line& line, std::int32_t leader, kafka::TakeJobsRequest requ
 Task<kafka::TakeJobsResponse> Tether::call(Line& line, std::int32_t leader,
                                            const kafka::TakeJobsRequest& request) {
   if (line.link == nullptr) line.link = co_await client_->take_link(leader);
-  co_return co_await line.link->call(request, 0);
+  co_return co_await line.link->call(request);
 }
 
 }  // namespace kontiki::remote

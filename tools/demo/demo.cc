@@ -102,7 +102,7 @@ class Demo {
     client::Session& session = client_->session();
     if (auto created = session.run(remote::create_topic(session.client(), {kTopic, kPartitions, kBrokers}));
         !created)
-      return created;
+      return unexpected(created.error());
     fmt::print("Topic {}: {} partitions, {} replicas each\n", kTopic, kPartitions, kBrokers);
     return wait_for(
         [](const client::ClusterInfo& cluster) {

@@ -129,7 +129,7 @@ Task<Answer> show_history(Call& call, History& history) {
 Task<Answer> show_reassignments(Call& call) {
   Page page = co_await Page::of(call);
   const kafka::ListPartitionReassignmentsRequest request;
-  const auto response = co_await call.client->call(call.client->home(), request, 0);
+  const auto response = co_await call.client->call(call.client->home(), request);
   co_await check(response.error_code, "list the reassignments", response.error_message);
   std::map<TopicPartition, const kafka::ListPartitionReassignmentsResponse::Partition*> moves;
   std::map<std::int32_t, std::vector<TopicPartition>> held;

@@ -30,7 +30,7 @@ template <class Request>
 Task<ResponseTo<Request>> ask_leader(Client& client, const TopicPartition& partition, const Request& request,
                                      std::string_view action) {
   auto step = [&]() -> Task<ResponseTo<Request>> {
-    auto response = co_await client.call_leader(partition, request, 0, request.timeout_ms);
+    auto response = co_await client.call_leader(partition, request, Wait(request.timeout_ms));
     const std::optional<std::string> reason = response.error_message;
     co_await check(response.error_code, action, reason);
     co_return response;
@@ -45,7 +45,7 @@ Task<ShareRecords::Partition> share_records_once(Client& client, const std::stri
   request.topics.push_back({partition.topic, {partition.partition}});
   request.ranges_max = ranges_max;
   const std::string action = fmt::format("describe the records of the group '{}'", group);
-  auto response = co_await client.call_leader(partition, request, 0);
+  auto response = co_await client.call_leader(partition, request);
   co_await check(response.error_code, action);
   const auto* of_topic = co_await only_entry(response.topics);
   const auto& answer = *co_await only_entry(of_topic->partitions);
@@ -175,7 +175,7 @@ Task<std::int64_t> move_letters(Client& client, const Letters& letters, bool dro
   request.drops = drops;
   std::int64_t count = 0;
   auto step = [&]() -> Task<> {
-    const auto response = co_await client.call_leader(letters.in, request, 0, request.timeout_ms);
+    const auto response = co_await client.call_leader(letters.in, request, Wait(request.timeout_ms));
     count += response.count;
     if (response.refused_offset >= 0)
       co_await refuse(
@@ -272,7 +272,7 @@ Task<std::int64_t> count_open(Client& client, bool is_delayed, const std::string
     if (is_delayed) {
       const kafka::ListDelayedRequest request{
           .topic = topic, .partition = end->first.partition, .records_max = 0};
-      const auto response = co_await client.call_leader(end->first, request, 0, request.timeout_ms);
+      const auto response = co_await client.call_leader(end->first, request, Wait(request.timeout_ms));
       co_await check(response.error_code, "count the waiting messages");
       open += response.waiting;
     } else {

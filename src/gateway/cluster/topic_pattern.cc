@@ -43,7 +43,7 @@ Task<std::vector<std::string>> TopicPattern::topics(Client& client, std::string 
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   for (const std::string& name : *found.names) request.topics->emplace_back().name = name;
-  const auto response = co_await client.call(client.home(), request, 12);
+  const auto response = co_await client.call(client.home(), request);
   topics_.clear();
   for (const auto& topic : response.topics)
     if (topic.error_code != kafka::ErrorCode::kTopicAuthorizationFailed) topics_.push_back(*topic.name);

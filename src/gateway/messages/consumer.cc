@@ -87,7 +87,7 @@ Task<> Consumer::heartbeat() {
     request.topic_partitions.emplace();
     for (const auto& [topic, partitions] : owned_) request.topic_partitions->push_back({topic, partitions});
     const std::int32_t coordinator = co_await client_->coordinator_of(settings_.group);
-    const auto response = co_await client_->call(coordinator, request, 1);
+    const auto response = co_await client_->call(coordinator, request);
     using enum kafka::ErrorCode;
     if (member_.epoch > 0 &&
         (response.error_code == kFencedMemberEpoch || response.error_code == kUnknownMemberId)) {
@@ -110,7 +110,7 @@ Task<> Consumer::heartbeat() {
 Task<> Consumer::take_assignment(const std::map<Uuid, std::vector<std::int32_t>>& assignment) {
   kafka::MetadataRequest request;
   for (const auto& [id, partitions] : assignment) request.topics->push_back({id, std::nullopt});
-  const auto response = co_await client_->call(client_->home(), request, 12);
+  const auto response = co_await client_->call(client_->home(), request);
   std::set<TopicPartition> partitions;
   for (const auto& topic : response.topics) {
     co_await check(topic.error_code, "find a topic of the subscription");
@@ -179,7 +179,7 @@ Task<> Consumer::unsubscribe() {
   if (!request.member_id.empty()) {
     // Any answer will do: a member that the coordinator does not know has left.
     const std::int32_t coordinator = co_await client_->coordinator_of(settings_.group);
-    co_await client_->call(coordinator, request, 1);
+    co_await client_->call(coordinator, request);
   }
   co_await std::move(committed);
 }
