@@ -234,7 +234,7 @@ std::int64_t JobIndexes::ready_since_ms(const Place& at) {
   if (first >= end_of(reading.rules)) return -1;
   if (first == reading.first_ready) return reading.ready_since_ms;
   const Stretch stretch = read_stretch(host_, first, kOneRecordBytes);
-  if (stretch.missing) host_.load(first, *stretch.missing, [] {});
+  if (stretch.missing) host_.reader().load(first, *stretch.missing, [] {});
   if (stretch.batches.empty()) return reading.ready_since_ms;
   const RecordBatchView batch = *RecordBatchView::parse(stretch.batches.front().bytes());
   reading.first_ready = first;

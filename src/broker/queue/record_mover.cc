@@ -134,7 +134,7 @@ std::optional<Stretch> RecordMover::read_log(Offset from, std::size_t bytes) {
   Stretch read = read_stretch(host_, from, bytes);
   if (read.missing) {
     is_loading_ = true;
-    host_.load(from, *read.missing, [weak = weak_from_this()] {
+    host_.reader().load(from, *read.missing, [weak = weak_from_this()] {
       const auto mover = weak.lock();
       if (mover == nullptr) return;
       mover->is_loading_ = false;

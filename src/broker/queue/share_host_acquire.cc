@@ -117,7 +117,7 @@ void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest
     const auto left =
         static_cast<std::size_t>(request.records_max - share::records_in(acquisition.acquired()));
     const std::size_t step = std::clamp(left * kReadBytesPerRecord, kReadBytesMin, kReadBytesMax);
-    FetchAnswer read = host_.fetch(
+    FetchAnswer read = host_.reader().fetch(
         {.fetch_offset = at->value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()},
         settings.reads_committed ? 1 : 0,
         {.step_bytes = step,

@@ -56,7 +56,7 @@ bool ShareHost::tend(const std::string& group) {
   const std::int64_t ready = index->ready();
   const JobIndexes::Read read = indexes_->read(group, kAllJobs, kTendBytes);
   if (read.missing && !std::exchange(is_loading_, true))
-    host_.load(read.missing_from, *read.missing, [&shard = shard_, id = host_.id()] {
+    host_.reader().load(read.missing_from, *read.missing, [&shard = shard_, id = host_.id()] {
       PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
       ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
       if (share == nullptr) return;

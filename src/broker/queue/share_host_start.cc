@@ -96,7 +96,7 @@ Offset ShareHost::start_of(const std::string& group, const metadata::TopicHold& 
 }
 
 std::optional<Offset> ShareHost::first_offset_since(std::int64_t wall_ms) {
-  const auto found = host_.list_offsets({.timestamp = std::max<std::int64_t>(wall_ms, 0)}, 1, 0);
+  const auto found = host_.reader().list_offsets({.timestamp = std::max<std::int64_t>(wall_ms, 0)}, 1, 0);
   if (found.error_code != kafka::ErrorCode::kNone || found.offset < 0) return std::nullopt;
   return Offset(found.offset);
 }

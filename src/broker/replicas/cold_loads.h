@@ -1,5 +1,5 @@
 // ColdLoads: the running loads of records that only the disk has, and the fetches that wait for them. Another
-// thread does the loading, so that the shard does not block. Owned by a PartitionHost.
+// thread does the loading, so that the shard does not block. Owned by a PartitionReader.
 #pragma once
 
 #include "broker/replicas/missing.h"

@@ -20,9 +20,6 @@ class CommandHost : public ReplicaHost {
   using ReplicaHost::ReplicaHost;
   ~CommandHost() override;
 
-  // Leads, and knows everything that was decided before.
-  virtual bool serves() const = 0;
-
   // ReplicaHost
   void set_settings(const metadata::TopicSettings&) override;
   void gone(kafka::ErrorCode why) override;

@@ -40,7 +40,7 @@ std::optional<std::size_t> walk_batch(const PartitionHost& host, LogWalk& walk,
 }  // namespace
 
 Stretch read_stretch(PartitionHost& host, Offset from, std::size_t bytes) {
-  FetchAnswer read = host.fetch(
+  FetchAnswer read = host.reader().fetch(
       {.fetch_offset = from.value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()}, 0,
       {.step_bytes = bytes, .bytes_max = bytes, .whole_first = true});
   if (read.missing) return {.missing = std::move(read.missing)};
@@ -78,7 +78,7 @@ void walk_log(ShardContext& shard, LogId partition, LogWalk walk) {
       return walk.done(nullptr, ErrorCode::kRequestTimedOut);
     const Offset from = walk.from;
     const Stretch stretch = read_stretch(*host, from, kWalkReadBytes);
-    if (stretch.missing) return host->load(from, *stretch.missing, later());
+    if (stretch.missing) return host->reader().load(from, *stretch.missing, later());
     if (stretch.error != ErrorCode::kNone) return walk.done(nullptr, stretch.error);
     for (const Slice& batch : stretch.batches) {
       if (walk.from >= walk.end) break;

@@ -61,14 +61,10 @@ void PartitionHost::gone(kafka::ErrorCode why) {
   replica_ = nullptr;
 }
 
-Offset PartitionHost::log_start() const {
-  const Offset of_log = replica_ == nullptr ? Offset(0) : replica_->log_start().next_offset;
-  return std::max(of_log, partition_.log_start_offset());
-}
-
 void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   if (rare_->is_empty()) rare_.reset();
+  reader_.upkeep();
   shard_.queue_events().upkeep(*this);
   forget_expired_ids();
   // Once it was asked for, a command is due again only a whole period later.
@@ -108,11 +104,8 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
   const bool leads_now = change.role == raft::Role::kLeader;
   if (leads_now && led_term_ == change.term) return;
   led_term_.reset();
-  if (Rare* rare = rare_.find()) {
-    rare->astray.clear();
-    rare->emptied.clear();
-    rare->plain_from = share::kOffsetMax;
-  }
+  reader_.role_changed();
+  if (Rare* rare = rare_.find()) rare->plain_from = share::kOffsetMax;
   order_.role_changed(leads_now, shard_.clock().monotonic_us());
   shard_.queue_events().lead_ended(*this);
   partition_.step_down();
@@ -182,18 +175,6 @@ std::optional<PartitionHost::ShareProgress> PartitionHost::share_progress(std::s
   }
   progress.lag = std::max<std::int64_t>(progress.lag, 0);
   return progress;
-}
-
-void PartitionHost::wake() {
-  ++changes_;
-  // A task of its own, since a fetch reads from the replica; and one for all fetches of a shard.
-  auto waiters = purgatory_.take();
-  for (auto at = waiters.begin(); at != waiters.end();) {
-    const std::size_t shard = at->shard;
-    std::vector<std::uint64_t> fetches;
-    for (; at != waiters.end() && at->shard == shard; ++at) fetches.push_back(at->fetch);
-    shard_.wake_fetches(shard, std::move(fetches));
-  }
 }
 
 }  // namespace kontiki::broker

@@ -1,19 +1,14 @@
-// PartitionHost: one partition on this broker. It holds the state machine of the replica, and the produce and
-// fetch requests that wait for it.
+// PartitionHost: one partition on this broker. It holds the state machine of the replica, and the batches and
+// commands that wait for it. Its PartitionReader reads.
 #pragma once
 
 #include "base/lazy.h"
 #include "base/queue.h"
-#include "broker/replicas/cold_loads.h"
-#include "broker/replicas/missing.h"
 #include "broker/replicas/move_answer.h"
+#include "broker/replicas/partition_reader.h"
 #include "broker/replicas/producer_order.h"
-#include "broker/replicas/purgatory.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/shard/deadlines.h"
-#include "kafka/messages/fetch.h"
-#include "kafka/messages/list_offsets.h"
-#include "kafka/messages/offset_for_leader_epoch.h"
 #include "kafka/messages/produce.h"
 #include "partition/partition.h"
 
@@ -47,20 +42,6 @@ struct ProduceResult {
 };
 using ProduceDone = std::move_only_function<void(ProduceResult)>;
 
-// One partition of a fetch, read.
-struct FetchAnswer {
-  kafka::FetchResponse::Partition data;  // without its records
-  std::vector<Slice> batches;
-  partition::Transactions::Named named;  // in data.aborted_transactions
-  std::size_t bytes = 0;                 // of all batches
-  Offset next = kNoOffset;               // behind the last of the batches
-  std::size_t skipped_bytes = 0;         // of what was read and has no records left
-  bool more = false;                     // there is more to be read there
-  bool too_large = false;                // a batch was read that did not fit
-  bool undecided = false;                // the leader does not know yet what there is, and wakes who waits
-  std::optional<Missing> missing;
-};
-
 class PartitionHost final : public ReplicaHost {
  public:
   PartitionHost(ShardContext& shard, LogId log_id, TopicPartition name,
@@ -68,32 +49,19 @@ class PartitionHost final : public ReplicaHost {
   ~PartitionHost() override;
 
   const partition::Partition& partition() const { return partition_; }
-  // Leads, and has applied everything that leaders before it committed.
-  bool serves() const { return leads() && led_term_ == replica_->term() && partition_.can_produce(); }
+  bool serves() const override {
+    return leads() && led_term_ == replica_->term() && partition_.can_produce();
+  }
   // The first offset that can be read.
-  Offset log_start() const;
+  Offset log_start() const { return reader_.log_start(); }
 
   // Appends a batch as a producer sent it, in bytes that nobody else reads: it is stamped there. `done` once,
   // perhaps before this returns: when the batch is committed, or refused. Batches are appended in the order
   // of the calls. While the replica takes no more, they wait here, at most until `deadline_us` (monotonic).
   void produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done);
 
-  // Reads about `step_bytes`, since the shard has others to serve, and at most `bytes_max`; one batch more
-  // than either if `whole_first` and not even one fits.
-  struct FetchLimits {
-    std::size_t step_bytes = 0;
-    std::size_t bytes_max = 0;
-    bool whole_first = false;
-  };
-  FetchAnswer fetch(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
-                    const FetchLimits& limits);
-  // Tells consumers that read only what is committed what to leave out of the answer's batches from there on.
-  void name_aborted(FetchAnswer& answer, std::size_t from) const;
-  // Counts the changes that wake fetches. A fetch that saw another number has missed one.
-  std::uint64_t changes() const { return changes_; }
-  // Brings into memory what a fetch from this offset misses (FetchAnswer::missing); then `then` runs.
-  void load(Offset offset, const Missing& missing, env::Task then);
-  Purgatory& purgatory() { return purgatory_; }
+  // Fetch, ListOffsets and OffsetForLeaderEpoch, and the requests that wait for records.
+  PartitionReader& reader() { return reader_; }
 
   // What the leader does for share groups; null unless serves().
   ShareHost* share();
@@ -114,19 +82,13 @@ class PartitionHost final : public ReplicaHost {
   // Below this offset all share groups of the topic have finished all records, by what is committed.
   Offset unfinished_from() const;
   // Those who wait for this partition look at it again.
-  void wake();
+  void wake() { reader_.wake(); }
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
   // returns or while the group applies.
   void take_moved(const Slice& batch, MoveDone done);
   // The first offset that the share group has not finished, by what is committed; the log's start if it has not begun.
   Offset share_start(std::string_view group) const;
   void count(ShareMetrics& metrics) const;  // adds to the gauges
-
-  kafka::ListOffsetsResponse::Partition list_offsets(const kafka::ListOffsetsRequest::Partition& want,
-                                                     std::int16_t version, std::int8_t isolation_level);
-  // `done` once, perhaps before this returns: when it is sure that this broker leads, or does not.
-  using EndOfEpochDone = std::move_only_function<void(const kafka::OffsetForLeaderEpochResponse::Partition&)>;
-  void end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Partition& want, EndOfEpochDone done);
 
   // Deletes the records below `offset`, or all committed ones (kAllRecords), on every replica. `done` once,
   // perhaps before this returns, with the log's start after it: when the deletion is committed, refused, or
@@ -241,16 +203,6 @@ class PartitionHost final : public ReplicaHost {
   bool has_room_to_wait(std::int64_t records) const;
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;
   ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const;
-  // kNone if this is the leader and the client's idea of its epoch is right.
-  kafka::ErrorCode check_leader(std::int32_t current_leader_epoch) const;
-  kafka::ErrorCode find_timestamp(std::int64_t timestamp, kafka::ListOffsetsResponse::Partition& answer);
-  bool is_surely_astray(Offset offset);
-  void read(const kafka::FetchRequest::Partition& want, const FetchLimits& limits, Offset end,
-            FetchAnswer& answer);
-  Offset last_stable_offset() const;
-  Offset behind_emptied(Offset offset) const;
-  void note_emptied(Offset from, Offset to);
-  std::shared_ptr<ColdLoads::Load> begin_load(Offset offset, const storage::Piece& piece);
 
   // Of a topic that is compacted.
   struct Compacted {
@@ -269,28 +221,18 @@ class PartitionHost final : public ReplicaHost {
   std::size_t queue_bytes_ = 0;
   bool drain_posted_ = false;
   bool deadline_posted_ = false;  // of the queue's first
-  std::uint32_t changes_ = 0;
-  Purgatory purgatory_;
+  PartitionReader reader_{*this, partition_};
 
   // What only few partitions have at a time.
-  static constexpr std::size_t kAstrayMax = 64;
-  static constexpr std::size_t kEmptiedMax = 64;
-  static constexpr std::int64_t kSureUs = 1'000'000;  // for so long a confirmed lead counts
   struct Rare {
     std::vector<Commanded> commands;  // Invariant: indexes rise; bounded by the shard's budget for requests
     std::deque<QueuedEvent> events;   // bounded by the calls of coordinators, which come again after a while
     std::vector<Queued> held;         // for a moment, until an earlier batch comes; bounded as the queue is
-    // Offsets that were asked for and are not this log's; when the lead was confirmed since.
-    std::map<Offset, std::optional<std::int64_t>> astray;
-    ColdLoads loads;
-    // From which offset to which compaction has left no records: who reads on there goes on behind it.
-    std::map<Offset, Offset> emptied;
     metadata::QueueSettings queue;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
 
     bool is_empty() const {
-      return commands.empty() && events.empty() && held.empty() && astray.empty() && loads.is_empty() &&
-             emptied.empty() && queue == metadata::QueueSettings();
+      return commands.empty() && events.empty() && held.empty() && queue == metadata::QueueSettings();
     }
   };
   Lazy<Rare> rare_;

@@ -1,4 +1,4 @@
-// Purgatory: the fetches that wait for one partition to have more to read. Owned by its PartitionHost, used
+// Purgatory: the fetches that wait for one partition to have more to read. Owned by its PartitionReader, used
 // on the partition's shard; no I/O. A waiter is a number here, called back once; the fetch knows its shard
 // and its conditions.
 #pragma once

@@ -25,14 +25,17 @@ class ReplicaHost : public multiraft::StateMachine {
   ReplicaHost(ShardContext& shard, LogId id, TopicPartition name)
       : shard_(shard), id_(id), name_(std::move(name)) {}
 
+  ShardContext& shard() const { return shard_; }
   LogId id() const { return id_; }
   const TopicPartition& name() const { return name_; }
-  multiraft::Replica* replica() { return replica_; }
+  multiraft::Replica* replica() const { return replica_; }
   void set_replica(multiraft::Replica* replica) { replica_ = replica; }
   std::string log_name() const override {
     return fmt::format("Partition {}-{} (log {})", name_.topic, name_.partition, id_.value);
   }
   bool leads() const { return replica_ != nullptr && replica_->is_leader(); }
+  // Leads, and has applied everything that leaders before it committed.
+  virtual bool serves() const = 0;
 
   virtual void set_settings(const metadata::TopicSettings& settings) = 0;
   // The topic was deleted, or this broker is no replica any more: everyone waiting is told why. Before the

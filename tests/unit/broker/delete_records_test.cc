@@ -185,16 +185,17 @@ TEST(DeleteRecords, ANewLeaderSaysWhereTheLogStartsOnceItHasAppliedIt) {
   ASSERT_EQ(next->log_start(), Offset(0)) << "it does not know of the deletion yet";
   ASSERT_EQ(next->partition().high_watermark(), Offset(3));
   const kafka::ListOffsetsRequest::Partition earliest{.partition_index = 0, .timestamp = -2};
-  EXPECT_EQ(next->list_offsets(earliest, kListVersion, 0).error_code, ErrorCode::kOffsetNotAvailable);
-  EXPECT_EQ(next->list_offsets(earliest, 4, 0).error_code, ErrorCode::kLeaderNotAvailable);
+  EXPECT_EQ(next->reader().list_offsets(earliest, kListVersion, 0).error_code,
+            ErrorCode::kOffsetNotAvailable);
+  EXPECT_EQ(next->reader().list_offsets(earliest, 4, 0).error_code, ErrorCode::kLeaderNotAvailable);
   const kafka::FetchRequest::Partition deleted{
       .partition = 0, .fetch_offset = 0, .partition_max_bytes = 1 << 20};
-  const PartitionHost::FetchLimits limits{.step_bytes = 1 << 20, .bytes_max = 1 << 20, .whole_first = true};
-  EXPECT_EQ(next->fetch(deleted, 0, limits).bytes, 0u);
+  const PartitionReader::FetchLimits limits{.step_bytes = 1 << 20, .bytes_max = 1 << 20, .whole_first = true};
+  EXPECT_EQ(next->reader().fetch(deleted, 0, limits).bytes, 0u);
 
   // Clients are not told to ask again: the answer waits.
   EXPECT_EQ(listed_offset(*others.at(next), -2, 4).offset, 2);
-  EXPECT_EQ(next->fetch(deleted, 0, limits).data.error_code, ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(next->reader().fetch(deleted, 0, limits).data.error_code, ErrorCode::kOffsetOutOfRange);
 }
 
 TEST(DeleteRecords, IsNotAnsweredBeforeItIsCommitted) {

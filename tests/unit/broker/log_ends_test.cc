@@ -51,12 +51,12 @@ TEST(Cluster, ANewLeaderSaysWhereAnEpochEndsOnceItHasAppliedItsLog) {
   }));
   ASSERT_FALSE(next->serves());
   ErrorCode told = ErrorCode::kNone;
-  next->end_of_epoch({.partition = 0, .leader_epoch = epoch},
-                     [&](const auto& answer) { told = answer.error_code; });
+  next->reader().end_of_epoch({.partition = 0, .leader_epoch = epoch},
+                              [&](const auto& answer) { told = answer.error_code; });
   EXPECT_EQ(told, ErrorCode::kOffsetNotAvailable);
   const kafka::FetchRequest::Partition further{
       .partition = 0, .fetch_offset = 1, .last_fetched_epoch = epoch + 1};
-  EXPECT_EQ(next->fetch(further, 0, {}).data.error_code, ErrorCode::kNone);
+  EXPECT_EQ(next->reader().fetch(further, 0, {}).data.error_code, ErrorCode::kNone);
 
   // Clients are not told to ask again: the answer waits.
   TestClient& consumer = *others.at(next);

@@ -50,7 +50,7 @@ bool has_bytes(PartitionHost& host, const std::string& group, std::size_t bytes_
   const share::Window* window = host.partition().share_groups().find(group);
   if (window == nullptr || window->next_available(window->start()) != window->ranges().end()) return true;
   const std::size_t step = std::min(bytes_min, kAwaitedBytesMax);
-  const FetchAnswer read = host.fetch(
+  const FetchAnswer read = host.reader().fetch(
       {.fetch_offset = std::max(window->end(), host.log_start()).value, .partition_max_bytes = INT32_MAX}, 0,
       {.step_bytes = step, .bytes_max = step, .whole_first = true});
   return read.more || read.bytes >= step;
@@ -59,7 +59,7 @@ bool has_bytes(PartitionHost& host, const std::string& group, std::size_t bytes_
 void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   PartitionHost* host = shard.host(visit.log_id);
   ShareHost* share = host == nullptr ? nullptr : host->share();
-  if (host != nullptr) visit.changes = host->changes();
+  if (host != nullptr) visit.changes = host->reader().changes();
   visit.missing.reset();
   visit.lacks_start = false;
   LateAcknowledgement late;  // clients do not repeat acknowledgements that a change of leaders has lost
@@ -137,12 +137,12 @@ void visit_one(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
   const FetchWaiter waiter{pass.home, pass.run};
   if (pass.kind == SharePass::Kind::kUnwatch) {
-    if (host != nullptr) host->purgatory().remove(waiter);
+    if (host != nullptr) host->reader().purgatory().remove(waiter);
     if (share != nullptr) share->stop_waiting(waiter);
-  } else if (host == nullptr || host->changes() != visit.changes) {
+  } else if (host == nullptr || host->reader().changes() != visit.changes) {
     pass.changes = true;
   } else {
-    host->purgatory().add(waiter);
+    host->reader().purgatory().add(waiter);
     if (share != nullptr && pass.claim != nullptr && visit.shard == pass.visits.front().shard)
       wait_at(shard, *share, pass, visit);
   }
@@ -158,7 +158,7 @@ void load(ShardContext& shard, std::unique_ptr<SharePass> pass) {
   env::Task go_home = [&shard, pass = std::move(pass)]() mutable { advance_share(shard, std::move(pass)); };
   if (share == nullptr) return go_home();
   if (visit.lacks_start) return share->await_start(group, std::move(go_home));
-  host->load(visit.missing_from, *visit.missing, std::move(go_home));
+  host->reader().load(visit.missing_from, *visit.missing, std::move(go_home));
 }
 
 }  // namespace

@@ -67,11 +67,11 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
     want.last_fetched_epoch = -1;
     want.partition_max_bytes -= static_cast<std::int32_t>(answer.bytes);
   } else {
-    read.changes = host.changes();
+    read.changes = host.reader().changes();
   }
-  FetchAnswer step =
-      host.fetch(want, pass.isolation_level,
-                 {.step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet});
+  FetchAnswer step = host.reader().fetch(
+      want, pass.isolation_level,
+      {.step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet});
   if (step.bytes > pass.bytes_left) {
     pass.overdrawn_bytes = step.bytes - pass.bytes_left;
     pass.overdrawn_shard = read.shard;
@@ -96,7 +96,7 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
     step.batches = std::move(answer.batches);
     answer = std::move(step);
   }
-  host.name_aborted(answer, begun);
+  host.reader().name_aborted(answer, begun);
   return more;
 }
 
@@ -117,13 +117,13 @@ bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
     case FetchPass::Kind::kLoad:
       return false;  // see load()
     case FetchPass::Kind::kWatch:
-      if (host == nullptr || host->changes() != read.changes)
+      if (host == nullptr || host->reader().changes() != read.changes)
         pass.changes = true;
       else
-        host->purgatory().add(waiter);
+        host->reader().purgatory().add(waiter);
       return false;
     case FetchPass::Kind::kUnwatch:
-      if (host != nullptr) host->purgatory().remove(waiter);
+      if (host != nullptr) host->reader().purgatory().remove(waiter);
       return false;
   }
   return false;
@@ -137,8 +137,8 @@ void load(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
   PartitionHost* host = shard.host(read.log_id);
   pass->next = pass->reads.size();
   if (host == nullptr || host->replica() == nullptr) return advance(shard, std::move(pass));
-  host->load(offset, missing,
-             [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
+  host->reader().load(offset, missing,
+                      [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
 
 void come_home(ShardContext& home, std::unique_ptr<FetchPass> pass) {

@@ -31,7 +31,7 @@ struct ListOffsetsLookup {
 
 void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
   if (PartitionHost* host = shard.host(lookup.log_id)) {
-    lookup.answer = host->list_offsets(lookup.want, lookup.version, lookup.isolation_level);
+    lookup.answer = host->reader().list_offsets(lookup.want, lookup.version, lookup.isolation_level);
     return;
   }
   lookup.answer.partition_index = lookup.want.partition_index;

@@ -50,7 +50,8 @@ void ask(PendingEpochs run, const OffsetForLeaderEpochLookup& lookup) {
       at.to_shard(home.number(),
                   [run = std::move(run), lookup, answer](ShardContext&) { answered(run, lookup, answer); });
     };
-    if (PartitionHost* host = at.host(lookup.log_id)) return host->end_of_epoch(lookup.want, std::move(done));
+    if (PartitionHost* host = at.host(lookup.log_id))
+      return host->reader().end_of_epoch(lookup.want, std::move(done));
     done({.error_code = kafka::ErrorCode::kNotLeaderOrFollower, .partition = lookup.want.partition});
   });
 }

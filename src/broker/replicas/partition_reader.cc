@@ -1,7 +1,6 @@
-// PartitionHost: the reading side: Fetch, ListOffsets and OffsetForLeaderEpoch.
+#include "broker/replicas/partition_reader.h"
 
 #include "base/log.h"
-#include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 
@@ -106,10 +105,45 @@ std::optional<FoundRecord> newest_record(const storage::TimestampOffset& found, 
 
 }  // namespace
 
-kafka::ErrorCode PartitionHost::check_leader(std::int32_t current_leader_epoch) const {
-  if (!leads()) return kafka::ErrorCode::kNotLeaderOrFollower;
+Offset PartitionReader::log_start() const {
+  const Offset of_log = replica() == nullptr ? Offset(0) : replica()->log_start().next_offset;
+  return std::max(of_log, partition_.log_start_offset());
+}
+
+void PartitionReader::wake() {
+  ++changes_;
+  if (purgatory_->empty()) return;
+  // A task of its own, since a fetch reads from the replica; and one for all fetches of a shard.
+  auto waiters = purgatory().take();
+  for (auto at = waiters.begin(); at != waiters.end();) {
+    const std::size_t number = at->shard;
+    std::vector<std::uint64_t> fetches;
+    for (; at != waiters.end() && at->shard == number; ++at) fetches.push_back(at->fetch);
+    shard().wake_fetches(number, std::move(fetches));
+  }
+}
+
+void PartitionReader::role_changed() {
+  if (rare_ == nullptr) return;
+  rare_->astray.clear();
+  rare_->emptied.clear();
+}
+
+void PartitionReader::upkeep() {
+  if (purgatory_->empty()) purgatory_.reset();
+  if (rare_ != nullptr && rare_->astray.empty() && rare_->loads.is_empty() && rare_->emptied.empty())
+    rare_.reset();
+}
+
+PartitionReader::Rare& PartitionReader::rare() {
+  if (rare_ == nullptr) rare_ = std::make_shared<Rare>();
+  return *rare_;
+}
+
+kafka::ErrorCode PartitionReader::check_leader(std::int32_t current_leader_epoch) const {
+  if (!host_.leads()) return kafka::ErrorCode::kNotLeaderOrFollower;
   if (current_leader_epoch < 0) return kafka::ErrorCode::kNone;
-  const std::int32_t epoch = leader_epoch_of(replica_->term());
+  const std::int32_t epoch = leader_epoch_of(replica()->term());
   if (current_leader_epoch < epoch) return kafka::ErrorCode::kFencedLeaderEpoch;
   if (current_leader_epoch > epoch) return kafka::ErrorCode::kUnknownLeaderEpoch;
   return kafka::ErrorCode::kNone;
@@ -117,8 +151,8 @@ kafka::ErrorCode PartitionHost::check_leader(std::int32_t current_leader_epoch) 
 
 // ---- Fetch ----------------------------------------------------------------------------------------------
 
-FetchAnswer PartitionHost::fetch(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
-                                 const FetchLimits& limits) {
+FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
+                                   const FetchLimits& limits) {
   FetchAnswer answer;
   auto& data = answer.data;
   data.partition_index = want.partition;
@@ -128,7 +162,8 @@ FetchAnswer PartitionHost::fetch(const kafka::FetchRequest::Partition& want, std
   if (data.error_code == kafka::ErrorCode::kNotLeaderOrFollower ||
       data.error_code == kafka::ErrorCode::kFencedLeaderEpoch) {
     const bool is_elsewhere = data.error_code == kafka::ErrorCode::kNotLeaderOrFollower;
-    const ShardContext::Leader leader = is_elsewhere ? shard_.other_leader_of(id_) : shard_.leader_of(id_);
+    const ShardContext::Leader leader =
+        is_elsewhere ? shard().other_leader_of(host_.id()) : shard().leader_of(host_.id());
     if (leader.node != kNoNode) data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};
   }
   // The client knows a later epoch: this leader was replaced, or the topic is a new one under an old name. On
@@ -160,9 +195,9 @@ FetchAnswer PartitionHost::fetch(const kafka::FetchRequest::Partition& want, std
       return answer;
     }
   }
-  if (offset > replica_->next_offset()) answer.undecided = !is_surely_astray(offset);
+  if (offset > replica()->next_offset()) answer.undecided = !is_surely_astray(offset);
   if (answer.undecided) return answer;
-  if (offset < log_start() || offset > replica_->next_offset()) {
+  if (offset < log_start() || offset > replica()->next_offset()) {
     data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
     return answer;
   }
@@ -172,16 +207,16 @@ FetchAnswer PartitionHost::fetch(const kafka::FetchRequest::Partition& want, std
 }
 
 // Retention may have taken the first records of what is open.
-Offset PartitionHost::last_stable_offset() const {
+Offset PartitionReader::last_stable_offset() const {
   return std::max(partition_.last_stable_offset(), std::min(log_start(), partition_.high_watermark()));
 }
 
 // A leader that was replaced without knowing it may be behind its consumers, and one that is told so would
 // begin elsewhere. So the fetch waits until the lead is confirmed.
-bool PartitionHost::is_surely_astray(Offset offset) {
-  auto& astray = rare_.edit().astray;
+bool PartitionReader::is_surely_astray(Offset offset) {
+  auto& astray = rare().astray;
   const auto asked = astray.find(offset);
-  const std::int64_t now = shard_.clock().monotonic_us();
+  const std::int64_t now = shard().clock().monotonic_us();
   if (asked != astray.end() && asked->second) {
     const bool is_sure = now - *asked->second < kSureUs;
     astray.erase(asked);  // the next time may be another leader's
@@ -191,8 +226,8 @@ bool PartitionHost::is_surely_astray(Offset offset) {
   }
   if (astray.size() >= kAstrayMax) astray.clear();
   astray.emplace(offset, std::nullopt);
-  replica_->confirm_lead([this, offset](bool leads) {
-    auto& asked_for = rare_.edit().astray;
+  replica()->confirm_lead([this, offset](bool leads) {
+    auto& asked_for = rare().astray;
     const auto waiting = asked_for.find(offset);
     if (waiting == asked_for.end()) return;
     if (!leads) {
@@ -200,13 +235,13 @@ bool PartitionHost::is_surely_astray(Offset offset) {
       asked_for.erase(waiting);
       return;
     }
-    waiting->second = shard_.clock().monotonic_us();
+    waiting->second = shard().clock().monotonic_us();
     wake();
   });
   return false;
 }
 
-void PartitionHost::name_aborted(FetchAnswer& answer, std::size_t from) const {
+void PartitionReader::name_aborted(FetchAnswer& answer, std::size_t from) const {
   if (!answer.data.aborted_transactions) return;
   const auto batches = std::span(answer.batches).subspan(from);
   for (const auto& one : partition_.transactions().aborted_among(batches, answer.named))
@@ -214,38 +249,38 @@ void PartitionHost::name_aborted(FetchAnswer& answer, std::size_t from) const {
         {.producer_id = one.producer.value, .first_offset = one.first_offset.value});
 }
 
-void PartitionHost::read(const kafka::FetchRequest::Partition& want, const FetchLimits& limits, Offset end,
-                         FetchAnswer& answer) {
+void PartitionReader::read(const kafka::FetchRequest::Partition& want, const FetchLimits& limits, Offset end,
+                           FetchAnswer& answer) {
   const Offset offset(want.fetch_offset);
   const auto of_partition = static_cast<std::size_t>(std::max(want.partition_max_bytes, 0));
   const std::size_t limit = std::min(of_partition, limits.bytes_max);
   answer.more = true;
   if (limit == 0 && !limits.whole_first) return;
   const Offset from = behind_emptied(offset);
-  const bool keeps = !rare_->loads.is_futile(offset);
-  if (const auto same = rare_->loads.for_offset(offset);
+  const bool keeps = rare_ == nullptr || !rare_->loads.is_futile(offset);
+  if (const auto same = rare_ == nullptr ? nullptr : rare_->loads.for_offset(offset);
       keeps && same) {  // to look again costs as much as to read
     answer.missing = Missing{same->piece, true};
     return;
   }
-  auto entries = replica_->read_from_offset(from, std::min(limit, limits.step_bytes),
-                                            keeps ? storage::Wait::kNo : storage::Wait::kForDevice);
+  auto entries = replica()->read_from_offset(from, std::min(limit, limits.step_bytes),
+                                             keeps ? storage::Wait::kNo : storage::Wait::kForDevice);
   if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
     storage::Piece& piece = *entries.error().piece;
-    auto load = rare_->loads.covering(piece);
+    auto load = rare().loads.covering(piece);
     if (load == nullptr && rare_->loads.may_load_ahead()) load = begin_load(offset, piece);
     answer.missing = Missing{std::move(piece), load != nullptr};
     return;
   }
-  if (Rare* rare = rare_.find()) rare->loads.was_read(offset);
+  if (rare_ != nullptr) rare_->loads.was_read(offset);
   if (!entries) {
     // The log's start may have moved between the check and the read.
     const bool gone = entries.error().code == storage::ErrorCode::kNotFound;
     answer.data.error_code =
         gone ? kafka::ErrorCode::kOffsetOutOfRange : kafka::ErrorCode::kKafkaStorageError;
     if (!gone)
-      log(LogLevel::kError, "Partition {}-{}: cannot read offset {}: {}", name_.topic, name_.partition,
-          want.fetch_offset, entries.error().message);
+      log(LogLevel::kError, "Partition {}-{}: cannot read offset {}: {}", host_.name().topic,
+          host_.name().partition, want.fetch_offset, entries.error().message);
     return;
   }
   Offset read_to = from;
@@ -272,14 +307,15 @@ void PartitionHost::read(const kafka::FetchRequest::Partition& want, const Fetch
 
 // Compaction may leave thousands of batches in a row without a record. Clients never get to see one: some
 // take an answer without records for one that was cut short. So it is remembered here where to read on.
-Offset PartitionHost::behind_emptied(Offset offset) const {
+Offset PartitionReader::behind_emptied(Offset offset) const {
+  if (rare_ == nullptr) return offset;
   const auto& emptied = rare_->emptied;
   auto next = emptied.upper_bound(offset);
   return next == emptied.begin() ? offset : std::max(offset, (--next)->second);
 }
 
-void PartitionHost::note_emptied(Offset from, Offset to) {
-  auto& emptied = rare_.edit().emptied;
+void PartitionReader::note_emptied(Offset from, Offset to) {
+  auto& emptied = rare().emptied;
   for (auto& [begin, end] : emptied)
     if (end == from) {
       end = to;
@@ -289,17 +325,17 @@ void PartitionHost::note_emptied(Offset from, Offset to) {
   emptied.emplace(from, to);
 }
 
-void PartitionHost::load(Offset offset, const Missing& missing, env::Task then) {
-  auto load = rare_->loads.covering(missing.piece);
+void PartitionReader::load(Offset offset, const Missing& missing, env::Task then) {
+  auto load = rare().loads.covering(missing.piece);
   if (load == nullptr && missing.is_loading) return then();  // it has come in the meantime
   if (load == nullptr) load = begin_load(offset, missing.piece);
   load->waiting.push_back(std::move(then));
 }
 
-std::shared_ptr<ColdLoads::Load> PartitionHost::begin_load(Offset offset, const storage::Piece& piece) {
-  auto load = rare_.edit().loads.begin(offset, piece);
-  replica_->load(piece, [&shard = shard_, id = id_, load] {
-    if (PartitionHost* host = shard.host(id)) host->rare_.edit().loads.end(load);
+std::shared_ptr<ColdLoads::Load> PartitionReader::begin_load(Offset offset, const storage::Piece& piece) {
+  auto load = rare().loads.begin(offset, piece);
+  replica()->load(piece, [kept = rare_, load] {
+    kept->loads.end(load);
     for (env::Task& task : load->waiting) task();  // also if the partition is gone
   });
   return load;
@@ -307,7 +343,7 @@ std::shared_ptr<ColdLoads::Load> PartitionHost::begin_load(Offset offset, const 
 
 // ---- ListOffsets ----------------------------------------------------------------------------------------
 
-kafka::ListOffsetsResponse::Partition PartitionHost::list_offsets(
+kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
     const kafka::ListOffsetsRequest::Partition& want, std::int16_t version, std::int8_t isolation_level) {
   kafka::ListOffsetsResponse::Partition answer{.partition_index = want.partition_index};
   answer.error_code = check_leader(want.current_leader_epoch);
@@ -332,7 +368,7 @@ kafka::ListOffsetsResponse::Partition PartitionHost::list_offsets(
   const Offset end = isolation_level == 0 ? partition_.high_watermark() : last_stable_offset();
   if (want.timestamp == kLatest) {
     answer.offset = end.value;
-    answer.leader_epoch = leader_epoch_of(replica_->term());
+    answer.leader_epoch = leader_epoch_of(replica()->term());
     return answer;
   }
   answer.error_code = find_timestamp(want.timestamp, answer);
@@ -342,18 +378,18 @@ kafka::ListOffsetsResponse::Partition PartitionHost::list_offsets(
 
 // A batch that deletion has cut in two may have nothing left of what it is found for: then the next is
 // looked at as well.
-kafka::ErrorCode PartitionHost::find_timestamp(std::int64_t timestamp,
-                                               kafka::ListOffsetsResponse::Partition& answer) {
+kafka::ErrorCode PartitionReader::find_timestamp(std::int64_t timestamp,
+                                                 kafka::ListOffsetsResponse::Partition& answer) {
   const bool newest = timestamp == kMaxTimestamp;
-  const Effort effort{shard_.options().limits.decompressed_bytes_max, shard_.decompression(),
-                      shard_.clock().monotonic_us()};
+  const Effort effort{shard().options().limits.decompressed_bytes_max, shard().decompression(),
+                      shard().clock().monotonic_us()};
   std::optional<FoundRecord> best;
   for (Offset from = log_start();;) {
     const auto found =
-        newest ? replica_->find_max_timestamp(from) : replica_->find_timestamp(timestamp, from);
+        newest ? replica()->find_max_timestamp(from) : replica()->find_timestamp(timestamp, from);
     if (!found) {
-      log(LogLevel::kError, "Partition {}-{}: cannot look up a timestamp: {}", name_.topic, name_.partition,
-          found.error().message);
+      log(LogLevel::kError, "Partition {}-{}: cannot look up a timestamp: {}", host_.name().topic,
+          host_.name().partition, found.error().message);
       return kafka::ErrorCode::kKafkaStorageError;
     }
     if (!*found) break;
@@ -376,15 +412,15 @@ kafka::ErrorCode PartitionHost::find_timestamp(std::int64_t timestamp,
 
 // A leader that was replaced without knowing it does not know the epochs since, and consumers that have read
 // in them would begin somewhere else.
-void PartitionHost::end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Partition& want,
-                                 EndOfEpochDone done) {
+void PartitionReader::end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Partition& want,
+                                   EndOfEpochDone done) {
   kafka::OffsetForLeaderEpochResponse::Partition answer{.partition = want.partition};
   answer.error_code = check_leader(want.current_leader_epoch);
   // The end may still lie below what an earlier leader told.
   if (answer.error_code == kafka::ErrorCode::kNone && !serves())
     answer.error_code = kafka::ErrorCode::kOffsetNotAvailable;
   if (answer.error_code != kafka::ErrorCode::kNone) return done(answer);
-  replica_->confirm_lead(
+  replica()->confirm_lead(
       [this, answer, epoch = want.leader_epoch, done = std::move(done)](bool leads) mutable {
         if (leads) {
           const auto end = partition_.end_offset_for_epoch(epoch);

@@ -1,0 +1,114 @@
+// PartitionReader: the reading side of one partition on this broker: Fetch, ListOffsets and OffsetForLeaderEpoch, and
+// the requests that wait for records. It changes neither the log nor the partition's state. Only the leader answers:
+// check_leader() and serves() decide that.
+//
+// Owned by the PartitionHost, used on its shard.
+#pragma once
+
+#include "base/lazy.h"
+#include "broker/replicas/cold_loads.h"
+#include "broker/replicas/missing.h"
+#include "broker/replicas/purgatory.h"
+#include "broker/replicas/replica_host.h"
+#include "kafka/messages/fetch.h"
+#include "kafka/messages/list_offsets.h"
+#include "kafka/messages/offset_for_leader_epoch.h"
+#include "partition/partition.h"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace kontiki::broker {
+
+// One partition of a fetch, read.
+struct FetchAnswer {
+  kafka::FetchResponse::Partition data;  // without its records
+  std::vector<Slice> batches;
+  partition::Transactions::Named named;  // in data.aborted_transactions
+  std::size_t bytes = 0;                 // of all batches
+  Offset next = kNoOffset;               // behind the last of the batches
+  std::size_t skipped_bytes = 0;         // of what was read and has no records left
+  bool more = false;                     // there is more to be read there
+  bool too_large = false;                // a batch was read that did not fit
+  bool undecided = false;                // the leader does not know yet what there is, and wakes who waits
+  std::optional<Missing> missing;
+};
+
+class PartitionReader {
+ public:
+  PartitionReader(const ReplicaHost& host, const partition::Partition& partition)
+      : host_(host), partition_(partition) {}
+
+  // The first offset that can be read.
+  Offset log_start() const;
+
+  // Reads about `step_bytes`, since the shard has others to serve, and at most `bytes_max`; one batch more
+  // than either if `whole_first` and not even one fits.
+  struct FetchLimits {
+    std::size_t step_bytes = 0;
+    std::size_t bytes_max = 0;
+    bool whole_first = false;
+  };
+  FetchAnswer fetch(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
+                    const FetchLimits& limits);
+  // Tells consumers that read only what is committed what to leave out of the answer's batches from there on.
+  void name_aborted(FetchAnswer& answer, std::size_t from) const;
+  // Counts the changes that wake fetches. A fetch that saw another number has missed one.
+  std::uint64_t changes() const { return changes_; }
+  // Brings into memory what a fetch from this offset misses (FetchAnswer::missing); then `then` runs.
+  void load(Offset offset, const Missing& missing, env::Task then);
+  Purgatory& purgatory() { return purgatory_.edit(); }
+
+  kafka::ListOffsetsResponse::Partition list_offsets(const kafka::ListOffsetsRequest::Partition& want,
+                                                     std::int16_t version, std::int8_t isolation_level);
+  // `done` once, perhaps before this returns: when it is sure that this broker leads, or does not.
+  using EndOfEpochDone = std::move_only_function<void(const kafka::OffsetForLeaderEpochResponse::Partition&)>;
+  void end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Partition& want, EndOfEpochDone done);
+
+  // There is more to read, or the answer has changed: the requests that wait look again.
+  void wake();
+  // What was found out under another leader does not count any more.
+  void role_changed();
+  // Gives back memory that is not in use.
+  void upkeep();
+
+ private:
+  static constexpr std::size_t kAstrayMax = 64;
+  static constexpr std::size_t kEmptiedMax = 64;
+  static constexpr std::int64_t kSureUs = 1'000'000;  // for so long a confirmed lead counts
+  // What only few partitions have at a time.
+  struct Rare {
+    // Offsets that were asked for and are not this log's; when the lead was confirmed since.
+    std::map<Offset, std::optional<std::int64_t>> astray;
+    ColdLoads loads;
+    // From which offset to which compaction has left no records: who reads on there goes on behind it.
+    std::map<Offset, Offset> emptied;
+  };
+
+  ShardContext& shard() const { return host_.shard(); }
+  multiraft::Replica* replica() const { return host_.replica(); }
+  bool serves() const { return host_.serves(); }
+  Rare& rare();
+  // kNone if this is the leader and the client's idea of its epoch is right.
+  kafka::ErrorCode check_leader(std::int32_t current_leader_epoch) const;
+  kafka::ErrorCode find_timestamp(std::int64_t timestamp, kafka::ListOffsetsResponse::Partition& answer);
+  bool is_surely_astray(Offset offset);
+  void read(const kafka::FetchRequest::Partition& want, const FetchLimits& limits, Offset end,
+            FetchAnswer& answer);
+  Offset last_stable_offset() const;
+  Offset behind_emptied(Offset offset) const;
+  void note_emptied(Offset from, Offset to);
+  std::shared_ptr<ColdLoads::Load> begin_load(Offset offset, const storage::Piece& piece);
+
+  const ReplicaHost& host_;
+  const partition::Partition& partition_;
+  std::uint32_t changes_ = 0;
+  Lazy<Purgatory> purgatory_;
+  std::shared_ptr<Rare> rare_;  // usually null; a load holds it, because it may end after the partition
+};
+
+}  // namespace kontiki::broker
