@@ -1,7 +1,7 @@
 // The rows of the table of topic settings that hold what only SQS's protocol knows of a queue. No broker acts on them.
 #pragma once
 
-#include "metadata/topic_configs.h"
+#include "metadata/config_row.h"
 
 #include <span>
 #include <string_view>

@@ -15,30 +15,9 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "metadata/config_row.h"
 
 namespace kontiki::metadata {
-
-// Values are those of DescribeConfigs' config type.
-enum class ConfigType : std::int8_t {
-  kBoolean = 1,
-  kString = 2,
-  kInt = 3,
-  kLong = 5,
-  kDouble = 6,
-  kList = 7
-};
-
-// A setting in a table: of topics here, of share groups in group_configs.h.
-struct TopicConfig {
-  std::string_view name;
-  ConfigType type;
-  std::string_view default_value;
-  std::string_view documentation;
-  std::int64_t min = 0;                        // kInt, kLong and kDouble
-  std::int64_t max = 0;                        // likewise
-  std::vector<std::string_view> allowed = {};  // kBoolean, kString, and each item of a kList; empty: any
-  std::string_view why = {};                   // there are no others, though Kafka has some
-};
 
 // Nothing if the (tidy) value is one of the setting's; else a sentence for the user.
 std::optional<std::string> check_value(const TopicConfig& config, std::string_view value);

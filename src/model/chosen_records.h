@@ -1,5 +1,4 @@
-// Reads a few records of a large batch, and passes the others by their lengths. Pure; the code is in record_batch.cc,
-// with the rest of the format.
+// Reads a few records of a large batch, and passes the others by their lengths. Pure.
 #pragma once
 
 #include "model/record_batch.h"

@@ -1,5 +1,4 @@
-// The headers of a record, and records that are written anew with other headers. Pure; the code is in
-// record_batch.cc, with the rest of the format.
+// The headers of a record, and records that are written anew with other headers. Pure.
 #pragma once
 
 #include "model/record_batch.h"

@@ -17,6 +17,7 @@
 #include <string>
 #include <variant>
 #include <vector>
+#include "multiraft/raft_messages.h"
 
 namespace kontiki::multiraft {
 
@@ -49,15 +50,6 @@ struct HelloReply {
 };
 struct Heartbeat {
   std::uint64_t founding = 0;  // what the sender calls the founding of the log of all seeds; 0 = nothing yet
-};
-// A raft message and the entries that an AppendRequest among them names.
-struct RaftMessage {
-  LogId log_id;
-  raft::Message message;
-  std::vector<Entry> entries;
-};
-struct RaftMessages {
-  std::vector<RaftMessage> messages;
 };
 struct Leaderships {
   std::vector<Leadership> leaderships;

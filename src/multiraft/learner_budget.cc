@@ -1,7 +1,5 @@
 #include "multiraft/learner_budget.h"
 
-#include "multiraft/node.h"
-#include "multiraft/shard_parts.h"
 
 #include <algorithm>
 
@@ -33,8 +31,8 @@ bool LearnerBudget::is_being_filled(const Replica& replica, NodeId peer) {
 
 bool LearnerBudget::may_fill(const Replica& replica, NodeId peer) {
   if (!is_being_filled(replica, peer)) return true;
-  const std::int64_t now = shard_.clock.monotonic_us();
-  const auto rate = static_cast<std::int64_t>(rate_ / shard_.node.shard_count());
+  const std::int64_t now = clock_.monotonic_us();
+  const auto rate = static_cast<std::int64_t>(rate_ / shards_);
   const std::int64_t passed = std::min(now - learner_at_us_, kBurstUs);
   const std::int64_t burst = std::max<std::int64_t>(1, rate * kBurstUs / kSecondUs);
   // Whole microseconds of the rate; the rest stays for the next call.

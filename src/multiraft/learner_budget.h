@@ -6,12 +6,14 @@
 
 #include <cstdint>
 #include <span>
+#include "env/clock.h"
 
 namespace kontiki::multiraft {
 
 class LearnerBudget {
  public:
-  LearnerBudget(ShardParts& shard, std::size_t rate) : shard_(shard), rate_(rate) {}
+  LearnerBudget(const env::Clock& clock, std::size_t shards, std::size_t rate)
+      : clock_(clock), shards_(shards), rate_(rate) {}
 
   void set_rate(std::size_t rate) { rate_ = rate; }
   void add_proposed(const Replica& replica, std::span<const Entry> entries);
@@ -22,7 +24,8 @@ class LearnerBudget {
  private:
   static bool is_being_filled(const Replica& replica, NodeId peer);
 
-  ShardParts& shard_;
+  const env::Clock& clock_;
+  const std::size_t shards_;
   std::size_t rate_;                // bytes a second, of all shards together
   std::int64_t learner_bytes_ = 0;  // may be sent now; below 0: were sent in advance
   std::int64_t learner_at_us_ = 0;  // when the bucket was last filled

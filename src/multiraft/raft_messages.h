@@ -4,11 +4,22 @@
 
 #include "base/bytes_io.h"
 #include "base/slice.h"
-#include "multiraft/frame.h"
 
 #include <vector>
+#include "model/entry.h"
+#include "raft/message.h"
 
 namespace kontiki::multiraft {
+
+// A raft message and the entries that an AppendRequest among them names.
+struct RaftMessage {
+  LogId log_id;
+  raft::Message message;
+  std::vector<Entry> entries;
+};
+struct RaftMessages {
+  std::vector<RaftMessage> messages;
+};
 
 // Appends to `meta`, and the entries' payloads, without a copy, to `payload`.
 void write_raft_messages(ByteWriter& meta, const RaftMessages& messages, std::vector<Slice>& payload);

@@ -33,6 +33,7 @@ class Node;
 struct ShardParts {
   Node& node;
   const std::size_t number;
+  const std::size_t shard_count;
   env::Clock& clock;
   env::Executor& executor;
   const NodeOptions& options;
@@ -56,7 +57,7 @@ struct ShardParts {
   PeerLinks links{*this};
   Leaders leaders{*this};
   EarlyMessages early{};
-  LearnerBudget learners{*this, options.learner_bytes_per_second};
+  LearnerBudget learners{clock, shard_count, options.learner_bytes_per_second};
   DiskRooms rooms{*this};
   SnapshotTransfers transfers{*this};
   LogUpkeep upkeep{*this};

@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "posix/asio_executor_impl.h"
-#include "posix/asio_network.h"
 
 #include <algorithm>
 #include <atomic>
@@ -400,7 +399,7 @@ std::unique_ptr<env::Connection> AsioConnection::move_to(env::Executor& executor
   return std::unique_ptr<env::Connection>(new AsioConnection(stream_->move_to(context_of(executor))));
 }
 
-std::uint64_t AsioNetwork::transferred_bytes() {
+std::uint64_t AsioConnection::transferred_bytes() {
   return transferred.load(std::memory_order_relaxed);
 }
 

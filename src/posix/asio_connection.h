@@ -31,6 +31,8 @@ class AsioConnection : public env::Connection {
   std::string remote() const override;
   bool may_still_receive() const override;
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
+  // See AsioNetwork::transferred_bytes().
+  static std::uint64_t transferred_bytes();
 
  private:
   explicit AsioConnection(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}

@@ -8,7 +8,7 @@
 
 namespace kontiki::posix {
 
-env::TimerId AsioExecutor::Impl::schedule(std::int64_t delay_us, env::Task task) {
+env::TimerId AsioExecutorImpl::schedule(std::int64_t delay_us, env::Task task) {
   const Time deadline =
       std::chrono::steady_clock::now() + std::chrono::microseconds(std::max<std::int64_t>(delay_us, 0));
   const std::uint64_t id = next_timer++;
@@ -18,7 +18,7 @@ env::TimerId AsioExecutor::Impl::schedule(std::int64_t delay_us, env::Task task)
   return static_cast<env::TimerId>(id);
 }
 
-void AsioExecutor::Impl::cancel(env::TimerId timer) {
+void AsioExecutorImpl::cancel(env::TimerId timer) {
   const auto id = static_cast<std::uint64_t>(timer);
   const auto it = deadlines.find(id);
   if (it == deadlines.end()) return;
@@ -28,7 +28,7 @@ void AsioExecutor::Impl::cancel(env::TimerId timer) {
   // The alarm stays set: it finds nothing due, which costs less than setting it back each time.
 }
 
-void AsioExecutor::Impl::arm() {
+void AsioExecutorImpl::arm() {
   if (closing || timers.empty() || timers.begin()->first.first >= armed_for) return;
   armed_for = timers.begin()->first.first;
   alarm.expires_at(armed_for);  // ends the wait that was under way
@@ -37,7 +37,7 @@ void AsioExecutor::Impl::arm() {
   });
 }
 
-void AsioExecutor::Impl::run_due() {
+void AsioExecutorImpl::run_due() {
   armed_for = Time::max();
   const Time now = std::chrono::steady_clock::now();
   // One at a time: a task may cancel another that is due as well.

@@ -12,6 +12,8 @@
 
 namespace kontiki::posix {
 
+struct AsioExecutorImpl;  // posix/asio_executor_impl.h
+
 class AsioExecutor : public env::Executor {
  public:
   AsioExecutor();
@@ -33,7 +35,7 @@ class AsioExecutor : public env::Executor {
   void start(const std::string& name);
   void join();  // after stop()
 
-  struct Impl;  // posix/asio_executor_impl.h
+  using Impl = AsioExecutorImpl;
   Impl& impl() { return *impl_; }
 
  private:

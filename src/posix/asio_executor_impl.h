@@ -2,7 +2,7 @@
 // Kept out of asio_executor.h so that only they pay for the Asio headers.
 #pragma once
 
-#include "posix/asio_executor.h"
+#include "env/executor.h"
 #include "posix/loop_context.h"
 #include "posix/mailbox.h"
 
@@ -20,7 +20,7 @@ namespace kontiki::posix {
 
 namespace asio = boost::asio;
 
-struct AsioExecutor::Impl {
+struct AsioExecutorImpl {
   using Time = std::chrono::steady_clock::time_point;
 
   env::TimerId schedule(std::int64_t delay_us, env::Task task);

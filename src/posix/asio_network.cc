@@ -269,4 +269,8 @@ void AsioNetwork::connect(const Address& address, env::Executor& executor, std::
   });
 }
 
+std::uint64_t AsioNetwork::transferred_bytes() {
+  return AsioConnection::transferred_bytes();
+}
+
 }  // namespace kontiki::posix

@@ -6,6 +6,7 @@
 
 #include <csignal>
 #include <utility>
+#include "posix/asio_executor.h"
 
 namespace kontiki::posix {
 

@@ -31,6 +31,7 @@
 #include <string>
 #include <variant>
 #include <vector>
+#include "raft/options.h"
 
 namespace kontiki::raft {
 
@@ -163,22 +164,6 @@ struct Effects {
 };
 
 // ---- the core ----
-
-struct Options {
-  NodeId self;
-  std::uint32_t election_ticks = 10;  // minimum; each timeout is drawn from [n, 2n)
-  // The only voter campaigns after its timeout, too: others may vote by now, if its log is an old copy.
-  bool listens_first = false;
-  std::uint16_t retry_ticks = 4;      // a peer that does not answer for so long is asked what it has
-  std::uint32_t peer_down_ticks = 2;  // after PeerDown(leader): campaign within [0, n) ticks
-  std::uint32_t entries_per_message_max = 1024;
-  std::uint32_t inflight_messages_max = 64;      // per peer
-  std::uint32_t inflight_bytes_max = 16u << 20;  // per peer, by Filled; overshot by one message at most
-  std::uint32_t pending_reads_max = 1024;        // ReadIndex beyond this is refused
-  // A member that was removed, forgot everything and was added again is not the member that older
-  // configurations name: it votes and campaigns only while its configuration is at least of this epoch.
-  std::uint64_t member_since = 0;
-};
 
 // What the storage found at start. No CommitRange tells of the entries up to `commit`: the driver applies
 // them itself. A node that is down already must be told by PeerDown, at the start and whenever it becomes a

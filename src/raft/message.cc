@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "raft/quorum.h"
-#include "raft/trail.h"
 
 #include <limits>
 

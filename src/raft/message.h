@@ -9,16 +9,9 @@
 #include <utility>
 #include <variant>
 #include <vector>
+#include "raft/trail.h"
 
 namespace kontiki::raft {
-
-// Entries (previous run's last, last] were written in `term`. A list of runs, rising in both, is a trail.
-struct TermRun {
-  Term term;
-  Index last;
-  friend bool operator==(const TermRun&, const TermRun&) = default;
-};
-using Trail = std::vector<TermRun>;
 
 // Dissertation 9.6 (pre-vote: asks without raising anybody's term) and Raft paper 5.2.
 struct VoteRequest {

@@ -1,6 +1,5 @@
 #include "raft/progress.h"
 
-#include "raft/core.h"
 
 #include <algorithm>
 

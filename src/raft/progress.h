@@ -10,10 +10,9 @@
 
 #include <cstdint>
 #include <vector>
+#include "raft/options.h"
 
 namespace kontiki::raft {
-
-struct Options;
 
 // What a leader knows of a peer; for status and tests.
 struct PeerStatus {

@@ -3,12 +3,20 @@
 #pragma once
 
 #include "model/ids.h"
-#include "raft/message.h"
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 namespace kontiki::raft {
+
+// Entries (previous run's last, last] were written in `term`. A list of runs, rising in both, is a trail.
+struct TermRun {
+  Term term;
+  Index last;
+  friend bool operator==(const TermRun&, const TermRun&) = default;
+};
+using Trail = std::vector<TermRun>;
 
 class LogTrail {
  public:

@@ -1,7 +1,7 @@
 // The types of the server's settings: each function makes a ServerKey that reads and checks one type of value.
 #pragma once
 
-#include "server/server_keys.h"
+#include "server/server_key.h"
 
 #include <cstdint>
 #include <functional>

@@ -1,7 +1,7 @@
 // The setting --http-local: the clients that count as the broker's own machine. For the server's start.
 #pragma once
 
-#include "server/server_keys.h"
+#include "server/server_config.h"
 
 #include <string>
 #include <vector>

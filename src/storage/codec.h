@@ -6,7 +6,7 @@
 #include "base/bytes_io.h"
 #include "env/disk.h"
 #include "model/entry.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 
 #include <cstdint>
 #include <optional>

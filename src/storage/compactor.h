@@ -14,7 +14,7 @@
 #include "storage/kept_files.h"
 #include "storage/log.h"
 #include "storage/segments.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 
 #include <cstdint>
 #include <functional>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "env/disk.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 
 #include <functional>
 #include <string>

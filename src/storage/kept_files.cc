@@ -4,10 +4,10 @@
 #include "base/crc32c.h"
 #include "base/log.h"
 #include "storage/codec.h"
-#include "storage/wal.h"
 #include "storage/wal_scan.h"
 
 #include <algorithm>
+#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {
@@ -53,24 +53,10 @@ std::optional<std::vector<WalPayload>> decode_kept_list(std::uint64_t file, Byte
   return out;
 }
 
-std::string KeptFiles::path_of(const std::string& dir, std::uint64_t number) {
-  return dir + "/" + number_name(number, ".kept");
-}
-
-std::string KeptFiles::list_path_of(const std::string& dir, std::uint64_t number) {
-  return dir + "/" + number_name(number, ".list");
-}
-
-void KeptFiles::give_name(env::Disk& disk, const std::string& dir, std::uint64_t number) {
-  const std::string from = Wal::path_of(dir, number);
-  require(disk.rename(from, path_of(dir, number)), "rename", from);
-  require(disk.sync_dir(dir), "sync the folder", dir);
-}
-
 std::string KeptFiles::path(std::uint64_t number) const {
   const auto it = files_.find(number);
   const bool is_emptied = it != files_.end() && it->second.is_emptied;
-  return is_emptied ? path_of(dir_, number) : Wal::path_of(dir_, number);
+  return is_emptied ? kept_path(dir_, number) : wal_path(dir_, number);
 }
 
 std::uint64_t KeptFiles::bytes() const {
@@ -80,7 +66,7 @@ std::uint64_t KeptFiles::bytes() const {
 }
 
 Result<std::vector<WalPayload>, Error> KeptFiles::read_list(std::uint64_t number) {
-  const std::string path = list_path_of(dir_, number);
+  const std::string path = kept_list_path(dir_, number);
   const auto bytes = read_whole_file(disk_, path);
   if (!bytes) return unexpected(bytes.error());
   auto payloads = decode_kept_list(number, bytes->bytes());
@@ -150,7 +136,7 @@ bool KeptFiles::is_alive(LogId log_id, std::uint64_t number) const {
 
 bool KeptFiles::keep(std::uint64_t number, std::vector<WalPayload> payloads) {
   CHECK(!files_.contains(number), "a file is emptied once");
-  const std::string path = list_path_of(dir_, number);
+  const std::string path = kept_list_path(dir_, number);
   auto listed = read_list(number);
   if (listed) payloads = std::move(*listed);
   const auto file = disk_.open(path, env::OpenMode::kCreate);
@@ -183,7 +169,7 @@ std::optional<KeptPlace> KeptFiles::place_of(std::uint64_t file, LogId log_id, c
 }
 
 void KeptFiles::emptied(std::uint64_t number) {
-  cache_.forget(Wal::path_of(dir_, number));
+  cache_.forget(wal_path(dir_, number));
   File& file = files_.at(number);
   file.is_emptied = true;
   // As in the mover: what nobody reads shall not take memory.
@@ -225,7 +211,7 @@ void KeptFiles::release_if(LogId log_id, const std::function<bool(const Alive&)>
 
 void KeptFiles::remove(std::uint64_t number) {
   // The list first: without it the file is known to be on its way out.
-  for (const auto& path : {list_path_of(dir_, number), path_of(dir_, number)}) {
+  for (const auto& path : {kept_list_path(dir_, number), kept_path(dir_, number)}) {
     cache_.forget(path);
     discarded_.take(path);
   }
@@ -244,7 +230,7 @@ bool KeptFiles::shrink_one() {
 void KeptFiles::shrink(std::uint64_t number) {
   File& file = files_.at(number);
   file.bytes_held = file.bytes_alive;
-  const std::string path = path_of(dir_, number);
+  const std::string path = kept_path(dir_, number);
   const auto payloads = read_list(number);
   const auto opened = cache_.get(path, env::OpenMode::kWrite);
   const auto size = opened ? (*opened)->size() : env::DiskResult<std::uint64_t>(0);

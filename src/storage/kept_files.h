@@ -34,11 +34,6 @@ class KeptFiles {
   KeptFiles(env::Disk& disk, FileCache& cache, Discarded& discarded, std::string dir, const LogTable& logs)
       : disk_(disk), cache_(cache), discarded_(discarded), dir_(std::move(dir)), logs_(logs) {}
 
-  static std::string path_of(const std::string& dir, std::uint64_t number);
-  static std::string list_path_of(const std::string& dir, std::uint64_t number);
-  // From that of a WAL file, durably: under its old name it must not come back when it has holes.
-  static void give_name(env::Disk& disk, const std::string& dir, std::uint64_t number);
-
   // Once, before segments are read: finds the kept files.
   Result<void, Error> find();
   // Once, when all logs are known: reads the lists, and removes files that nothing needs any more. One

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "storage/segment_format.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 #include "storage/tail.h"
 #include "storage/wal_format.h"
 

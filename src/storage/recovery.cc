@@ -4,6 +4,7 @@
 #include "storage/codec.h"
 
 #include <fmt/format.h>
+#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {
@@ -125,7 +126,7 @@ Result<void, Error> adopt_tail(Log& log, ReplayedLog& from, const std::string& w
   for (auto& [index, item] : from.entries) {
     if (index < next) continue;
     if (index != next || item.entry.header.term < term) {
-      return unexpected(damaged(Wal::path_of(wal_dir, item.file), 0,
+      return unexpected(damaged(wal_path(wal_dir, item.file), 0,
                                 fmt::format("entry {} of log {} is missing or does not follow the one before",
                                             next.value, log.id.value)));
     }

@@ -6,7 +6,7 @@
 #include "env/clock.h"
 #include "env/disk.h"
 #include "storage/log.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 #include "storage/wal_scan.h"
 
 #include <map>

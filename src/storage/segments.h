@@ -11,7 +11,7 @@
 #include "storage/loaded.h"
 #include "storage/log.h"
 #include "storage/segment_format.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 
 #include <cstdint>
 #include <functional>

@@ -12,12 +12,13 @@
 #include "storage/recovery.h"
 #include "storage/segments.h"
 #include "storage/snapshots.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 #include "storage/wal.h"
 
 #include <memory>
 #include <string>
 #include <vector>
+#include "env/clock.h"
 
 namespace kontiki::storage {
 

@@ -2,9 +2,9 @@
 
 #include "base/log.h"
 #include "storage/codec.h"
-#include "storage/kept_files.h"
 
 #include <algorithm>
+#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {
@@ -42,10 +42,6 @@ Wal::Wal(env::Disk& disk, env::Executor& executor, std::string dir, const Uuid& 
   CHECK(large_bytes_min_ >= kKeptPlaceBytes, "what is kept is no smaller than its place");
 }
 
-std::string Wal::path_of(const std::string& dir, std::uint64_t number) {
-  return dir + "/" + number_name(number, ".wal");
-}
-
 bool Wal::create_file(env::Disk& disk, const std::string& dir, const WalFileHeader& header) {
   const std::string spare = spare_path(dir);
   auto file = disk.open(spare, env::OpenMode::kCreate);
@@ -53,7 +49,7 @@ bool Wal::create_file(env::Disk& disk, const std::string& dir, const WalFileHead
   const Slice bytes = encode_file_header(header);
   if (!finds_room((*file)->write(0, std::span(&bytes, 1)), "write", spare)) return false;
   require((*file)->sync(), "sync", spare);
-  const std::string path = path_of(dir, header.number);
+  const std::string path = wal_path(dir, header.number);
   require(disk.rename(spare, path), "rename to", path);
   require(disk.sync_dir(dir), "sync the folder", dir);
   return true;
@@ -74,7 +70,7 @@ void Wal::start(const WalPosition& position, std::map<std::uint64_t, WalFile> fi
   file_number_ = position.file;
   file_end_ = position.bytes;
   sealed_ = file_end_ <= kWalFileHeaderBytes;  // whether its last batch is a seal is not known
-  const std::string path = path_of(dir_, file_number_);
+  const std::string path = wal_path(dir_, file_number_);
   auto file = disk_.open(path, env::OpenMode::kWrite);
   if (!file) disk_fatal("open", path, file.error());
   file_ = std::move(*file);
@@ -138,7 +134,7 @@ bool Wal::open_staging_file() {
   // The name of the new file says that all before it is durable: what is not yet (a seal, or a flush on its
   // way while close() writes) must become so first.
   if (synced_below_ < sequence_) {
-    require(file_->sync(), "sync", path_of(dir_, file_number_));
+    require(file_->sync(), "sync", wal_path(dir_, file_number_));
     synced(sequence_);
   }
   const WalFileHeader header{.store = store_,
@@ -147,7 +143,7 @@ bool Wal::open_staging_file() {
                              .first_file = first_file_,
                              .previous_crc = previous_crc_};
   if (!create_file(disk_, dir_, header)) return false;
-  const std::string path = path_of(dir_, staging_file_);
+  const std::string path = wal_path(dir_, staging_file_);
   auto file = disk_.open(path, env::OpenMode::kWrite);
   if (!file) disk_fatal("open", path, file.error());
   file_ = std::move(*file);
@@ -166,7 +162,7 @@ bool Wal::open_staging_file() {
 // was staged for the file before says so for good, so that one is emptied as if it had all of it.
 bool Wal::go_on_in_spare() {
   if (!has_spare_ || staging_file_ != file_number_) return false;
-  const std::string path = path_of(dir_, file_number_);
+  const std::string path = wal_path(dir_, file_number_);
   // A part of a batch must not stand in both.
   require(file_->truncate(file_end_), "cut", path);
   require(file_->sync(), "sync", path);
@@ -197,7 +193,7 @@ bool Wal::write_batch(Batch& batch) {
   batch.pieces.push_back(zeros_.sub(0, static_cast<std::size_t>(padding)));
   const auto written = file_->write(file_end_, batch.pieces);
   batch.pieces.pop_back();
-  if (!written && !finds_room(written, "write", path_of(dir_, file_number_))) {
+  if (!written && !finds_room(written, "write", wal_path(dir_, file_number_))) {
     static_cast<void>(file_->truncate(file_bytes_held_));  // a part of it may have taken the last room
     return false;
   }
@@ -270,7 +266,7 @@ void Wal::write_and_sync(env::Task done) {
   auto finished = [this, alive = std::weak_ptr(alive_), file = file_, number = file_number_,
                    until = sequence_, done = std::move(done)](env::DiskResult<void> result) mutable {
     if (alive.expired()) return;
-    if (!result) disk_fatal("sync", path_of(dir_, number), result.error());
+    if (!result) disk_fatal("sync", wal_path(dir_, number), result.error());
     busy_ = false;
     ++syncs_;
     synced(until);
@@ -282,7 +278,7 @@ void Wal::write_and_sync(env::Task done) {
 bool Wal::flush_now() {
   if (!write_staged()) return false;
   if (synced_below_ == sequence_) return true;
-  require(file_->sync(), "sync", path_of(dir_, file_number_));
+  require(file_->sync(), "sync", wal_path(dir_, file_number_));
   ++syncs_;
   synced(sequence_);
   return true;
@@ -319,7 +315,7 @@ bool Wal::lengthen() {
     wanted_bytes_ = 0;
     return false;
   }
-  require(written, "lengthen", path_of(dir_, file_number_));
+  require(written, "lengthen", wal_path(dir_, file_number_));
   file_bytes_held_ += piece.size();
   return file_bytes_held_ < wanted_bytes_;
 }
@@ -328,9 +324,9 @@ std::vector<std::uint64_t> Wal::drop_files() {
   std::vector<std::uint64_t> kept;
   while (files_.begin()->first < first_file_) {
     const auto oldest = files_.begin();
-    const std::string path = path_of(dir_, oldest->first);
+    const std::string path = wal_path(dir_, oldest->first);
     if (oldest->second.is_kept) {
-      KeptFiles::give_name(disk_, dir_, oldest->first);
+      give_kept_name(disk_, dir_, oldest->first);
       kept.push_back(oldest->first);
     } else if (!keep_as_spare(path)) {
       const auto removed = disk_.remove(path);

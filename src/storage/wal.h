@@ -13,7 +13,7 @@
 
 #include "env/disk.h"
 #include "env/executor.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 #include "storage/wal_format.h"
 
 #include <cstdint>
@@ -52,7 +52,6 @@ class Wal {
   // Makes file `number`, of the spare if there is one: a file has its name only once its header is durable.
   // False if there is no room.
   static bool create_file(env::Disk& disk, const std::string& dir, const WalFileHeader& header);
-  static std::string path_of(const std::string& dir, std::uint64_t number);
   static std::string spare_path(const std::string& dir) { return dir + "/" + kSpareName; }
   static constexpr const char* kSpareName = "spare";
 

@@ -2,7 +2,6 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
-#include "storage/kept_files.h"
 
 #include <fmt/format.h>
 
@@ -10,6 +9,7 @@
 #include <deque>
 #include <set>
 #include <utility>
+#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {
@@ -56,7 +56,7 @@ Result<std::vector<std::uint64_t>, Error> Reader::list() {
 }
 
 Result<OpenFile, Error> Reader::open(std::uint64_t number) {
-  OpenFile file{.number = number, .path = Wal::path_of(dir_, number), .bytes = {}, .header = {}};
+  OpenFile file{.number = number, .path = wal_path(dir_, number), .bytes = {}, .header = {}};
   auto bytes = read_whole_file(disk_, file.path);
   if (!bytes) return unexpected(bytes.error());
   file.bytes = std::move(*bytes);
@@ -92,24 +92,24 @@ Result<RecoveredWal, Error> Reader::run() {
   }
   if (auto done = read(*newest, true); !done) return unexpected(done.error());
   if (*first > needed) {
-    return unexpected(damaged(Wal::path_of(dir_, needed), 0, "the file is missing"));
+    return unexpected(damaged(wal_path(dir_, needed), 0, "the file is missing"));
   }
   // More may be appended to the newest file, so its list would not fit. Nothing durable points to it: what
   // does is staged for a later file.
   if (lists_.erase(numbers->back()) != 0) {
-    const std::string list = KeptFiles::list_path_of(dir_, numbers->back());
+    const std::string list = kept_list_path(dir_, numbers->back());
     require(disk_.remove(list), "remove", list);
     require(disk_.sync_dir(dir_), "sync the folder", dir_);
   }
   for (const auto number : *numbers) {
-    const std::string path = Wal::path_of(dir_, number);
+    const std::string path = wal_path(dir_, number);
     const bool is_kept = lists_.contains(number);
     if (number >= needed) {
       out_.files[number].is_kept = is_kept;
       continue;
     }
     if (is_kept) {
-      KeptFiles::give_name(disk_, dir_, number);
+      give_kept_name(disk_, dir_, number);
     } else {
       require(disk_.remove(path), "remove", path);
     }
@@ -123,7 +123,7 @@ Result<void, Error> Reader::read(const OpenFile& file, bool newest) {
     if (chain_->next_sequence != file.header.first_sequence ||
         chain_->previous_crc != file.header.previous_crc) {
       return unexpected(
-          damaged(Wal::path_of(dir_, file.number - 1), chain_->end,
+          damaged(wal_path(dir_, file.number - 1), chain_->end,
                   fmt::format("batch {} is not intact, and a later file proves that it was synced",
                               chain_->next_sequence)));
     }

@@ -4,7 +4,7 @@
 
 #include "base/slice.h"
 #include "env/disk.h"
-#include "storage/store.h"
+#include "storage/store_types.h"
 #include "storage/wal.h"
 #include "storage/wal_format.h"
 

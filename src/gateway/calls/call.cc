@@ -1,6 +1,5 @@
 #include "gateway/calls/call.h"
 
-#include "base/utf8.h"
 #include "cli/suggestion.h"
 #include "sasl/crypto.h"
 
@@ -86,10 +85,6 @@ Answer Answer::no_content() {
 
 json::object problem_json(const Problem& problem) {
   return {{"error_code", static_cast<std::int32_t>(problem.code)}, {"message", problem.message}};
-}
-
-std::string json_text(const json::value& value) {
-  return as_utf8(json::serialize(value));
 }
 
 // ---- the head -------------------------------------------------------------------------------------------

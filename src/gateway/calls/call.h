@@ -18,6 +18,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "gateway/calls/json_text.h"
 
 namespace kontiki::gateway {
 
@@ -48,8 +49,6 @@ struct Answer {
   http::Response response;
 };
 json::object problem_json(const Problem& problem);
-// Bytes that are not UTF-8 become U+FFFD.
-std::string json_text(const json::value& value);
 // Calls `visit` for each part of `text` between two `separator`s.
 void for_each_part(std::string_view text, char separator, const std::function<void(std::string_view)>& visit);
 // Decodes %XX. None if an escape is wrong.

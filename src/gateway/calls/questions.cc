@@ -2,7 +2,7 @@
 
 #include "broker/broker.h"
 #include "broker/cluster/report_call.h"
-#include "gateway/calls/call.h"
+#include "gateway/calls/json_text.h"
 
 #include <algorithm>
 #include <utility>

@@ -3,6 +3,7 @@
 #include "unit/storage/world.h"
 
 #include <gtest/gtest.h>
+#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {
@@ -221,14 +222,14 @@ TEST(Wal, AFileThatIsNotNeededAnyMoreMayBeDamaged) {
     world.write(1);
     oldest = 0;
     for (std::uint64_t number = 1; number <= kEntries; ++number)
-      if (const auto bytes = world.disk().contents(Wal::path_of(folder, number))) {
+      if (const auto bytes = world.disk().contents(wal_path(folder, number))) {
         files[number] = *bytes;
         if (oldest == 0) oldest = number;
       }
   }
   ASSERT_GT(oldest, 1u);
   world.stop();
-  const std::string path = Wal::path_of(folder, oldest - 1);
+  const std::string path = wal_path(folder, oldest - 1);
   auto file = world.disk().open(path, env::OpenMode::kCreate);
   ASSERT_TRUE(file && (*file)->write(0, {&files.at(oldest - 1), 1}) && (*file)->sync());
   ASSERT_TRUE(world.disk().sync_dir(folder).has_value());

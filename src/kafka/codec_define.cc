@@ -1,7 +1,5 @@
-#include "kafka/codec.h"
-
-#include "base/check.h"
 #include "kafka/codec_define.h"
+#include "base/check.h"
 
 namespace kontiki::kafka {
 
@@ -15,4 +13,5 @@ std::vector<Slice> close_frame(Writer& writer) {
 }
 
 }  // namespace detail
+
 }  // namespace kontiki::kafka

@@ -1,0 +1,146 @@
+// The values that go into a Store and come out of it (store.h).
+#pragma once
+
+#include "base/result.h"
+#include "base/uuid.h"
+#include "env/disk.h"
+#include "env/executor.h"
+#include "model/entry.h"
+#include "model/ids.h"
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace kontiki::storage {
+
+struct Options {
+  std::size_t wal_file_bytes = 64u << 20;       // a WAL file is closed at about this size
+  std::size_t wal_bytes_max = 256u << 20;       // backlog at which the oldest file is emptied into segments
+  std::size_t wal_batch_bytes_max = 16u << 20;  // a larger flush is several batches, still with one sync
+  // An entry takes this much memory beside its payload until it is in a segment. It counts towards the backlog.
+  std::size_t entry_memory_bytes = 256;
+  // A payload of at least this size is not copied to its segment if half of its WAL file is such: the file is
+  // kept. At least 20.
+  std::size_t kept_payload_bytes_min = 64u << 10;
+  std::size_t segment_bytes = 1u << 30;          // default of logs
+  std::size_t index_interval_bytes = 16u << 10;  // one sparse index entry per so many bytes of a segment
+  std::uint64_t seed = 1;                        // of ids: should differ between nodes and starts
+  std::size_t open_files_max = 256;         // segment descriptors kept open, least recently used closed first
+  std::int64_t retention_rest_ms = 60'000;  // before that, retention takes nothing that is in the WAL only
+};
+
+enum class ErrorCode : std::uint8_t {
+  kNotFound,    // the index or offset lies before the start or after the end of the log
+  kDamaged,     // acknowledged data does not match its checksum or is missing
+  kIo,          // the disk failed to open or read
+  kNoSpace,     // an index that has to be made anew does not fit on the disk
+  kFormat,      // made by a newer or unknown version
+  kUnreadable,  // the device did not give the piece: it may again, or have lost it
+  kNotCached,   // only the device has it, and the read was not to wait: load() the piece and read again
+};
+struct Piece {  // of a file
+  std::string path;
+  std::uint64_t at = 0;
+  std::size_t bytes = 0;
+  // That it begins with, if it is the payload of a large entry that is missing.
+  std::size_t payload_bytes = 0;
+};
+struct Error {
+  ErrorCode code;
+  std::string message;           // what, which file and byte, what to do
+  std::optional<Piece> piece{};  // kUnreadable, kNotCached
+
+  // To who starts, and has tried twice: what is there is of no use, and the other replicas have it.
+  bool is_damage() const { return code == ErrorCode::kDamaged || code == ErrorCode::kUnreadable; }
+};
+enum class Wait : bool { kNo, kForDevice };
+
+// Terms of a run of entries: (previous run's last, last] have `term`.
+struct TermSpan {
+  Term term;
+  Index last;
+  friend bool operator==(const TermSpan&, const TermSpan&) = default;
+};
+
+struct RecoveredLog {
+  LogId log_id;
+  HardState hard_state;
+  LogStart start;
+  std::vector<TermSpan> terms;              // of the entries after `start`
+  Index last;                               // == start.index if the log is empty
+  Offset next_offset{0};                    // log end offset
+  Index committed;                          // lower bound: everything in segments is committed
+  std::vector<EntryHeader> configurations;  // headers of kConfiguration entries after `start`
+  std::optional<std::string> damage;  // acknowledged data is damaged: this replica must not vote or serve
+};
+
+struct Stats {                  // of the shard
+  std::uint64_t wal_bytes = 0;  // backlog in WAL files, staged included
+  std::uint64_t wal_files = 0;
+  std::uint64_t kept_files = 0;  // that were emptied, and stay for what segments point to in them
+  std::uint64_t kept_bytes = 0;  // that they take
+  std::uint64_t flushes = 0;     // fsyncs of the WAL
+  std::uint64_t flushed_bytes = 0;
+  std::uint64_t open_files = 0;
+  std::uint64_t tail_bytes = 0;         // of the payloads that are in memory
+  std::uint64_t tail_memory_bytes = 0;  // the same, with Options::entry_memory_bytes for each entry
+};
+
+// The entries that count for the size of a log.
+enum class Counted : std::uint8_t { kAll, kWithoutCommands };
+
+struct Retention {            // of a log; < 0 = unlimited
+  std::int64_t bytes = -1;    // retention.bytes
+  std::int64_t time_ms = -1;  // retention.ms, against the largest timestamp of a segment or batch
+  Offset below{0};            // records below were deleted: their segments go whatever their age and size
+  // Records from here on stay, whatever their age and size.
+  Offset keep_from{std::numeric_limits<std::int64_t>::max()};
+  Offset finished_below{0};       // records below also expire
+  std::int64_t finished_ms = -1;  // at this age
+  // Towards `bytes`. While the disk is nearly full, commands count in any case, against finished records only.
+  Counted counted = Counted::kAll;
+
+  bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || below > Offset(0); }
+};
+
+// What a compaction makes of the data of a log. Made for one compaction by whoever knows what payloads mean.
+class Compaction {
+ public:
+  virtual ~Compaction() = default;
+  // First the entries that were not compacted yet, in their order: what they replace shall go. False if there
+  // is no room for this one now. Then the log is compacted by those before it, and the next round begins with
+  // it.
+  virtual bool note(const Entry& entry) = 0;
+  virtual void next_round() = 0;
+  // Then all entries, from the log's start on: what is left of the payload, if that is not all of it.
+  // `compacted_ms`: since when nothing is left in the log of what this entry replaces, by the wall clock;
+  // none if that begins now.
+  virtual std::optional<Slice> reduce(const Entry& entry, std::optional<std::int64_t> compacted_ms) = 0;
+  // False if something that is replaced may have been left.
+  virtual bool is_thorough() const = 0;
+};
+using CompactionDone = std::move_only_function<void(Result<void, Error>)>;
+// Which segments a compaction may take: complete ones, from the first on, as long as both hold.
+struct CompactionReach {
+  std::int64_t newest_ms = std::numeric_limits<std::int64_t>::max();  // no record is newer
+  Offset below{std::numeric_limits<std::int64_t>::max()};             // all records stand below
+};
+struct CompactionShare {          // of a log, as far as it can be compacted now
+  std::uint64_t clean_bytes = 0;  // were compacted before
+  std::uint64_t dirty_bytes = 0;
+  std::int64_t dirty_since_ms = -1;  // the newest timestamp in the first segment of those
+};
+
+// Where a batch of records is found; for ListOffsets.
+struct TimestampOffset {
+  std::int64_t timestamp = -1;  // max_timestamp of the batch found
+  EntryHeader header;           // of the batch that holds the first record with timestamp >= the one asked
+  Slice batch;                  // its bytes, so that the caller can find the very record
+};
+
+}  // namespace kontiki::storage
