@@ -243,6 +243,9 @@ void Broker::collect(std::move_only_function<void(Metrics)> done) {
   sum->metrics.nodes_alive = shards_[0]->alive().size();
   sum->metrics.topics = cluster.topics().size();
   sum->metrics.partitions = cluster.partition_count();
+  sum->metrics.feature_level = cluster.level();
+  sum->metrics.feature_level_offered = options_.known_level;
+  for (const auto& holder : level_keeper_.holders()) sum->metrics.level_holders.push_back(holder.broker);
   sum->metrics.is_disk_full = disk_watch_.room() != multiraft::DiskRoom::kEnough;
   sum->metrics.disk_floor_bytes = disk_watch_.floors().little_bytes;
   on_all_shards([sum](ShardBroker& at) {

@@ -191,6 +191,16 @@ void show_disk(Page& page, const broker::Metrics& metrics) {
              metrics.disk_floor_bytes);
 }
 
+void show_level(Page& page, const broker::Metrics& metrics) {
+  page.gauge("kontiki_feature_level", "The feature level of the cluster.", metrics.feature_level);
+  page.gauge("kontiki_feature_level_offered", "The highest feature level that this broker offers.",
+             metrics.feature_level_offered);
+  page.family("kontiki_feature_level_held_back",
+              "1 for each broker that keeps the cluster from the next feature level.", MetricType::Gauge);
+  for (const NodeId holder : metrics.level_holders)
+    page.series({{"broker", std::to_string(holder.value)}}, 1);
+}
+
 void show_cluster(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_nodes", "Brokers that are registered in the cluster.", metrics.nodes_known);
   page.gauge("kontiki_nodes_alive", "Brokers that answer this one, itself included.", metrics.nodes_alive);
@@ -348,6 +358,7 @@ std::string metrics_text(const broker::Metrics& metrics, const Vitals& vitals) {
   show_vitals(page, vitals);
   show_disk(page, metrics);
   show_cluster(page, metrics);
+  show_level(page, metrics);
   show_requests(page, metrics);
   show_traffic(page, metrics);
   show_storage(page, metrics);

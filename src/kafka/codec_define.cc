@@ -1,4 +1,5 @@
 #include "kafka/codec_define.h"
+
 #include "base/check.h"
 
 namespace kontiki::kafka {

@@ -1,8 +1,8 @@
 #include "metadata/sqs_configs.h"
 
 #include <cstdint>
-#include <vector>
 #include <limits>
+#include <vector>
 
 namespace kontiki::metadata {
 

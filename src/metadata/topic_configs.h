@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/limits.h"
+#include "metadata/config_row.h"
 #include "metadata/queue_rules.h"
 #include "metadata/types.h"
 
@@ -15,7 +16,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "metadata/config_row.h"
 
 namespace kontiki::metadata {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/uuid.h"
+#include "metadata/levels.h"
 #include "model/ids.h"
 #include "model/scram_credential.h"
 
@@ -80,19 +81,6 @@ struct PartitionInfo {
   const Membership* membership(NodeId node) const;
   friend bool operator==(const PartitionInfo&, const PartitionInfo&) = default;
 };
-
-// What all registered brokers know of what the metadata, the partitions' logs and the brokers' calls may hold. A
-// command raises it once they have all said so, and then it stays. 0: what was there before there were levels.
-inline constexpr std::uint32_t kLevelOfShareGroups = 1;
-inline constexpr std::uint32_t kLevelOfBrokerConfigs = 1;
-inline constexpr std::uint32_t kLevelOfRedrive = 2;  // also of cancelling, and of the other APIs of our own
-inline constexpr std::uint32_t kLevelOfHeldTopics = 3;
-inline constexpr std::uint32_t kLevelOfKeyPartitioner = 3;
-inline constexpr std::uint32_t kLevelOfSharedSessions = 3;  // brokers ask each other for a console's session
-inline constexpr std::uint32_t kLevelOfNoRoom = 3;          // brokers understand DiskRoom::kNone
-inline constexpr std::uint32_t kLevelOfRecordLists = 3;     // a call asks for several records at once
-inline constexpr std::uint32_t kLevelOfQueues = 4;
-inline constexpr std::uint32_t kLevelMax = kLevelOfQueues;  // known to this program
 
 using Configs = std::map<std::string, std::string>;  // only what differs from the defaults
 

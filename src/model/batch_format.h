@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/slice.h"
+
 #include <bit>
 #include <cstdint>
 #include <cstring>
@@ -14,10 +15,10 @@
 namespace kontiki::batch_format {
 
 // Offsets of the header's fields in bytes.
-inline constexpr std::size_t kBaseOffsetAt = 0, kLengthAt = 8, kLeaderEpochAt = 12, kMagicAt = 16, kCrcAt = 17,
-                      kAttributesAt = 21, kLastOffsetDeltaAt = 23, kBaseTimestampAt = 27,
-                      kMaxTimestampAt = 35, kProducerIdAt = 43, kProducerEpochAt = 51, kBaseSequenceAt = 53,
-                      kRecordCountAt = 57;
+inline constexpr std::size_t kBaseOffsetAt = 0, kLengthAt = 8, kLeaderEpochAt = 12, kMagicAt = 16,
+                             kCrcAt = 17, kAttributesAt = 21, kLastOffsetDeltaAt = 23, kBaseTimestampAt = 27,
+                             kMaxTimestampAt = 35, kProducerIdAt = 43, kProducerEpochAt = 51,
+                             kBaseSequenceAt = 53, kRecordCountAt = 57;
 inline constexpr std::size_t kLengthCovers = 12;  // batch_length counts the bytes after itself
 
 template <typename T>
@@ -91,8 +92,8 @@ class RecordReader {
 
 // Reads the fields of one record body, without its length.
 template <class Record, class VisitHeader>
-[[gnu::always_inline]] inline void read_record(RecordReader& in, std::int64_t base_timestamp,
-                                               Record& record, const VisitHeader& visit) {
+[[gnu::always_inline]] inline void read_record(RecordReader& in, std::int64_t base_timestamp, Record& record,
+                                               const VisitHeader& visit) {
   in.take(1);  // attributes, always 0
   // Unsigned: hostile bytes may overflow.
   record.timestamp = static_cast<std::int64_t>(static_cast<std::uint64_t>(base_timestamp) +

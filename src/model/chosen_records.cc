@@ -1,4 +1,5 @@
 #include "model/chosen_records.h"
+
 #include "model/batch_format.h"
 
 namespace kontiki {
@@ -14,7 +15,8 @@ bool for_chosen(const RecordBatchView& batch, std::int64_t first,
   for (std::int64_t place = 0, wanted = first; wanted < count; ++place) {
     for (; place < wanted && in.ok(); ++place) in.take(static_cast<std::size_t>(in.varint32()));
     RecordBatchView::Record record;
-    if (!batch_format::read_whole_record(in, batch.base_timestamp(), record) || record.offset_delta != place) return false;
+    if (!batch_format::read_whole_record(in, batch.base_timestamp(), record) || record.offset_delta != place)
+      return false;
     wanted = visit(record);
   }
   return true;

@@ -1,18 +1,19 @@
 #include "model/record_batch.h"
 
 #include "base/crc32c.h"
+#include "model/batch_format.h"
 
 #include <bit>
 #include <cstring>
 #include <utility>
 #include <vector>
-#include "model/batch_format.h"
 
 namespace kontiki {
 
 Result<RecordBatchView, BatchError> RecordBatchView::parse(Bytes bytes) {
   // An old message may be shorter than the header of a batch; both have the magic byte at the same place.
-  const bool is_other = bytes.size() > batch_format::kMagicAt && static_cast<int>(bytes[batch_format::kMagicAt]) != 2;
+  const bool is_other =
+      bytes.size() > batch_format::kMagicAt && static_cast<int>(bytes[batch_format::kMagicAt]) != 2;
   if (is_other) return unexpected(BatchError::kBadMagic);
   if (bytes.size() < kHeaderBytes) return unexpected(BatchError::kCut);
   const auto length = batch_format::load<std::int32_t>(bytes, batch_format::kLengthAt);
@@ -96,9 +97,11 @@ Slice with_records(const RecordBatchView& batch, Bytes records, std::int32_t cou
   std::memcpy(out.data(), batch.bytes().data(), RecordBatchView::kHeaderBytes);
   if (!records.empty())
     std::memcpy(out.data() + RecordBatchView::kHeaderBytes, records.data(), records.size());
-  batch_format::store(out, batch_format::kLengthAt, static_cast<std::int32_t>(out.size() - batch_format::kLengthCovers));
-  batch_format::store(out, batch_format::kAttributesAt,
-        static_cast<std::int16_t>((batch.attributes() & ~kCodecBits) | static_cast<int>(codec)));
+  batch_format::store(out, batch_format::kLengthAt,
+                      static_cast<std::int32_t>(out.size() - batch_format::kLengthCovers));
+  batch_format::store(
+      out, batch_format::kAttributesAt,
+      static_cast<std::int16_t>((batch.attributes() & ~kCodecBits) | static_cast<int>(codec)));
   batch_format::store(out, batch_format::kRecordCountAt, count);
   batch_format::store(out, batch_format::kCrcAt, crc32c(out.subspan(batch_format::kAttributesAt)));
   return Slice(buffer);
@@ -112,7 +115,9 @@ void stamp(std::span<std::byte> batch, Offset base_offset, std::int32_t leader_e
 
 void stamp_log_append_time(std::span<std::byte> batch, std::int64_t now_ms) {
   CHECK(batch.size() >= RecordBatchView::kHeaderBytes);
-  batch_format::store(batch, batch_format::kAttributesAt, static_cast<std::int16_t>(batch_format::load<std::int16_t>(batch, batch_format::kAttributesAt) | 8));
+  batch_format::store(
+      batch, batch_format::kAttributesAt,
+      static_cast<std::int16_t>(batch_format::load<std::int16_t>(batch, batch_format::kAttributesAt) | 8));
   batch_format::store(batch, batch_format::kMaxTimestampAt, now_ms);
   batch_format::store(batch, batch_format::kCrcAt, crc32c(batch.subspan(batch_format::kAttributesAt)));
 }

@@ -1,7 +1,9 @@
 #include "model/record_headers.h"
+
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "model/batch_format.h"
+
 #include <algorithm>
 
 namespace kontiki {
@@ -30,7 +32,8 @@ void for_each_header(const RecordBatchView::Record& record,
   batch_format::RecordReader in(record.whole);
   in.varint32();  // its length
   RecordBatchView::Record again;
-  batch_format::read_record(in, 0, again, [&](std::string_view name, std::optional<Bytes> value) { visit({name, value}); });
+  batch_format::read_record(in, 0, again,
+                            [&](std::string_view name, std::optional<Bytes> value) { visit({name, value}); });
 }
 
 NewRecord::NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value)
@@ -86,7 +89,8 @@ Slice batch_from(std::span<const NewRecord> records, ProducerStamp producer, std
   }
   const std::span<std::byte> batch(out);
   const auto count = static_cast<std::int32_t>(records.size());
-  batch_format::store(batch, batch_format::kLengthAt, static_cast<std::int32_t>(out.size() - batch_format::kLengthCovers));
+  batch_format::store(batch, batch_format::kLengthAt,
+                      static_cast<std::int32_t>(out.size() - batch_format::kLengthCovers));
   batch_format::store(batch, batch_format::kLeaderEpochAt, std::int32_t{-1});
   out[batch_format::kMagicAt] = std::byte{2};
   batch_format::store(batch, batch_format::kAttributesAt, attributes);

@@ -9,6 +9,7 @@
 #include "env/network.h"
 #include "model/entry.h"
 #include "multiraft/leader_table.h"
+#include "multiraft/raft_messages.h"
 #include "raft/message.h"
 
 #include <cstdint>
@@ -17,7 +18,6 @@
 #include <string>
 #include <variant>
 #include <vector>
-#include "multiraft/raft_messages.h"
 
 namespace kontiki::multiraft {
 

@@ -1,6 +1,5 @@
 #include "multiraft/learner_budget.h"
 
-
 #include <algorithm>
 
 namespace kontiki::multiraft {

@@ -2,11 +2,11 @@
 // a whole disk, and no client waits for it. One of the ShardParts.
 #pragma once
 
+#include "env/clock.h"
 #include "multiraft/replica.h"
 
 #include <cstdint>
 #include <span>
-#include "env/clock.h"
 
 namespace kontiki::multiraft {
 

@@ -4,10 +4,10 @@
 
 #include "base/bytes_io.h"
 #include "base/slice.h"
-
-#include <vector>
 #include "model/entry.h"
 #include "raft/message.h"
+
+#include <vector>
 
 namespace kontiki::multiraft {
 

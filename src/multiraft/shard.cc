@@ -27,7 +27,7 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
   parts_.reset(
       new ShardParts{.node = node,
                      .number = number,
- .shard_count = node.executors_.size(),
+                     .shard_count = node.executors_.size(),
                      .clock = clock,
                      .executor = executor,
                      .options = options,

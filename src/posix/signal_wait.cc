@@ -1,12 +1,12 @@
 #include "posix/signal_wait.h"
 
+#include "posix/asio_executor.h"
 #include "posix/asio_executor_impl.h"
 
 #include <boost/asio/signal_set.hpp>
 
 #include <csignal>
 #include <utility>
-#include "posix/asio_executor.h"
 
 namespace kontiki::posix {
 

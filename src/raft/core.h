@@ -22,6 +22,7 @@
 #include "model/ids.h"
 #include "raft/durability.h"
 #include "raft/message.h"
+#include "raft/options.h"
 #include "raft/progress.h"
 #include "raft/trail.h"
 
@@ -31,7 +32,6 @@
 #include <string>
 #include <variant>
 #include <vector>
-#include "raft/options.h"
 
 namespace kontiki::raft {
 

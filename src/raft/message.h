@@ -4,12 +4,12 @@
 
 #include "model/configuration.h"
 #include "model/ids.h"
+#include "raft/trail.h"
 
 #include <cstdint>
 #include <utility>
 #include <variant>
 #include <vector>
-#include "raft/trail.h"
 
 namespace kontiki::raft {
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "model/ids.h"
+
 #include <cstdint>
 
 namespace kontiki::raft {

@@ -1,6 +1,5 @@
 #include "raft/progress.h"
 
-
 #include <algorithm>
 
 namespace kontiki::raft {

@@ -7,10 +7,10 @@
 #pragma once
 
 #include "model/ids.h"
+#include "raft/options.h"
 
 #include <cstdint>
 #include <vector>
-#include "raft/options.h"
 
 namespace kontiki::raft {
 

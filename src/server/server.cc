@@ -116,7 +116,6 @@ broker::BrokerOptions broker_options(const ServerConfig& config, std::size_t sha
     if (!users) fatal(Reason::kUsage, users.error());
     options.users = std::move(*users);
   }
-  options.known_level = config.share_groups ? metadata::kLevelMax : 0;
   options.node.storage.wal_bytes_max =
       std::max(at_most_an_eighth_of_memory(kWalBytes) / shards, kWalBytesMinPerShard);
   options.node.storage.wal_file_bytes = options.node.storage.wal_bytes_max / kWalFiles;

@@ -32,6 +32,11 @@ std::size_t at_most_an_eighth_of_memory(std::size_t usual) {
 ConfigResult finish(ServerConfig& config) {
   if (!config.given.contains("socket.request.max.bytes"))
     config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
+  if (config.given.contains("share-groups") && config.given.contains("feature-level") &&
+      config.share_groups != (config.known_level > 0))
+    return wrong(fmt::format("--share-groups {} contradicts --feature-level {}; give only --feature-level",
+                             config.share_groups, config.known_level));
+  if (!config.share_groups) config.known_level = 0;
   config.is_alone = config.seeds.empty();
   if (config.is_alone) config.seeds = {config.peer};
   if (!config.is_alone && config.peer.port == 0)

@@ -41,7 +41,7 @@ struct ServerConfig : broker::BrokerOptions {
   posix::TlsFiles peer_tls;        // likewise for the other brokers
   bool peer_tls_optional = false;  // also without, as long as not all of them have it
   std::string users_file;          // empty: clients need not log in
-  bool share_groups = true;        // false: answers as a release without them
+  bool share_groups = true;        // false: the older way to say --feature-level 0
   std::size_t shards = 0;          // 0: as the data folder has, else one per processor
   bool joins = false;              // `seeds` are others
   LogFormat log_format = LogFormat::kAuto;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "server/server_config.h"
+
 #include <cstdint>
 #include <functional>
 #include <string>

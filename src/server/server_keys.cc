@@ -195,9 +195,14 @@ std::vector<ServerKey> group_keys() {
           {{"errors.deadletterqueue.topic.name.prefix"}}, "TEXT", "dlq.",
           "The name of a share group's dead-letter topic must begin with this. Give each broker the same.",
           KONTIKI_TEXT(set_topic_prefix, group_defaults.dead_letter_prefix)),
-      bool_key({{"share-groups"}}, KONTIKI_FIELD(share_groups),
-               "Turns on share groups, delays and stored broker settings once it is true on all brokers. "
-               "Older releases cannot run after that; false keeps the way back open."),
+      number_key(
+          {{"feature-level"}}, {kCount, 0, metadata::kLevelMax}, KONTIKI_FIELD(known_level),
+          "The highest feature level that this broker offers. The cluster rises to the lowest offer and never "
+          "falls, and older releases cannot run above their own level."),
+      bool_key(
+          {{"share-groups"}}, KONTIKI_FIELD(share_groups),
+          "false is the same as --feature-level 0: the cluster keeps the level that it has. Share groups that are "
+          "on stay on."),
   };
 }
 

@@ -4,10 +4,10 @@
 #include "base/crc32c.h"
 #include "base/log.h"
 #include "storage/codec.h"
+#include "storage/wal_names.h"
 #include "storage/wal_scan.h"
 
 #include <algorithm>
-#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {

@@ -2,9 +2,9 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
+#include "storage/wal_names.h"
 
 #include <fmt/format.h>
-#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {

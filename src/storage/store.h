@@ -17,6 +17,7 @@
 #include "env/executor.h"
 #include "model/entry.h"
 #include "model/ids.h"
+#include "storage/store_types.h"
 
 #include <cstdint>
 #include <functional>
@@ -26,7 +27,6 @@
 #include <span>
 #include <string>
 #include <vector>
-#include "storage/store_types.h"
 
 namespace kontiki::storage {
 

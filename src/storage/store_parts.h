@@ -3,6 +3,7 @@
 // Owned by the Store, used on its shard only.
 #pragma once
 
+#include "env/clock.h"
 #include "storage/compactor.h"
 #include "storage/discarded.h"
 #include "storage/file_cache.h"
@@ -18,7 +19,6 @@
 #include <memory>
 #include <string>
 #include <vector>
-#include "env/clock.h"
 
 namespace kontiki::storage {
 

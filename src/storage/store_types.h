@@ -7,6 +7,7 @@
 #include "env/executor.h"
 #include "model/entry.h"
 #include "model/ids.h"
+
 #include <cstdint>
 #include <functional>
 #include <limits>

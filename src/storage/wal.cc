@@ -2,9 +2,9 @@
 
 #include "base/log.h"
 #include "storage/codec.h"
+#include "storage/wal_names.h"
 
 #include <algorithm>
-#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {

@@ -1,4 +1,5 @@
 #include "storage/wal_names.h"
+
 #include "storage/codec.h"
 
 namespace kontiki::storage {

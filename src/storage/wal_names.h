@@ -2,6 +2,7 @@
 #pragma once
 
 #include "env/disk.h"
+
 #include <cstdint>
 #include <string>
 

@@ -2,6 +2,7 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
+#include "storage/wal_names.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +10,6 @@
 #include <deque>
 #include <set>
 #include <utility>
-#include "storage/wal_names.h"
 
 namespace kontiki::storage {
 namespace {

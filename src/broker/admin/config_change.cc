@@ -245,7 +245,7 @@ AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Clust
     return refused(
         ErrorCode::kInvalidRequest,
         "The cluster cannot store broker settings yet. Upgrade all brokers, and run none of them with "
-        "--share-groups false.");
+        "--feature-level 0 or --share-groups false.");
   if (replaces)
     for (const auto& [name, value] : stored)
       if (!command.set.contains(name)) command.remove.push_back(name);

@@ -7,6 +7,7 @@
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace kontiki::broker {
@@ -24,35 +25,43 @@ void LevelKeeper::look_later() {
 }
 
 void LevelKeeper::look() {
-  const metadata::Cluster& cluster = broker_.shard(0).cluster();
-  const std::uint32_t own = broker_.options().known_level;
-  if (cluster.level() >= own && !is_cluster_new()) return;  // for good
   // The registration stands in the log after all that was committed before, a cluster id included.
-  if (!broker_.controller().replica().is_leader() || !broker_.controller().registered()) {
+  const bool is_registered = broker_.controller().registered();
+  const bool is_up_to_date = is_registered && !is_cluster_new();
+  if (is_up_to_date) log_level();
+  if (is_up_to_date && broker_.shard(0).cluster().level() >= metadata::kLevelMax) return;  // for good
+  if (!broker_.controller().replica().is_leader() || !is_registered) {
     leads_since_us_.reset();
-    return look_later();
+    return is_up_to_date ? ask_all(false) : look_later();
   }
   if (!leads_since_us_) leads_since_us_ = broker_.clock().monotonic_us();
   if (!are_all_registered() && !is_wait_over()) return look_later();
-  lowest_ = own;
-  is_one_silent_ = false;
-  open_ = cluster.nodes().size();
-  // Also those that do not answer: they come back with whatever version they have.
-  for (const auto& [id, node] : cluster.nodes()) {
-    if (id == broker_.options().node_id)
-      answered(own);
-    else
-      ask_broker(broker_.shard(0), id, LevelCall{}, [this](const CallResult<LevelCall>& level) {
-        if (!level && level.error() == CallStatus::kNoAnswer) return answered(std::nullopt);
-        answered(level.value_or(0));
-      });
-  }
+  ask_all(true);
 }
 
-void LevelKeeper::answered(std::optional<std::uint32_t> level) {
+void LevelKeeper::ask_all(bool may_raise) {
+  ShardContext& shard = broker_.shard(0);
+  const auto& nodes = shard.cluster().nodes();
+  std::erase_if(offers_, [&](const auto& offer) { return !nodes.contains(offer.first); });
+  may_raise_ = may_raise;
+  lowest_ = broker_.options().known_level;
+  is_one_silent_ = false;
+  open_ = nodes.size();
+  // Also those that do not answer: they come back with whatever version they have.
+  for (const auto& [id, node] : nodes)
+    ask_broker(shard, id, LevelCall{}, [this, asked = id](const CallResult<LevelCall>& level) {
+      if (!level && level.error() == CallStatus::kNoAnswer) return answered(asked, std::nullopt);
+      answered(asked, level.value_or(0));
+    });
+}
+
+void LevelKeeper::answered(NodeId broker, std::optional<std::uint32_t> level) {
+  offers_[broker] = level;
   lowest_ = std::min(lowest_, level.value_or(0));
   is_one_silent_ |= !level;
   if (--open_ > 0) return;
+  if (!is_cluster_new()) log_holders();
+  if (!may_raise_) return look_later();
   if (lowest_ > broker_.shard(0).cluster().level()) return raise();
   if (is_cluster_new() && (!is_one_silent_ || is_wait_over())) return name_cluster();
   look_later();
@@ -62,9 +71,42 @@ void LevelKeeper::raise() {
   broker_.shard(0).submit(metadata::RaiseLevel{lowest_}, kRaiseTimeoutUs, [this](const SubmitResult& result) {
     if (!result || result->error != metadata::Error::kNone) return look_later();
     if (is_cluster_new()) return name_cluster();
-    log(LogLevel::kInfo, "Feature level {} is active.", lowest_);
+    log_level();
     look_later();
   });
+}
+
+std::vector<metadata::LevelHolder> LevelKeeper::holders() const {
+  std::vector<metadata::LevelHolder> found;
+  const std::uint32_t level = broker_.shard(0).cluster().level();
+  if (level >= metadata::kLevelMax) return found;
+  for (const auto& [broker, offered] : offers_)
+    if (offered.value_or(0) <= level) found.push_back({broker, offered});
+  return found;
+}
+
+void LevelKeeper::log_level() {
+  const std::uint32_t level = broker_.shard(0).cluster().level();
+  const auto before = std::exchange(seen_level_, level);
+  const std::uint32_t own = broker_.options().known_level;
+  if (before == level) return;
+  if (before)
+    log(LogLevel::kInfo, "Feature level {} is active. It brings {}.", level,
+        metadata::features_of_level(level));
+  if (own < level)
+    log(LogLevel::kWarning,
+        "{} turns nothing off: the cluster has feature level {} already, and a level never falls. Share groups and "
+        "everything else up to that level stay on. Use --feature-level {} to keep the cluster at this level.",
+        own == 0 ? "--share-groups false (--feature-level 0)" : fmt::format("--feature-level {}", own), level,
+        level);
+}
+
+void LevelKeeper::log_holders() {
+  const std::string text = metadata::describe_holders(holders());
+  if (std::exchange(logged_holders_, text) == text || text.empty()) return;
+  const std::uint32_t level = broker_.shard(0).cluster().level();
+  log(LogLevel::kInfo, "The cluster stays at feature level {} of {}: {}. Level {} brings {}.", level,
+      metadata::kLevelMax, text, level + 1, metadata::features_of_level(level + 1));
 }
 
 void LevelKeeper::name_cluster() {

@@ -1,16 +1,20 @@
-// LevelKeeper: finds out whether all registered brokers know what this program knows, and then has the metadata
-// say so for good (metadata::RaiseLevel). During an upgrade some do not yet; what is new waits until the last
-// one has its new version. Owned by the ClusterNode, used on shard 0; works while this broker leads the metadata.
+// LevelKeeper: asks the registered brokers which feature level they offer, for as long as the cluster is below this
+// program's highest. While this broker leads the metadata, it raises the cluster's level to the lowest answer
+// (metadata::RaiseLevel). Owned by the Broker, used on shard 0.
 //
 // It also gives a new cluster its id, after the founders have registered and the level is raised. No broker
 // serves a client before the id, so the first answer has all brokers and all features.
 #pragma once
 
 #include "broker/cluster/peer_call.h"
+#include "metadata/levels.h"
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace kontiki::broker {
 
@@ -24,11 +28,16 @@ class LevelKeeper {
   explicit LevelKeeper(ClusterNode& broker) : broker_(broker) {}
 
   void begin() { look_later(); }
+  // The brokers that hold the level back, by their last answers. Empty at this program's highest level.
+  std::vector<metadata::LevelHolder> holders() const;
 
  private:
   void look_later();
   void look();
-  void answered(std::optional<std::uint32_t> level);
+  void ask_all(bool may_raise);
+  void answered(NodeId broker, std::optional<std::uint32_t> level);
+  void log_level();
+  void log_holders();
   void raise();
   void name_cluster();
   bool is_cluster_new() const;
@@ -40,6 +49,10 @@ class LevelKeeper {
   std::size_t open_ = 0;      // answers that are awaited
   std::uint32_t lowest_ = 0;  // level that those know who have answered
   bool is_one_silent_ = false;
+  bool may_raise_ = false;                                 // this broker led the metadata when it asked
+  std::map<NodeId, std::optional<std::uint32_t>> offers_;  // of registered brokers; none: no answer
+  std::optional<std::uint32_t> seen_level_;                // at the last look since the registration
+  std::string logged_holders_;
 };
 
 // Asks for the highest level that a broker offers.

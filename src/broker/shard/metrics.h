@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/histogram.h"
+#include "model/ids.h"
 
 #include <array>
 #include <compare>
@@ -143,6 +144,9 @@ struct Metrics {
   std::uint64_t nodes_alive = 0;
   std::uint64_t topics = 0;
   std::uint64_t partitions = 0;
+  std::uint64_t feature_level = 0;
+  std::uint64_t feature_level_offered = 0;  // by this broker
+  std::vector<NodeId> level_holders;
 
   // Of this broker's disk.
   bool is_disk_full = false;           // it takes no more messages

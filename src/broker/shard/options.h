@@ -117,7 +117,7 @@ struct BrokerOptions {
   // behind gets a snapshot.
   std::size_t state_log_bytes = 64u << 20;
 
-  // The level that this broker announces to the others; 0 makes it answer as a release without share groups.
+  // The highest feature level that this broker offers. With 0 it answers as a release without levels.
   std::uint32_t known_level = metadata::kLevelMax;
 
   std::uint64_t seed = 1;  // of every choice by chance; the broker mixes in its id and the time of its start

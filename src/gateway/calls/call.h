@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/calls/body.h"
+#include "gateway/calls/json_text.h"
 #include "gateway/calls/logins.h"
 #include "gateway/calls/options.h"
 #include "gateway/calls/questions.h"
@@ -18,7 +19,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "gateway/calls/json_text.h"
 
 namespace kontiki::gateway {
 

@@ -1,5 +1,7 @@
 #include "gateway/calls/json_text.h"
+
 #include "base/utf8.h"
+
 #include <boost/json/serialize.hpp>
 
 namespace kontiki::gateway {

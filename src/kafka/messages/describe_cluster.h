@@ -17,6 +17,7 @@ struct DescribeClusterRequest {
   bool include_cluster_authorized_operations = false;
   std::int8_t endpoint_type = 1;  // 1: brokers, 2: controllers
   bool include_fenced_brokers = false;
+  bool include_feature_level = false;  // Kontiki's own
 
   friend bool operator==(const DescribeClusterRequest&, const DescribeClusterRequest&) = default;
   template <class V>
@@ -24,6 +25,7 @@ struct DescribeClusterRequest {
     v("include_cluster_authorized_operations", include_cluster_authorized_operations);
     v("endpoint_type", endpoint_type, since(1));
     v("include_fenced_brokers", include_fenced_brokers, since(2));
+    v.tagged("include_feature_level", include_feature_level, 32000, since(0));
   }
 };
 
@@ -46,6 +48,19 @@ struct DescribeClusterResponse {
     }
   };
 
+  // Kontiki's own: a broker that keeps the cluster from the next feature level.
+  struct LevelHolder {
+    std::int32_t broker_id = 0;
+    std::int32_t offered_level = -1;  // -1: it does not answer
+
+    friend bool operator==(const LevelHolder&, const LevelHolder&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("broker_id", broker_id);
+      v("offered_level", offered_level);
+    }
+  };
+
   std::int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::kNone;
   std::optional<std::string> error_message;
@@ -55,6 +70,8 @@ struct DescribeClusterResponse {
   std::vector<Broker> brokers;
   // The minimum: not asked for.
   std::int32_t cluster_authorized_operations = std::numeric_limits<std::int32_t>::min();
+  std::int32_t feature_level = -1;  // -1: not asked for, or unknown to the broker
+  std::vector<LevelHolder> level_holders = {};
 
   friend bool operator==(const DescribeClusterResponse&, const DescribeClusterResponse&) = default;
   template <class V>
@@ -67,6 +84,8 @@ struct DescribeClusterResponse {
     v("controller_id", controller_id);
     v("brokers", brokers);
     v("cluster_authorized_operations", cluster_authorized_operations);
+    v.tagged("feature_level", feature_level, 32000, since(0), std::int32_t{-1});
+    v.tagged("level_holders", level_holders, 32001, since(0));
   }
 };
 

@@ -3,7 +3,9 @@
 #include "kafka/messages/describe_cluster.h"
 
 #include "broker/api/handlers.h"
+#include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/level_keeper.h"
 #include "broker/shard/shard_context.h"
 
 namespace kontiki::broker {
@@ -23,6 +25,19 @@ void show_node(const metadata::Node& node, metadata::Listener listener, bool is_
   broker.port = port;
   if (!node.rack.empty()) broker.rack = node.rack;
   broker.is_fenced = is_fenced;
+}
+
+// Shard 0 knows the brokers' offers.
+void respond_with_level(ShardContext& home, kafka::DescribeClusterResponse response,
+                        Respond<kafka::DescribeClusterResponse> respond) {
+  home.to_shard(0, [from = home.number(), response = std::move(response),
+                    respond = std::move(respond)](ShardContext& first) mutable {
+    response.feature_level = static_cast<std::int32_t>(first.cluster().level());
+    for (const auto& [broker, offered] : first.broker().level_keeper().holders())
+      response.level_holders.push_back({broker.value, offered ? static_cast<std::int32_t>(*offered) : -1});
+    first.to_shard(from, [response = std::move(response),
+                          respond = std::move(respond)](ShardContext&) mutable { respond(response); });
+  });
 }
 
 }  // namespace
@@ -48,6 +63,8 @@ void handle(const RequestContext& context, kafka::DescribeClusterRequest request
   }
   if (request.include_cluster_authorized_operations)
     response.cluster_authorized_operations = kClusterOperations;
+  if (request.include_feature_level)
+    return respond_with_level(context.shard, std::move(response), std::move(respond));
   respond(response);
 }
 

@@ -1,0 +1,40 @@
+#include "metadata/levels.h"
+
+#include "base/check.h"
+
+#include <fmt/format.h>
+
+#include <array>
+
+namespace kontiki::metadata {
+
+namespace {
+
+// By level. A test compares it with the table in docs/upgrading.md.
+constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
+    "topics, consumer groups, transactions, users, access rules",
+    "share groups, dead letters, delays, stored broker settings",
+    "listing and cancelling delayed messages, redriving and dropping dead letters",
+    "share groups that hold whole topics, key.partitioner, console logins that count at every broker",
+    "queues and their settings, takes without a session, access keys",
+});
+static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
+
+}  // namespace
+
+std::string_view features_of_level(std::uint32_t level) {
+  CHECK(level <= kLevelMax);
+  return kFeaturesOfLevels[level];
+}
+
+std::string describe_holders(std::span<const LevelHolder> holders) {
+  std::string text;
+  for (const auto& [broker, offered] : holders) {
+    if (!text.empty()) text += ", ";
+    text += offered ? fmt::format("broker {} offers only level {}", broker.value, *offered)
+                    : fmt::format("broker {} does not answer", broker.value);
+  }
+  return text;
+}
+
+}  // namespace kontiki::metadata

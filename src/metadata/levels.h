@@ -1,0 +1,38 @@
+// Feature levels: what the metadata, the partitions' logs and the brokers' calls may hold. A command raises the
+// cluster's level once all registered brokers offer the next one, and the level never falls. See docs/upgrading.md.
+#pragma once
+
+#include "model/ids.h"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace kontiki::metadata {
+
+inline constexpr std::uint32_t kLevelOfShareGroups = 1;
+inline constexpr std::uint32_t kLevelOfBrokerConfigs = 1;
+inline constexpr std::uint32_t kLevelOfRedrive = 2;  // also of cancelling, and of the other APIs of our own
+inline constexpr std::uint32_t kLevelOfHeldTopics = 3;
+inline constexpr std::uint32_t kLevelOfKeyPartitioner = 3;
+inline constexpr std::uint32_t kLevelOfSharedSessions = 3;  // brokers ask each other for a console's session
+inline constexpr std::uint32_t kLevelOfNoRoom = 3;          // brokers understand DiskRoom::kNone
+inline constexpr std::uint32_t kLevelOfRecordLists = 3;     // a call asks for several records at once
+inline constexpr std::uint32_t kLevelOfQueues = 4;
+inline constexpr std::uint32_t kLevelMax = kLevelOfQueues;  // known to this program
+
+// What a level brings, for people. Requires level <= kLevelMax.
+std::string_view features_of_level(std::uint32_t level);
+
+// A broker that keeps the cluster from rising to the next level.
+struct LevelHolder {
+  NodeId broker = kNoNode;
+  std::optional<std::uint32_t> offered = {};  // its highest level; none: it does not answer
+  friend bool operator==(const LevelHolder&, const LevelHolder&) = default;
+};
+// Such as "broker 2 offers only level 1, broker 3 does not answer".
+std::string describe_holders(std::span<const LevelHolder> holders);
+
+}  // namespace kontiki::metadata
