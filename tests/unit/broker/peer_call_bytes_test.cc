@@ -1,0 +1,141 @@
+// Brokers of different versions understand each other. The hand-written encoders of level 3 wrote the bytes here.
+#include "broker/cluster/backlog.h"
+#include "broker/cluster/controller.h"
+#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/folder_age.h"
+#include "broker/cluster/hand_over_call.h"
+#include "broker/cluster/level_keeper.h"
+#include "broker/cluster/participants.h"
+#include "broker/cluster/quorum_call.h"
+#include "broker/cluster/report_call.h"
+#include "broker/cluster/roll_call.h"
+#include "broker/queue/late_acknowledgements.h"
+#include "broker/queue/moved_batches.h"
+#include "broker/queue/remote_record.h"
+#include "broker/queue/share_offsets.h"
+
+#include <gtest/gtest.h>
+
+#include <numeric>
+#include <string>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+
+Slice peer_bytes(const std::string& hex) {
+  std::string bytes;
+  for (std::size_t at = 0; at < hex.size(); at += 2)
+    bytes += static_cast<char>(std::stoi(hex.substr(at, 2), nullptr, 16));
+  return Slice::copy_of(bytes);
+}
+
+void expect_same_bytes(const Slice& bytes, const std::string& hex) {
+  const Slice expected = peer_bytes(hex);
+  EXPECT_EQ(as_text(bytes.bytes()), as_text(expected.bytes())) << hex;
+}
+
+Uuid peer_folder() {
+  Uuid folder;
+  std::iota(folder.bytes.begin(), folder.bytes.end(), std::uint8_t{1});
+  return folder;
+}
+
+template <class Call>
+bool is_peer_call(const std::string& hex) {
+  return decode_call<Call>(peer_bytes(hex).bytes()).has_value();
+}
+
+template <class Call>
+void expect_peer_bytes(const Call& call, const std::string& call_hex, const typename Call::Answer& answer,
+                       const std::string& answer_hex) {
+  expect_same_bytes(encode_call(call), call_hex);
+  const auto call_read = decode_call<Call>(peer_bytes(call_hex).bytes());
+  ASSERT_TRUE(call_read) << call_hex;
+  expect_same_bytes(encode_call(call_read.value_or(Call{})), call_hex);
+  EXPECT_FALSE(is_peer_call<Call>(call_hex + "00")) << call_hex;
+  EXPECT_FALSE(is_peer_call<Call>(call_hex.substr(0, call_hex.size() - 2))) << call_hex;
+
+  expect_same_bytes(encode_answer<Call>(answer), answer_hex);
+  const auto answer_read = decode_answer<Call>(peer_bytes(answer_hex));
+  ASSERT_TRUE(answer_read) << answer_hex;
+  expect_same_bytes(encode_answer<Call>(answer_read), answer_hex);
+}
+
+TEST(PeerCallBytes, OfTheCluster) {
+  expect_peer_bytes(HandOverCall{LogId(7), NodeId(3)}, "0102070000000000000003000000", {}, "0100");
+  expect_peer_bytes(PresenceCall{}, "0104", {}, "0100");
+  expect_peer_bytes(AskAgeCall{NodeId(1), peer_folder()}, "0105010000000102030405060708090a0b0c0d0e0f10",
+                    300u, "01002c01000000000000");
+  expect_peer_bytes(TellAgeCall{NodeId(1), peer_folder(), 300},
+                    "0106010000000102030405060708090a0b0c0d0e0f102c01000000000000", {}, "0100");
+  expect_peer_bytes(
+      TellParticipantsCall{{TransactionEvent::Kind::kCommit, ProducerId(11), 2, 5, 6}, {LogId(7), LogId(8)}},
+      "0107020b0000000000000002000500000000000000060000000200000007000000000000000800000000000000", {{1, 0}},
+      "01000100");
+  expect_peer_bytes(TellRoomCall{NodeId(1), multiraft::DiskRoom::kReserve}, "01080100000002", {}, "0100");
+  expect_peer_bytes(LevelCall{}, "0109", 3u, "010003000000");
+  expect_peer_bytes(BacklogsCall{{{4, LogId(7), Offset(8)}}},
+                    "0110010000000400000007000000000000000800000000000000ffffffffffffffffffffffffffffffff",
+                    {{4, LogId(7), Offset(8), 5, 6}},
+                    "010001000000040000000700000000000000080000000000000005000000000000000600000000000000");
+  expect_peer_bytes(ReportCall{"why"}, "011403000000776879", "yes", "010003000000796573");
+}
+
+TEST(PeerCallBytes, OfQueues) {
+  expect_peer_bytes(ShareOffsetsCall{ShareOffsetsCall::Kind::kBegin, "g", {{LogId(7), Offset(8)}}},
+                    "010a0201000000670100000007000000000000000800000000000000",
+                    {{LogId(7), ErrorCode::kNotLeaderOrFollower, Offset(8), 5, 2}},
+                    "010001000000070000000000000006000800000000000000050000000000000002000000");
+  expect_peer_bytes(
+      LateAcknowledgement{LogId(7), "g", "m", true, {{Offset(8), Offset(9), {1, 2}}}},
+      "010b07000000000000000100000067010000006d010100000008000000000000000900000000000000020000000102",
+      {ErrorCode::kInvalidRequest, "no"}, "01002a00020000006e6f");
+  expect_peer_bytes(MovedBatchCall{LogId(7), Slice::copy_of(std::string("abc"))},
+                    "010e070000000000000003000000616263", {ErrorCode::kNotEnoughReplicas, 9},
+                    "010013000900000000000000");
+  expect_peer_bytes(ReadRecordsCall{LogId(7), {Offset(8), Offset(9)}},
+                    "0111070000000000000008000000000000000900000000000000",
+                    {ErrorCode::kNone, {Slice(), Slice()}}, "010000000000000000000000");
+}
+
+TEST(PeerCallBytes, OfTheQuorumWithAndWithoutObservers) {
+  QuorumState state{NodeId(3), Term(4), Index(9), Index(10), 77, {{NodeId(3), Index(10), true}}};
+  const std::string voters =
+      "010003000000040000000000000009000000000000000a000000000000004d000000000000000100030000000a000000"
+      "0000000001";
+  expect_peer_bytes(QuorumCall{}, "0103", state, voters);
+  state.observers = {{NodeId(5), Index(2), false}};
+  expect_peer_bytes(QuorumCall{}, "0103", state, voters + "010005000000020000000000000000");
+  expect_same_bytes(encode_answer<QuorumCall>(unexpected(CallStatus::kNotLeader)), "0101");
+}
+
+TEST(PeerCallBytes, AProposalIsItsCommandAndADamagedOneIsRefused) {
+  expect_same_bytes(encode_call(ProposeCall{Slice::copy_of(std::string("abc"))}), "0101616263");
+  EXPECT_FALSE(is_peer_call<ProposeCall>("0101616263"));
+  const Slice command = metadata::encode(metadata::Command{peer_folder(), metadata::RaiseLevel{1}});
+  const ProposeCall read =
+      decode_call<ProposeCall>(encode_call(ProposeCall{command}).bytes()).value_or(ProposeCall{});
+  EXPECT_EQ(as_text(read.command.bytes()), as_text(command.bytes()));
+}
+
+TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {
+  EXPECT_FALSE(is_peer_call<LevelCall>("0209")) << "another version";
+  EXPECT_FALSE(is_peer_call<TellRoomCall>("01080100000009")) << "no such room";
+  EXPECT_FALSE(is_peer_call<BacklogsCall>("0110ffffffff")) << "a count beyond the message";
+  EXPECT_FALSE(is_peer_call<ShareOffsetsCall>("010a040000000000000000")) << "no such kind";
+  EXPECT_FALSE(is_peer_call<ReadRecordsCall>("01110700000000000000")) << "no offset";
+  EXPECT_FALSE(is_peer_call<ReadRecordsCall>("0111070000000000000009000000000000000800000000000000"))
+      << "offsets fall";
+  EXPECT_FALSE(decode_answer<ReadRecordsCall>(peer_bytes("0100000003000000616263"))) << "not a batch";
+}
+
+TEST(PeerCallBytes, SilenceDiffersFromAnyAnswer) {
+  EXPECT_EQ(decode_answer<LevelCall>(std::nullopt).error(), CallStatus::kNoAnswer);
+  for (const char* hex : {"", "0103", "01ff", "020003000000", "0100"})
+    EXPECT_EQ(decode_answer<LevelCall>(peer_bytes(hex)).error(), CallStatus::kNotUnderstood) << hex;
+}
+
+}  // namespace
+}  // namespace kontiki::broker
