@@ -126,6 +126,7 @@ TEST_F(QueueMakingTest, AnAdoptedTopicKeepsItsRecordsAndItsRetention) {
   ASSERT_EQ(alter("t", "retention.unfinished", std::nullopt), "");
   EXPECT_EQ(kept_from("t"), Offset(0)) << "the default of queues counts";
 
+  EXPECT_THAT(alter("dlq.t", "queue.enable", "true"), HasSubstr("cannot become a queue"));
   submit(metadata::DeleteTopic{cluster().topic("dlq.t")->id});
   ASSERT_EQ(alter("t", "queue.dead.letters", "dlq.t"), "");
   EXPECT_NE(cluster().topic("dlq.t"), nullptr);
