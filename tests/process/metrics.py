@@ -89,6 +89,7 @@ class Metrics(ProcessTest):
         shown = set(re.findall(r"^\w+", broker.get("/metrics")[1], re.M))
         self.assertEqual(set(re.findall(r"(?:kontiki|process)_\w+", asked)) - shown, {"kontiki_certificate_days"})
 
+        self.kontiki("queue", "delete", "jobs", "-b", broker.kafka)
         self.kontiki("topic", "delete", "t", "-b", broker.kafka)
         self.expect("kontiki_topic_produced_messages_total", {'topic="a"': 0, others: 6})
         self.expect(LAG, {})

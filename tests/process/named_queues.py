@@ -92,7 +92,7 @@ class NamedQueues(ProcessTest):
         self.do("queue delete jobs")
         wait_until("nothing is left", lambda: self.topics() == [] and self.do("group list --json").strip() == "[]")
 
-    def test_only_committed_jobs_count(self):
+    def test_only_committed_jobs_are_ready(self):
         self.start(1)
         self.do("queue create jobs")
         producer = Producer({"bootstrap.servers": self.addresses(self.nodes), "transactional.id": "t", "log_level": 0})
@@ -103,6 +103,8 @@ class NamedQueues(ProcessTest):
             producer.flush(HANG_SECONDS)
             if end:
                 end(HANG_SECONDS)
+        self.expect_counts(2, 0, 1, 0)
+        producer.abort_transaction(HANG_SECONDS)
         self.expect_counts(2, 0, 0, 0)
 
     def test_rules_are_obeyed_or_refused(self):
@@ -140,6 +142,20 @@ class NamedQueues(ProcessTest):
         self.expect_counts(3, 0, 1, 1)
         self.assertEqual(json.loads(self.do("queue describe jobs --json"))["tries"], 7)
         self.assertEqual([self.take()[0]["value"] for _ in range(3)], ["3", "4", "5"])
+
+    def test_queues_that_take_the_letters_of_others_are_restored_and_spared(self):
+        self.start(1)
+        for line in "c --no-dead-letters", "b --dead-letters c", "a --dead-letters b":
+            self.do(f"queue create {line}")
+        before = self.do("queue list --json")
+        self.do(f"backup {self.folder}/saved --records")
+        self.do("queue delete a")
+        self.assertEqual(self.topics(), ["b", "c"])
+        self.do("queue delete b")
+        self.do("queue delete c")
+        self.do(f"restore {self.folder}/saved")
+        self.assertEqual(self.do("queue list --json"), before)
+        self.assertEqual(sorted(one["group"] for one in json.loads(self.do("group list --json"))), ["a", "b", "c"])
 
 
 if __name__ == "__main__":

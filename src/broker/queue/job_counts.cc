@@ -48,7 +48,11 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
   share::Backlog backlog = share->backlog(group);
   // The index is ahead of the window by what is not committed yet.
   counts.ready = std::max<std::int64_t>(counts.ready - backlog.delayed - backlog.no_jobs, 0);
-  counts.delayed = backlog.delayed + backlog.delayed_elsewhere;
+  // A queue hands out nothing from the first open transaction on.
+  const std::int64_t undecided = host.partition().high_watermark() - host.partition().last_stable_offset();
+  const std::int64_t held_back = host.queue_settings().rules ? std::min(undecided, counts.ready) : 0;
+  counts.ready -= held_back;
+  counts.delayed = backlog.delayed + backlog.delayed_elsewhere + held_back;
   if (backlog.ready_since_ms >= 0)
     counts.oldest_ready_ms = std::max<std::int64_t>(wall_ms - backlog.ready_since_ms, 0);
   counts.blocked = backlog.blocking_jobs;
