@@ -71,13 +71,12 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
 }
 
 // Whether the queue's dead letters are in a topic that exists for it alone.
-Task<bool> owns_letters(Client& client, const Queue& queue) {
+Task<bool> owns_letters(Client& client, const Queue& queue, const std::vector<Queue>& queues) {
   const std::string& target = queue.rules.dead_letter_topic;
   if (target != metadata::own_dead_letter_topic(queue.name)) co_return false;
   const auto finding = client.current_topic(target);
   const auto topic = co_await attempt(finding);
   if (!topic && topic.error().code == Code::kNoTopic) co_return false;
-  const std::vector<Queue> queues = co_await find_queues(client);
   co_return std::ranges::none_of(queues, [&](const Queue& other) {
     return other.name == target || (other.name != queue.name && other.rules.dead_letter_topic == target);
   });
@@ -155,14 +154,22 @@ Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
   const TopicRef topic = co_await client.topic(name);
   const auto partitions = partitions_of(*topic);
   // A repeat after a change of leaders names the same ends, and so deletes no newer job.
-  const Offsets ends = co_await offsets_at(client, partitions, kEnd);
-  co_await delete_records(client, ends, fmt::format("purge the queue '{}'", name));
+  const Offsets ends = co_await offsets_at(client, partitions, kEnd, Isolation::kUncommitted);
+  const std::string action = fmt::format("purge the queue '{}'", name);
+  co_await delete_records(client, ends, action);
   co_return counts.ready + counts.locked + counts.waiting;
 }
 
 Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
   const Queue queue = co_await find_queue(client, name);
-  const bool has_own_letters = co_await owns_letters(client, queue);
+  const std::vector<Queue> queues = co_await find_queues(client);
+  for (const Queue& other : queues)
+    if (!is_forced && other.rules.dead_letter_topic == name)
+      co_await refuse(
+          Code::kConflict,
+          fmt::format("The queue '{}' sends its dead letters to '{}'. Change or delete that queue first.",
+                      other.name, name));
+  const bool has_own_letters = co_await owns_letters(client, queue, queues);
   if (!is_forced) co_await refuse_loss(client, queue, has_own_letters);
   co_await delete_topic(client, name);
   if (has_own_letters) {

@@ -48,10 +48,12 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (!metadata::is_queue(after)) return command;
   // That group would never go on in a queue, and so keep every job.
-  if (!metadata::is_queue(topic.configs) && cluster_.holds_of(topic.id).contains(kafka::redrive_group(topic.name)))
-    return refused(ErrorCode::kInvalidConfig,
-                   "This topic has the dead letters of a queue, and cannot become a queue itself. Create another "
-                   "queue, and name it in queue.dead.letters.");
+  if (!metadata::is_queue(topic.configs) &&
+      cluster_.holds_of(topic.id).contains(kafka::redrive_group(topic.name)))
+    return refused(
+        ErrorCode::kInvalidConfig,
+        "This topic has the dead letters of a queue, and cannot become a queue itself. Create another "
+        "queue, and name it in queue.dead.letters.");
 
   // A default of queues takes the place of a setting that is reset.
   metadata::Configs defaults;

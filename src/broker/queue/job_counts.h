@@ -18,7 +18,7 @@ struct JobCounts {
   std::int64_t ready = 0;  // also those that wait only for an earlier job of their key
   std::int64_t locked = 0;
   std::int64_t backing_off = 0;
-  std::int64_t delayed = 0;  // by their due time, or by an open transaction
+  std::int64_t delayed = 0;   // by their due time, or by an open transaction
   std::int64_t given_up = 0;  // their dead letters are not written yet
   std::int64_t oldest_ready_ms = 0;
   std::int64_t blocked = 0;  // behind the first job of `blocking_key`
