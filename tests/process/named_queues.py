@@ -149,6 +149,7 @@ class NamedQueues(ProcessTest):
             self.do(f"queue create {line}")
         before = self.do("queue list --json")
         self.do(f"backup {self.folder}/saved --records")
+        self.refused("queue delete b", REFUSED, "'a' sends its dead letters")
         self.do("queue delete a")
         self.assertEqual(self.topics(), ["b", "c"])
         self.do("queue delete b")

@@ -3,6 +3,7 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/records/backup_folder.h"
+#include "client/records/carried_jobs.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
 #include "client/records/waiting_messages.h"
@@ -11,6 +12,7 @@
 #include "client/terminal/progress.h"
 #include "client/terminal/table.h"
 #include "metadata/names.h"
+#include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -107,9 +109,9 @@ void warn_of_open_transactions(Io& io, const std::string& topic, const OffsetRan
         count_of(held, "message"), topic);
 }
 
-// `waiting`: null saves all records.
+// `waiting` is empty unless the topic is a queue or has a delivery.topic.
 Outcome<void> save_records(Io& io, Session& session, const std::string& folder, SavedTopic& topic,
-                           WaitingMessages* waiting) {
+                           WaitingMessages& waiting) {
   const auto written = log_ranges(session, topic.name);
   const auto ranges = written ? log_ranges(session, topic.name, {}, remote::Isolation::kCommitted) : written;
   if (!ranges) return unexpected(ranges.error());
@@ -118,14 +120,20 @@ Outcome<void> save_records(Io& io, Session& session, const std::string& folder, 
   auto file = NewFile::create(records_path(folder, topic.name));
   if (!file) return unexpected(file.error());
   Progress progress(io.err, "saved");
-  auto read = read_ranges(session, topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
-    if (waiting != nullptr && !waiting->select(record)) return true;
-    const std::string line = to_json_line(record);
-    topic.records.add(std::string_view(line).substr(0, line.size() - 1));
+  const auto save = [&](std::string_view line) {
+    topic.records.add(line.substr(0, line.size() - 1));
     progress.show(static_cast<std::uint64_t>(topic.records.count));
-    if (const auto saved = file->write(line); !saved) return unexpected(saved.error());
+    return file->write(line);
+  };
+  CarriedJobs carried(*ranges);
+  auto read = read_ranges(session, topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
+    if (topic.has_only_waiting && !waiting.select(record)) return true;
+    const bool is_carried = !topic.has_only_waiting && waiting.is_listed(record);
+    if (const auto saved = is_carried ? carried.add(record) : save(to_json_line(record)); !saved)
+      return unexpected(saved.error());
     return true;
   });
+  if (read) read = carried.for_each_line(save);
   return read ? file->finish() : read;
 }
 
@@ -137,16 +145,13 @@ Outcome<void> save_all_records(Io& io, Session& session, const std::string& fold
   for (SavedTopic& topic : manifest.topics) {
     const auto target = topic.settings.find(std::string(metadata::kDeliveryTopic));
     topic.has_only_waiting = *lists_waiting && target != topic.settings.end() && !target->second.empty();
-    if (!topic.has_only_waiting) continue;
+    if (!topic.has_only_waiting && !metadata::is_queue(topic.settings)) continue;
     auto listed = WaitingMessages::list(session, topic.name);
     if (!listed) return unexpected(listed.error());
     waiting[topic.name] = std::move(*listed);
   }
   for (SavedTopic& topic : manifest.topics)
-    if (auto saved =
-            save_records(io, session, folder, topic, topic.has_only_waiting ? &waiting[topic.name] : nullptr);
-        !saved)
-      return saved;
+    if (auto saved = save_records(io, session, folder, topic, waiting[topic.name]); !saved) return saved;
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include "kafka/dead_letter.h"
 #include "metadata/names.h"
+#include "metadata/queues.h"
 #include "remote/groups.h"
 #include "remote/share_records.h"
 
@@ -60,15 +61,15 @@ class GroupSaver {
     if (!listed) return unexpected(listed.error());
     for (const remote::Group& group : *listed)
       if (auto added = add_listed(group); !added) return added;
-    // The coordinators know neither a group that has only settings, nor every position of a redrive.
+    // The coordinators know neither a group that has only settings, nor every group of a queue or a redrive.
     for (const std::string& name : configured_)
       if (auto added = add_unlisted(name, partitions_); !may_go_on(added)) return added;
     for (const SavedTopic& topic : manifest_.topics) {
       std::vector<TopicPartition> own;
       add_partitions(topic, own);
-      if (auto added = add_unlisted(kafka::redrive_group(topic.name), own);
-          !added && !is_denied(added.error()))
-        return added;
+      const bool is_queue = metadata::is_queue(topic.settings);
+      auto added = add_unlisted(is_queue ? topic.name : kafka::redrive_group(topic.name), own);
+      if (!added && (is_queue || !is_denied(added.error()))) return added;
     }
     for (auto& [name, group] : found_)
       if (!group.offsets.empty() || !group.settings.empty()) manifest_.groups.push_back(std::move(group));

@@ -164,9 +164,17 @@ class Restore {
 
   void finish_topics(bool of_dead_letters) {
     for (const SavedTopic& topic : manifest_.topics)
-      if (topic.settings.contains(std::string(metadata::kTakesDeadLetters)) == of_dead_letters &&
-          !plan_.finished.contains(topic.name) && goes_on())
-        apply(remote::SettingsOf::kTopic, topic.name, final_settings(topic));
+      if (topic.settings.contains(std::string(metadata::kTakesDeadLetters)) == of_dead_letters)
+        finish_topic(topic);
+  }
+
+  // The dead letters of a queue may go to another queue, which comes first.
+  void finish_topic(const SavedTopic& topic) {
+    if (plan_.finished.contains(topic.name) || !finishing_.insert(topic.name).second) return;
+    const auto letters = metadata::topic_config_value(topic.settings, metadata::kQueueDeadLetters);
+    const auto target = std::ranges::find(manifest_.topics, letters, &SavedTopic::name);
+    if (target != manifest_.topics.end()) finish_topic(*target);
+    if (goes_on()) apply(remote::SettingsOf::kTopic, topic.name, final_settings(topic));
   }
 
   SettingChanges final_settings(const SavedTopic& topic) {
@@ -255,8 +263,9 @@ class Restore {
   RestorePlan& plan_;
   const Manifest& manifest_;
   std::set<std::string> failed_groups_;
-  std::size_t rules_ = 0;        // that are restored
-  std::optional<Failure> stop_;  // why no further step is taken
+  std::set<std::string> finishing_;  // topics whose settings are applied, or about to be
+  std::size_t rules_ = 0;            // that are restored
+  std::optional<Failure> stop_;      // why no further step is taken
   std::vector<std::string> problems_;
 };
 

@@ -72,6 +72,13 @@ Outcome<WaitingMessages::Partition> WaitingMessages::list_partition(Session& ses
   return found;
 }
 
+bool WaitingMessages::is_listed(const RecordView& record) const {
+  const auto partition = partitions_.find(record.partition);
+  return partition != partitions_.end() &&
+         std::ranges::binary_search(partition->second.due, record.offset, {},
+                                    [](const auto& one) { return one.first; });
+}
+
 bool WaitingMessages::select(RecordView& record) {
   const Partition& partition = partitions_[record.partition];
   const auto listed =

@@ -1,4 +1,4 @@
-// WaitingMessages: the messages of a topic with delivery.topic that are neither delivered nor cancelled, at one moment.
+// WaitingMessages: the delayed messages of a topic or a queue that are neither delivered nor cancelled, at one moment.
 // Owned by one `kontiki backup`. It takes 16 bytes for each, and a partition has a million at most.
 #pragma once
 
@@ -26,6 +26,7 @@ class WaitingMessages {
   // Whether the record waits. A relative delay would begin again after a restore, so the due time replaces it. The record
   // is valid until the next call.
   bool select(RecordView& record);
+  bool is_listed(const RecordView& record) const;  // with a due time
 
  private:
   struct Partition {

@@ -1,0 +1,30 @@
+// CarriedJobs: the jobs of a queue that wait for a far due time, for a backup. The groups have gone past them, so a restore
+// would take them for finished. The backup therefore has them behind the other records. They wait in a temporary file
+// meanwhile. Owned by one `kontiki backup`.
+#pragma once
+
+#include "client/connection/offsets.h"
+#include "client/records/record_format.h"
+#include "client/terminal/files.h"
+
+#include <functional>
+#include <string_view>
+#include <utility>
+
+namespace kontiki::client {
+
+class CarriedJobs {
+ public:
+  // The offsets of the jobs follow the ends of `saved`.
+  explicit CarriedJobs(OffsetRanges saved) : ranges_(std::move(saved)) {}
+
+  Outcome<void> add(RecordView job);
+  // Gives each job as a line of JSON, with its line feed.
+  Outcome<void> for_each_line(const std::function<Outcome<void>(std::string_view)>& take);
+
+ private:
+  OffsetRanges ranges_;
+  OpenFile file_;  // null until the first job
+};
+
+}  // namespace kontiki::client
