@@ -3,6 +3,7 @@
 #include "model/record_batch.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::partition {
 namespace {
@@ -30,7 +31,8 @@ Offset MovePlan::last_offset() const {
 share::Change MovePlan::share_change() const {
   share::Change change;
   change.group = group;
-  if (is_redrive()) {
+  change.parts = sent_back;
+  if (is_redrive() && sent_back.empty()) {
     change.kind = share::Change::Kind::kBegin;
     change.start = group_start;
   }
@@ -69,7 +71,7 @@ void write(ByteWriter& out, const MovePlan& plan, PlanForm form) {
   write_waiting(out, plan.due);
   out.text(plan.group);
   out.fixed(static_cast<std::uint8_t>(plan.copies_records));
-  share::write(out, plan.letters);
+  share::write(out, plan.is_redrive() ? plan.sent_back : plan.letters);
   if (form == PlanForm::kShort) return;
   out.sized(plan.batch.bytes());
   out.fixed(plan.group_start.value);
@@ -90,7 +92,9 @@ bool read(ByteReader& in, MovePlan& plan, PlanForm form) {
     if (!in.ok() || plan.group_start < Offset(0) || plan.group_start > share::kOffsetMax) return false;
   }
   if (!plan.is_redrive()) return plan.due.empty() != plan.letters.empty();
-  return plan.due.empty() && plan.letters.empty() &&
+  plan.sent_back = std::exchange(plan.letters, {});
+  const auto is_finished = [](const share::Part& part) { return part.state == share::State::kFinished; };
+  return plan.due.empty() && std::ranges::all_of(plan.sent_back, is_finished) &&
          RecordBatchView::validate(plan.batch.bytes()).has_value();
 }
 

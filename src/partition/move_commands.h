@@ -42,7 +42,9 @@ struct MovePlan {
   // Letters that are sent back; `group` keeps the position. The plan has their batch, since part of its content may
   // come from other partitions.
   Slice batch = {};
-  Offset group_start{0};  // behind the last of them
+  Offset group_start{0};  // behind the last of them; the group's window begins anew there
+  std::vector<share::Part> sent_back =
+      {};  // from level 4 on, in place of that: they are finished in the window
 
   bool is_delay() const { return !due.empty(); }
   bool is_redrive() const { return !batch.empty(); }

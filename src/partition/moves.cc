@@ -116,9 +116,9 @@ PlanForm Moves::shortest_form() const {
 }
 
 bool Moves::has_queue_plans() const {
-  return std::ranges::any_of(plans_, [](const MovePlan& plan) {
-    return std::ranges::any_of(
-        plan.letters, [&](const share::Part& part) { return plan.is_redrive() || !part.reason.empty(); });
+  const auto has_reason = [](const share::Part& part) { return !part.reason.empty(); };
+  return std::ranges::any_of(plans_, [&](const MovePlan& plan) {
+    return !plan.sent_back.empty() || std::ranges::any_of(plan.letters, has_reason);
   });
 }
 

@@ -48,6 +48,7 @@ class Moves {
 
   // ---- as a target ----
   std::uint64_t newest_from(ProducerId source) const;  // the number of its plan; 0: none
+  bool has_arrivals() const { return !arrived_.empty(); }
   void arrived(ProducerId source, std::uint64_t number) { arrived_[source] = number; }
 
   bool is_empty() const { return *this == Moves(); }

@@ -47,6 +47,11 @@ constexpr AlertRule kAlertRules[] = {
      "The queue {{ $labels.queue }} is paused with {{ $value }} ready jobs. `kontiki queue resume` ends that."},
     {"KontikiDeadLetters", "warning", "5m", "sum by (job, queue) (kontiki_queue_dead_jobs) > 0",
      "The queue {{ $labels.queue }} has {{ $value }} dead letters. `kontiki dlq` lists, redrives or drops them."},
+    // A series begins with its first loss, which increase() does not see.
+    {"KontikiJobsLost", "warning", "1m",
+     "sum by (job, group, topic, cause) (increase(kontiki_share_lost_records_total{cause!=\"deleted\"}[15m]) > 0 or "
+     "(kontiki_share_lost_records_total{cause!=\"deleted\"} unless kontiki_share_lost_records_total offset 15m))",
+     "The group {{ $labels.group }} has lost jobs of {{ $labels.topic }} ({{ $labels.cause }}). The broker's log says more."},
     {"KontikiMessagesRefused", "warning", "1m",
      "sum by (job, topic) (increase(kontiki_topic_refused_messages_total[5m])) > 0",
      "Brokers refuse messages for {{ $labels.topic }}. kontiki_request_errors_total has the reasons."},

@@ -118,7 +118,8 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
 
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
               std::string_view reason) {
-  if (!settings.has_dead_letters) return {.first = first, .last = last, .state = State::kFinished};
+  if (!settings.has_dead_letters)
+    return {.first = first, .last = last, .state = State::kFinished, .cause = cause};
   return {.first = first,
           .last = last,
           .state = State::kArchiving,

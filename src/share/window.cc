@@ -92,7 +92,7 @@ void Window::put(const Part& part, const Lock& lock) {
   Range range{.last = part.last,
               .state = part.state,
               .deliveries = part.deliveries,
-              .cause = part.cause,
+              .cause = part.state == State::kArchiving ? part.cause : Cause::kNone,
               .lock_ms = part.wait_ms,
               .member = {},
               .own_reason = part.state == State::kArchiving ? shared_reason(part.reason) : nullptr};

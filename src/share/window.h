@@ -50,9 +50,10 @@ struct Part {
   Offset last;
   State state = State::kAvailable;
   std::int16_t deliveries = 0;  // so far, this one included; 0 if finished
-  Cause cause = Cause::kNone;   // kArchiving only
-  std::int32_t wait_ms = 0;     // kBackingOff only
-  std::string reason = {};      // kArchiving only: the worker's, if it gave one
+  Cause cause =
+      Cause::kNone;          // kArchiving; the leader also notes it for a dropped record, which is kFinished
+  std::int32_t wait_ms = 0;  // kBackingOff only
+  std::string reason = {};   // kArchiving only: the worker's, if it gave one
   friend bool operator==(const Part&, const Part&) = default;
 };
 // Adds a part behind the others, or makes the last one longer.

@@ -124,6 +124,10 @@ class Monitoring(DeployTest):
 
         self.kontiki("group", "reset-offsets", "billing", "--topic", "payments", "--to-earliest", "-b", everyone)
         self.try_kontiki("produce", "orders", "-b", everyone, stdin="x" * 200_000)
+        self.kontiki("group", "alter", "careless", "--set", "share.auto.offset.reset=earliest", "-b", everyone)
+        self.kontiki("group", "alter", "careless", "--set", "errors.deadletterqueue.topic.name=", "-b", everyone)
+        self.kontiki("consume", "orders", "--share", "careless", "--exec", "exit 65", "-n", "1", "-b", everyone)
+        self.expect_firing("JobsLost")
         made.make("peer", "ca", days=5)
         self.expect_firing("ConsumerBehind", "MessagesRefused", "CertificateExpires")
         self.neglect_queue(everyone)

@@ -5,6 +5,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
 #include "model/chosen_records.h"
+#include "partition/moves.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -13,7 +14,8 @@
 namespace kontiki::broker {
 namespace {
 
-constexpr std::size_t kRecordFrameBytes = 24;  // length, attributes, deltas and count of headers, at most
+constexpr std::size_t kRecordFrameBytes = 24;    // length, attributes, deltas and count of headers, at most
+constexpr std::int64_t kLettersInAChainMax = 8;  // a letter of a letter, and so on
 
 std::string_view cause_text(share::Cause cause) {
   if (cause == share::Cause::kRejected) return "rejected";
@@ -57,12 +59,13 @@ std::size_t visit_chosen(const RecordBatchView& batch, Offset first,
 }
 
 MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id,
-                       std::int64_t now_ms, std::size_t bytes_max)
+                       std::int64_t now_ms, std::size_t bytes_max, bool has_arrivals)
     : source_(std::move(source)),
       source_id_(source_id),
       replica_(plan.group),
       now_ms_(now_ms),
-      bytes_max_(bytes_max) {
+      bytes_max_(bytes_max),
+      copies_records_(plan.copies_records) {
   for (const partition::WaitingRecord& one : plan.due)
     items_.push_back({.offset = one.offset, .due_ms = one.due_ms});
   std::ranges::sort(items_, {}, &Item::offset);
@@ -70,7 +73,7 @@ MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, T
     for (Offset at = part.first; at <= part.last; ++at)
       items_.push_back(
           {.offset = at, .deliveries = part.deliveries, .cause = part.cause, .reason = part.reason});
-  if (!plan.is_delay() && !plan.copies_records) skip_to(plan.last_offset() + 1);
+  if (!plan.is_delay() && !plan.copies_records && !has_arrivals) skip_to(plan.last_offset() + 1);
 }
 
 std::optional<Offset> MovedBatch::next() const {
@@ -88,6 +91,7 @@ std::size_t MovedBatch::take(const RecordBatchView& batch) {
   skip_to(batch.base_offset());
   if (!wants(batch)) return batch.size();
   if (batch.codec() != Codec::kNone) codec_ = batch.codec();
+  is_in_moved_batch_ = partition::move_number(batch).has_value();
   const std::size_t bytes =
       visit_chosen(batch, *next(), [&](Offset offset, const RecordBatchView::Record& record) {
         skip_to(offset);
@@ -121,7 +125,14 @@ void MovedBatch::count_filled() {
     ++filled_;
 }
 
-NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Record* original) const {
+std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,
+                                                 const RecordBatchView::Record* original) const {
+  // Clients pass headers on, so only a moved batch tells that the record is a letter.
+  const bool is_letter =
+      original != nullptr && is_in_moved_batch_ && kafka::last_header(*original, kafka::kLetterOffsetHeader);
+  const std::int64_t hops = is_letter ? kafka::count_in_header(*original, kafka::kLetterHopsHeader) + 1 : 0;
+  if (hops >= kLettersInAChainMax) return std::nullopt;
+  if (!copies_records_) original = nullptr;
   NewRecord letter = original == nullptr ? NewRecord(now_ms_, std::nullopt, std::nullopt)
                                          : NewRecord(now_ms_, original->key, original->value);
   if (original != nullptr)
@@ -138,6 +149,7 @@ NewRecord MovedBatch::dead_letter(const Item& item, const RecordBatchView::Recor
   add("group", replica_);
   add("delivery.count", std::to_string(item.deliveries));
   add("message", cause_text(item.cause));
+  if (hops > 0) letter.add({kafka::kLetterHopsHeader, as_bytes(std::to_string(hops))});
   if (!item.reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(item.reason)});
   if (!source_id_.is_zero()) letter.add({kafka::kLetterTopicIdHeader, as_bytes(source_id_.text())});
   return letter;
@@ -154,6 +166,10 @@ std::vector<share::Part> MovedBatch::letters() const {
     share::append(parts, {item.offset, item.offset, share::State::kArchiving, item.deliveries, item.cause, 0,
                           item.reason});
   return parts;
+}
+
+std::int64_t MovedBatch::looped() const {
+  return replica_.empty() ? 0 : std::ranges::count_if(items_, [](const Item& item) { return !item.record; });
 }
 
 std::optional<Slice> MovedBatch::build(ProducerStamp stamp) && {

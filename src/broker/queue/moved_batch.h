@@ -29,9 +29,9 @@ std::size_t visit_chosen(const RecordBatchView& batch, Offset first,
 class MovedBatch {
  public:
   // Dead letters get the timestamp `now_ms`. The batch ends before the record that would make it larger than
-  // `bytes_max`, though not before its first.
+  // `bytes_max`, though not before its first. `has_arrivals`: the source may hold dead letters itself.
   MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id, std::int64_t now_ms,
-             std::size_t bytes_max);
+             std::size_t bytes_max, bool has_arrivals);
 
   std::optional<Offset> next() const;  // to be read; none: the batch is complete
   bool wants(const RecordBatchView& batch) const { return next() && *next() < offset_behind(batch); }
@@ -44,7 +44,8 @@ class MovedBatch {
   // Of a complete batch.
   // The copies that are due get their due time as their timestamp, so that a queue does not set them aside again.
   void date_due_copies();
-  std::vector<share::Part> letters() const;            // that it has
+  std::vector<share::Part> letters() const;  // that it has
+  std::int64_t looped() const;  // of those, how many get no letter, because their chain is too long
   std::optional<Slice> build(ProducerStamp stamp) &&;  // none: all its records are deleted
 
  private:
@@ -58,14 +59,16 @@ class MovedBatch {
   };
   void fill(const RecordBatchView::Record* original);  // the next item; null: its record is gone
   void count_filled();
-  NewRecord dead_letter(const Item& item, const RecordBatchView::Record* original) const;
+  std::optional<NewRecord> dead_letter(const Item& item, const RecordBatchView::Record* original) const;
 
   const TopicPartition source_;
   const TopicId source_id_;    // zero: this broker's metadata does not have the topic
   const std::string replica_;  // empty: the records are delayed ones
   const std::int64_t now_ms_;
   const std::size_t bytes_max_;
-  std::vector<Item> items_;  // by offset
+  const bool copies_records_;
+  bool is_in_moved_batch_ = false;  // the records that are being read
+  std::vector<Item> items_;         // by offset
   std::size_t filled_ = 0;
   std::size_t bytes_ = RecordBatchView::kHeaderBytes;
   Codec codec_ = Codec::kNone;  // of the last compressed batch that was read

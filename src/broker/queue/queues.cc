@@ -84,6 +84,10 @@ void Queues::changed(PartitionHost& host) {
   if (led != nullptr && led->mover != nullptr && (has_work || led->mover->has_moves())) led->mover->wake();
 }
 
+void Queues::log_start_moved(PartitionHost& host) {
+  if (ShareHost* sharing = share_if_any(host)) sharing->note_deleted();
+}
+
 void Queues::lead_ended(PartitionHost& host) {
   end(host.id());
 }
@@ -115,11 +119,12 @@ void Queues::cancel_waiting(PartitionHost& host, partition::CancelRecords cancel
   if (host.propose(cancel, deadline_us, std::move(committed))) moving.leave_alone(cancel.records);
 }
 
-void Queues::redrive(PartitionHost& host, Offset from, partition::MovePlan plan,
+void Queues::redrive(PartitionHost& host, partition::MovePlan plan,
                      std::move_only_function<void(kafka::ErrorCode)> done) {
   if (!host.serves()) return done(kafka::ErrorCode::kNotLeaderOrFollower);
-  if (share(host)->proposed_start(plan.group) != from) return done(kafka::ErrorCode::kRequestTimedOut);
-  if (!plan.is_redrive()) return share(host)->reset(plan.group, plan.group_start, std::move(done));
+  if (const auto error = share(host)->prepare_redrive(plan); error != kafka::ErrorCode::kNone)
+    return done(error);
+  if (!plan.is_redrive()) return share(host)->drop_letters(plan, std::move(done));
   mover(host).redrive(std::move(plan), std::move(done));
 }
 

@@ -30,10 +30,9 @@ class Queues final : public QueueEvents {
   using CancelDone = std::move_only_function<void(kafka::ErrorCode, std::size_t)>;
   void cancel_waiting(PartitionHost& host, partition::CancelRecords cancel, std::int64_t deadline_us,
                       CancelDone done);
-  // Moves the start of the plan's group from `from` to the plan's group_start, and sends the plan's batch, if it has
-  // one. `done` once, perhaps before this returns or while the group applies: when the target has the batch.
-  // REQUEST_TIMED_OUT: nothing has happened, since the start is elsewhere or the mover has no room.
-  void redrive(PartitionHost& host, Offset from, partition::MovePlan plan,
+  // Finishes the plan's sent_back in its group, and sends the plan's batch, if it has one. `done` once, perhaps before
+  // this returns or while the group applies: when the target has the batch. See ShareHost::prepare_redrive for errors.
+  void redrive(PartitionHost& host, partition::MovePlan plan,
                std::move_only_function<void(kafka::ErrorCode)> done);
   RecordMover& mover(PartitionHost& host);  // requires host.serves()
 
@@ -44,6 +43,7 @@ class Queues final : public QueueEvents {
   void began_to_serve(PartitionHost& host) override;
   void changed(PartitionHost& host) override;
   void upkeep(PartitionHost& host) override { begin_holding_groups(host); }  // for which there was no room
+  void log_start_moved(PartitionHost& host) override;
   void lead_ended(PartitionHost& host) override;
   void gone(PartitionHost& host) override;
   ShareHost* share(PartitionHost& host) override;

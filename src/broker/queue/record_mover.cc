@@ -3,6 +3,7 @@
 #include "broker/queue/record_mover.h"
 
 #include "base/log.h"
+#include "broker/queue/lost_records.h"
 #include "broker/queue/moved_batches.h"
 #include "broker/queue/read_ahead_budget.h"
 #include "broker/queue/share_host.h"
@@ -91,7 +92,7 @@ bool RecordMover::read_records(Move& move) {
   constexpr std::size_t kAtOnceBytes = 4u << 10;  // the next record may lie far ahead
   if (!move.reading)
     move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(),
-                         std::numeric_limits<std::size_t>::max());
+                         std::numeric_limits<std::size_t>::max(), host_.partition().moves().has_arrivals());
   move.reading->skip_to(host_.log_start());
   std::size_t bytes = take_read_ahead(move);
   while (const auto from = move.reading->next()) {
@@ -154,7 +155,9 @@ bool RecordMover::propose_plan(Move& move) {
   move.plan.number = next_number();
   if (move.plan.is_delay()) return propose(move.plan);
   move.plan.letters = move.reading->letters();
-  return host_.share()->propose_plan(move.plan);
+  if (!host_.share()->propose_plan(move.plan)) return false;
+  note_lost(shard_, host_.name(), move.plan.group, Loss::kLoop, move.reading->looped());
+  return true;
 }
 
 // Numbers follow the log's index, so that a source whose data was put back from a copy seldom repeats one.

@@ -216,7 +216,8 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
     if (left == 0) break;
   }
   // The sizes of the records show only when they are read. The plan then names those that fit.
-  move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(), target->batch_bytes_max);
+  move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(), target->batch_bytes_max,
+                       host_.partition().moves().has_arrivals());
 }
 
 // This broker's metadata may be behind. So a missing setting or topic never ends a record: it waits.

@@ -1,6 +1,7 @@
 #include "broker/queue/share_host.h"
 
 #include "broker/queue/job_indexes.h"
+#include "broker/queue/lost_records.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
@@ -34,6 +35,7 @@ ShareHost::ShareHost(ShardContext& shard, PartitionHost& host)
       host_(host),
       leader_(host.partition().share_groups(), now_ms()),
       indexes_(std::make_unique<JobIndexes>(shard, host, leader_, uncommitted_)) {
+  note_deleted();
   arm(0);
 }
 
@@ -65,7 +67,9 @@ share::Settings ShareHost::rules_of(const metadata::GroupSettings& settings) {
                                       : settings.delivery_count_limit,
           .partition_max_record_locks = settings.partition_max_record_locks,
           .renew_acknowledge_enable = settings.renew_acknowledge_enable,
-          .has_dead_letters = !settings.dead_letter_topic.empty(),
+          // A group that reads its own dead letters would make a letter of each letter.
+          .has_dead_letters =
+              !settings.dead_letter_topic.empty() && settings.dead_letter_topic != host_.name().topic,
           .backoff_ms = static_cast<std::int32_t>((settings.backoff_ms * percent + 99) / 100),
           .backoff_max_ms = settings.backoff_max_ms,
           .backoff_doubles = settings.backoff_doubles,
@@ -193,11 +197,6 @@ void ShareHost::reset(const std::string& group, std::optional<Offset> start, Com
   propose(std::move(change), {}, std::move(done));
 }
 
-Offset ShareHost::proposed_start(std::string_view group) const {
-  const share::Window* window = leader_.live().find(group);
-  return window == nullptr ? host_.log_start() : std::max(window->start(), host_.log_start());
-}
-
 std::int64_t ShareHost::ends_in_ms(std::string_view group, Offset offset) const {
   const share::Window* window = leader_.live().find(group);
   if (window == nullptr) return -1;
@@ -276,12 +275,14 @@ bool ShareHost::applied(const EntryHeader& header) {
     if (is_ours) {
       leader_.applied(done.change, now_ms());
       leader_.renew(done.renewal.group, done.renewal.member, done.renewal.ranges, done.renewal.until_ms);
+      note_dropped(shard_, host_.name(), done.change);
       share::JobIndex* index = leader_.index(done.change.group);
       has_news |= gives_back(done.change) || (index != nullptr && index->take_news());
       arm(0);
     }
     done.done(is_ours ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower);
   }
+  note_deleted();
   // This task comes before the one in which producers take the room.
   if (!deferred_.empty() && !std::exchange(is_run_posted_, true))
     shard_.executor().post([&shard = shard_, id = host_.id()] {
@@ -310,6 +311,7 @@ void ShareHost::expire() {
     changed();
   }
   run_deferred();
+  finish_deleted();
   const auto is_due = [&] {
     return leader_.next_deadline() != nullptr && leader_.next_deadline()->first <= now_ms();
   };

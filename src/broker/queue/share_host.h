@@ -115,8 +115,14 @@ class ShareHost {
   void reset(const std::string& group, std::optional<Offset> start,
              std::move_only_function<void(kafka::ErrorCode)> done);
 
-  // Like PartitionHost::share_start, with the changes that are not committed yet.
-  Offset proposed_start(std::string_view group) const;
+  // Before a plan with `sent_back` is proposed, or its letters are dropped. It gives the plan the form of the cluster's
+  // level. REQUEST_TIMED_OUT: a letter is not open any more, or nothing can be decided now. POLICY_VIOLATION: the window
+  // has no room for further gaps.
+  kafka::ErrorCode prepare_redrive(partition::MovePlan& plan);
+  void drop_letters(const partition::MovePlan& plan, std::move_only_function<void(kafka::ErrorCode)> done);
+  // Reports the unfinished records below the log's start as lost, and finishes them soon, so that the next leader does
+  // not report them again. It may be called while the log applies.
+  void note_deleted();
   // When the lock or the back-off of this record ends; -1 if it has none, or that has not begun.
   std::int64_t ends_in_ms(std::string_view group, Offset offset) const;
 
@@ -200,6 +206,7 @@ class ShareHost {
   void settle(share::Change change, Renewal renewal, Committed done);
   void give_back(const std::string& group, std::vector<share::Part> parts);
   void expire();
+  void finish_deleted();
   void arm(std::int64_t retry_ms);  // 0: for the next deadline
 
   ShardContext& shard_;
@@ -214,6 +221,8 @@ class ShareHost {
   // that was proposed is applied.
   bool is_astray_ = false;
   bool is_cut_short_ = false;  // a request got less than there is, and has to be woken by the next entry
+  Offset noted_start_{0};      // of the log, at the last note_deleted()
+  bool has_deleted_ = false;   // unfinished records, which finish_deleted() has yet to finish
   std::optional<std::int64_t> warned_ms_;  // of the last warning that a group has no room
   // The newest session of a member that has read here; bounded by the sessions of the broker.
   std::map<std::pair<std::string, std::string>, std::int64_t> sessions_;

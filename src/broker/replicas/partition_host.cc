@@ -137,6 +137,7 @@ bool PartitionHost::restore(const Slice& snapshot) {
 
 void PartitionHost::log_start_moved(const LogStart& start) {
   partition_.log_start_moved(start);
+  shard_.queue_events().log_start_moved(*this);
   wake();
 }
 

@@ -22,6 +22,8 @@ class QueueEvents {
   virtual void began_to_serve(PartitionHost& host) = 0;
   // Some entries were applied, or the topic's settings have changed.
   virtual void changed(PartitionHost& host) = 0;
+  // This replica's retention has deleted records.
+  virtual void log_start_moved(PartitionHost& host) = 0;
   // Once a minute; not while the log applies.
   virtual void upkeep(PartitionHost& host) = 0;
   // Also comes if this broker did not lead.

@@ -1,6 +1,6 @@
 // DescribeShareRecords (Kontiki's API key 32002, version 0): the records that a share group has begun and not
 // finished, with their members and delivery counts. Send it to the leader of the partitions. It takes the right to
-// describe the group and each topic.
+// describe the group and each topic. In a queue, the group that keeps the position of redrives is the queue's own.
 #pragma once
 
 #include "base/slice.h"
@@ -31,6 +31,7 @@ struct DescribeShareRecordsRequest {
   std::vector<Topic> topics;
   // Of each partition, from its start on. An answer has 65,536 ranges at most, shared evenly by the partitions.
   std::int32_t ranges_max = 100;
+  std::int64_t open_from = -1;  // not -1: the answer has `open` from this offset on, in place of `ranges`
 
   friend bool operator==(const DescribeShareRecordsRequest&, const DescribeShareRecordsRequest&) = default;
   template <class V>
@@ -38,6 +39,7 @@ struct DescribeShareRecordsRequest {
     v("group_id", group_id);
     v("topics", topics);
     v("ranges_max", ranges_max);
+    v.tagged("open_from", open_from, 0, since(0), std::int64_t{-1});
   }
 };
 
@@ -69,6 +71,18 @@ struct DescribeShareRecordsResponse {
     }
   };
 
+  struct Run {
+    std::int64_t first_offset = 0;
+    std::int64_t last_offset = 0;
+
+    friend bool operator==(const Run&, const Run&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("first_offset", first_offset);
+      v("last_offset", last_offset);
+    }
+  };
+
   struct Partition {
     std::int32_t partition_index = 0;
     ErrorCode error_code = ErrorCode::kNone;
@@ -90,6 +104,9 @@ struct DescribeShareRecordsResponse {
     std::int64_t end_offset = 0;
     std::int64_t blocked = 0;  // ready records behind an earlier one of `blocking_key`; no other key has more
     Slice blocking_key;        // its first bytes; empty unless the user may read the topic
+    // The offsets before `open_end` that are neither finished, locked nor given up. -1: not asked for, or below level 4.
+    std::vector<Run> open = {};
+    std::int64_t open_end = -1;
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -111,6 +128,8 @@ struct DescribeShareRecordsResponse {
       v.tagged("end_offset", end_offset, 4, since(0), std::int64_t{0});
       v.tagged("blocked", blocked, 5, since(0), std::int64_t{0});
       v.tagged("blocking_key", blocking_key, 6, since(0));
+      v.tagged("open", open, 20, since(0));
+      v.tagged("open_end", open_end, 21, since(0), std::int64_t{-1});
     }
   };
 

@@ -1,9 +1,10 @@
 // RedriveDeadLetters (Kontiki's API key 32003, version 0): sends the next letters of one partition of a dead-letter
 // topic back, each exactly once, or drops them. Send it to the partition's leader.
 //
-// Letters are taken in order. The position is the start offset of the share group redrive_group(topic) of
+// Letters are taken in order, unless `offsets` chooses some. The position is the start offset of the share group redrive_group(topic) of
 // kafka/dead_letter.h; DescribeShareRecords tells it, and -1 there means the start of the log. `kontiki group` knows
 // that group once an AlterShareGroupOffsets without topics has made it at its coordinator.
+// If the topic is a queue, its own group keeps the position, and letters that its workers hold or have finished are skipped.
 //
 // It takes the right to read the topic and that group, and to write to each target. A letter that only points to its
 // record also takes the right to read the record's topic.
@@ -15,6 +16,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace kontiki::kafka {
 
@@ -30,6 +32,9 @@ struct RedriveDeadLettersRequest {
   bool validate_only = false;       // nothing changes, and the answer is the one that the request would get
   std::int64_t validate_from = -1;  // with validate_only: letters below this offset count as done
   std::int32_t timeout_ms = 4000;
+  // Not empty: only these letters, rising. An older broker ignores this and takes all, so send it only after an
+  // `open_end` of DescribeShareRecords.
+  std::vector<std::int64_t> offsets = {};
 
   friend bool operator==(const RedriveDeadLettersRequest&, const RedriveDeadLettersRequest&) = default;
   template <class V>
@@ -43,6 +48,7 @@ struct RedriveDeadLettersRequest {
     v("validate_only", validate_only);
     v("validate_from", validate_from);
     v("timeout_ms", timeout_ms);
+    v.tagged("offsets", offsets, 0, since(0));
   }
 };
 
@@ -55,11 +61,12 @@ struct RedriveDeadLettersResponse {
   //   RESOURCE_NOT_FOUND           it only points to its record, which is deleted
   //   INVALID_RECORD               it has no key, and the target is compacted
   //   MESSAGE_TOO_LARGE            it exceeds max.message.bytes of the target
+  //   POLICY_VIOLATION             too many letters that are done lie between open ones
   ErrorCode error_code = ErrorCode::kNone;
   std::string error_message;         // for people; may be empty
   std::int64_t refused_offset = -1;  // -1: the error is not about a letter
   std::int64_t count = 0;  // letters that this request has dropped, or that their targets have committed
-  std::int64_t next_offset = -1;  // all letters below are done; -1: not known
+  std::int64_t next_offset = -1;  // the request has taken all its letters below; -1: not known
 
   friend bool operator==(const RedriveDeadLettersResponse&, const RedriveDeadLettersResponse&) = default;
   template <class V>

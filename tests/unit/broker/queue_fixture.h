@@ -79,6 +79,11 @@ class QueuesTest : public ShareGroupsTest {
         "__dlq.errors.", original, offset, count, message,
         world.broker(leader()).shard(0).cluster().topic("t")->id.text());
   }
+  // How moved() shows the headers that a redrive adds.
+  static std::string again(const std::string& job, int redrives = 1, const std::string& group = "g") {
+    return fmt::format("{} __dlq.redrives={}{}", job, redrives,
+                       group.empty() ? "" : " __dlq.redrive.group=" + group);
+  }
   void restart_all() {
     for (std::size_t i = 0; i < world.size(); ++i) world.crash(i);
     for (std::size_t i = 0; i < world.size(); ++i) world.start(i);

@@ -178,7 +178,7 @@ TEST_F(QueueRequestsTest, LettersGoBackOnceThoughTwoRequestsTakeThem) {
   const auto first = client.send(redrive_of(), 0), second = client.send(request, 0);
   EXPECT_EQ(client.receive<decltype(request)>(first, 0).count, 2);
   EXPECT_EQ(client.receive<decltype(request)>(second, 0).count, 0);
-  EXPECT_THAT(moved("t"), ElementsAre("a", "b trace=7", "c", "b trace=7", "c"));
+  EXPECT_THAT(moved("t"), ElementsAre("a", "b trace=7", "c", again("b trace=7"), again("c")));
 }
 
 TEST_F(QueueRequestsTest, TheNextLeaderFinishesARedriveOfLettersThatOnlyPointToRecords) {
@@ -194,12 +194,14 @@ TEST_F(QueueRequestsTest, TheNextLeaderFinishesARedriveOfLettersThatOnlyPointToR
   run(2);
   EXPECT_EQ(at_letters().call(redrive_of(), 0).count, 0);
   EXPECT_THAT(host(kOut).partition().moves().plans(), IsEmpty());
-  EXPECT_THAT(moved("t"), ElementsAre("a trace=7", "a trace=7"));
+  EXPECT_THAT(moved("t"), ElementsAre("a trace=7", again("a trace=7")));
 }
 
 TEST_F(QueueRequestsTest, ALetterThatCannotGoBackStopsTheRedriveThere) {
   set("errors.deadletterqueue.topic.name", kOut);
-  reject({record("a"), record("b"), record(std::string(2'000, 'c'))});
+  std::string noise;  // that no codec makes smaller
+  for (Prng prng(1); noise.size() < 2'000;) noise += static_cast<char>(prng.next());
+  reject({record("a"), record("b"), record(noise)});
   world.create_topic("small", 1, 3, {{"max.message.bytes", "1000"}});
   host().delete_records(Offset(1), world.sim().now_us() + kSecond, [](ErrorCode, Offset) {});
   run(1);
@@ -216,7 +218,7 @@ TEST_F(QueueRequestsTest, ALetterThatCannotGoBackStopsTheRedriveThere) {
   EXPECT_EQ(outcome(), std::tuple(ErrorCode::kUnknownTopicOrPartition, 1, 0));
   request.target_topic = "small";
   EXPECT_EQ(outcome(), std::tuple(ErrorCode::kMessageTooLarge, 2, 1));
-  EXPECT_THAT(moved("small"), ElementsAre("b"));
+  EXPECT_THAT(moved("small"), ElementsAre(again("b", 1, "")));
 }
 
 TEST_F(QueueRequestsTest, AMemberThatWaitsGetsItsRecordInTheRecordsOwnCommit) {

@@ -8,6 +8,7 @@
 #include "broker/queue/share_host.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
+#include "share/open_offsets.h"
 
 #include <algorithm>
 #include <memory>
@@ -61,35 +62,49 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
   if (shows_keys) shown.blocking_key = Slice::copy_of(counts.blocking_key);
 }
 
+void describe_open(const PartitionHost& host, const std::string& group, Offset from, std::size_t runs_max,
+                   ShareRecords::Partition& shown) {
+  const Offset end = host.partition().high_watermark();
+  auto runs = share::open_runs(host.partition().share_groups().find(group), std::max(from, host.log_start()),
+                               end, runs_max + 1);
+  shown.open_end = runs.size() > runs_max ? runs.back().first.value : end.value;
+  runs.resize(std::min(runs.size(), runs_max));
+  for (const share::OffsetRun& run : runs) shown.open.push_back({run.first.value, run.last.value});
+}
+
 struct WantedWindow {
   LogId log_id;
   std::size_t topic;      // place in the response
   std::size_t partition;  // likewise
   bool shows_keys;
+  std::shared_ptr<const std::string> group;
+  std::optional<Offset> open_from;
 };
 
 void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWindow& wanted,
-                const std::shared_ptr<const std::string>& group, std::size_t ranges_max) {
+                std::size_t ranges_max) {
   run->add_part();
   const auto shown = run->response.topics[wanted.topic].partitions[wanted.partition];
-  run->shard.to_shard(
-      run->shard.shard_of(wanted.log_id),
-      [run = run, wanted, group, ranges_max, shown, home = run->shard.number()](ShardContext& at) mutable {
-        with_confirmed_lead(
-            at, wanted.log_id,
-            [&at, home, run = std::move(run), wanted, group, ranges_max,
-             answer = shown](PartitionHost* host) mutable {
-              if (host == nullptr) answer.error_code = ErrorCode::kNotLeaderOrFollower;
-              if (host != nullptr) describe_window(*host, *group, ranges_max, answer);
-              if (host != nullptr)
-                describe_jobs(*host, *group, at.clock().wall_ms(), wanted.shows_keys, answer);
-              at.to_shard(
-                  home, [run = std::move(run), wanted, answer = std::move(answer)](ShardContext&) mutable {
-                    run->response.topics[wanted.topic].partitions[wanted.partition] = std::move(answer);
-                    run->part_done();
-                  });
-            });
-      });
+  run->shard.to_shard(run->shard.shard_of(wanted.log_id), [run = run, wanted, ranges_max, shown,
+                                                           home = run->shard.number()](
+                                                              ShardContext& at) mutable {
+    with_confirmed_lead(
+        at, wanted.log_id,
+        [&at, home, run = std::move(run), wanted, ranges_max, answer = shown](PartitionHost* host) mutable {
+          if (host == nullptr) answer.error_code = ErrorCode::kNotLeaderOrFollower;
+          if (host != nullptr)
+            describe_window(*host, *wanted.group, wanted.open_from ? 0 : ranges_max, answer);
+          if (host != nullptr && wanted.open_from)
+            describe_open(*host, *wanted.group, *wanted.open_from, ranges_max, answer);
+          if (host != nullptr)
+            describe_jobs(*host, *wanted.group, at.clock().wall_ms(), wanted.shows_keys, answer);
+          at.to_shard(home,
+                      [run = std::move(run), wanted, answer = std::move(answer)](ShardContext&) mutable {
+                        run->response.topics[wanted.topic].partitions[wanted.partition] = std::move(answer);
+                        run->part_done();
+                      });
+        });
+  });
 }
 
 }  // namespace
@@ -99,7 +114,15 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
   const auto run = pending_response(context.shard, std::move(respond));
   std::vector<WantedWindow> found;
   std::unordered_set<LogId> seen;
+  const metadata::Cluster& cluster = context.shard.cluster();
+  const auto asked_group = std::make_shared<const std::string>(std::move(request.group_id));
+  std::optional<Offset> open_from;
+  if (request.open_from >= 0 && cluster.level() >= metadata::kLevelOfQueues)
+    open_from = Offset(request.open_from);
   for (const auto& topic : request.topics) {
+    const auto group = *asked_group == kafka::redrive_group(topic.name)
+                           ? std::make_shared<const std::string>(letters_group(cluster, topic.name))
+                           : asked_group;
     auto& shown = run->response.topics.emplace_back();
     shown.name = topic.name;
     const bool may_read =
@@ -108,17 +131,17 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
     for (const std::int32_t number : topic.partitions) {
       auto& answer = shown.partitions.emplace_back();
       answer.partition_index = number;
-      const auto partition = queue_partition(context.shard.cluster(), topic.name, number);
+      const auto partition = queue_partition(cluster, topic.name, number);
       if (partition && seen.insert(*partition).second)
-        found.push_back({*partition, run->response.topics.size() - 1, shown.partitions.size() - 1, may_read});
+        found.push_back({*partition, run->response.topics.size() - 1, shown.partitions.size() - 1, may_read,
+                         group, open_from});
       else
         answer.error_code = partition ? ErrorCode::kInvalidRequest : partition.error();
     }
   }
-  const auto group = std::make_shared<const std::string>(std::move(request.group_id));
   const auto ranges_max = static_cast<std::size_t>(std::max(request.ranges_max, 0));
   for (const WantedWindow& wanted : found)
-    ask_window(run, wanted, group, std::min(ranges_max, limits::kShareRangesMax / found.size()));
+    ask_window(run, wanted, std::min(ranges_max, limits::kShareRangesMax / found.size()));
   run->part_done();
 }
 

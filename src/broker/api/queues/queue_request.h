@@ -4,7 +4,9 @@
 #include "broker/admin/admin_timeout.h"
 #include "broker/api/handlers.h"
 #include "broker/shard/shard_context.h"
+#include "kafka/dead_letter.h"
 #include "metadata/names.h"
+#include "metadata/queues.h"
 
 #include <string>
 #include <utility>
@@ -18,6 +20,11 @@ inline Result<LogId, kafka::ErrorCode> queue_partition(const metadata::Cluster& 
   const metadata::PartitionInfo* info = cluster.partition(topic, partition);
   if (info == nullptr) return unexpected(kafka::ErrorCode::kUnknownTopicOrPartition);
   return info->log_id;
+}
+
+// The share group whose window says which letters of the topic are done.
+inline std::string letters_group(const metadata::Cluster& cluster, const std::string& topic) {
+  return metadata::queue_named(cluster, topic) == nullptr ? kafka::redrive_group(topic) : topic;
 }
 
 // Runs serve(shard, partition, request, deadline_us, done) on the partition's shard, and answers what it gives to `done`.

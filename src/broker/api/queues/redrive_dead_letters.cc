@@ -1,21 +1,24 @@
 // RedriveDeadLetters (API key 32003): sends dead letters back, or drops them. Asked of their partition's leader.
 //
 // The request reads letters at their partition, and finds their targets on the connection's shard, which knows the
-// user's rights. Letters in a row with one target become one plan of the partition's mover. The plan also moves the
-// position, and is refused if the position has changed since the letters were read. So no letter is sent twice.
+// user's rights. Letters in a row with one target become one plan of the partition's mover. The plan also finishes the
+// letters in their group's window, and is refused if one of them is not open any more. So no letter is sent twice.
 
 #include "kafka/messages/redrive_dead_letters.h"
 
 #include "broker/api/queues/queue_request.h"
+#include "broker/api/queues/redriven_job.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/remote_record.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"
+#include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/partitioner.h"
 #include "metadata/key_partitioner.h"
 #include "model/record_headers.h"
+#include "share/open_offsets.h"
 
 #include <fmt/format.h>
 
@@ -40,6 +43,19 @@ RecordBatchView::Record only_record(const Slice& batch) {
   return only;
 }
 
+// The first `count_max` open offsets. If `chosen` is not empty, only those count.
+std::vector<Offset> open_letters(const share::Window* window, const RecordsToRead& wanted,
+                                 const std::vector<std::int64_t>& chosen) {
+  std::vector<Offset> open;
+  for (auto at = std::ranges::lower_bound(chosen, wanted.from.value);
+       at != chosen.end() && open.size() < wanted.count_max; ++at)
+    if (Offset(*at) < wanted.end && share::is_open(window, Offset(*at), Offset(*at))) open.emplace_back(*at);
+  if (!chosen.empty()) return open;
+  for (const share::OffsetRun& run : share::open_runs(window, wanted.from, wanted.end, wanted.count_max))
+    for (Offset at = run.first; at <= run.last && open.size() < wanted.count_max; ++at) open.push_back(at);
+  return open;
+}
+
 // One request. Its callbacks own it; its members are used on the connection's shard only.
 class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
  public:
@@ -49,6 +65,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
         caller_(context.caller),
         partition_(partition),
         request_(std::move(request)),
+        group_(letters_group(shard_.cluster(), request_.topic)),
         deadline_us_(shard_.clock().monotonic_us() + admin_timeout_us(request_.timeout_ms)),
         respond_(std::move(respond)),
         end_(request_.end_offset < 0 ? share::kOffsetMax : Offset(request_.end_offset)) {}
@@ -83,11 +100,14 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   struct Target {
     LogId partition;
     std::size_t batch_bytes_max = 0;
+    metadata::QueueSettings queue = {};
+    std::string only_group = {};  // empty: all share groups get the job
   };
   struct Read {
     ErrorCode error = ErrorCode::kNotLeaderOrFollower;
     Offset from = kNoOffset;
     Offset end = kNoOffset;
+    std::vector<Offset> open = {};  // that were read; some may have no record
     std::vector<ReadRecord> records = {};
   };
 
@@ -105,22 +125,26 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   void read() {
     const std::int64_t left = request_.count_max < 0 ? kLettersAtOnce : request_.count_max - response_.count;
     if (left == 0 || !respond_.wanted()) return finish(ErrorCode::kNone);
-    const Offset skipped(request_.validate_only ? std::max(request_.validate_from, response_.next_offset)
-                                                : 0);
+    const Offset skipped(
+        std::max(request_.validate_only ? request_.validate_from : 0, response_.next_offset));
     RecordsToRead wanted{skipped, end_, static_cast<std::size_t>(std::min(left, kLettersAtOnce)),
                          deadline_us_};
-    shard_.to_shard(shard_.shard_of(partition_), [id = partition_,
-                                                  group = kafka::redrive_group(request_.topic), wanted,
+    shard_.to_shard(shard_.shard_of(partition_), [id = partition_, group = group_, chosen = request_.offsets,
+                                                  wanted,
                                                   done = then(&RedriveRun::take)](ShardContext& at) mutable {
       with_confirmed_lead(
-          at, id, [&at, id, group, wanted, done = std::move(done)](PartitionHost* host) mutable {
+          at, id,
+          [&at, id, group, chosen = std::move(chosen), wanted,
+           done = std::move(done)](PartitionHost* host) mutable {
             if (host == nullptr) return done(Read{});
             wanted.from = std::max(wanted.from, host->share_start(group));
             wanted.end = std::min(wanted.end, host->partition().last_stable_offset());
+            wanted.only = open_letters(host->partition().share_groups().find(group), wanted, chosen);
+            if (wanted.only.empty()) return done(Read{ErrorCode::kNone, wanted.from, wanted.end});
             read_records(
                 at, id, wanted,
                 [wanted, done = std::move(done)](ErrorCode error, std::vector<ReadRecord> records) mutable {
-                  done(Read{error, wanted.from, wanted.end, std::move(records)});
+                  done(Read{error, wanted.from, wanted.end, std::move(wanted.only), std::move(records)});
                 });
           });
     });
@@ -130,7 +154,12 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (read.error != ErrorCode::kNone) return finish(read.error);
     response_.next_offset = read.from.value;
     end_ = read.end;  // letters that fail again meanwhile are not taken again
-    if (read.records.empty()) return finish(ErrorCode::kNone);
+    if (read.open.empty()) return finish(ErrorCode::kNone);
+    open_ = std::move(read.open);
+    if (read.records.empty()) {
+      gathered_end_ = open_.back() + 1;
+      return commit();
+    }
     for (ReadRecord& record : read.records) {
       const RecordBatchView::Record whole = only_record(record.batch);
       Letter& letter = letters_.emplace_back(record.offset, kafka::read_dead_letter(whole), whole.timestamp,
@@ -164,24 +193,28 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       return unexpected(
           Refusal{ErrorCode::kResourceNotFound,
                   "its content was not copied, and the message at its offset is newer than the letter"});
-    const auto target = target_of(letter.facts, content);
+    const auto target = target_of(letter, content);
     if (!target) return unexpected(target.error());
-    // With its old timestamp, retention might delete it unread.
-    NewRecord record(shard_.dating_ms(), content.key, content.value);
-    for_each_header(content, [&](const RecordHeader& header) {
-      if (!kafka::is_dead_letter_header(header.name)) record.add(header);
-    });
-    const std::size_t bytes = record.size() + kLetterFrameBytes;
+    NewRecord record = job_again(content, target->queue, shard_.dating_ms());
     if (records_.empty()) {
-      if (batch_from({&record, 1}).size() > target->batch_bytes_max)
+      // The headers of the redrive do not count: the topic may have taken the job with no byte to spare.
+      const auto codec = codec_that_fits(record, target->batch_bytes_max);
+      const bool is_unpacked_there =
+          target->queue.rules || target->queue.has_ttl || !target->queue.delivery_topic.empty();
+      if (!codec || (codec != Codec::kNone && is_unpacked_there &&
+                     record.size() > shard_.options().limits.decompressed_bytes_max))
         return unexpected(
             Refusal{ErrorCode::kMessageTooLarge, "it is larger than max.message.bytes of its target"});
       target_ = target->partition;
+      codec_ = *codec;
       bytes_ = RecordBatchView::kHeaderBytes;
-    } else if (target->partition != target_ ||
-               bytes_ + bytes > std::min(target->batch_bytes_max, limits::kMessageBytesMax)) {
-      return false;
     }
+    // The letters of Connect and Spring go back as they came.
+    if (!letter.facts.group.empty() && shard_.cluster().level() >= metadata::kLevelOfQueues)
+      mark_as_redriven(record, content, target->only_group);
+    const std::size_t bytes = record.size() + kLetterFrameBytes;
+    const bool fits = bytes_ + bytes <= std::min(target->batch_bytes_max, limits::kMessageBytesMax);
+    if (!records_.empty() && (target->partition != target_ || !fits)) return false;
     bytes_ += bytes;
     records_.push_back(std::move(record));
     return true;
@@ -205,8 +238,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   }
 
   // The target takes a moved batch unseen, so its rules are checked here.
-  Result<Target, Refusal> target_of(const kafka::DeadLetter& letter,
-                                    const RecordBatchView::Record& content) const {
+  Result<Target, Refusal> target_of(const Letter& whole, const RecordBatchView::Record& content) const {
+    const kafka::DeadLetter& letter = whole.facts;
     const std::string& name = request_.target_topic.empty() ? letter.topic : request_.target_topic;
     const auto topic = topic_for(name, metadata::AclOperation::kWrite);
     if (!topic) return unexpected(topic.error());
@@ -223,7 +256,12 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (!goes_home && content.key)
       number = static_cast<std::size_t>(kafka::partition_of_key(
           partitioner.value_or(kafka::Partitioner::kCrc32), *content.key, partitions.size()));
-    return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes)};
+    // If the group does not read the topic any more, the operator can name the topic to reach all groups.
+    const bool is_for_its_group =
+        name == letter.topic && (shard_.cluster().holds_of((*topic)->id).contains(letter.group) ||
+                                 (whole.mover != kNoProducer && request_.target_topic.empty()));
+    return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes),
+                  settings.queue, is_for_its_group ? letter.group : ""};
   }
 
   // Sets fetching_, or refuses the first letter.
@@ -293,18 +331,20 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   void commit() {
     partition::MovePlan plan;
     plan.target = target_;
-    plan.group = kafka::redrive_group(request_.topic);
-    plan.group_start = gathered_end_;
-    if (!records_.empty()) plan.batch = batch_from(std::exchange(records_, {}));
+    plan.group = group_;
+    for (const Offset offset : open_)
+      if (offset.value >= response_.next_offset && offset < gathered_end_)
+        share::append(plan.sent_back, {offset, offset, share::State::kFinished});
+    first_gathered_ = plan.sent_back.front().first;
+    if (!records_.empty()) plan.batch = kafka::compressed(batch_from(std::exchange(records_, {})), codec_);
     auto done = then(&RedriveRun::committed);
     if (request_.validate_only) return done(ErrorCode::kNone);
-    shard_.to_shard(shard_.shard_of(partition_),
-                    [id = partition_, from = Offset(response_.next_offset), plan = std::move(plan),
-                     done = std::move(done)](ShardContext& at) mutable {
-                      PartitionHost* host = at.host(id);
-                      host == nullptr ? done(ErrorCode::kNotLeaderOrFollower)
-                                      : at.queues().redrive(*host, from, std::move(plan), std::move(done));
-                    });
+    shard_.to_shard(shard_.shard_of(partition_), [id = partition_, plan = std::move(plan),
+                                                  done = std::move(done)](ShardContext& at) mutable {
+      PartitionHost* host = at.host(id);
+      host == nullptr ? done(ErrorCode::kNotLeaderOrFollower)
+                      : at.queues().redrive(*host, std::move(plan), std::move(done));
+    });
   }
 
   void committed(ErrorCode error) {
@@ -312,6 +352,11 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (error == ErrorCode::kRequestTimedOut) {
       letters_.clear();
       return later(&RedriveRun::read);
+    }
+    if (error == ErrorCode::kPolicyViolation) {
+      response_.refused_offset = first_gathered_.value;
+      return finish(
+          error, "too many letters that are done lie between open ones, so the oldest letters must go first");
     }
     if (error != ErrorCode::kNone) return finish(error);
     response_.count += count;
@@ -339,6 +384,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   const CallerRef caller_;
   const LogId partition_;
   const kafka::RedriveDeadLettersRequest request_;
+  const std::string group_;
   const std::int64_t deadline_us_;
   Respond<kafka::RedriveDeadLettersResponse> respond_;
 
@@ -346,10 +392,13 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       response_;  // next_offset is the position from which the next plan goes on
   Offset end_;
   std::deque<Letter> letters_;  // read, and in no plan yet; at most kLettersAtOnce
+  std::vector<Offset> open_;    // of the last read
   // The next plan.
   std::int64_t gathered_ = 0;
+  Offset first_gathered_;
   Offset gathered_end_;
   LogId target_;
+  Codec codec_ = Codec::kNone;
   std::vector<NewRecord> records_;
   std::size_t bytes_ = 0;
 
@@ -364,10 +413,17 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
 void handle(const RequestContext& context, kafka::RedriveDeadLettersRequest request,
             Respond<kafka::RedriveDeadLettersResponse> respond) {
   const auto partition = queue_partition(context.shard.cluster(), request.topic, request.partition);
-  if (partition)
-    return std::make_shared<RedriveRun>(context, *partition, std::move(request), std::move(respond))->begin();
   kafka::RedriveDeadLettersResponse refusal;
-  refusal.error_code = partition.error();
+  if (!partition) {
+    refusal.error_code = partition.error();
+  } else if (!request.offsets.empty() && context.shard.cluster().level() < metadata::kLevelOfQueues) {
+    refusal.error_code = ErrorCode::kUnsupportedVersion;
+  } else if (std::ranges::adjacent_find(request.offsets, std::greater_equal()) != request.offsets.end()) {
+    refusal.error_code = ErrorCode::kInvalidRequest;
+    refusal.error_message = "the offsets must rise";
+  } else {
+    return std::make_shared<RedriveRun>(context, *partition, std::move(request), std::move(respond))->begin();
+  }
   context.shard.count_error(refusal.error_code);
   respond(refusal);
 }

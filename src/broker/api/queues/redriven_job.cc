@@ -1,0 +1,40 @@
+#include "broker/api/queues/redriven_job.h"
+
+#include "kafka/compression.h"
+#include "kafka/dead_letter.h"
+#include "kafka/job_headers.h"
+#include "model/time_headers.h"
+
+#include <string>
+
+namespace kontiki::broker {
+
+NewRecord job_again(const RecordBatchView::Record& content, const metadata::QueueSettings& target,
+                    std::int64_t now_ms) {
+  // With its old timestamp, retention might delete it unread.
+  NewRecord job(now_ms, content.key, content.value);
+  for_each_header(content, [&](const RecordHeader& header) {
+    const std::string_view name = header.name;
+    const bool delays = target.rules && (name == kDeliveryTimeHeader || name == kDeliveryDelayHeader);
+    const bool expires = target.obeys_ttl() && name == kTtlHeader;
+    const bool is_of_redrive = name == kafka::kRedrivesHeader || name == kafka::kRedriveGroupHeader;
+    if (!delays && !expires && !is_of_redrive && !kafka::is_dead_letter_header(name)) job.add(header);
+  });
+  return job;
+}
+
+void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, std::string_view group) {
+  const std::string count = std::to_string(kafka::count_in_header(content, kafka::kRedrivesHeader) + 1);
+  job.add({kafka::kRedrivesHeader, as_bytes(count)});
+  if (!group.empty()) job.add({kafka::kRedriveGroupHeader, as_bytes(group)});
+}
+
+std::optional<Codec> codec_that_fits(const NewRecord& job, std::size_t bytes_max) {
+  const Slice plain = batch_from({&job, 1});
+  // Every client reads gzip.
+  for (const Codec codec : {Codec::kNone, Codec::kGzip, Codec::kZstd})
+    if (kafka::compressed(plain, codec).size() <= bytes_max) return codec;
+  return std::nullopt;
+}
+
+}  // namespace kontiki::broker
