@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "cli/suggestion.h"
+#include "kafka/job_headers.h"
 #include "sasl/crypto.h"
 
 #include <boost/json/serialize.hpp>
@@ -15,7 +16,7 @@ namespace kontiki::records {
 namespace {
 
 const std::vector<std::string> kRecordFields{"topic",      "partition", "offset",       "timestamp_ms", "key",
-                                             "key_base64", "value",     "value_base64", "headers"};
+                                             "key_base64", "value",     "value_base64", "headers", "unique_id"};
 
 void put(json::object& into, std::string_view name, const std::optional<std::string_view>& bytes) {
   if (!bytes) {
@@ -109,12 +110,13 @@ Result<RecordView, std::string> JsonRecord::parse(std::string_view line) {
       if (error.empty() && has_data_but_no_value(header.get_object()))
         error = "a header has an unknown field, and no \"value\"";
     }
+  if (fields.has("unique_id")) record.headers.emplace_back(kafka::kUniqueIdHeader, fields.text("unique_id"));
   if (!error.empty()) return unexpected(error);
   return record;
 }
 
 bool JsonRecord::has_all_fields() const {
-  constexpr std::size_t kAlternatives = 2;  // key_base64 and value_base64
+  constexpr std::size_t kAlternatives = 3;  // key_base64, value_base64 and unique_id
   return parsed_.is_object() && parsed_.get_object().size() == kRecordFields.size() - kAlternatives;
 }
 

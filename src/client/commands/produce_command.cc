@@ -11,6 +11,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/line_reader.h"
 #include "client/terminal/table.h"
+#include "kafka/job_headers.h"
 #include "records/json_record.h"
 
 #include <fmt/format.h>
@@ -53,6 +54,9 @@ class LineParser {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
       fmt::print(io_.err, "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
                  options_.key_delimiter);
+    if (lines_ > 1 && options_.has_id)
+      fmt::print(io_.err, "kontiki: all {} lines have the same --id, so a queue with --unique-for stores one at most; "
+                 "with --input json, each line can have its own \"unique_id\"\n", lines_);
     if (has_only_returns_)
       fmt::print(io_.err,
                  "kontiki: the input is one line with carriage returns in it; `tr '\\r' '\\n'` splits it\n");
@@ -196,6 +200,13 @@ void add_produce_command(Syntax kontiki) {
                 "add this header to every message; may be repeated")
       .repeated();
   add_delay_flag(command, options);
+  const auto take_id = [&options](const std::string& id) -> Syntax::Taken {
+    if (id.empty()) return unexpected("must not be empty");
+    options.headers.emplace_back(kafka::kUniqueIdHeader, id);
+    options.has_id = true;
+    return {};
+  };
+  command.on_value("--id ID", take_id, "the job's id: a queue with --unique-for stores one job for each id");
   command.text("-z,--compression CODEC", options.compression, "none, gzip, snappy, lz4 or zstd")
       .one_of({"none", "gzip", "snappy", "lz4", "zstd"});
   command.text("-a,--acks ACKS", options.acks, "all (a majority has the message on disk), 1 or 0")

@@ -4,6 +4,7 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
+#include "kafka/job_headers.h"
 #include "records/json_record.h"
 #include "remote/producer.h"
 #include "remote/settings.h"
@@ -93,11 +94,14 @@ Outcome<> add_records(Call& call, const std::string& body, Embedded format,
     if (partition && own != partition) fields.reject("partition", "that of the path, or left out");
     const std::int64_t time_ms = timestamp_in(call, fields);
     const Headers headers = headers_in(call, fields, kV2HeaderNames, error);
+    const std::string_view id = fields.has("unique_id") ? fields.text("unique_id") : std::string_view();
+    if (fields.has("unique_id") && id.empty()) fields.reject("unique_id", "a text that is not empty");
     if (!error.empty()) return check_body(fmt::format("in record {}, {}", i, error), Code::kBadRecords);
     const auto record = outbox.add(own, time_ms, key, value);
     if (!record) return unexpected(record.error());
     add_headers(**record, headers);
     delay.add_to(**record);
+    if (!id.empty()) (*record)->add({kafka::kUniqueIdHeader, as_bytes(id)});
     screening.add(**record, key.has_value());
   }
   return {};
@@ -114,6 +118,7 @@ Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
       text.append(R"({"partition":)").append(std::to_string(one->partition));
       text.append(R"(,"offset":)")
           .append(std::to_string(one->offset))
+          .append(one->is_repeat ? R"(,"is_repeat":true)" : "")
           .append(R"(,"error_code":null,"error":null},)");
       continue;
     }
@@ -172,7 +177,9 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   auto outcomes = co_await outbox.send(*call.client);
   const Outbox::Written written = co_await std::move(outcomes.front());
   call.change = fmt::format("partition {}, offset {}", written.partition, written.offset);
-  co_return Answer(json::object{{"partition", written.partition}, {"offset", written.offset}});
+  json::object place{{"partition", written.partition}, {"offset", written.offset}};
+  if (written.is_repeat) place["is_repeat"] = true;
+  co_return Answer(std::move(place));
 }
 
 }  // namespace

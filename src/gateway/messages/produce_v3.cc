@@ -91,6 +91,7 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
                         {"partition_id", written->partition},
                         {"offset", written->offset},
                         {"timestamp", cli::time_text(written->timestamp_ms)}};
+    if (written->is_repeat) report["is_repeat"] = true;
     report.insert(parts->begin(), parts->end());
     lines += json_text(report) + "\r\n";
   }

@@ -19,7 +19,7 @@ inline constexpr Names kV2BodyNames{
     .obeyed = "records",
     .refused = "partition partition_id key value headers timestamp timestamp_ms delay ttl transactional_id",
     .harmless = "key_schema key_schema_id value_schema value_schema_id"};
-inline constexpr Names kV2RecordNames{.obeyed = "key value partition timestamp headers",
+inline constexpr Names kV2RecordNames{.obeyed = "key value partition timestamp headers unique_id",
                                       .refused = "partition_key key_base64 value_base64 delay delay_ms ttl",
                                       .harmless = "topic offset",
                                       .content = "value"};
