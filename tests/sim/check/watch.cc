@@ -16,7 +16,7 @@ void Watch::consumed(int consumer, const PartitionKey& key, const Consumed& answ
 
 void Watch::seen(const PartitionKey& key, const BatchFacts& facts, const std::string& who) {
   judge("offset ledger", ledger.observe(key, facts, who));
-  if (!facts.is_control && !facts.is_moved() && !once.was_sent(facts.records))
+  if (!facts.is_control && !facts.is_moved() && !unique.follows(key.topic) && !once.was_sent(facts.records))
     judge("exactly once", fmt::format("{}: {} saw {}, which nobody has sent", key.text(), who, facts.text()));
 }
 

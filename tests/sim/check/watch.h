@@ -17,6 +17,7 @@
 #include "sim/check/offset_ledger.h"
 #include "sim/check/share_history.h"
 #include "sim/check/transaction_history.h"
+#include "sim/check/unique_history.h"
 #include "sim/check/verdicts.h"
 #include "sim/check/whole_logs.h"
 
@@ -47,6 +48,7 @@ class Watch {
   ShareHistory shares;
   LockEnds lock_ends;
   MovedRecords moved;
+  UniqueHistory unique;
   MetadataAgreement metadata;
 
   // ---- reports ----

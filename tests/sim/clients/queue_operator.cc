@@ -113,7 +113,11 @@ void QueueOperator::look_at_letters(std::int32_t partition) {
     real.end_offset = is_stuck ? answer.refused_offset + 1 : answer.next_offset;
     watch_.judge("redrive", watch_.moved.taking_letters(real.partition, real.end_offset - count,
                                                         real.end_offset, real.drops));
-    redrive(real);
+    if (count < 3 || client_.prng().chance(1, 2)) return redrive(real);
+    // One letter goes first, and leaves a gap.
+    kafka::RedriveDeadLettersRequest chosen = real;
+    chosen.offsets = {real.end_offset - 2};
+    insist(chosen, [this, real](const kafka::RedriveDeadLettersResponse&) { redrive(real); });
   });
 }
 

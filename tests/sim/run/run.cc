@@ -368,6 +368,8 @@ std::string Run::what_is_missing() {
     if (!deleter->finished()) return "the deleter has not finished";
   for (const auto& one : operators_)
     if (!one->finished()) return "an operator of queues has not finished";
+  for (const auto& sender : unique_senders_)
+    if (!sender->finished()) return "a sender of unique jobs has not finished";
   for (const auto& transactor : transactors_)
     if (!transactor->finished()) return transactor->state() + " has not finished";
   return {};
@@ -382,6 +384,7 @@ bool Run::settle() {
   for (const auto& transactor : transactors_) transactor->finish();
   for (const auto& member : share_members_) member->finish();
   for (const auto& one : operators_) one->finish();
+  for (const auto& sender : unique_senders_) sender->finish();
   if (run_until([this] { return what_is_missing().empty(); }, kLivenessUs)) return true;
   if (watch_.verdicts.clean())
     watch_.verdicts.stuck(

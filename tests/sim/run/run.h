@@ -18,6 +18,7 @@
 #include "sim/clients/queue_operator.h"
 #include "sim/clients/share_member.h"
 #include "sim/clients/transactor.h"
+#include "sim/clients/unique_sender.h"
 #include "sim/cluster/broker_cluster.h"
 #include "sim/cluster/process_exit.h"
 #include "sim/run/faults.h"
@@ -76,6 +77,8 @@ class Run {
   static constexpr const char* kJobsTopic = "jobs";
   static constexpr std::int32_t kJobsPartitions = 3;  // the last one is added during the run
 
+  static constexpr const char* kUniqueTopic = "unique";
+
   static std::vector<std::string> client_hosts(const Plan& plan);
   std::vector<env::Address> bootstrap() const;
   bool set_up();
@@ -92,6 +95,9 @@ class Run {
   void add_jobs_partition(std::int64_t delay_us);
   std::string what_is_not_finished(const Observer::Partition& group, const broker::PartitionHost& host) const;
   void audit_queues();
+  // run_unique.cc
+  bool set_up_unique_queue(const std::string& letters_topic);
+  void begin_unique_senders(Prng& prng, SimNode& host);
   // run_full_disks.cc
   bool fill_disks_and_work_them_off();
   void leave_free(std::size_t node, std::uint64_t bytes);
@@ -140,6 +146,7 @@ class Run {
   std::vector<std::unique_ptr<Transactor>> transactors_;
   std::vector<std::unique_ptr<ShareMember>> share_members_;
   std::vector<std::unique_ptr<QueueOperator>> operators_;
+  std::vector<std::unique_ptr<UniqueSender>> unique_senders_;
   std::map<Uuid, std::size_t> topic_plans_;  // by the id that the topic was given
   std::int64_t next_sample_us_ = 0;
   std::uint64_t samples_ = 0;

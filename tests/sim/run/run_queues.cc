@@ -49,6 +49,7 @@ bool Run::set_up_shares() {
   if (plan_.jobs && !set_up_jobs()) return false;
   for (const std::string& group : share_groups())
     if (!set_up_share_group(group, group == "s0")) return false;
+  if (plan_.jobs && !set_up_unique_queue(plan_.moves ? kLettersTopic : "")) return false;
   return run_for(kSecond);  // until all brokers have the settings
 }
 
@@ -104,6 +105,7 @@ void Run::begin_jobs(Prng& prng, SimNode& host) {
                                   .has_ttl = true};
   producers_.push_back(std::make_unique<Producer>(host, bootstrap(), prng.next(), watch_, options));
   producers_.back()->begin();
+  begin_unique_senders(prng, host);
   add_jobs_partition(static_cast<std::int64_t>(prng.below(static_cast<std::uint64_t>(plan_.safety_us / 2))));
 }
 
@@ -148,6 +150,7 @@ void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) 
     if (plan_.jobs) options.topics.emplace_back(kJobsTopic);
     // The first group finishes records in partitions from which the second has never fetched.
     if (plan_.jobs && options.group != "s0") options.read_last = kJobsTopic;
+    if (plan_.jobs) options.topics.emplace_back(kUniqueTopic);
     options.has_second_connection = prng.chance(1, 3);
     options.has_taker = i % plan_.share_members == 0;
     share_members_.push_back(
@@ -236,6 +239,8 @@ void Run::audit_queues() {
     if (whole.last() < applied)
       watch_.judge("share groups",
                    fmt::format("{}: no replica could read entry {}", group.name, whole.last().value + 1));
+    if (topic->name == kUniqueTopic)
+      watch_.judge("uniqueness", watch_.unique.judge(whole.log, plan_.are_clocks_right()));
     watch_.judge("share groups", watch_.shares.judge(group.key, whole.log, whole.losses));
     watch_.judge("lock ends", watch_.lock_ends.judge(group.key, whole.log, whole.losses));
     if (!plan_.moves) continue;
