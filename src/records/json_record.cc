@@ -15,8 +15,9 @@
 namespace kontiki::records {
 namespace {
 
-const std::vector<std::string> kRecordFields{"topic",      "partition", "offset",       "timestamp_ms", "key",
-                                             "key_base64", "value",     "value_base64", "headers", "unique_id"};
+const std::vector<std::string> kRecordFields{"topic",   "partition",  "offset", "timestamp_ms",
+                                             "key",     "key_base64", "value",  "value_base64",
+                                             "headers", "unique_id"};
 
 void put(json::object& into, std::string_view name, const std::optional<std::string_view>& bytes) {
   if (!bytes) {

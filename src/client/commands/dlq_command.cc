@@ -1,29 +1,21 @@
-// `kontiki dlq`: looks at dead letters, sends them back, or drops them. The start offsets of the share group
-// "kontiki-dlq.<topic>" record which letters are done.
+// `kontiki dlq`: looks at dead letters, sends them back, or drops them.
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
-#include "client/connection/routes.h"
+#include "client/connection/session.h"
 #include "client/records/message_writer.h"
-#include "client/records/range_reader.h"
 #include "client/records/record_format.h"
-#include "client/requests/group_admin.h"
-#include "client/requests/offsets.h"
-#include "client/requests/queue_admin.h"
-#include "client/requests/share_admin.h"
-#include "client/requests/topic_ids.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "kafka/dead_letter.h"
-#include "kafka/messages/redrive_dead_letters.h"
+#include "remote/letters.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <map>
 #include <string>
 #include <thread>
@@ -33,72 +25,58 @@
 namespace kontiki::client {
 namespace {
 
+using kafka::DeadLetter;
+using remote::Letters;
+using LetterVisitor = std::function<Outcome<void>(const RecordView&, const DeadLetter&)>;
+
 struct DlqOptions {
   std::string topic;
-  std::vector<std::int32_t> partitions;  // empty: all
-  std::uint64_t count = std::numeric_limits<std::uint64_t>::max();
+  std::vector<std::int32_t> partitions;      // empty: all
+  std::vector<remote::LetterRange> offsets;  // empty: all; their partition is not set
+  std::int64_t count = INT64_MAX;
   std::string reason;
-  std::string target;       // empty: the origin of each letter
+  remote::LetterMove move;
   std::int64_t rate = 100;  // letters a second
-  bool drops = false;
-  bool dry_run = false;
   bool json = false;
 };
 
-using kafka::DeadLetter;
-using LetterVisitor = std::function<Outcome<void>(const RecordView&, const DeadLetter&)>;
-
-// The coordinator knows the group only if this command has made it, so the leaders are asked where they can tell.
-Outcome<void> skip_done_letters(Routes& routes, const std::string& topic, OffsetRanges& ranges) {
-  const std::string name = kafka::redrive_group(topic);
-  const auto asks_leaders = has_queue_requests(routes);
-  if (!asks_leaders) return unexpected(asks_leaders.error());
-  if (*asks_leaders) {
-    std::set<TopicPartition> partitions;
-    for (const auto& [partition, range] : ranges) partitions.insert({topic, partition});
-    const auto starts = share_starts(routes, name, std::move(partitions));
-    if (!starts) return unexpected(starts.error());
-    for (const auto& [at, start] : *starts)
-      ranges[at.partition].begin = std::max(ranges[at.partition].begin, start);
-    return {};
+Outcome<remote::LetterChoice> letters_chosen(Session& session, const DlqOptions& options) {
+  const auto topic = session.topic(options.topic);
+  if (!topic) return unexpected(topic.error());
+  remote::LetterChoice choice{.ranges = options.offsets, .words = options.reason};
+  if (options.offsets.empty()) {
+    for (const std::int32_t partition : options.partitions) choice.ranges.push_back({.partition = partition});
+    return choice;
   }
-  GroupAdmin admin(routes);
-  const auto group = admin.describe(name);
-  if (!group && group.error().code != ExitCode::kNotFound) return unexpected(group.error());
-  const auto done = group ? admin.offsets(*group) : std::vector<GroupOffset>{};
-  if (!done) return unexpected(done.error());
-  for (const GroupOffset& one : *done)
-    if (const auto range = ranges.find(one.partition); range != ranges.end() && one.topic == topic)
-      range->second.begin = std::max(range->second.begin, one.offset);
-  return {};
+  if (options.partitions.size() != 1 && topic->partitions.size() > 1)
+    return failed(
+        ExitCode::kUsage,
+        fmt::format("topic '{}' has several partitions, so --offset needs one --partition", options.topic));
+  for (remote::LetterRange& range : choice.ranges)
+    range.partition = options.partitions.empty() ? 0 : options.partitions.back();
+  return choice;
 }
 
-// Visits the letters that are not done and that the options select.
-Outcome<void> visit_letters(Routes& routes, const DlqOptions& options, const LetterVisitor& visit) {
-  auto ranges = log_ranges(routes, options.topic, options.partitions);
-  if (!ranges) return unexpected(ranges.error());
-  if (auto skipped = skip_done_letters(routes, options.topic, *ranges); !skipped) return skipped;
-  std::uint64_t left = options.count;
-  // One partition after the other, so that --count selects the same letters in every command.
-  for (const auto& range : *ranges) {
-    if (left == 0 || interrupted()) break;
-    auto read =
-        read_ranges(routes.client(), options.topic, {range}, [&](const RecordView& record) -> Outcome<bool> {
-          const DeadLetter letter = kafka::read_dead_letter(record.headers, record.key || record.value);
-          if (!letter.reason.contains(options.reason)) return true;
-          if (const auto visited = visit(record, letter); !visited) return unexpected(visited.error());
-          return --left > 0 && !interrupted();
-        });
-    if (!read) return read;
+Outcome<void> visit_letters(Session& session, const DlqOptions& options, const LetterVisitor& visit) {
+  const auto choice = letters_chosen(session, options);
+  if (!choice) return unexpected(choice.error());
+  Letters letters(session.client(), options.topic, *choice);
+  if (auto opened = session.run(letters.open()); !opened) return opened;
+  for (std::int64_t left = options.count; left > 0 && !letters.is_over() && !interrupted();) {
+    const auto some = session.run(letters.read(std::min(left, Letters::kStepMax)));
+    if (!some) return unexpected(some.error());
+    for (const Letters::Letter& letter : *some)
+      if (auto visited = visit(*letter.record, letter.facts); !visited) return visited;
+    left -= std::ssize(*some);
   }
   return {};
 }
 
-Outcome<void> list_letters(Io& io, Routes& routes, const DlqOptions& options) {
+Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) {
   constexpr std::size_t kReasonsMax = 1000;
   using Kind = std::pair<std::string, std::string>;  // origin and reason
   std::map<Kind, std::int64_t> counts;
-  auto read = visit_letters(routes, options, [&](const RecordView&, const DeadLetter& letter) {
+  auto read = visit_letters(session, options, [&](const RecordView&, const DeadLetter& letter) {
     const Kind kind{letter.topic, letter.reason};
     ++counts[counts.size() < kReasonsMax || counts.contains(kind) ? kind : Kind{"", "(other reasons)"}];
     return Outcome<void>{};
@@ -116,18 +94,22 @@ Outcome<void> list_letters(Io& io, Routes& routes, const DlqOptions& options) {
   return {};
 }
 
-Outcome<void> show_letters(Io& io, Routes& routes, const DlqOptions& options) {
+Outcome<void> show_letters(Io& io, Session& session, const DlqOptions& options) {
   MessageWriter writer(io, "", true);
-  const auto ids = read_topic_ids(routes);
-  if (!ids) return unexpected(ids.error());
-  return visit_letters(routes, options, [&](const RecordView& record, const DeadLetter& letter) {
+  const auto topics = session.run(session.client().all_topics());
+  if (!topics) return unexpected(topics.error());
+  std::map<std::string, Uuid> ids;
+  for (const remote::TopicRef& topic : *topics) ids[topic->name.value_or("")] = topic->topic_id;
+  return visit_letters(session, options, [&](const RecordView& record, const DeadLetter& letter) {
     if (options.json) return writer.write(record);
     fmt::print(io.out, "partition {} offset {}, from {} [{}] offset {}: {}\n", record.partition,
                record.offset, or_dash(letter.topic), number_text(letter.partition),
                number_text(letter.offset), printable(or_dash(letter.reason)));
+    if (letter.cause != letter.reason) fmt::print(io.out, "  cause: {}\n", printable(letter.cause));
+    if (letter.redrives > 0) fmt::print(io.out, "  redrives: {}\n", letter.redrives);
     if (record.key) fmt::print(io.out, "  key: {}\n", printable(std::string(*record.key)));
-    const auto id = ids->find(letter.topic);
-    const bool is_earlier = letter.topic_id && id != ids->end() && id->second != *letter.topic_id;
+    const auto id = ids.find(letter.topic);
+    const bool is_earlier = letter.topic_id && id != ids.end() && id->second != *letter.topic_id;
     const char* missing = !letter.is_pointer ? "(null)"
                           : is_earlier ? "(not copied; the original was in an earlier topic of that name)"
                                        : "(not copied)";
@@ -136,114 +118,96 @@ Outcome<void> show_letters(Io& io, Routes& routes, const DlqOptions& options) {
   });
 }
 
-// Has the brokers redrive or drop letters, a few at a time. A request names the offset at which its letters end, so
-// it can be repeated.
-class LetterMover {
- public:
-  LetterMover(Routes& routes, const DlqOptions& options) : routes_(routes), options_(options) {}
+Outcome<void> refused_letter(const Letters::Refusal& refusal, bool drops) {
+  using enum kafka::ErrorCode;
+  const bool lacks_target = refusal.error == kInvalidTopicException;
+  const bool is_unfit = refusal.error == kInvalidRecord || refusal.error == kMessageTooLarge;
+  return failed(lacks_target ? ExitCode::kUsage
+                : is_unfit   ? ExitCode::kNotDelivered
+                             : refused("", refusal.error).code,
+                fmt::format("cannot {} offset {} of partition {}: {}{}; `{}` skips it",
+                            drops ? "drop" : "redrive", refusal.offset, refusal.partition, refusal.why,
+                            lacks_target ? "; give one with --to" : "", refusal.skip_command));
+}
 
-  Outcome<void> take(const RecordView& record) {
-    constexpr std::int64_t kAtOnceMax = 500;
-    constexpr std::int64_t kRequestsPerSecond = 20;
-    if (record.partition != partition_)
-      if (auto moved = flush(); !moved) return moved;
-    partition_ = record.partition;
-    offsets_.push_back(record.offset);
-    const std::int64_t at_once =
-        is_paced() ? std::min(options_.rate / kRequestsPerSecond, kAtOnceMax) : kAtOnceMax;
-    return std::ssize(offsets_) >= at_once ? flush() : Outcome<void>{};
-  }
+Outcome<void> move_at_rate(Session& session, const DlqOptions& options, Letters& letters) {
+  constexpr std::int64_t kRequestsPerSecond = 20;
+  const bool is_paced = !options.move.drops && !options.move.is_dry_run;
+  const std::int64_t at_once =
+      is_paced ? std::max<std::int64_t>(options.rate / kRequestsPerSecond, 1) : Letters::kStepMax;
+  do {
+    const auto began = std::chrono::steady_clock::now();
+    const std::int64_t before = letters.moved();
+    auto moved = session.run(letters.move(options.move, std::min(at_once, options.count - before)));
+    if (letters.refusal()) return refused_letter(*letters.refusal(), options.move.drops);
+    if (!moved || letters.is_over() || letters.moved() >= options.count) return moved;
+    if (is_paced)
+      std::this_thread::sleep_until(
+          began + std::chrono::nanoseconds(std::chrono::seconds(letters.moved() - before)) / options.rate);
+  } while (!interrupted());
+  return {};
+}
 
-  Outcome<void> flush() {
-    const std::vector<std::int64_t> offsets = std::exchange(offsets_, {});
-    if (offsets.empty()) return {};
-    if (is_paced()) {
-      std::this_thread::sleep_until(due_);
-      due_ =
-          SteadyClock::now() + std::chrono::nanoseconds(std::chrono::seconds(offsets.size())) / options_.rate;
-    }
-    kafka::RedriveDeadLettersRequest request;
-    request.topic = options_.topic;
-    request.partition = partition_;
-    request.end_offset = offsets.back() + 1;
-    request.drops = options_.drops;
-    request.target_topic = options_.target;
-    request.validate_only = options_.dry_run;
-    request.validate_from = offsets.front();
-    kafka::RedriveDeadLettersResponse last;
-    const std::string what =
-        fmt::format("{} dead letters of topic '{}'", options_.drops ? "drop" : "redrive", options_.topic);
-    auto asked =
-        at_leader(routes_, {options_.topic, partition_}, what, [&](const BrokerInfo& leader) -> Answered {
-          auto answer = routes_.to(leader).call(request, 0);
-          if (!answer) return std::nullopt;
-          last = std::move(*answer);
-          request.validate_from = std::max(request.validate_from, last.next_offset);
-          return last.refused_offset >= 0 ? kafka::ErrorCode::kNone : last.error_code;
-        });
-    taken_ +=
-        static_cast<std::size_t>(std::ranges::lower_bound(offsets, request.validate_from) - offsets.begin());
-    return asked && last.refused_offset >= 0 ? refusal(last) : asked;
-  }
-
-  std::size_t taken() const { return taken_; }
-
- private:
-  bool is_paced() const { return !options_.drops && !options_.dry_run; }
-
-  Outcome<void> refusal(const kafka::RedriveDeadLettersResponse& answer) const {
-    using enum kafka::ErrorCode;
-    const bool lacks_target = answer.error_code == kInvalidTopicException;
-    const bool is_unfit = answer.error_code == kInvalidRecord || answer.error_code == kMessageTooLarge;
-    return failed(
-        lacks_target ? ExitCode::kUsage
-        : is_unfit   ? ExitCode::kNotDelivered
-                     : refused("", answer.error_code).code,
-        fmt::format(
-            "cannot redrive offset {0} of partition {1}: {2}{3}; `kontiki dlq drop {4} -p {1} -n 1` skips it",
-            answer.refused_offset, partition_, answer.error_message,
-            lacks_target ? "; give one with --to" : "", options_.topic));
-  }
-
-  Routes& routes_;
-  const DlqOptions& options_;
-  std::int32_t partition_ = -1;
-  std::vector<std::int64_t> offsets_;  // of the next request
-  std::size_t taken_ = 0;
-  SteadyClock::time_point due_;
-};
-
-Outcome<void> move_letters(Io& io, Routes& routes, const DlqOptions& options) {
-  if (auto offered = require_queue_requests(routes); !offered) return offered;
-  if (options.drops && !options.dry_run)
+Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) {
+  const remote::LetterMove& how = options.move;
+  const auto choice = letters_chosen(session, options);
+  if (!choice) return unexpected(choice.error());
+  if (how.drops && !how.is_dry_run)
     if (auto confirmed = confirm(io, "drop dead letters of topic " + options.topic); !confirmed)
       return confirmed;
-  // This makes the group known to `kontiki group`, and fails while somebody consumes with it.
-  if (!options.dry_run) {
-    if (auto exists = routes.load(options.topic); !exists) return exists;
-    if (auto made = set_share_offsets(routes, kafka::redrive_group(options.topic), {}); !made) return made;
-  }
+  Letters letters(session.client(), options.topic, *choice);
+  if (auto opened = session.run(letters.open()); !opened) return opened;
+  if (auto prepared = session.run(letters.prepare(how)); !prepared) return prepared;
   catch_interrupts();
-  LetterMover mover(routes, options);
-  auto moved = visit_letters(routes, options,
-                             [&](const RecordView& record, const DeadLetter&) { return mover.take(record); });
-  if (moved && !interrupted()) moved = mover.flush();
-  const char* verb = options.drops ? (options.dry_run ? "would drop" : "dropped")
-                                   : (options.dry_run ? "would send back" : "sent back");
+  auto moved = move_at_rate(session, options, letters);
+  const char* verb = how.drops ? (how.is_dry_run ? "would drop" : "dropped")
+                               : (how.is_dry_run ? "would send back" : "sent back");
   if (options.json)
-    print_json(io.out, {{"topic", options.topic}, {"dry_run", options.dry_run}, {"messages", mover.taken()}});
+    print_json(io.out,
+               {{"topic", options.topic}, {"dry_run", how.is_dry_run}, {"messages", letters.moved()}});
   else
-    fmt::print(io.out, "{} {}\n", verb, count_of(mover.taken(), "dead letter"));
+    fmt::print(io.out, "{} {}\n", verb, count_of(static_cast<std::size_t>(letters.moved()), "dead letter"));
   return moved;
 }
 
-DlqOptions& add_dlq_flags(Syntax command, Outcome<void> (*run)(Io&, Routes&, const DlqOptions&)) {
-  auto& options = runs_connected(command, run, connect_reader);
+Syntax::Take take_letter_offsets(std::vector<remote::LetterRange>& into) {
+  return [&into](const std::string& text) -> Syntax::Taken {
+    const char* const end = text.data() + text.size();
+    remote::LetterRange range;
+    auto read = std::from_chars(text.data(), end, range.first);
+    range.last = range.first;
+    if (read.ec == std::errc{} && read.ptr != end && *read.ptr == '-')
+      read = std::from_chars(read.ptr + 1, end, range.last);
+    if (read.ec != std::errc{} || read.ptr != end || range.first < 0 || range.last < range.first)
+      return unexpected("must be an offset, or two rising ones such as 10-19");
+    into.push_back(range);
+    return {};
+  };
+}
+
+DlqOptions& add_dlq_flags(Syntax command, Outcome<void> (*run)(Io&, Session&, const DlqOptions&)) {
+  auto& options = runs_connected(command, run);
   command.name("TOPIC", options.topic, "the dead-letter topic").required();
   command.ids("-p,--partition N", options.partitions, "only this partition; may be repeated");
+  command
+      .on_value("--offset N[-M]", take_letter_offsets(options.offsets),
+                "only the letters at these offsets; may be repeated")
+      .repeated();
+  const auto take_reason = [&options](const std::string& text) -> Syntax::Taken {
+    options.reason = text;
+    return {};
+  };
+  // An empty variable in a script must not choose all letters.
+  const auto take_some_reason = [take_reason](const std::string& text) -> Syntax::Taken {
+    if (text.empty()) return unexpected("must not be empty");
+    return take_reason(text);
+  };
+  command.on_value("--reason TEXT",
+                   run == move_letters ? Syntax::Take(take_some_reason) : Syntax::Take(take_reason),
+                   "only letters whose reason contains this text");
   command.number("-n,--count N", options.count, 1, Syntax::kLongMax, "stop after this many letters");
   if (run == move_letters)
-    command.boolean("--dry-run", options.dry_run, "count the letters and change nothing");
+    command.boolean("--dry-run", options.move.is_dry_run, "count the letters and change nothing");
   command.json(options.json);
   return options;
 }
@@ -255,18 +219,18 @@ void add_dlq_commands(Syntax kontiki) {
   add_dlq_flags(
       dlq.command("list", "Count the waiting dead letters by origin and reason", "kontiki dlq list dlq.jobs"),
       list_letters);
-  const Syntax show = dlq.command("show", "Write the waiting dead letters",
-                                  "kontiki dlq show dlq.jobs --reason timeout -n 10");
-  show.text("--reason TEXT", add_dlq_flags(show, show_letters).reason,
-            "only letters whose reason contains this text");
+  add_dlq_flags(dlq.command("show", "Write the waiting dead letters",
+                            "kontiki dlq show dlq.jobs --reason timeout -n 10"),
+                show_letters);
   const Syntax redrive = dlq.command("redrive", "Send dead letters back to their topics",
-                                     "kontiki dlq redrive dlq.jobs --rate 10");
+                                     "kontiki dlq redrive dlq.jobs --rate 10\n"
+                                     "kontiki dlq redrive dlq.jobs --reason timeout");
   auto& redriving = add_dlq_flags(redrive, move_letters);
-  redrive.name("--to TOPIC", redriving.target, "send them to this topic instead");
+  redrive.name("--to TOPIC", redriving.move.target, "send them to this topic instead");
   redrive.number("--rate N", redriving.rate, 1, 1'000'000, "send at most this many a second (default 100)");
   const Syntax drop = dlq.command("drop", "Mark dead letters as done without sending them",
-                                  "kontiki dlq drop dlq.jobs -p 0 -n 1");
-  add_dlq_flags(drop, move_letters).drops = true;
+                                  "kontiki dlq drop dlq.jobs -p 0 --offset 17");
+  add_dlq_flags(drop, move_letters).move.drops = true;
   add_yes_flag(drop);
 }
 

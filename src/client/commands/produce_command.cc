@@ -55,8 +55,10 @@ class LineParser {
       fmt::print(io_.err, "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
                  options_.key_delimiter);
     if (lines_ > 1 && options_.has_id)
-      fmt::print(io_.err, "kontiki: all {} lines have the same --id, so a queue with --unique-for stores one at most; "
-                 "with --input json, each line can have its own \"unique_id\"\n", lines_);
+      fmt::print(io_.err,
+                 "kontiki: all {} lines have the same --id, so a queue with --unique-for stores one at most; "
+                 "with --input json, each line can have its own \"unique_id\"\n",
+                 lines_);
     if (has_only_returns_)
       fmt::print(io_.err,
                  "kontiki: the input is one line with carriage returns in it; `tr '\\r' '\\n'` splits it\n");

@@ -26,7 +26,7 @@ struct ProduceOptions {
   bool repartitions = false;
   std::int32_t timeout_ms = 30'000;  // for each message, retries included
   std::string file;                  // empty: standard input
-  bool has_id = false;  // among the headers
+  bool has_id = false;               // among the headers
   bool json = false;
 };
 
