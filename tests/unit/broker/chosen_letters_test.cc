@@ -5,6 +5,7 @@
 #include "kafka/messages/describe_share_records.h"
 #include "kafka/messages/redrive_dead_letters.h"
 #include "queue_fixture.h"
+#include "share/acknowledgement.h"
 
 #include <gmock/gmock.h>
 
