@@ -16,6 +16,7 @@ enum class Exemption : std::uint8_t {
   kStartWithDamage,     // start: a broker refuses its damaged data, and gets an empty disk
   kDelayWithWrongClock,  // delays: "not early" is not judged while clocks jump or drift
   kPowerLossOnFullDisk,  // full disks: they lose their fixed size before the last loss of power
+  kIdWithWrongClock,     // uniqueness: an id may end early while clocks jump or drift
   kCount,
 };
 
@@ -29,9 +30,9 @@ class Exemptions {
 
   // " name=count" for each exemption that was used.
   std::string text() const {
-    static constexpr auto kNames =
-        std::to_array({"sample_of_damaged_log", "replay_of_damaged_wal", "replay_of_damaged_log",
-                       "start_with_damage", "delay_with_wrong_clock", "power_loss_on_full_disk"});
+    static constexpr auto kNames = std::to_array(
+        {"sample_of_damaged_log", "replay_of_damaged_wal", "replay_of_damaged_log", "start_with_damage",
+         "delay_with_wrong_clock", "power_loss_on_full_disk", "id_with_wrong_clock"});
     static_assert(kNames.size() == kKinds);
     std::string out;
     for (std::size_t i = 0; i < kKinds; ++i)
