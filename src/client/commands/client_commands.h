@@ -24,6 +24,7 @@ void add_queue_commands(Syntax kontiki);
 void add_dlq_commands(Syntax kontiki);
 void add_transaction_commands(Syntax kontiki);
 void add_user_commands(Syntax kontiki);
+void add_user_key_commands(Syntax user);
 void add_acl_commands(Syntax kontiki);
 void add_cluster_command(Syntax kontiki);
 void add_health_commands(Syntax cluster);

@@ -113,6 +113,7 @@ void add_user_commands(Syntax kontiki) {
   const Syntax remove = user.command("delete", "Delete a user", "kontiki user delete alice");
   remove.text("USER", runs_connected(remove, remove_user).name, "name of the user").required();
   add_yes_flag(remove);
+  add_user_key_commands(user);
 }
 
 }  // namespace kontiki::client

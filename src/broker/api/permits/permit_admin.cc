@@ -283,8 +283,9 @@ Permit<kafka::AccessKeysResponse> permit(const CallerRef& caller, kafka::AccessK
     permit.refusal = {ErrorCode::kClusterAuthorizationFailed, kRefused};
   else if (request.action == kafka::AccessKeysRequest::kAdd &&
            !caller->cluster().users().contains(request.user))
-    permit.refusal = {ErrorCode::kClusterAuthorizationFailed,
-                      "A user under access rules may add keys only for the users of `kontiki user list`."};
+    permit.refusal = {
+        ErrorCode::kClusterAuthorizationFailed,
+        "Only a user of --users has the right to add a key for a user that the cluster does not store."};
   return permit;
 }
 
