@@ -135,6 +135,7 @@ clients: setup-build setup-test setup-clients
 	@KONTIKI=build/release/kontiki python3 -B tests/clients/_main.py $(if $(ONLY),--only $(ONLY)) $(ARGS)
 	@for test in $(if $(ONLY)$(ARGS),,share_workers recipes); do \
 	  KONTIKI=build/release/kontiki python3 -B tests/clients/$$test.py || exit; done
+	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/clients/_sqs_clients.py)
 
 kafka-support: setup-build
 	@$(call build,release,kontiki)

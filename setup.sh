@@ -19,7 +19,7 @@ build_packages=(
     cmake ninja-build ccache g++ mold pkg-config git
     "libboost1.81-dev|libboost1.83-dev" libssl-dev libfmt-dev libspdlog-dev libcli11-dev libyaml-cpp-dev
     libisal-dev libjemalloc-dev libxxhash-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libre2-dev
-    librdkafka-dev prometheus-cpp-dev
+    librdkafka-dev prometheus-cpp-dev libpugixml-dev
 )
 package_packages=(
     dpkg-dev python3 xz-utils
@@ -47,7 +47,7 @@ test_packages=(
     clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev
     flake8 mypy shellcheck lintian
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
-    kcat python3-kafka python3-lz4 python3-snappy python3-zstandard python3-confluent-kafka
+    kcat python3-kafka python3-lz4 python3-snappy python3-zstandard python3-confluent-kafka python3-boto3
     curl ca-certificates iproute2
     chromium python3-jsonschema  # of tests/console
 )
@@ -63,6 +63,7 @@ unwanted_services=(prometheus nats-server redis-server rabbitmq-server)
 client_packages=(
     libcurl4-openssl-dev  # of the librdkafka that npm's clients bring
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev
+    awscli python3-celery python3-pycurl  # clients of SQS
 )
 command -v javac >/dev/null || client_packages+=(default-jdk-headless)
 

@@ -8,6 +8,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/console_files.h"
 #include "gateway/messages/handlers.h"
+#include "gateway/sqs/front.h"
 
 #include <fmt/format.h>
 
@@ -21,6 +22,7 @@ constexpr std::size_t kLoggedBytesMax = 2000;
 constexpr std::int64_t kStopUs = 3 * kSecondUs;
 
 Answer answer_to(const Call& call, const Problem& problem) {
+  if (sqs::is_request(call.request)) return sqs::refusal(call, problem);
   Answer answer(problem_json(problem), static_cast<http::Status>(problem.status()));
   // The console has its own form, and the browser must not show its dialog.
   if (problem.code == Code::kNotLoggedIn && !call.request.field("x-kontiki-token"))
@@ -33,13 +35,14 @@ Answer answer_to(const Call& call, const Problem& problem) {
 void log_change(const Call& call, const Outcome<Answer>& outcome) {
   const http::Request& request = call.request;
   const std::string& user = call.client->identity().user;
+  const std::string_view query =
+      sqs::is_request(request) ? "" : std::string_view(request.query);  // may be signed
   const std::string_view details =
       std::string_view(call.change).substr(call.change.starts_with(' ') ? 1 : 0, kLoggedBytesMax);
   log(LogLevel::kInfo, "HTTP change by {} from {}: {} {}{}{}{}{}: {}",
       user.empty() ? "a client without a login" : fmt::format("user \"{}\"", printable(user)), request.remote,
-      request.method, request.path, request.query.empty() ? "" : "?", request.query,
-      details.empty() ? "" : " ", printable(details),
-      outcome ? "done" : printable(outcome.error().message.substr(0, kLoggedBytesMax)));
+      request.method, request.path, query.empty() ? "" : "?", query, details.empty() ? "" : " ",
+      printable(details), outcome ? "done" : printable(outcome.error().message.substr(0, kLoggedBytesMax)));
 }
 
 // The last line of a stream says why it ends early.
@@ -99,12 +102,14 @@ class Gateway::Parts {
     // Programs get the list of the operator's pages at /, and so do browsers if the console is off.
     const bool wants_console =
         found.route != nullptr && request.field("accept").value_or("").contains("text/html");
-    if (found.allowed.empty() || (request.path == "/" && !(wants_console && access_.check_offered(request))))
+    const bool is_sqs = sqs::is_request(request);
+    if (!is_sqs && (found.allowed.empty() ||
+                    (request.path == "/" && !(wants_console && access_.check_offered(request)))))
       return others_(request, std::move(exchange));
     const std::uint64_t number = next_call_++;
     Running& running = running_.try_emplace(number, services_, request, std::move(exchange)).first->second;
     running.call.arguments = std::move(found.arguments);
-    running.route = found.route;
+    running.route = is_sqs ? &running.route_of_sqs : found.route;
     running.allowed = std::move(found.allowed);
     running.task = run(running, number);
     running.task.when_done([this, number] { end_later(number); });
@@ -116,6 +121,7 @@ class Gateway::Parts {
         : call(services, request, std::move(exchange)) {}
     Call call;
     const Route* route = nullptr;
+    Route route_of_sqs = {};  // its call is known only from its body
     std::string allowed;
     bool is_handled = false;
     Task<> task;
@@ -147,9 +153,20 @@ class Gateway::Parts {
     }
   }
 
-  Task<Answer> handle(Call& call, const Route* route, const std::string& allowed, std::uint64_t number) {
+  Task<Answer> handle_sqs(Running& running, std::uint64_t number) {
+    sqs::Request request = co_await sqs_.admit(running.call);
+    running.route_of_sqs.effect = request.action->effect;
+    running.route_of_sqs.ends_with_client = request.action->waits;
+    if (request.action->waits) running.call.exchange.when_gone([this, number] { end_later(number); });
+    co_return co_await sqs::Front::answer(request);
+  }
+
+  Task<Answer> handle(Running& running, std::uint64_t number) {
+    Call& call = running.call;
+    const Route* route = running.route;
     co_await access_.check_offered(call.request);
-    if (route == nullptr) co_await refuse(Code::kWrongMethod, fmt::format("This path takes {}.", allowed));
+    if (route == nullptr)
+      co_await refuse(Code::kWrongMethod, fmt::format("This path takes {}.", running.allowed));
     if (!services_.broker.is_open())
       co_await refuse(Code::kUnavailable, "This broker is reading its logs. Try again.");
     if (running_.size() > services_.options.requests_max)
@@ -157,6 +174,7 @@ class Gateway::Parts {
           Code::kUnavailable,
           fmt::format("This broker serves {} HTTP requests at once. Try again, or use another broker.",
                       services_.options.requests_max));
+    if (route == &running.route_of_sqs) co_return co_await handle_sqs(running, number);
     co_await access_.admit(call, route->effect);
     co_await call.read_query(route->parameters);
     if (route->ends_with_client && route->parameters)
@@ -168,7 +186,7 @@ class Gateway::Parts {
   }
 
   Task<> run(Running& running, std::uint64_t number) {
-    Task<Answer> handling = handle(running.call, running.route, running.allowed, number);
+    Task<Answer> handling = handle(running, number);
     Outcome<Answer> outcome = co_await attempt(handling);
     handling = {};
     const Task<> concluding = conclude(running, std::move(outcome));
@@ -199,6 +217,7 @@ class Gateway::Parts {
   Routes routes_;
   Access access_{services_, routes_};
   History history_{services_};
+  sqs::Front sqs_{services_, access_};
   StopConsumers stop_consumers_;
   Task<> stopping_;
   std::uint64_t next_call_ = 1;

@@ -32,6 +32,12 @@ bool is_from_browser(const http::Request& request) {
   return request.field("origin") || request.field("sec-fetch-site");
 }
 
+Outcome<> check_site(const http::Request& request) {
+  const std::string_view site = request.field("sec-fetch-site").value_or("none");
+  if (site == "none" || site == "same-origin") return {};
+  return refuse(Code::kForbidden, "Pages of other sites may not use this API.");
+}
+
 bool names_proxy(const http::Request& request) {
   return std::ranges::any_of(request.fields, [](const auto& field) {
     const std::string& name = field.first;
@@ -109,9 +115,7 @@ Task<> Access::admit(Call& call, Effect effect) {
   const http::Request& request = call.request;
   const bool is_get = request.method == "GET" || request.is_head();
   if (is_get && effect == Effect::kPublic) co_return;
-  const std::string_view site = request.field("sec-fetch-site").value_or("none");
-  if (site != "none" && site != "same-origin")
-    co_await refuse(Code::kForbidden, "Pages of other sites may not use this API.");
+  co_await check_site(request);
   if (effect == Effect::kPublic) {
     if (is_from_browser(request) && !request.field(kTokenField))
       co_await refuse(Code::kForbidden, std::string(kLacksToken));
@@ -120,13 +124,24 @@ Task<> Access::admit(Call& call, Effect effect) {
   const auto login = co_await identify(call);
   if (!login) co_await refuse(Code::kNotLoggedIn, "Log in with the name and password of a Kafka user.");
   if (services_.options.needs_login) call.login = services_.logins.add(*login);
+  co_await give_client(call, effect, *login);
+}
+
+Task<> Access::admit_identified(Call& call, Effect effect) {
+  if (services_.options.needs_login && call.login == nullptr) co_await unexpected(login_ended());
+  co_await check_site(call.request);
+  const Login login = call.login == nullptr ? Login() : *call.login;
+  co_await give_client(call, effect, login);
+}
+
+Task<> Access::give_client(Call& call, Effect effect, const Login& login) {
   if (effect >= Effect::kMessages) {
     if (services_.options.is_read_only)
       co_await refuse(Code::kTurnedOff,
                       "This port only reads, because the broker runs with --http-read-only true.");
-    co_await check_token(call, *login);
+    co_await check_token(call, login);
   }
-  call.client = services_.clients.of({login->user, broker::host_of(request.remote) + ":http"});
+  call.client = services_.clients.of({login.user, broker::host_of(call.request.remote) + ":http"});
 }
 
 // ---- users ----------------------------------------------------------------------------------------------

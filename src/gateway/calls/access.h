@@ -19,10 +19,13 @@ class Access {
   Outcome<> check_offered(const http::Request& request);
   // Checks all rules, and gives the call its Login and its Client.
   Task<> admit(Call& call, Effect effect);
+  // The same for a call that has its Login already, or needs none.
+  Task<> admit_identified(Call& call, Effect effect);
 
  private:
   bool is_local(const std::string& address) const;
   Outcome<> check_local(const http::Request& request);
+  Task<> give_client(Call& call, Effect effect, const Login& login);
   Task<> check_token(const Call& call, const Login& login);
   Task<std::optional<Login>> identify(const Call& call);
   Task<Login> check_password(const Call& call, std::string user, std::string password);

@@ -10,15 +10,23 @@ namespace {
 
 constexpr std::int64_t kRefreshUs = 50 * kMillisecondUs;
 
+const metadata::AccessKey* usable_key(broker::Broker& broker, const std::string& id) {
+  const metadata::AccessKeys& keys = broker.shard(0).cluster().access_keys();
+  const auto found = keys.find(id);
+  const bool is_usable = found != keys.end() && broker.shard(0).credentials_of(found->second.user) != nullptr;
+  return is_usable ? &found->second : nullptr;
+}
+
 }  // namespace
 
 Problem login_ended() {
-  return {Code::kNotLoggedIn,
-          "The login has ended: the user is deleted, has a new password, or has logged out. Log in again."};
+  return {
+      Code::kNotLoggedIn,
+      "The login has ended: the user or its key is deleted, or the user has a new password or has logged out. Log in again."};
 }
 
 LoginRef Logins::add(Login login) {
-  std::weak_ptr<Login>& known = all_[{login.user, login.password, login.session}];
+  std::weak_ptr<Login>& known = all_[{login.user, login.password, login.access_key, login.session}];
   if (LoginRef shared = known.lock(); shared != nullptr && !shared->is_ended) return shared;
   auto made = std::make_shared<Login>(std::move(login));
   known = made;
@@ -39,7 +47,7 @@ void Logins::end(Login& login) {
 
 // The same password has new credentials when it is set again, and whenever the broker reads --users.
 void Logins::compare(Login& login, const ScramCredentials& credentials) {
-  if (login.is_ended || credentials == login.credentials) return;
+  if (login.is_ended || !login.access_key.empty() || credentials == login.credentials) return;
   if (login.session || !sasl::Passwords().is_right(login.user, credentials, login.password))
     return end(login);
   login.credentials = credentials;
@@ -60,6 +68,22 @@ Task<Logins::Users> Logins::read_users(Users wanted) {
       });
 }
 
+Task<std::optional<metadata::AccessKey>> Logins::access_key(const std::string& id) {
+  using Found = std::optional<metadata::AccessKey>;
+  return broker_.ask<Found>([id](broker::Broker& broker, const Setter<Found>& set) {
+    const metadata::AccessKey* key = usable_key(broker, id);
+    set(key == nullptr ? Found() : *key);
+  });
+}
+
+Task<std::set<std::string>> Logins::deleted_keys(std::set<std::string> ids) {
+  using Ids = std::set<std::string>;
+  return broker_.ask<Ids>([left = std::move(ids)](broker::Broker& broker, const Setter<Ids>& set) mutable {
+    std::erase_if(left, [&](const std::string& id) { return usable_key(broker, id) != nullptr; });
+    set(std::move(left));
+  });
+}
+
 Task<> Logins::refresh() {
   const std::vector<LoginRef> logins = all();
   if (logins.empty()) co_return;
@@ -68,6 +92,14 @@ Task<> Logins::refresh() {
   const Task<Users> reading = read_users(std::move(wanted));
   const Users users = co_await reading;
   for (const LoginRef& login : logins) compare(*login, users.at(login->user));
+  std::set<std::string> keys;
+  for (const LoginRef& login : logins)
+    if (!login->access_key.empty()) keys.insert(login->access_key);
+  if (keys.empty()) co_return;
+  const Task<std::set<std::string>> checking = deleted_keys(std::move(keys));
+  const std::set<std::string> deleted = co_await checking;
+  for (const LoginRef& login : logins)
+    if (deleted.contains(login->access_key)) end(*login);
 }
 
 Task<> Logins::watch() {

@@ -1,16 +1,18 @@
 // Logins: the logins on which running requests depend. A login ends when its user is deleted, its password is not right
-// any more, or its session is over. Owned by the Gateway's Services.
+// any more, its access key is deleted, or its session is over. Owned by the Gateway's Services.
 //
 // Bounded by the requests under way. Requests with the same password or session share a Login.
 #pragma once
 
 #include "gateway/cluster/local_broker.h"
+#include "metadata/types.h"
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -28,6 +30,7 @@ struct Login {
   std::string token = {};  // for X-Kontiki-Token; of a session only
   std::optional<SessionName> session = {};
   std::string password = {};          // without a session
+  std::string access_key = {};        // its id, in place of a password
   ScramCredentials credentials = {};  // the user's, when they were last compared
   bool is_ended = false;
 };
@@ -50,13 +53,17 @@ class Logins {
   Task<> confirm(Login& login);
   // Compares all of them now. That also happens twenty times a second.
   Task<> refresh();
+  // None if there is no such key, or if its user is gone.
+  Task<std::optional<metadata::AccessKey>> access_key(const std::string& id);
 
  private:
-  using Key = std::tuple<std::string, std::string, std::optional<SessionName>>;  // user, password, session
+  // User, password, access key and session.
+  using Key = std::tuple<std::string, std::string, std::string, std::optional<SessionName>>;
   using Users = std::map<std::string, ScramCredentials>;
 
   Task<> watch();
   Task<Users> read_users(Users wanted);
+  Task<std::set<std::string>> deleted_keys(std::set<std::string> ids);
   void compare(Login& login, const ScramCredentials& credentials);
 
   const Loop& loop_;

@@ -1,0 +1,247 @@
+#include "gateway/sqs/queue.h"
+
+#include "base/limits.h"
+#include "gateway/sqs/xml.h"
+#include "metadata/sqs_configs.h"
+#include "metadata/topic_configs.h"
+
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+namespace kontiki::gateway::sqs {
+namespace {
+
+constexpr std::string_view kRetention = "retention.ms";
+constexpr std::string_view kKeepsUnfinished = "retention.unfinished";
+constexpr std::int64_t kRetentionSecondsMax = 1'209'600;  // 14 days
+constexpr std::size_t kTagsMax = 50;
+
+struct NumberAttribute {
+  std::string_view name;
+  std::string_view setting;
+  std::int64_t low;
+  std::int64_t high;
+  std::int64_t factor;  // the setting is so many times the attribute
+};
+constexpr NumberAttribute kNumberAttributes[] = {
+    {"DelaySeconds", metadata::kSqsDelay, 0, 900, 1},
+    {"MaximumMessageSize", metadata::kSqsMessageBytes, 1024, kMessageBytesMax, 1},
+    {"MessageRetentionPeriod", kRetention, 60, kRetentionSecondsMax, 1000},
+    {"ReceiveMessageWaitTimeSeconds", metadata::kSqsWait, 0, 20, 1},
+    {"VisibilityTimeout", metadata::kQueueLock, 0, kVisibilitySecondsMax, 1000},
+};
+
+struct NamedValue {
+  std::string_view name;
+  std::string_view value;
+};
+// With their settings.
+constexpr NamedValue kFifoAttributes[] = {
+    {"ContentBasedDeduplication", metadata::kSqsByContent},
+    {"DeduplicationScope", metadata::kSqsScope},
+    {"FifoThroughputLimit", metadata::kSqsThroughput},
+};
+// With a value that asks for nothing, as an empty one does.
+constexpr NamedValue kLeftOutAttributes[] = {
+    {"KmsDataKeyReusePeriodSeconds", "300"},
+    {"KmsMasterKeyId", ""},
+    {"Policy", ""},
+    {"RedriveAllowPolicy", R"({"redrivePermission":"allowAll"})"},
+    {"SqsManagedSseEnabled", "false"},
+};
+constexpr std::string_view kOtherAttributes[] = {"ApproximateNumberOfMessages",
+                                                 "ApproximateNumberOfMessagesDelayed",
+                                                 "ApproximateNumberOfMessagesNotVisible",
+                                                 "CreatedTimestamp",
+                                                 "FifoQueue",
+                                                 "LastModifiedTimestamp",
+                                                 "QueueArn",
+                                                 "RedrivePolicy"};
+
+template <class Row, std::size_t kCount>
+const Row* row_named(const Row (&rows)[kCount], std::string_view name) {
+  const Row* found = std::ranges::find(rows, name, &Row::name);
+  return found == std::end(rows) ? nullptr : found;
+}
+
+unexpected<Problem> wrong_value(std::string_view name, std::string_view value, std::string_view rule) {
+  return fault(Fault::kInvalidAttributeValue,
+               fmt::format("The attribute {} cannot be {}: {}.", name, quoted_text(value), rule));
+}
+
+Outcome<> add_redrive_policy(std::string_view text, SettingChanges& settings) {
+  std::string& tries = settings[std::string(metadata::kQueueTries)].emplace("-1");
+  std::string& target = settings[std::string(metadata::kQueueDeadLetters)].emplace();
+  if (text.empty()) return {};
+  static const Shape kPolicy = {{"deadLetterTargetArn", Field::Kind::kText, true},
+                                {"maxReceiveCount", Field::Kind::kNumber, true}};
+  auto policy = records::parse_json(text);
+  if (!policy || !policy->is_object() || !conform(policy->get_object(), kPolicy))
+    return invalid("A RedrivePolicy is a JSON object with deadLetterTargetArn and maxReceiveCount.");
+  const auto count = number_in(policy->get_object(), "maxReceiveCount", 1, 1000);
+  const auto name = name_in_arn(text_in(policy->get_object(), "deadLetterTargetArn").value_or(""));
+  if (!count || !name) return unexpected(count ? name.error() : count.error());
+  tries = std::to_string(count->value_or(0));
+  target = *name;
+  return {};
+}
+
+Outcome<> add_attribute(std::string_view name, std::string_view value, bool is_fifo,
+                        SettingChanges& settings) {
+  if (const NumberAttribute* row = row_named(kNumberAttributes, name)) {
+    const auto number = whole_number_of(value);
+    if (!number || *number < row->low || *number > row->high)
+      return wrong_value(name, value, fmt::format("it must be from {} to {}", row->low, row->high));
+    settings[std::string(row->setting)] = std::to_string(*number * row->factor);
+    if (row->setting == kRetention) settings[std::string(kKeepsUnfinished)] = "false";
+    return {};
+  }
+  if (const NamedValue* row = row_named(kFifoAttributes, name)) {
+    const std::string tidy = metadata::tidy_topic_config(row->value, value);
+    if (!is_fifo && tidy != "false")
+      return fault(Fault::kInvalidAttributeName,
+                   fmt::format("Only a FIFO queue has the attribute {}.", name));
+    if (const auto why = metadata::check_topic_config(row->value, tidy))
+      return wrong_value(name, value, *why);
+    if (is_fifo) settings[std::string(row->value)] = tidy;
+    return {};
+  }
+  if (const NamedValue* row = row_named(kLeftOutAttributes, name)) {
+    if (value.empty() || value == row->value) return {};
+    return fault(
+        Fault::kUnsupportedOperation,
+        fmt::format("Kontiki does not offer the attribute {}. Leave it out. Access rules take the place "
+                    "of policies, and an encrypted disk that of KMS.",
+                    name));
+  }
+  if (name == "RedrivePolicy") return add_redrive_policy(value, settings);
+  if (name != "FifoQueue")
+    return fault(Fault::kInvalidAttributeName,
+                 fmt::format("There is no attribute {} that can be set.", quoted_text(name)));
+  if (metadata::tidy_topic_config(metadata::kQueueOrdered, value) != (is_fifo ? "true" : "false"))
+    return wrong_value(name, value, "it is true if the queue's name ends in .fifo, and never changes");
+  settings[std::string(metadata::kQueueOrdered)] = is_fifo ? "true" : "false";
+  return {};
+}
+
+}  // namespace
+
+std::string_view Queue::setting(std::string_view setting_name) const {
+  return metadata::readable_topic_config(configs, setting_name);
+}
+
+std::int64_t Queue::number(std::string_view setting_name) const {
+  return whole_number_of(setting(setting_name)).value_or(0);
+}
+
+// ---- names ----------------------------------------------------------------------------------------------
+
+std::string queue_arn(std::string_view region, std::string_view name) {
+  return fmt::format("arn:aws:sqs:{}:{}:{}", region, kAccount, name);
+}
+
+Outcome<std::string> name_in_arn(std::string_view arn) {
+  if (arn.starts_with("arn:") && std::ranges::count(arn, ':') == 5 && !arn.ends_with(':'))
+    return std::string(arn.substr(arn.rfind(':') + 1));
+  return invalid(fmt::format("{} is not the ARN of a queue, which is arn:aws:sqs:REGION:ACCOUNT:NAME.",
+                             quoted_text(arn)));
+}
+
+std::string_view name_in_url(std::string_view url) {
+  if (url.ends_with('/')) url.remove_suffix(1);
+  return url.substr(url.rfind('/') + 1);
+}
+
+bool is_plain_name(std::string_view name) {
+  return !name.empty() && name.size() <= 80 && std::ranges::all_of(name, [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_';
+  });
+}
+
+// ---- attributes -----------------------------------------------------------------------------------------
+
+Outcome<SettingChanges> settings_for(const json::object& attributes, bool is_fifo) {
+  SettingChanges settings;
+  for (const auto& entry : attributes)
+    if (Outcome<> added = add_attribute(entry.key(), entry.value().get_string(), is_fifo, settings); !added)
+      return unexpected(added.error());
+  return settings;
+}
+
+SettingChanges settings_of_new_queue(SettingChanges given, bool is_fifo, std::int64_t now_ms) {
+  const std::string now_s = std::to_string(now_ms / 1000);
+  const NamedValue
+      defaults[] =
+          {
+              {metadata::kQueueTries, "-1"},
+              {metadata::kQueueBackoff, "0"},
+              {metadata::kQueueDeadLetters, ""},
+              {kRetention, "345600000"},  // four days
+              {kKeepsUnfinished, "false"},
+              {"max.message.bytes", "1114112"},  // 64 KiB more than a message, for its headers and those of a dead letter
+              {metadata::kSqsCreated, now_s},
+              {metadata::kSqsModified, now_s},
+          };
+  for (const auto& [name, value] : defaults) given.try_emplace(std::string(name), value);
+  if (is_fifo) given[std::string(metadata::kQueueUnique)] = "300000";
+  return given;
+}
+
+json::object attributes_of(const Queue& queue, std::string_view region) {
+  json::object all{{"QueueArn", queue_arn(region, queue.name)},
+                   {"CreatedTimestamp", queue.setting(metadata::kSqsCreated)},
+                   {"LastModifiedTimestamp", queue.setting(metadata::kSqsModified)},
+                   {"SqsManagedSseEnabled", "false"}};
+  for (const NumberAttribute& row : kNumberAttributes)
+    all[row.name] = std::to_string(queue.number(row.setting) / row.factor);
+  // SQS has no value for a queue that keeps its jobs for ever.
+  if (queue.number(kRetention) < 0 || queue.setting(kKeepsUnfinished) == "true")
+    all["MessageRetentionPeriod"] = std::to_string(kRetentionSecondsMax);
+  if (queue.rules.tries != metadata::kUnlimitedTries && !queue.rules.dead_letter_topic.empty())
+    all["RedrivePolicy"] = json::serialize(
+        json::object{{"deadLetterTargetArn", queue_arn(region, queue.rules.dead_letter_topic)},
+                     {"maxReceiveCount", queue.rules.tries}});
+  if (!queue.is_fifo()) return all;
+  all["FifoQueue"] = "true";
+  for (const NamedValue& row : kFifoAttributes) all[row.name] = queue.setting(row.value);
+  return all;
+}
+
+bool is_attribute_name(std::string_view name) {
+  return row_named(kNumberAttributes, name) != nullptr || row_named(kFifoAttributes, name) != nullptr ||
+         row_named(kLeftOutAttributes, name) != nullptr || std::ranges::count(kOtherAttributes, name) > 0;
+}
+
+// ---- tags -----------------------------------------------------------------------------------------------
+
+json::object tags_of(const Queue& queue) {
+  // Kafka's tools can give the setting any text.
+  const auto stored = records::parse_json(queue.setting(metadata::kSqsTags));
+  json::object tags;
+  if (stored && stored->is_object())
+    for (const auto& tag : stored->get_object())
+      if (tag.value().is_string()) tags[tag.key()] = tag.value();
+  return tags;
+}
+
+Outcome<std::string> tags_setting(const json::object& tags) {
+  const auto fits = [](std::string_view text, std::ptrdiff_t characters_max) {
+    const auto begins_character = [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; };
+    return is_xml_text(text) && std::ranges::count_if(text, begins_character) <= characters_max;
+  };
+  for (const auto& tag : tags)
+    if (tag.key().empty() || !fits(tag.key(), 128) || !fits(tag.value().get_string(), 256))
+      return invalid(
+          fmt::format("The tag {} must have a key of 1 to 128 characters and a value of up to 256.",
+                      quoted_text(tag.key())));
+  std::string text = json::serialize(tags);
+  if (tags.size() <= kTagsMax && text.size() <= limits::kMetadataTextBytesMax) return text;
+  return invalid(fmt::format("A queue may have {} tags, of {} bytes together.", kTagsMax,
+                             limits::kMetadataTextBytesMax));
+}
+
+}  // namespace kontiki::gateway::sqs

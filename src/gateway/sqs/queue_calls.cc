@@ -1,0 +1,211 @@
+// The calls that create, find, change and delete queues.
+#include "gateway/sqs/actions.h"
+#include "metadata/sqs_configs.h"
+#include "remote/queues.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::gateway::sqs {
+namespace {
+
+constexpr std::string_view kFifoEnding = ".fifo";
+constexpr std::int32_t kPageSizeMax = 1000;
+
+// The broker would also take a topic for letters, or a queue of the other kind.
+Task<> check_dead_letter_queue(Client& client, const SettingChanges& settings, bool is_fifo) {
+  const auto named = settings.find(std::string(metadata::kQueueDeadLetters));
+  const std::string name = named == settings.end() ? "" : named->second.value_or("");
+  if (name.empty()) co_return;
+  const Task<Queue> finding = queue_named(client, name);
+  const Outcome<Queue> target = co_await attempt(finding);
+  if (!target && fault_of(target.error()) != Fault::kQueueDoesNotExist) co_await unexpected(target.error());
+  if (!target || target->is_fifo() != is_fifo)
+    co_await invalid(fmt::format("The RedrivePolicy must name a {} queue that exists, and {} is none.",
+                                 is_fifo ? "FIFO" : "standard", quoted_text(name)));
+}
+
+Outcome<> check_new_name(std::string_view name, const SettingChanges& given) {
+  const bool is_fifo = name.ends_with(kFifoEnding);
+  if (name.size() > 80 || !is_plain_name(name.substr(0, name.size() - (is_fifo ? kFifoEnding.size() : 0))))
+    return invalid(
+        fmt::format("A queue's name has 1 to 80 letters, digits, '-' and '_', and that of a FIFO queue "
+                    "ends in .fifo. {} is no such name.",
+                    quoted_text(name)));
+  if (is_fifo && !given.contains(std::string(metadata::kQueueOrdered)))
+    return invalid("A queue whose name ends in .fifo needs the attribute FifoQueue=true.");
+  return {};
+}
+
+// Creating a queue again succeeds, unless an attribute that the request gives differs.
+Outcome<> check_same(const Outcome<Queue>& queue, const SettingChanges& given) {
+  if (!queue) return fault(Fault::kQueueNameExists, queue.error().message);
+  for (const auto& [name, value] : given)
+    if (queue->setting(name) != value)
+      return fault(
+          Fault::kQueueNameExists,
+          fmt::format("The queue '{}' exists with other attributes: its setting {} is '{}', not '{}'.",
+                      queue->name, name, queue->setting(name), value.value_or("")));
+  return {};
+}
+
+// A token is the last name of the page before.
+Outcome<json::object> page_of_urls(const Request& request, const std::vector<std::string>& names,
+                                   std::string_view field) {
+  const auto size = number_in(request.arguments, "MaxResults", 1, kPageSizeMax);
+  if (!size) return unexpected(size.error());
+  const std::string prefix = request.text("QueueNamePrefix");
+  json::object page;
+  json::array urls;
+  std::string_view last;
+  for (auto at = std::ranges::upper_bound(names, request.text("NextToken")); at != names.end(); ++at) {
+    if (!at->starts_with(prefix)) continue;
+    if (std::cmp_equal(urls.size(), size->value_or(kPageSizeMax))) {
+      page["NextToken"] = last;
+      break;
+    }
+    last = *at;
+    urls.emplace_back(request.url_of(last));
+  }
+  page[field] = std::move(urls);
+  return page;
+}
+
+Task<> change_queue(Request& request, const Queue& queue, SettingChanges settings) {
+  request.call.change += " " + queue.name;
+  remote::QueueChange change;
+  change.settings = std::move(settings);
+  co_await remote::alter_queue(request.client(), queue.name, change);
+}
+
+json::object object_with(std::string_view name, json::value value) {
+  json::object object;
+  if (!value.is_object() || !value.get_object().empty()) object[name] = std::move(value);
+  return object;
+}
+
+}  // namespace
+
+Task<json::object> create_queue(Request& request) {
+  remote::NewQueue wanted;
+  wanted.name = request.text("QueueName");
+  const bool is_fifo = wanted.name.ends_with(kFifoEnding);
+  const SettingChanges given = co_await settings_for(map_in(request.arguments, "Attributes"), is_fifo);
+  co_await check_new_name(wanted.name, given);
+  request.call.change += " " + wanted.name;
+  wanted.change.partitions = 1;
+  wanted.change.settings = settings_of_new_queue(given, is_fifo, request.now_ms());
+  if (const json::object& tags = map_in(request.arguments, "tags"); !tags.empty()) {
+    const std::string text = co_await tags_setting(tags);
+    wanted.change.settings[std::string(metadata::kSqsTags)] = text;
+  }
+  co_await check_dead_letter_queue(request.client(), given, is_fifo);
+
+  // Programs create their queues at each start. That needs no right to create one, if it exists.
+  Task<Queue> finding = queue_named(request.client(), wanted.name);
+  Outcome<Queue> existing = co_await attempt(finding);
+  if (!existing) {
+    const Task<remote::Queue> creating = remote::create_queue(request.client(), wanted);
+    const Outcome<remote::Queue> created = co_await attempt(creating);
+    if (created) co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
+    if (created.error().code != Code::kTopicExists) co_await unexpected(created.error());
+    finding = queue_named(request.client(), wanted.name);
+    existing = co_await attempt(finding);
+  }
+  co_await check_same(existing, given);
+  request.call.is_dry_run = true;
+  co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
+}
+
+Task<json::object> delete_queue(Request& request) {
+  const Queue queue = co_await queue_of(request);
+  request.call.change += " " + queue.name;
+  co_await remote::delete_queue(request.client(), queue.name, true);
+  co_return json::object();
+}
+
+Task<json::object> purge_queue(Request& request) {
+  const Queue queue = co_await queue_of(request);
+  request.call.change += " " + queue.name;
+  co_await remote::purge_queue(request.client(), queue.name);
+  co_return json::object();
+}
+
+Task<json::object> get_queue_url(Request& request) {
+  const Task<Queue> finding = queue_named(request.client(), request.text("QueueName"));
+  const Queue queue = co_await finding;
+  co_return object_with("QueueUrl", json::string(request.url_of(queue.name)));
+}
+
+Task<json::object> list_queues(Request& request) {
+  const Task<std::vector<std::string>> listing = queue_names(request.client(), "");
+  const std::vector<std::string> names = co_await listing;
+  json::object page = co_await page_of_urls(request, names, "QueueUrls");
+  if (list_in(page, "QueueUrls").empty()) page.erase("QueueUrls");
+  co_return page;
+}
+
+Task<json::object> list_source_queues(Request& request) {
+  const Queue queue = co_await queue_of(request);
+  const Task<std::vector<std::string>> listing = queue_names(request.client(), queue.name);
+  const std::vector<std::string> names = co_await listing;
+  co_return co_await page_of_urls(request, names, "queueUrls");
+}
+
+Task<json::object> get_attributes(Request& request) {
+  const Queue queue = co_await queue_of(request);
+  const json::array& names = list_in(request.arguments, "AttributeNames");
+  bool wants_all = false;
+  bool wants_counts = false;
+  for (const json::value& value : names) {
+    const std::string_view name = value.get_string();
+    if (name != "All" && !is_attribute_name(name))
+      co_await fault(Fault::kInvalidAttributeName,
+                     fmt::format("There is no attribute {}.", quoted_text(name)));
+    wants_all |= name == "All";
+    wants_counts |= name == "All" || name.starts_with("Approximate");
+  }
+  json::object all = attributes_of(queue, request.region);
+  if (wants_counts) {
+    const remote::JobCounts counts = co_await count_messages(request.client(), queue);
+    all["ApproximateNumberOfMessages"] = std::to_string(counts.ready);
+    all["ApproximateNumberOfMessagesNotVisible"] =
+        std::to_string(counts.locked + counts.waiting - counts.delayed);
+    all["ApproximateNumberOfMessagesDelayed"] = std::to_string(counts.delayed);
+  }
+  json::object asked;
+  for (const auto& [name, value] : all)
+    if (wants_all || std::ranges::count(names, json::value(name)) > 0) asked[name] = value;
+  co_return object_with("Attributes", std::move(asked));
+}
+
+Task<json::object> set_attributes(Request& request) {
+  const Queue queue = co_await queue_of(request);
+  SettingChanges settings = co_await settings_for(map_in(request.arguments, "Attributes"), queue.is_fifo());
+  co_await check_dead_letter_queue(request.client(), settings, queue.is_fifo());
+  settings.erase(std::string(metadata::kQueueOrdered));  // FifoQueue may only be repeated
+  settings[std::string(metadata::kSqsModified)] = std::to_string(request.now_ms() / 1000);
+  const Task<> changing = change_queue(request, queue, std::move(settings));
+  co_await changing;
+  co_return json::object();
+}
+
+Task<json::object> change_tags(Request& request) {
+  const Queue queue = co_await queue_of(request);
+  json::object tags = tags_of(queue);
+  for (const auto& tag : map_in(request.arguments, "Tags")) tags[tag.key()] = tag.value();
+  for (const json::value& key : list_in(request.arguments, "TagKeys")) tags.erase(key.get_string());
+  const std::string text = co_await tags_setting(tags);
+  const Task<> changing = change_queue(request, queue, {{std::string(metadata::kSqsTags), text}});
+  co_await changing;
+  co_return json::object();
+}
+
+Task<json::object> list_tags(Request& request) {
+  const Queue queue = co_await queue_of(request);
+  co_return object_with("Tags", tags_of(queue));
+}
+
+}  // namespace kontiki::gateway::sqs

@@ -1,0 +1,92 @@
+#include "gateway/sqs/request.h"
+
+#include "broker/broker.h"
+#include "metadata/names.h"
+#include "metadata/queue_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace kontiki::gateway::sqs {
+namespace {
+
+struct StoredTopic {
+  TopicId id = {};  // zero: there is none
+  std::size_t partitions = 0;
+  metadata::Configs configs = {};
+};
+
+Task<StoredTopic> stored_topic(LocalBroker& local, const std::string& name) {
+  return local.ask<StoredTopic>([name](broker::Broker& broker, const Setter<StoredTopic>& set) {
+    const metadata::Topic* topic = broker.shard(0).cluster().topic(name);
+    set(topic == nullptr ? StoredTopic() : StoredTopic{topic->id, topic->partitions.size(), topic->configs});
+  });
+}
+
+Task<std::set<std::string>> stored_queues(LocalBroker& local, const std::string& target) {
+  using Names = std::set<std::string>;
+  return local.ask<Names>([target](broker::Broker& broker, const Setter<Names>& set) {
+    Names names;
+    for (const auto& [name, topic] : broker.shard(0).cluster().topics()) {
+      const auto rules = metadata::queue_rules(topic.configs);
+      if (rules && (target.empty() || rules->dead_letter_topic == target)) names.insert(name);
+    }
+    set(std::move(names));
+  });
+}
+
+unexpected<Problem> no_such_queue(std::string_view name) {
+  return fault(Fault::kQueueDoesNotExist, fmt::format("The queue {} does not exist.", quoted_text(name)));
+}
+
+}  // namespace
+
+std::string Request::url_of(std::string_view queue) const {
+  return fmt::format("{}/{}/{}", call.base_url(), kAccount, queue);
+}
+
+Task<Queue> queue_named(Client& client, std::string name) {
+  if (!metadata::is_valid_topic_name(name)) co_await no_such_queue(name);
+  const Task<TopicRef> describing = client.topic(name);
+  const Outcome<TopicRef> described = co_await attempt(describing);
+  if (!described && described.error().code != Code::kNoTopic) co_await unexpected(described.error());
+  StoredTopic stored = co_await stored_topic(client.local_broker(), name);
+  if (stored.id.is_zero()) co_await no_such_queue(name);
+  Queue queue{.name = name, .configs = std::move(stored.configs), .topic = described.value_or(nullptr)};
+  if (queue.topic == nullptr || queue.topic->topic_id != stored.id ||
+      queue.topic->partitions.size() != stored.partitions)
+    queue.topic = co_await client.current_topic(name);
+  const auto rules = metadata::queue_rules(queue.configs);
+  if (!rules)
+    co_await fault(
+        Fault::kQueueDoesNotExist,
+        fmt::format("The topic '{0}' is not a queue. `kontiki queue create {0} --adopt` makes it one.",
+                    name));
+  queue.rules = rules.value_or(metadata::QueueRules());
+  co_return queue;
+}
+
+Task<Queue> queue_of(const Request& request) {
+  return queue_named(request.client(), std::string(name_in_url(request.text("QueueUrl"))));
+}
+
+Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic) {
+  const std::vector<TopicRef> described = co_await client.all_topics();
+  const std::set<std::string> queues = co_await stored_queues(client.local_broker(), dead_letter_topic);
+  std::vector<std::string> names;
+  for (const TopicRef& topic : described)
+    if (const std::string name = topic->name.value_or(""); queues.contains(name)) names.push_back(name);
+  std::ranges::sort(names);
+  co_return names;
+}
+
+Task<remote::JobCounts> count_messages(Client& client, const Queue& queue) {
+  const remote::Queue counted{queue.name, static_cast<std::int32_t>(queue.topic->partitions.size()),
+                              queue.rules};
+  co_return co_await remote::count_jobs(client, counted);
+}
+
+}  // namespace kontiki::gateway::sqs

@@ -1,0 +1,40 @@
+// Request: one call of SQS, as its handler sees it. It lives in the Front's coroutine, and outlives the handler's Task.
+#pragma once
+
+#include "gateway/calls/call.h"
+#include "gateway/sqs/queue.h"
+#include "remote/jobs.h"
+#include "remote/queues.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::gateway::sqs {
+
+struct Action;
+class MoveTasks;
+
+struct Request {
+  Call& call;
+  remote::Takers& takers;
+  MoveTasks& move_tasks;
+  const Action* action = nullptr;
+  json::object arguments = {};  // they conform to the action's shape
+  std::string region = {};      // of the signature; it shows in ARNs
+
+  Client& client() const { return *call.client; }
+  std::int64_t now_ms() const { return call.services.loop.clock.wall_ms(); }
+  std::string text(std::string_view name) const { return std::string(text_in(arguments, name).value_or("")); }
+  std::string url_of(std::string_view queue) const;
+};
+
+// These read the settings from this broker's memory, so the right to describe a queue is enough. Every right to use it
+// includes that.
+Task<Queue> queue_named(Client& client, std::string name);
+Task<Queue> queue_of(const Request& request);  // by its QueueUrl
+// In their order. With `dead_letter_topic`, only the queues whose letters go there.
+Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic);
+Task<remote::JobCounts> count_messages(Client& client, const Queue& queue);
+
+}  // namespace kontiki::gateway::sqs

@@ -1,0 +1,82 @@
+"""The row of SQS's protocol. Its requests are JSON, and go only to the broker's port."""
+from itertools import count
+
+from kafka.partitioner.default import murmur2
+
+from _clients import Refused
+from _cluster import HANG_SECONDS, wait_until
+from _sqs import ANY_KEY, JsonSqs, SqsError
+from _way import Way
+
+
+def batches(items):
+    return ([{"Id": str(i), **one} for i, one in enumerate(items[at:at + 10])] for at in range(0, len(items), 10))
+
+
+class Sqs(Way):
+    """Batches that send, receive and delete. A message that is under way is not visible."""
+    is_queue = True
+    holds = True
+    held = ()
+    key = None
+
+    def create_topic(self, name, settings=""):
+        self.admin.do(f"queue create {name} -p {self.partitions} --lock 10m --backoff 0 "
+                      + " ".join(f"-c {one}" for one in settings.split()))
+
+    def set_group(self, *settings):
+        """A queue's own rules count."""
+
+    def call(self, action, **arguments):
+        if self.user.name and not self.key:
+            self.key = self.admin.ask(f"user key add {self.user.name}")
+        try:
+            answer = JsonSqs(self.user.http.address, self.key or ANY_KEY)(action, QueueUrl=self.topic, **arguments)
+        except SqsError as error:
+            if error.status == 503 and action == "ReceiveMessage":
+                print(f"{self.name} asks again after: {error}")
+                return {}
+            raise Refused(str(error)) from None
+        if answer.get("Failed"):
+            raise Refused(str(answer["Failed"]))
+        return answer
+
+    def group_for(self, record):
+        """SQS names no partition, so this finds a group that has the record's."""
+        groups = (f"{record['key']}-{number}" for number in count())
+        return next(one for one in groups
+                    if (murmur2(one.encode()) & 0x7fffffff) % self.partitions == record["partition"])
+
+    def writer(self, _user, _topic, records, _patient):
+        for batch in batches([{"MessageBody": one["value"], "MessageGroupId": self.group_for(one)} for one in records]):
+            self.call("SendMessageBatch", Entries=batch)
+
+    def take(self):
+        messages = []
+        while more := self.call("ReceiveMessage", MaxNumberOfMessages=10).get("Messages"):
+            messages += more
+            if len(messages) >= 500:
+                break
+        return messages
+
+    def settle(self, action, messages, **fields):
+        for batch in batches([{"ReceiptHandle": one["ReceiptHandle"], **fields} for one in messages]):
+            self.call(action, Entries=batch)
+
+    def begin(self, records):
+        self.write(records)
+        self.held = wait_until("a message is received", self.take, HANG_SECONDS)
+
+    def read(self):
+        messages = self.held or self.take()
+        self.settle("DeleteMessageBatch", messages)
+        self.held = ()
+        return [one["Body"] for one in messages]
+
+    def stop(self):
+        held, self.held = self.held, ()
+        self.settle("ChangeMessageVisibilityBatch", held, VisibilityTimeout=0)
+
+    def is_settled(self):
+        shown = self.call("GetQueueAttributes", AttributeNames=["All"])["Attributes"]
+        return {value for name, value in shown.items() if name.startswith("ApproximateNumber")} == {"0"}
