@@ -61,6 +61,20 @@ export async function get(path, query, signal) {
 }
 
 /**
+ * The changes that this user may make. Without an answer the page shows all buttons, whose requests report the failure.
+ * @param {{topic?: string, group?: string | null}} about @param {AbortSignal} signal
+ * @returns {Promise<typeof rights.may>}
+ */
+export async function rightsOn(about, signal) {
+  if (session.read_only) return [];
+  if (session.user === null) return null;
+  return get("api/rights", about, signal).then(
+    ({ may }) => may,
+    () => null,
+  );
+}
+
+/**
  * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method
  * @param {string} url
  * @param {object} [body]

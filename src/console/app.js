@@ -1,5 +1,5 @@
 // The start of the console: the session, the menu, and the choice of a page by the address.
-import { ApiError, get, rights, send, session } from "./api.js";
+import { ApiError, get, rights, rightsOn, send, session } from "./api.js";
 import { byId, h, replace, update } from "./dom.js";
 import { Page, explain, isAborted, showFailure } from "./page.js";
 import { badge, button, heading, muted, named } from "./widgets.js";
@@ -12,6 +12,7 @@ import { badge, button, heading, muted, named } from "./widgets.js";
  */
 const SECTIONS = new Map([
   ["", { title: "Overview", list: () => import("./overview.js") }],
+  ["queues", { title: "Queues", list: () => import("./queues.js"), item: () => import("./queue.js") }],
   ["topics", { title: "Topics", list: () => import("./topics.js"), item: () => import("./topic.js") }],
   ["consumers", { title: "Consumers", list: () => import("./groups.js"), item: () => import("./group.js") }],
   [
@@ -66,17 +67,10 @@ function moduleOf({ path }) {
   return ((path[1] && section?.item) || section?.list)?.();
 }
 
-/**
- * Without an answer the page shows all buttons. Its own requests then report the failure.
- * @param {Page} page @returns {Promise<typeof rights.may>}
- */
-async function rightsOn({ path, query, signal }) {
-  if (session.user === null || session.read_only || path[0] === "") return null;
-  const about = path[0] === "consumers" ? { group: query.get("name") } : { topic: path[1] };
-  return get("api/rights", about, signal).then(
-    ({ may }) => may,
-    () => null,
-  );
+/** @param {Page} page */
+function rightsOnPage({ path, query, signal }) {
+  if (path[0] === "") return null;
+  return rightsOn(path[0] === "consumers" ? { group: query.get("name") } : { topic: path[1] }, signal);
 }
 
 async function route() {
@@ -93,7 +87,7 @@ async function route() {
       ),
   );
 
-  const [module, may] = await Promise.all([mustLogIn() ? import("./login.js") : moduleOf(page), rightsOn(page)]);
+  const [module, may] = await Promise.all([mustLogIn() ? import("./login.js") : moduleOf(page), rightsOnPage(page)]);
   if (page.signal.aborted) return;
   rights.may = may;
   replace(byId("content"), page.root);

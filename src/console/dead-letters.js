@@ -1,39 +1,34 @@
-// The dead letters of one topic by reason, and the dialogs that put them back or drop them.
-import { get, send, topicPath } from "./api.js";
+// The dead letters of one topic by reason, and the dialogs that redrive or drop them.
+import { get, rightsOn, send, topicPath } from "./api.js";
 import { h, replace, update } from "./dom.js";
 import { bytes, plural } from "./format.js";
 import { ask } from "./forms.js";
 import { messageTable } from "./message-view.js";
 import { routes, showFailure } from "./page.js";
-import { button, changeButton, heading, link, muted, named } from "./widgets.js";
+import { actions, button, changeButton, heading, link, muted, named } from "./widgets.js";
 
 /** @import {DeadLetters, Handled, Reason} from "#api" */
 
 const WAYS = {
-  redrive: {
-    verb: "Put back",
-    past: "Put back",
-    effect: "Each message goes to its original topic again. Every group of that topic sees it.",
-  },
+  redrive: { verb: "Redrive", past: "Sent back", effect: "Each message goes back to its topic, for another run." },
   drop: { verb: "Drop", past: "Dropped", effect: "The messages leave this list, and are not delivered again." },
 };
 
-/**
- * The broker keeps one position in each partition, so it takes the letters in order, whatever their reasons.
- * @param {string} topic @param {keyof WAYS} way @param {() => void} done
- */
-function handleAll(topic, way, done) {
+/** @param {string} topic @param {keyof WAYS} way @param {Reason | null} only null: all @param {() => void} done */
+function handle(topic, way, only, done) {
   const { verb, past, effect } = WAYS[way];
+  const choice = only ? { reason: only.reason, topic: only.topic ?? undefined } : {};
   ask({
-    title: `${verb} all dead letters of ${topic}`,
-    fields: [h("p", {}, effect)],
+    title: only ? `${verb} the dead letters of one reason` : `${verb} all dead letters of ${topic}`,
+    fields: [only && h("pre", {}, only.reason || "no reason"), h("p", {}, effect)],
     action: verb,
     destroys: way === "drop",
     change: async (_, progress) => {
-      for (let total = 0; ;) {
+      for (let total = 0, ranges; ;) {
         /** @type {Handled} */
-        const { count, is_complete } = await send("POST", topicPath(topic, `/dead-letters/${way}`));
+        const { count, is_complete, rest } = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...choice, ranges });
         total += count;
+        ranges = rest;
         const sentence = `${past} ${plural(total, "dead letter")}.`;
         if (is_complete || !progress(`${sentence} Close this dialog to stop.`)) return sentence;
       }
@@ -42,8 +37,31 @@ function handleAll(topic, way, done) {
   });
 }
 
-/** @param {Reason} one */
-function reasonSection({ reason, topic, count, examples }) {
+/**
+ * The reasons whose letters this user may drop, and those that the user may also send back to their topics.
+ * @param {string} topic @param {Reason[]} reasons @param {AbortSignal} signal
+ */
+export async function allowedReasons(topic, reasons, signal) {
+  const origins = [...new Set(reasons.flatMap((one) => one.topic ?? []))];
+  const [own, ...theirs] = await Promise.all([topic, ...origins].map((one) => rightsOn({ topic: one }, signal)));
+  const drop = own?.includes("finish-letters") === false ? [] : reasons;
+  const redrive = drop.filter((one) => one.topic && theirs[origins.indexOf(one.topic)]?.includes("send") !== false);
+  return { drop, redrive };
+}
+
+/**
+ * @param {string} topic @param {Reason} one @param {Awaited<ReturnType<typeof allowedReasons>>} allowed
+ * @param {() => void} done
+ */
+export function reasonButtons(topic, one, allowed, done) {
+  return actions(
+      allowed.redrive.includes(one) && button("Redrive", () => handle(topic, "redrive", one, done), "small"),
+      allowed.drop.includes(one) && button("Drop", () => handle(topic, "drop", one, done), "small danger"),
+    );
+}
+
+/** @param {Reason} one @param {HTMLElement} buttons */
+function reasonSection({ reason, topic, count, examples }, buttons) {
   const title = reason || "no reason";
   const amount = muted(
     plural(count, "dead letter"),
@@ -53,7 +71,7 @@ function reasonSection({ reason, topic, count, examples }) {
   return h(
     "section",
     { "aria-label": title },
-    h("header", {}, h("h2", {}, named(title)), amount),
+    h("header", {}, h("h2", {}, named(title)), actions(amount, buttons)),
     messageTable(examples, "There are no examples."),
   );
 }
@@ -61,13 +79,24 @@ function reasonSection({ reason, topic, count, examples }) {
 /** @param {import("./page.js").Page} page */
 export function show(page) {
   const topic = page.path[1];
+  const whole = h("div");
   const body = h("div", { class: "page" }, h("p", { class: "card empty loading" }, "Reading…"));
 
   // The broker reads the topic for each answer, so this page does not poll.
   async function load() {
     /** @type {DeadLetters} */
     const { reasons, read, is_complete } = await get(topicPath(topic, "/dead-letters"), {}, page.signal);
+    const allowed = await allowedReasons(topic, reasons, page.signal);
     showFailure(null);
+    update(
+      whole,
+      actions(
+        button("Refresh", load),
+        allowed.redrive.length > 0 && allowed.redrive.length === reasons.length &&
+          button("Redrive all", () => handle(topic, "redrive", null, load)),
+        changeButton("finish-letters", "Drop all", () => handle(topic, "drop", null, load), "danger"),
+      ),
+    );
     update(
       body,
       h(
@@ -77,18 +106,12 @@ export function show(page) {
         !is_complete && "The topic has more, so the counts are too low. ",
         link(routes.topic(topic), "Search the topic"),
       ),
-      reasons.length > 0 ? reasons.map(reasonSection) : h("p", { class: "card empty" }, "No dead letters are left."),
+      reasons.length > 0 ? reasons.map((one) => reasonSection(one, reasonButtons(topic, one, allowed, load))) : h("p", { class: "card empty" }, "No dead letters are left."),
     );
   }
   replace(
     page.root,
-    heading(
-      topic,
-      ["#/dead-letters", "Dead letters"],
-      button("Refresh", load),
-      changeButton("finish-letters", "Put back all", () => handleAll(topic, "redrive", load)),
-      changeButton("finish-letters", "Drop all", () => handleAll(topic, "drop", load), "danger"),
-    ),
+    heading(topic, ["#/dead-letters", "Dead letters"], whole),
     body,
   );
   load();

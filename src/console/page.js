@@ -13,7 +13,7 @@ export const routes = {
   topic: (name, tab = "messages", query) => withQuery(`#/topics/${encodeURIComponent(name)}/${tab}`, query),
   /** @param {string} name */
   group: (name) => withQuery("#/consumers/group", { name }),
-  /** @param {"dead-letters" | "waiting"} kind @param {string} name */
+  /** @param {"queues" | "dead-letters" | "waiting"} kind @param {string} name */
   queue: (kind, name) => `#/${kind}/${encodeURIComponent(name)}`,
 };
 

@@ -76,6 +76,7 @@ class Gateway::Parts {
     add_cluster_routes(routes_, history_);
     add_topic_routes(routes_);
     add_group_routes(routes_, history_);
+    add_queue_history_route(routes_, history_);
     add_security_routes(routes_);
     add_queue_admin_routes(routes_);
     add_named_queue_routes(routes_);

@@ -102,6 +102,7 @@ describe("the console with a login", () => {
       await logIn(tab, "admin", "secret");
       await tab.sees("Read only");
       for (const [route, text] of [
+        ["queues", "no queues yet"],
         ["topics", "salaries"],
         ["topics/orders", "Found 1"],
         ["topics/orders/settings", "retention.ms"],

@@ -136,6 +136,7 @@ class OpenApi(ConsoleTest):
         self.call("POST /api/topics/{topic}/messages", {"value": "text"}, topic="mail")
         self.filled("queues", "GET /api/queues", filter="ma", skip=0, limit=1)
         self.call("GET /api/queues/{queue}", queue="mail")
+        self.call("GET /api/queues/{queue}/history", queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", status=409)
         for verb in "pause", "resume", "purge":
             self.call("POST /api/queues/{queue}/" + verb, queue="mail")

@@ -5,6 +5,7 @@ try {
   await import("./tasks/topics.js");
   await import("./tasks/consumers.js");
   await import("./tasks/lists.js");
+  await import("./tasks/queues.js");
   await import("./tasks/pages.js");
   await import("./tasks/cluster.js");
 } finally {

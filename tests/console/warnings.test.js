@@ -13,8 +13,12 @@ const browser = await launch();
 await kontiki("topic create dlq.jobs -c retention.ms=-1");
 await produce("dlq.jobs", Array(5).fill({ value: "old", timestamp_ms: Date.now() - MONTH_MS }));
 await kontiki("dlq drop dlq.jobs -n 3");
+await kontiki("queue create mail");
+await produce("mail", [{ value: "poison" }]);
+await kontiki("queue work mail -e --exec", { words: ["echo bounced >&2; exit 65"] });
 await kontiki("user add reader", { input: "glasses\n" });
 await kontiki("acl allow reader describe describe-configs --topic * --group * --cluster");
+await kontiki("acl allow reader read --topic dlq.mail");
 
 /** @param {string} user @param {string} password @param {(tab: Tab) => Promise<void>} steps */
 const as = (user, password, steps) =>
@@ -55,6 +59,8 @@ describe("the console", () => {
   it("offers no change to a user who may only look", () =>
     as("reader", "glasses", async (tab) => {
       for (const [route, text] of [
+        ["queues", "mail"],
+        ["queues/mail", "bounced"],
         ["topics", "dlq.jobs"],
         ["topics/dlq.jobs/settings", "retention.ms"],
         ["consumers/group?name=kontiki-dlq.dlq.jobs", "Messages behind"],

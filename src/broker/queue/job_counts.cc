@@ -71,6 +71,8 @@ void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& other
     series.is_paused = has_series && is_paused;
     for_each_led(shard, queue, [&](PartitionHost& host) {
       const JobCounts counts = count_jobs(host, queue.name, shard.clock().wall_ms());
+      ++series.partitions;
+      series.written += host.partition().high_watermark().value;
       series.ready += counts.ready;
       series.locked += counts.locked;
       series.waiting += counts.backing_off + counts.delayed;

@@ -79,6 +79,8 @@ struct QueueMetrics {
   std::int64_t waiting = 0;
   std::int64_t dead = 0;
   std::int64_t oldest_ready_ms = 0;
+  std::int64_t written = 0;  // the sum of the end offsets
+  std::int32_t partitions = 0;
   bool is_paused = false;
 };
 

@@ -14,6 +14,7 @@ class History;
 void add_cluster_routes(Routes& routes, History& history);
 void add_topic_routes(Routes& routes);
 void add_group_routes(Routes& routes, History& history);
+void add_queue_history_route(Routes& routes, History& history);
 void add_security_routes(Routes& routes);
 void add_queue_admin_routes(Routes& routes);
 void add_letter_routes(Routes& routes);

@@ -2,7 +2,6 @@
 
 #include "broker/broker.h"
 #include "broker/usage_report.h"
-#include "metadata/names.h"
 
 #include <algorithm>
 #include <utility>
@@ -48,7 +47,7 @@ std::int64_t percentile_us(const Histogram& before, const Histogram& now, double
 
 void History::begin() {
   load_sampler_ = sample_load();
-  lag_sampler_ = sample_lags();
+  minute_sampler_ = sample_minutes();
   services_.questions.serve("", [this](json::value question) { return report(std::move(question)); });
 }
 
@@ -68,23 +67,30 @@ Task<History::Counters> History::read_counters() {
   });
 }
 
+// Brokers sample at the same moments of the wall clock, so that their samples can be added.
+Task<bool> History::until_next(std::int64_t period_us) const {
+  const std::int64_t into_us = services_.loop.clock.wall_ms() * kMillisecondUs % period_us;
+  return services_.loop.pause(period_us - into_us + (into_us > period_us * 9 / 10 ? period_us : 0));
+}
+
+std::int64_t History::nearest_ms(std::int64_t period_us) const {
+  const std::int64_t period_ms = period_us / kMillisecondUs;
+  return (services_.loop.clock.wall_ms() + period_ms / 2) / period_ms * period_ms;
+}
+
 Task<> History::sample_load() {
   const Loop& loop = services_.loop;
   counters_ = co_await read_counters();
   while (true) {
     const std::int64_t since_us = loop.now_us();
-    // Brokers sample at the same moments of the wall clock, so that their samples can be added.
-    const std::int64_t into_us = loop.clock.wall_ms() * kMillisecondUs % kSampleUs;
-    co_await loop.pause(kSampleUs - into_us + (into_us > kSampleUs * 9 / 10 ? kSampleUs : 0));
+    co_await until_next(kSampleUs);
     Counters now = co_await read_counters();
     const auto per_second = [&](std::uint64_t Counters::* counter) {
       const auto spent_us = static_cast<std::uint64_t>(loop.now_us() - since_us);
       return ((now.*counter - counters_.*counter) * kSecondUs + spent_us / 2) / spent_us;
     };
-    constexpr std::int64_t kSampleMs = kSampleUs / kMillisecondUs;
-    samples_.push_back({(loop.clock.wall_ms() + kSampleMs / 2) / kSampleMs * kSampleMs,
-                        per_second(&Counters::messages_in), per_second(&Counters::bytes_in),
-                        per_second(&Counters::bytes_out),
+    samples_.push_back({nearest_ms(kSampleUs), per_second(&Counters::messages_in),
+                        per_second(&Counters::bytes_in), per_second(&Counters::bytes_out),
                         percentile_us(counters_.produce_times, now.produce_times, 0.5),
                         percentile_us(counters_.produce_times, now.produce_times, 0.99)});
     if (std::ssize(samples_) > kHistoryUs / kSampleUs) samples_.pop_front();
@@ -92,29 +98,29 @@ Task<> History::sample_load() {
   }
 }
 
-Task<History::Lags> History::read_lags() {
-  return services_.broker.ask<Lags>([](broker::Broker& broker, Setter<Lags> set) {
-    if (!broker.ready() || broker.shard(0).cluster().topic(metadata::kGroupsTopic) == nullptr) return set({});
-    broker::report_usage(broker.shard(0), [set = std::move(set),
-                                           now_ms = broker.clock().wall_ms()](const broker::Usage& usage) {
-      Lags lags;
+Task<History::Minute> History::read_minute() {
+  return services_.broker.ask<Minute>([](broker::Broker& broker, Setter<Minute> set) {
+    if (!broker.ready()) return set({});
+    broker::report_usage(broker.shard(0), [set = std::move(set)](broker::Usage usage) {
+      Minute minute;
+      minute.queues = std::move(usage.queues);
       for (const broker::GroupLag& one : usage.lags) {
         if (one.messages < 0) continue;
-        Lag& lag = lags[one.group];
-        lag = {now_ms, std::max<std::int64_t>(lag.messages, 0) + one.messages,
-               std::max(lag.age_ms, one.age_ms)};
+        Lag& lag = minute.lags[one.group];
+        lag = {std::max<std::int64_t>(lag.messages, 0) + one.messages, std::max(lag.age_ms, one.age_ms)};
       }
-      set(std::move(lags));
+      set(std::move(minute));
     });
   });
 }
 
-Task<> History::sample_lags() {
+Task<> History::sample_minutes() {
   while (true) {
-    co_await services_.loop.pause(kMinuteUs);
-    Lags lags = co_await read_lags();
-    lags_.push_back(std::move(lags));
-    if (std::ssize(lags_) > kHistoryUs / kMinuteUs) lags_.pop_front();
+    co_await until_next(kMinuteUs);
+    Minute minute = co_await read_minute();
+    minute.time_ms = nearest_ms(kMinuteUs);
+    minutes_.push_back(std::move(minute));
+    if (std::ssize(minutes_) > kHistoryUs / kMinuteUs) minutes_.pop_front();
   }
 }
 
@@ -123,12 +129,24 @@ json::object History::answer(const json::value& question) const {
   const JsonFields fields(question, unknown);
   json::array all;
   if (fields.has("group")) {
-    for (const Lags& lags : lags_)
-      if (const auto lag = lags.find(std::string(fields.text("group"))); lag != lags.end())
-        all.push_back(json::object{{"time_ms", lag->second.time_ms},
+    for (const Minute& minute : minutes_)
+      if (const auto lag = minute.lags.find(std::string(fields.text("group"))); lag != minute.lags.end())
+        all.push_back(json::object{{"time_ms", minute.time_ms},
                                    {"lag_messages", lag->second.messages},
                                    {"lag_ms", number_json(lag->second.age_ms)}});
     return {{"lags", std::move(all)}};
+  }
+  if (fields.has("queue")) {
+    for (const Minute& minute : minutes_)
+      if (const auto one = minute.queues.find(std::string(fields.text("queue"))); one != minute.queues.end())
+        all.push_back(json::object{{"time_ms", minute.time_ms},
+                                   {"partitions", one->second.partitions},
+                                   {"ready", one->second.ready},
+                                   {"locked", one->second.locked},
+                                   {"waiting", one->second.waiting},
+                                   {"dead", one->second.dead},
+                                   {"written", one->second.written}});
+    return {{"jobs", std::move(all)}};
   }
   const std::int64_t since_ms = fields.number("since_ms", 0, INT64_MAX);
   for (const Sample& sample : samples_)

@@ -1,13 +1,16 @@
-// History: this broker's last hour, in memory: its throughput and latency every five seconds, and the lag of the consumer
-// groups that it coordinates every minute. Other brokers ask for it by PeerCall::kReport. Owned by the Gateway.
+// History: this broker's last hour, in memory: its throughput and latency every five seconds, and every minute the lag of
+// the groups that it coordinates and the jobs in the partitions that it leads. Other brokers ask for it by PeerCall::kReport.
+// Owned by the Gateway.
 //
 //   {"since_ms":N}  ->  {"version", "disk_total_bytes", "disk_free_bytes", "is_disk_full", "samples":[...]}
 //   {"group":NAME}  ->  {"lags":[...]}
+//   {"queue":NAME}  ->  {"jobs":[...]}
 //
-// Bounded: an hour of samples, of at most metrics.groups.max groups each.
+// Bounded: an hour of samples, of at most metrics.groups.max groups and metrics.topics.max queues each.
 #pragma once
 
 #include "base/histogram.h"
+#include "broker/shard/metrics.h"
 #include "gateway/calls/call.h"
 
 #include <cstdint>
@@ -49,25 +52,30 @@ class History {
     std::int64_t produce_p99_us = -1;
   };
   struct Lag {
-    std::int64_t time_ms = 0;
     std::int64_t messages = -1;
     std::int64_t age_ms = -1;
   };
-  using Lags = std::map<std::string, Lag>;  // by group
+  struct Minute {
+    std::int64_t time_ms = 0;
+    std::map<std::string, Lag> lags;  // by group
+    std::map<std::string, broker::QueueMetrics> queues;
+  };
 
   Task<> sample_load();
-  Task<> sample_lags();
+  Task<> sample_minutes();
   Task<Counters> read_counters();
-  Task<Lags> read_lags();
+  Task<Minute> read_minute();
+  Task<bool> until_next(std::int64_t period_us) const;
+  std::int64_t nearest_ms(std::int64_t period_us) const;
   Task<json::object> report(json::value question) const;
   json::object answer(const json::value& question) const;
 
   Services& services_;
   Counters counters_;
   std::deque<Sample> samples_;
-  std::deque<Lags> lags_;
+  std::deque<Minute> minutes_;
   Task<> load_sampler_;
-  Task<> lag_sampler_;
+  Task<> minute_sampler_;
 };
 
 // The time below which `share` of the durations between two states of a histogram lie; -1 if there are none.

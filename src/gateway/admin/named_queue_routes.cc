@@ -1,5 +1,6 @@
 // Queues: their list and counts; making, changing, purging, pausing and deleting them.
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/sorting.h"
 #include "metadata/group_configs.h"
 #include "remote/queue_json.h"
 
@@ -46,7 +47,9 @@ remote::QueueChange queue_change_in(const json::value& body, const JsonFields& f
 }
 
 Task<Answer> list_queues(Call& call) {
-  Page page = co_await Page::of(call);
+  const Page wanted = co_await Page::of(call);
+  const Sorting sorting = co_await Sorting::of(call, "name ready locked waiting dead oldest_ready_ms");
+  Page page = sorting.needed_for(wanted);
   std::vector<remote::Queue> queues = co_await remote::find_queues(*call.client);
   std::vector<remote::Queue> on_page;
   for (remote::Queue& queue : queues)
@@ -54,7 +57,7 @@ Task<Answer> list_queues(Call& call) {
   const std::vector<remote::JobCounts> counts = co_await remote::count_jobs(*call.client, on_page);
   json::array shown;
   for (std::size_t i = 0; i < on_page.size(); ++i) shown.push_back(remote::queue_json(on_page[i], counts[i]));
-  co_return Answer(json::object{{"total", page.total}, {"queues", std::move(shown)}});
+  co_return Answer(json::object{{"total", page.total}, {"queues", sorting.cut(std::move(shown), wanted)}});
 }
 
 Task<Answer> show_queue(Call& call) {
@@ -112,7 +115,7 @@ Task<Answer> remove_queue(Call& call) {
 }  // namespace
 
 void add_named_queue_routes(Routes& routes) {
-  routes.add({"GET", "/api/queues", Effect::kReads, Page::kParameters, list_queues});
+  routes.add({"GET", "/api/queues", Effect::kReads, "filter skip limit sort", list_queues});
   routes.add({"POST", "/api/queues", Effect::kChanges, "", make_queue});
   routes.add({"GET", "/api/queues/{}", Effect::kReads, "", show_queue});
   routes.add({"PATCH", "/api/queues/{}", Effect::kChanges, "", change_queue});

@@ -116,6 +116,7 @@ std::vector<std::string> rights_survey(const broker::CallerRef& caller, const st
       {"send", may_on_topic(caller, kWrite, topic)},
       {"change-settings", may_on_topic(caller, kAlterConfigs, topic)},
       {"delete-topic", may_on_topic(caller, kDelete, topic)},
+      {"purge", may_on_topic(caller, kDelete, topic)},
       {"cancel-waiting", may_on_topic(caller, kDelete, topic)},
       {"finish-letters", may_on_topic(caller, kRead, topic) && on_group(kRead, kafka::redrive_group(topic))},
       {"rewind", on_group(kRead, group)},

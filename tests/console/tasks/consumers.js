@@ -72,7 +72,7 @@ await task("a share group shows the worker that holds a message", async (tab) =>
   }
 });
 
-await task("dead letters are counted by reason, put back and dropped", async (tab) => {
+await task("dead letters are counted by reason, redriven and dropped", async (tab) => {
   /** @param {string[]} reasons */
   const bury = (reasons) =>
     produce(
@@ -92,8 +92,8 @@ await task("dead letters are counted by reason, put back and dropped", async (ta
   await tab.page.getByRole("link", { name: "dlq.jobs" }).click();
   await tab.sees("2 dead letters from jobs", reason("rejected"));
   await tab.sees("letter-1", reason("expired"));
-  await tab.press("Put back all");
-  await tab.confirm("Put back");
+  await tab.press("Redrive all");
+  await tab.confirm("Redrive");
   await tab.sees("No dead letters are left.");
 
   await bury([MARKUP]);

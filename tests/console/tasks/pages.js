@@ -11,6 +11,8 @@ import { MINUTE_MS, task, taskInNewTab } from "./setup.js";
 /** The address of each page, and a text that it has once it has loaded. */
 const PAGES = [
   ["", "3 of 3"],
+  ["queues", "mail"],
+  ["queues/mail", "Show examples"],
   ["topics", "orders"],
   ["topics/orders/messages", "Found 50"],
   ["topics/orders/consumers", "billing"],

@@ -221,6 +221,22 @@ TEST_F(GatewayTest, WorkersGoOnThroughTheUpgradeToTakesWithoutASession) {
   EXPECT_EQ(get("/api/group?name=w").at("lag_messages"), 0);
 }
 
+TEST_F(GatewayTest, AQueueHasASampleForEachMinute) {
+  start();
+  ask("POST /api/queues", R"({"name":"mail"})");
+  for (int minute = 0; minute < 2; ++minute) {
+    ask("POST /api/topics/mail/messages", R"({"value":"a job"})");
+    world_.run_for(70 * sim::kSecond);
+  }
+  const json::array samples = get("/api/queues/mail/history").at("samples").as_array();
+  ASSERT_GE(samples.size(), 2u);
+  EXPECT_EQ(samples.front().at("ready"), 1);
+  EXPECT_EQ(samples.back().at("ready"), 2);
+  EXPECT_EQ(samples.back().at("written"), 2);
+  EXPECT_EQ(samples.back().at("time_ms").as_int64() % 60'000, 0);
+  EXPECT_THAT(ask("GET /api/queues/t/history"), HasSubstr("40401")) << "a topic is no queue";
+}
+
 TEST(History, APercentileLiesWithinItsBucket) {
   Histogram before;
   before.record(5'000'000);
