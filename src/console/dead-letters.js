@@ -26,7 +26,10 @@ function handle(topic, way, only, done) {
     change: async (_, progress) => {
       for (let total = 0, ranges; ;) {
         /** @type {Handled} */
-        const { count, is_complete, rest } = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...choice, ranges });
+        const { count, is_complete, rest } = await send("POST", topicPath(topic, `/dead-letters/${way}`), {
+          ...choice,
+          ranges,
+        });
         total += count;
         ranges = rest;
         const sentence = `${past} ${plural(total, "dead letter")}.`;
@@ -55,9 +58,9 @@ export async function allowedReasons(topic, reasons, signal) {
  */
 export function reasonButtons(topic, one, allowed, done) {
   return actions(
-      allowed.redrive.includes(one) && button("Redrive", () => handle(topic, "redrive", one, done), "small"),
-      allowed.drop.includes(one) && button("Drop", () => handle(topic, "drop", one, done), "small danger"),
-    );
+    allowed.redrive.includes(one) && button("Redrive", () => handle(topic, "redrive", one, done), "small"),
+    allowed.drop.includes(one) && button("Drop", () => handle(topic, "drop", one, done), "small danger"),
+  );
 }
 
 /** @param {Reason} one @param {HTMLElement} buttons */
@@ -92,7 +95,8 @@ export function show(page) {
       whole,
       actions(
         button("Refresh", load),
-        allowed.redrive.length > 0 && allowed.redrive.length === reasons.length &&
+        allowed.redrive.length > 0 &&
+          allowed.redrive.length === reasons.length &&
           button("Redrive all", () => handle(topic, "redrive", null, load)),
         changeButton("finish-letters", "Drop all", () => handle(topic, "drop", null, load), "danger"),
       ),
@@ -106,13 +110,11 @@ export function show(page) {
         !is_complete && "The topic has more, so the counts are too low. ",
         link(routes.topic(topic), "Search the topic"),
       ),
-      reasons.length > 0 ? reasons.map((one) => reasonSection(one, reasonButtons(topic, one, allowed, load))) : h("p", { class: "card empty" }, "No dead letters are left."),
+      reasons.length > 0
+        ? reasons.map((one) => reasonSection(one, reasonButtons(topic, one, allowed, load)))
+        : h("p", { class: "card empty" }, "No dead letters are left."),
     );
   }
-  replace(
-    page.root,
-    heading(topic, ["#/dead-letters", "Dead letters"], whole),
-    body,
-  );
+  replace(page.root, heading(topic, ["#/dead-letters", "Dead letters"], whole), body);
   load();
 }

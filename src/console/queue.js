@@ -54,7 +54,10 @@ class Course {
     this.samples = [...earlier, { time_ms, ready, locked, waiting, dead, written }].slice(-POLLS_KEPT);
     const points = (/** @type {(sample: QueueSample) => number | null} */ value) =>
       this.samples.map(/** @returns {Point} */ (one) => [one.time_ms, value(one)]);
-    this.#jobs.show("", COUNTS.map(([name, key]) => ({ name, points: points((one) => one[key]) })));
+    this.#jobs.show(
+      "",
+      COUNTS.map(([name, key]) => ({ name, points: points((one) => one[key]) })),
+    );
     this.#rates.show("", [
       { name: "Added", points: perSecond(points((one) => one.written)) },
       { name: "Finished", points: perSecond(points(finishedOf)) },
@@ -112,7 +115,10 @@ function hindrances({ name, paused, blocking_key: blocking }) {
 function rules(queue) {
   const facts = [
     ["Tries", queue.tries === null ? "unlimited" : count(queue.tries)],
-    ["Wait between tries", queue.backoff_ms ? `from ${duration(queue.backoff_ms)} to ${duration(queue.backoff_max_ms)}` : "none"],
+    [
+      "Wait between tries",
+      queue.backoff_ms ? `from ${duration(queue.backoff_ms)} to ${duration(queue.backoff_max_ms)}` : "none",
+    ],
     ["Lock", duration(queue.lock_ms)],
     ["Order", queue.ordered ? "by key" : "none"],
     ["Repeats of an id", queue.unique_ms ? `dropped for ${duration(queue.unique_ms)}` : "taken"],
@@ -120,8 +126,16 @@ function rules(queue) {
   ];
   return section(
     "Rules",
-    muted(link(routes.topic(queue.name), "Browse the jobs"), " · ", link(routes.topic(queue.name, "settings"), "Settings")),
-    h("dl", { class: "card facts" }, facts.map(([name, value]) => [h("dt", {}, name), h("dd", {}, value)])),
+    muted(
+      link(routes.topic(queue.name), "Browse the jobs"),
+      " · ",
+      link(routes.topic(queue.name, "settings"), "Settings"),
+    ),
+    h(
+      "dl",
+      { class: "card facts" },
+      facts.map(([name, value]) => [h("dt", {}, name), h("dd", {}, value)]),
+    ),
   );
 }
 

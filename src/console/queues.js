@@ -72,7 +72,12 @@ export function show(page) {
           { title: "Ready", sort: "ready", kind: "number", cell: ({ ready }) => count(ready) },
           { title: "Locked", sort: "locked", kind: "number", cell: ({ locked }) => count(locked) },
           { title: "Waiting", sort: "waiting", kind: "number wide", cell: ({ waiting }) => count(waiting) },
-          { title: "Dead", sort: "dead", kind: "number", cell: ({ dead }) => (dead ? badge("bad", count(dead)) : count(dead)) },
+          {
+            title: "Dead",
+            sort: "dead",
+            kind: "number",
+            cell: ({ dead }) => (dead ? badge("bad", count(dead)) : count(dead)),
+          },
           {
             title: "Oldest ready",
             sort: "oldest_ready_ms",
@@ -91,7 +96,11 @@ export function show(page) {
   });
   replace(
     page.root,
-    heading("Queues", null, changeButton("create-topic", "Create queue", () => createQueue(list.refresh), "primary")),
+    heading(
+      "Queues",
+      null,
+      changeButton("create-topic", "Create queue", () => createQueue(list.refresh), "primary"),
+    ),
     h(
       "p",
       { class: "muted" },

@@ -73,8 +73,8 @@ class User:
     def ask(self, line):
         return json.loads(self.do(line + " --json"))
 
-    def spawn(self, line):
-        return Running(self.folder, [KONTIKI, *line.split(), *self.flags])
+    def spawn(self, line, *variables):
+        return Running(self.folder, ["env", *variables, KONTIKI, *line.split(), *self.flags])
 
     def values(self, topic):
         return self.do(f"consume {topic} -e").splitlines()

@@ -52,10 +52,12 @@ class Commands(Way):
     """`kontiki produce` and `kontiki consume --group`."""
     fetches_by_name = True
     flags = "--group {}"
+    variables = ()
     running = None
 
     def read(self):
-        self.running = self.running or self.user.spawn(f"consume {self.topic} {self.flags.format(self.group)}")
+        self.running = self.running or self.user.spawn(f"consume {self.topic} {self.flags.format(self.group)}",
+                                                       *self.variables)
         lines, has_ended = self.running.take(b"\n")
         if has_ended and not lines:
             ended, self.running = self.running, None
@@ -84,11 +86,12 @@ class Follower(Commands):
 
 
 class ShareSession(Commands):
-    """`kontiki consume --share`, which keeps one share session with each leader."""
+    """`kontiki consume --share`, made to keep one share session with each leader as Kafka's clients do."""
     writer = staticmethod(by_librdkafka)
     fetches_by_name = False
     is_queue = True
     flags = "--share {}"
+    variables = ("KONTIKI_SHARE_SESSIONS=1",)
 
 
 class HttpConsumer(Way):

@@ -1,65 +1,74 @@
 // The verifier as a member of a share group. It accepts every record, and logs what it took and what was confirmed.
 #include "cli/command.h"
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
-#include "client/records/batch_reader.h"
-#include "client/records/share_consumer.h"
+#include "client/connection/session.h"
+#include "remote/share_sessions.h"
 #include "verifier.h"
 
 #include <fmt/format.h>
 
 #include <chrono>
 #include <cstdio>
-#include <limits>
-#include <thread>
+#include <vector>
 
 namespace kontiki::verifier {
 namespace {
 
 constexpr std::int32_t kTakenAtOnce = 100;
-constexpr std::chrono::milliseconds kWorkOfBatch{20};  // so that a fault mostly meets locked records
+constexpr std::int64_t kWorkOfBatchUs =
+    20 * tasks::kMillisecondUs;  // so that a fault mostly meets locked records
 
 std::int64_t steady_ns() {
   return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
-client::Outcome<void> work_on(client::ShareConsumer& consumer, const client::Acquired& acquired,
-                              std::int64_t asked_ns) {
-  const auto fetched =
-      client::read_batches(acquired.from, acquired.batches, std::numeric_limits<std::size_t>::max(),
-                           [&](std::int64_t offset) { return acquired.delivery_count(offset) > 0; });
-  if (!fetched) return unexpected(fetched.error());
-  const auto log = [&](const char* event, std::int64_t when_ns) {
-    for (const auto& record : fetched->records)
-      fmt::print("{} {} {} {} {} {}\n", event, record.partition, record.offset,
-                 id_in(record.value.value_or("")), acquired.delivery_count(record.offset), when_ns);
+void log_job(const char* event, const remote::Job& job, std::int64_t when_ns) {
+  fmt::print("{} {} {} {} {} {}\n", event, job.record.partition, job.record.offset,
+             id_in(job.record.value.value_or("")), job.receipt.deliveries, when_ns);
+}
+
+tasks::Task<> work_once(remote::Client& client, remote::ShareSessions& sessions) {
+  const std::int64_t asked_ns = steady_ns();
+  const remote::Jobs taken = co_await sessions.take(kTakenAtOnce);
+  if (taken.jobs.empty()) co_return;
+  for (const remote::Job& job : taken.jobs) log_job("taken", job, asked_ns);
+  std::fflush(stdout);
+  co_await client.loop().pause(kWorkOfBatchUs);
+  std::vector<remote::Job> open = taken.jobs;
+  auto accept = [&]() -> tasks::Task<> {
+    std::vector<remote::Verdict> verdicts;
+    verdicts.reserve(open.size());
+    for (const remote::Job& job : open) verdicts.push_back({job.receipt});
+    const auto rulings = co_await sessions.settle(verdicts);
+    const std::vector<remote::Job> asked = std::exchange(open, {});
+    tasks::Outcome<> rest;
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      if (rulings[i] == remote::Ruling::kDone) log_job("confirmed", asked[i], steady_ns());
+      if (rulings[i]) continue;  // any other ruling: a fault took longer than the lock
+      open.push_back(asked[i]);
+      rest = unexpected(rulings[i].error());
+    }
     std::fflush(stdout);
+    co_await std::move(rest);
   };
-  log("taken", asked_ns);
-  std::this_thread::sleep_for(kWorkOfBatch);
-  const auto accepted = consumer.acknowledge(
-      acquired, {acquired.ranges.front().first_offset, acquired.ranges.back().last_offset + 1},
-      client::Verdict::kAccept);
-  if (accepted)
-    log("confirmed", steady_ns());
-  else  // a fault took longer than the lock
-    fmt::print(stderr, "{}\n", accepted.error().message);
-  return {};
+  co_await client.insist(accept);
+}
+
+tasks::Task<> work_in_sessions(remote::Client& client, remote::QueueName queue) {
+  remote::ShareMember member(client, std::move(queue), remote::new_taker("verifier"));
+  remote::ShareSessions sessions(client, member);
+  co_await member.join();
+  while (!cli::interrupted()) {
+    co_await member.state();
+    const tasks::Task<> working = work_once(client, sessions);
+    const auto worked = co_await attempt(working);
+    if (!worked) co_await client.before_next_try(worked.error(), client.loop().now_us());
+  }
 }
 
 client::Outcome<void> work_until_interrupted(const WorkOptions& options) {
-  const auto client = client::Client::connect(RD_KAFKA_CONSUMER, options.brokers);
-  if (!client) return unexpected(client.error());
-  client::Routes routes(**client);
-  client::ShareConsumer consumer(routes, options.group, options.topic);
-  while (!cli::interrupted()) {
-    const std::int64_t asked_ns = steady_ns();
-    const auto all = consumer.acquire(kTakenAtOnce);
-    if (!all) return unexpected(all.error());
-    for (const client::Acquired& acquired : *all)
-      if (auto done = work_on(consumer, acquired, asked_ns); !done) return done;
-  }
-  return {};
+  const auto session = client::Session::connect(options.brokers);
+  if (!session) return unexpected(session.error());
+  return (*session)->run(work_in_sessions((*session)->client(), {options.topic, options.group}));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/consume_group.h"
 #include "client/commands/consume_share.h"
+#include "client/commands/job_worker.h"
 #include "client/connection/client.h"
 #include "client/connection/offsets.h"
 #include "client/connection/rdkafka.h"
@@ -220,7 +221,7 @@ Outcome<StartAt> parse_start(std::string_view text) {
 int run_consume(Io& io, const ConsumeOptions& options) {
   if (auto checked = check_format(options.format); !checked) return fail(io, checked.error());
   if (!options.group.empty()) return run_consume_in_group(io, options);
-  if (!options.share_group.empty()) return exit_with(io, consume_shared(io, options));
+  if (!options.share_group.empty()) return run_consume_shared(io, options);
   if (options.until_ms && options.from.kind == StartAt::Kind::kTimestamp &&
       *options.until_ms <= options.from.value)
     return fail(io, {ExitCode::kUsage, "--until must be later than --from"});
@@ -271,11 +272,13 @@ void add_consume_command(Syntax kontiki) {
   const auto share = command.name("--share GROUP", options.share_group,
                                   "join this share group: each message goes to one of its workers");
   share.excludes(group).excludes(until).excludes(partition);
-  command
-      .name(
-          "--exec COMMAND", options.exec,
-          "run this shell command with each message as its input; exit code 0 accepts, 65 rejects, others release")
-      .needs(share);
+  const auto exec =
+      command
+          .name(
+              "--exec COMMAND", options.work.exec,
+              "run this shell command with each message as its input; exit code 0 accepts, 65 rejects, others release")
+          .needs(share);
+  add_job_flags(command, exec, options.work);
   command.number("-n,--count N", options.count, 1, Syntax::kLongMax, "stop after this many messages");
   command.boolean("-e,--exit-at-end", options.exit_at_end,
                   "stop after the messages that exist when the command starts");

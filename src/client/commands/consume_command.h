@@ -1,6 +1,7 @@
 // `kontiki consume`: messages of a topic by partition and offset. With a consumer group: consume_group.h.
 #pragma once
 
+#include "client/commands/work_options.h"
 #include "client/terminal/shared.h"
 
 #include <cstdint>
@@ -30,7 +31,7 @@ struct ConsumeOptions {
   bool is_from_given = false;
   std::optional<std::int64_t> until_ms;  // only older messages
   std::string share_group;               // empty: none
-  std::string exec;                      // a shell command for each message of the share group
+  WorkOptions work;                      // --exec and the flags that need it
   std::string group;                     // empty: none
   std::uint64_t count = 0;               // stop after so many; 0: no such end
   bool exit_at_end = false;

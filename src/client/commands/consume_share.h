@@ -7,6 +7,6 @@
 namespace kontiki::client {
 
 // `options.format` has been checked, and there is a share group.
-Outcome<void> consume_shared(Io& io, const ConsumeOptions& options);
+int run_consume_shared(Io& io, const ConsumeOptions& options);
 
 }  // namespace kontiki::client

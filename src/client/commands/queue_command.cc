@@ -4,6 +4,7 @@
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/queue_flags.h"
+#include "client/commands/queue_work.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "remote/queue_json.h"
@@ -188,6 +189,8 @@ void add_queue_commands(Syntax kontiki) {
       .number("-r,--replication-factor N", creating.replication_factor, 1, limits::kReplicasMax,
               "replicas of each partition (default: the brokers' default)")
       .excludes(adopt);
+
+  add_queue_work_command(queue);
 
   const Syntax list = queue.command("list", "List all queues with their ready, locked, waiting and dead jobs",
                                     "kontiki queue list\nkontiki queue list --json");

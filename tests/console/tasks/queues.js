@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { brokers, kontiki, produce } from "../_browser.js";
 import { MARKUP, task } from "./setup.js";
 
-const mail = async () => JSON.parse(await kontiki("queue list --json")).find((/** @type {{name: string}} */ one) => one.name === "mail");
+const mail = async () =>
+  JSON.parse(await kontiki("queue list --json")).find((/** @type {{name: string}} */ one) => one.name === "mail");
 
 await task("a queue is created, and its jobs are counted and purged", async (tab) => {
   await tab.go("queues");
@@ -40,7 +41,10 @@ await task("a queue is paused and resumed", async (tab) => {
 });
 
 await task("the dead letters of one reason are redriven", async (tab) => {
-  await produce("mail", ["no such mailbox", MARKUP, "no such mailbox"].map((value) => ({ value })));
+  await produce(
+    "mail",
+    ["no such mailbox", MARKUP, "no such mailbox"].map((value) => ({ value })),
+  );
   await kontiki("queue work mail -e --exec", { words: ["cat >&2; exit 65"] });
   await tab.go("queues/mail");
   await tab.polls(tab.figure("Dead", "3"));

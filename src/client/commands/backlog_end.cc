@@ -1,0 +1,64 @@
+#include "client/commands/backlog_end.h"
+
+#include "remote/new_group.h"
+#include "remote/offsets.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kontiki::client {
+namespace {
+
+constexpr std::int64_t kExplainEveryUs = 2 * tasks::kSecondUs;
+constexpr std::int64_t kLongIdleUs = 15 * tasks::kSecondUs;
+
+}  // namespace
+
+tasks::Task<> BacklogEnd::add(const remote::QueueName& queue) {
+  const remote::TopicRef topic = co_await client_.topic(queue.topic);
+  const auto partitions = remote::partitions_of(*topic);
+  const remote::Offsets starts = co_await remote::offsets_at(client_, partitions, remote::kBeginning);
+  remote::Offsets ends = co_await remote::offsets_at(client_, partitions, remote::kEnd);
+  std::erase_if(ends, [&](const auto& one) { return starts.at(one.first) >= one.second; });
+  backlogs_.push_back({queue, std::move(ends)});
+}
+
+tasks::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
+  for (Backlog& backlog : backlogs_) {
+    if (backlog.ends.empty()) continue;
+    const auto positions = co_await remote::offsets_of_group(client_, backlog.queue.group, true);
+    std::erase_if(backlog.ends, [&](const auto& one) {
+      const auto position = positions.find(one.first);
+      return position != positions.end() && position->second.offset >= one.second;
+    });
+    if (backlog.ends.empty()) continue;
+    co_await explain(backlog, idle_us);
+    co_return false;
+  }
+  co_return true;
+}
+
+tasks::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {
+  const std::int64_t now_us = client_.loop().now_us();
+  if (backlog.has_named_letters || idle_us < kExplainEveryUs || now_us < explained_us_ + kExplainEveryUs)
+    co_return;
+  explained_us_ = now_us;
+  const auto asking = remote::missing_dead_letter_topic(client_, backlog.queue);
+  const auto missing =
+      co_await attempt(asking);  // a user who may not read the setting gets the second sentence
+  backlog.has_named_letters = missing && !missing->empty();
+  if (backlog.has_named_letters)
+    fmt::print(
+        err_,
+        "kontiki: still waiting: the dead-letter topic '{0}' does not exist, so failed jobs stay unfinished; "
+        "run `kontiki topic create {0} -c errors.deadletterqueue.group.enable=true`\n",
+        *missing);
+  else if (idle_us >= kLongIdleUs && !std::exchange(backlog.has_named_jobs, true))
+    fmt::print(
+        err_,
+        "kontiki: still waiting: jobs of '{}' are locked, paused or waiting; `kontiki group describe` shows them\n",
+        backlog.queue.topic);
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,289 @@
+#include "client/commands/job_worker.h"
+
+#include "cli/units.h"
+#include "client/commands/backlog_end.h"
+#include "client/commands/job_run.h"
+#include "client/records/message_writer.h"
+#include "remote/job_source.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <list>
+#include <optional>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <utility>
+
+namespace kontiki::client {
+namespace {
+
+using tasks::kMillisecondUs;
+using tasks::kSecondUs;
+
+constexpr std::int32_t kCommandsAtOnceMax = 1000;
+constexpr std::int32_t kWrittenAtOnceMax = 500;
+constexpr std::int64_t kInterruptCheckUs = 100 * kMillisecondUs;  // a signal only sets a flag
+constexpr std::int64_t kLastTakeUs = kSecondUs;
+constexpr std::int64_t kLastVerdictUs = 15 * kSecondUs;
+constexpr std::int32_t kMissingCommandWaitMs = 1000;
+constexpr std::int64_t kQuietOutageUs = 5 * kSecondUs;
+
+// A running command takes three files, and connections for its verdicts.
+Outcome<void> make_room_for(std::int32_t commands) {
+  const rlim_t needed = 64 + 8 * static_cast<rlim_t>(commands);
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) return {};
+  limit.rlim_cur = needed;
+  if (::setrlimit(RLIMIT_NOFILE, &limit) == 0) return {};
+  return failed(ExitCode::kUsage,
+                fmt::format("--jobs {} needs {} open files; raise `ulimit -n`", commands, needed));
+}
+
+bool is_pipe(std::FILE* file) {
+  struct stat status{};
+  return ::fstat(fileno(file), &status) == 0 && S_ISFIFO(status.st_mode);
+}
+
+class JobWorker {
+ public:
+  JobWorker(Io& io, const remote::ClientRef& client, const remote::Wanted& wanted, const WorkOptions& options)
+      : io_(io),
+        loop_(client->loop()),
+        wanted_(wanted),
+        options_(options),
+        source_(client, wanted),
+        end_(*client, io.err),
+        writer_(io, options.format, options.json),
+        changed_(loop_) {}
+
+  tasks::Task<> run() {
+    if (options_.exit_at_end)
+      for (const remote::Wanted::Queue& queue : wanted_.queues) co_await end_.add(queue.name);
+    co_await source_.open(std::getenv("KONTIKI_SHARE_SESSIONS") != nullptr);
+    catch_interrupts();
+    const tasks::Task<> taking = take_until_stopped();
+    const auto taken = co_await attempt(taking);
+    is_stopped_ = true;
+    if (interrupted() && running_ > 0)
+      fmt::print(io_.err, "kontiki: waiting for {} running job{}; a second signal kills {}\n", running_,
+                 running_ == 1 ? "" : "s", running_ == 1 ? "it" : "them");
+    while (running_ > 0) co_await changed_.wait();
+    co_await source_.close();
+    if (!taken) co_await unexpected(taken.error());
+  }
+
+  // Of this machine, not of the cluster.
+  const Outcome<void>& local_outcome() const { return local_outcome_; }
+
+ private:
+  bool is_stopping() const { return is_stopped_ || interrupted() || !local_outcome_; }
+  bool has_count() const { return options_.count > 0 && taken_ >= options_.count; }
+
+  // A command gets one job, and no job waits in the worker, so that the rest stay free for other workers.
+  std::int32_t room() const {
+    const auto free =
+        static_cast<std::uint64_t>(options_.exec.empty() ? kWrittenAtOnceMax : options_.jobs) - running_;
+    return static_cast<std::int32_t>(options_.count == 0 ? free : std::min(free, options_.count - taken_));
+  }
+
+  // Waits for `task`, but only for `grace_us` more once `is_ending` holds. Returns whether the task is done.
+  template <class T, class Ending>
+  tasks::Task<bool> outlast(tasks::Task<T>& task, std::int64_t grace_us, Ending is_ending) {
+    task.when_done([this] { changed_.notify(); });
+    for (std::int64_t deadline_us = INT64_MAX; !task.is_done() && loop_.now_us() < deadline_us;) {
+      if (is_ending()) deadline_us = std::min(deadline_us, loop_.now_us() + grace_us);
+      co_await changed_.wait_until(loop_.now_us() + kInterruptCheckUs);
+    }
+    co_return task.is_done();
+  }
+
+  tasks::Task<> take_until_stopped() {
+    served_us_ = busy_us_ = checked_us_ = loop_.now_us();
+    while (!is_stopping() && (!has_count() || running_ > 0)) {
+      std::erase_if(jobs_, [](const tasks::Task<>& one) { return one.is_done(); });
+      if (running_ > 0) busy_us_ = served_us_ = loop_.now_us();
+      if (room() == 0 || loop_.now_us() < paused_until_us_) {
+        co_await changed_.wait_until(loop_.now_us() + kInterruptCheckUs);
+        continue;
+      }
+      const tasks::Task<> step = take_once();
+      const auto stepped = co_await attempt(step);
+      if (stepped) {
+        served_us_ = loop_.now_us();
+        has_named_outage_ = false;
+        continue;
+      }
+      if (!remote::is_worth_waiting(stepped.error())) co_await unexpected(stepped.error());
+      paused_until_us_ = std::max(paused_until_us_, loop_.now_us() + kInterruptCheckUs);
+      if (loop_.now_us() - served_us_ >= kQuietOutageUs && !std::exchange(has_named_outage_, true))
+        fmt::print(io_.err, "kontiki: still waiting: {}\n", stepped.error().message);
+    }
+  }
+
+  tasks::Task<> take_once() {
+    const auto is_ending = [this] { return is_stopping(); };
+    tasks::Task<remote::Jobs> taking = source_.take(room());
+    const bool has_answer = co_await outlast(taking, kLastTakeUs, is_ending);
+    if (!has_answer) co_return;
+    const remote::Jobs taken = co_await taking;
+    taken_ += taken.jobs.size();
+    if (!taken.jobs.empty()) co_await handle(taken);
+
+    const bool is_check_due = taken.jobs.empty() || loop_.now_us() - checked_us_ >= kSecondUs;
+    if (!options_.exit_at_end || !is_check_due) co_return;
+    checked_us_ = loop_.now_us();
+    tasks::Task<bool> checking = end_.is_reached(checked_us_ - busy_us_);
+    const bool has_checked = co_await outlast(checking, 0, is_ending);
+    if (has_checked) is_stopped_ = co_await checking;
+  }
+
+  tasks::Task<> handle(const remote::Jobs& taken) {
+    using Kind = remote::Verdict::Kind;
+    busy_us_ = loop_.now_us();
+    const bool is_late = is_stopping() && source_.gives_back();
+    if (!is_late && !options_.exec.empty()) {
+      for (const remote::Job& job : taken.jobs) jobs_.push_back(execute({job, taken.queue, taken.lock_ms}));
+      co_return;
+    }
+    std::vector<remote::Verdict> verdicts;
+    for (const remote::Job& job : taken.jobs) {
+      if (!is_late && local_outcome_) local_outcome_ = writer_.write(job.record);
+      verdicts.push_back({job.receipt, Kind::kAccept});
+    }
+    if (local_outcome_) local_outcome_ = writer_.flush();
+    if (is_late || !local_outcome_)
+      for (remote::Verdict& verdict : verdicts) verdict.kind = Kind::kGiveBack;
+    co_await settle(taken.queue, taken.lock_ms, verdicts);
+  }
+
+  tasks::Task<> execute(HeldJob held) {
+    ++running_;
+    const JobCommand command{options_.exec, std::string(writer_.formatted(held.job.record)),
+                             options_.job_timeout_ms, fileno(io_.err)};
+    JobResult result = co_await run_job(loop_, source_, held, command);
+    report(held, result);
+    if (result.verdict) {
+      if (result.verdict->kind == remote::Verdict::Kind::kGiveBack)
+        wait_for_command(result, *result.verdict);
+      else
+        has_ever_run_ = true;
+      const std::vector<remote::Verdict> verdicts{*result.verdict};
+      co_await settle(held.queue, held.lock_ms, verdicts);
+    }
+    --running_;
+    changed_.notify();
+  }
+
+  // A command that has run before may be missing for a moment, as during a deployment. Else it is mistyped.
+  void wait_for_command(const JobResult& result, remote::Verdict& verdict) {
+    if (has_ever_run_ && source_.gives_back()) {
+      --taken_;
+      paused_until_us_ = loop_.now_us() + kMissingCommandWaitMs * kMillisecondUs;
+      verdict.ms = 2 * kMissingCommandWaitMs;  // another job comes first, in case this one is the cause
+    } else if (result.was_started) {
+      local_outcome_ = failed(ExitCode::kUsage,
+                              "the shell cannot run the command of --exec; check its name and permissions");
+    } else {
+      local_outcome_ = failed(ExitCode::kInputOutput, result.cause);
+    }
+  }
+
+  void report(const HeldJob& held, const JobResult& result) const {
+    if (result.cause.empty()) return;
+    const std::string_view done = !result.verdict ? "killed the command of"
+                                  : result.verdict->kind == remote::Verdict::Kind::kReject ? "rejected"
+                                                                                           : "released";
+    const std::string of_queue =
+        wanted_.queues.size() > 1 ? fmt::format(" of '{}'", held.job.record.topic) : "";
+    fmt::print(io_.err, "kontiki: {} offset {} of partition {}{}: {}\n", done, held.job.receipt.offset,
+               held.job.receipt.partition, of_queue, result.cause);
+  }
+
+  tasks::Task<> settle(std::size_t queue, std::int32_t lock_ms,
+                       const std::vector<remote::Verdict>& verdicts) {
+    const auto is_ending = [this] { return is_stopping() || has_count(); };
+    auto settling = source_.settle(queue, verdicts, patience_us(lock_ms));
+    const bool has_answer = co_await outlast(settling, kLastVerdictUs, is_ending);
+    std::vector<tasks::Outcome<remote::Ruling>> rulings{
+        tasks::refuse(tasks::Code::kUnavailable, "No leader answers.")};
+    if (has_answer) rulings = co_await settling;
+    for (std::size_t i = 0; i < rulings.size(); ++i) {
+      const tasks::Outcome<> done = rulings[i] ? remote::check(*rulings[i]) : unexpected(rulings[i].error());
+      if (done) continue;
+      fmt::print(
+          io_.err,
+          "kontiki: cannot acknowledge offset {} in partition {} of topic '{}', so the message may be delivered again. {}\n",
+          verdicts[i].receipt.offset, verdicts[i].receipt.partition, wanted_.queues[queue].name.topic,
+          done.error().message);
+      break;
+    }
+  }
+
+  Io& io_;
+  const tasks::Loop& loop_;
+  const remote::Wanted& wanted_;
+  const WorkOptions& options_;
+  remote::JobSource source_;
+  BacklogEnd end_;
+  MessageWriter writer_;
+  tasks::Signal changed_;
+
+  std::uint64_t taken_ = 0;
+  std::uint64_t running_ = 0;  // jobs between their take and their ruling
+  std::int64_t paused_until_us_ = 0;
+  std::int64_t served_us_ = 0;   // when the cluster last answered
+  std::int64_t busy_us_ = 0;     // when the worker last had a job
+  std::int64_t checked_us_ = 0;  // when it last asked `end_`
+  bool has_ever_run_ = false;
+  bool has_named_outage_ = false;
+  bool is_stopped_ = false;
+  Outcome<void> local_outcome_;
+  std::list<tasks::Task<>> jobs_;  // the running ones, and those that have ended since the last take
+};
+
+}  // namespace
+
+void add_job_flags(Syntax command, cli::Flag exec, WorkOptions& options) {
+  command
+      .number("-j,--jobs N", options.jobs, 1, kCommandsAtOnceMax,
+              "run this many commands at once (default: 1)")
+      .needs(exec);
+  command
+      .duration(
+          "--job-timeout DURATION", options.job_timeout_ms,
+          "end a command that runs longer, by SIGTERM and 5 s later by SIGKILL; it counts as a failed try")
+      .needs(exec);
+  const auto take_lock = [&options](const std::string& text) -> Syntax::Taken {
+    const auto ms = cli::parse_duration_ms(text, 1000);
+    if (!ms) return unexpected(ms.error());
+    if (*ms < kJobLockMsMin || *ms > remote::kLockMsMax)
+      return unexpected(fmt::format("must be from 1s to 12h, not '{}'", text));
+    options.lock_ms = static_cast<std::int32_t>(*ms);
+    return {};
+  };
+  command
+      .on_value(
+          "--lock DURATION", take_lock,
+          "the job of a worker that hangs or is cut off goes to another after this time (default: the queue's)")
+      .needs(exec);
+}
+
+Outcome<void> work_on_queues(Io& io, Session& session, std::vector<remote::Wanted::Queue> queues,
+                             const WorkOptions& options) {
+  remote::Wanted wanted;
+  wanted.queues = std::move(queues);
+  wanted.lock_ms = options.lock_ms;
+  if (auto made = make_room_for(options.jobs); !made) return made;
+  if (options.exec.empty() && is_pipe(io.out))
+    fmt::print(
+        io.err,
+        "kontiki: a message is accepted once it is in the pipe, read or not; --exec accepts it after the work\n");
+  JobWorker worker(io, session.shared_client(), wanted, options);
+  if (auto done = session.run(worker.run()); !done) return done;
+  return worker.local_outcome();
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,21 @@
+// The worker of `kontiki queue work` and `kontiki consume --share`. It runs a command for each job, or writes the jobs to
+// standard output. It blocks the command's thread.
+#pragma once
+
+#include "client/commands/work_options.h"
+#include "client/connection/session.h"
+#include "client/terminal/shared.h"
+#include "remote/jobs.h"
+
+#include <vector>
+
+namespace kontiki::client {
+
+// Adds --jobs, --job-timeout and --lock, which need the flag `exec`.
+void add_job_flags(Syntax command, cli::Flag exec, WorkOptions& options);
+
+// The groups are prepared, and `options.format` has been checked.
+Outcome<void> work_on_queues(Io& io, Session& session, std::vector<remote::Wanted::Queue> queues,
+                             const WorkOptions& options);
+
+}  // namespace kontiki::client

@@ -1,0 +1,84 @@
+#include "client/commands/queue_work.h"
+
+#include "client/commands/common_flags.h"
+#include "client/commands/job_worker.h"
+#include "client/records/record_format.h"
+#include "remote/queues.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace kontiki::client {
+namespace {
+
+constexpr std::int32_t kQueueWeightMax = 1000;
+
+struct QueueWorkOptions {
+  std::vector<remote::Wanted::Queue> queues = {};
+  WorkOptions work = {};
+};
+
+// NAME or NAME:WEIGHT.
+Syntax::Taken add_wanted_queue(std::vector<remote::Wanted::Queue>& queues, const std::string& text) {
+  const std::size_t colon = text.find(':');
+  const std::string name = text.substr(0, colon);
+  std::int32_t weight = 0;
+  if (colon != std::string::npos) {
+    const auto [end, error] = std::from_chars(text.data() + colon + 1, text.data() + text.size(), weight);
+    if (error != std::errc{} || end != text.data() + text.size() || weight < 1 || weight > kQueueWeightMax)
+      return unexpected(fmt::format("must be NAME or NAME:WEIGHT, with a weight from 1 to {}, not '{}'",
+                                    kQueueWeightMax, text));
+  }
+  if (std::ranges::any_of(queues, [&](const auto& one) { return one.name.topic == name; }))
+    return unexpected(fmt::format("names '{}' twice", name));
+  queues.push_back({{name, name}, weight});
+  return {};
+}
+
+Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& options) {
+  if (auto checked = check_format(options.work.format); !checked) return checked;
+  std::vector<remote::Wanted::Queue> queues = options.queues;
+  const bool has_weights = std::ranges::any_of(queues, [](const auto& one) { return one.weight > 0; });
+  for (remote::Wanted::Queue& one : queues) {
+    if (has_weights) one.weight = std::max(one.weight, 1);
+    const auto queue = session.run(remote::find_queue(session.client(), one.name.topic));
+    if (!queue) return unexpected(queue.error());
+    if (queue->rules.is_paused)
+      fmt::print(io.err, "kontiki: queue '{0}' is paused; `kontiki queue resume {0}` ends that\n",
+                 queue->name);
+  }
+  return work_on_queues(io, session, std::move(queues), options.work);
+}
+
+}  // namespace
+
+void add_queue_work_command(Syntax queue) {
+  const Syntax command = queue.command("work", "Run a command for each job",
+                                       "kontiki queue work jobs --exec ./work.sh\n"
+                                       "kontiki queue work jobs --exec ./work.sh --jobs 8 --job-timeout 10m\n"
+                                       "kontiki queue work urgent:3 normal:1 --exec ./work.sh");
+  auto& options = runs_connected(command, run_queue_work);
+  command
+      .on_value(
+          "QUEUE", [&options](const std::string& text) { return add_wanted_queue(options.queues, text); },
+          "a queue is served while those before it are empty; with NAME:WEIGHT, all are served in that proportion")
+      .greedy()
+      .required();
+  const auto exec =
+      command
+          .name(
+              "--exec COMMAND", options.work.exec,
+              "run this shell command with each job as its input; exit code 0 accepts, 65 rejects, others try again")
+          .required();
+  add_job_flags(command, exec, options.work);
+  command.number("-n,--count N", options.work.count, 1, Syntax::kLongMax,
+                 "stop after this many runs of the command");
+  command.boolean("-e,--exit-at-end", options.work.exit_at_end,
+                  "stop when the jobs that exist at the start are finished");
+  command.text("-f,--format FORMAT", options.work.format, kFormatHelp);
+  command.json(options.work.json);
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,217 @@
+#include "client/terminal/job_process.h"
+
+#include "client/terminal/files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <fcntl.h>
+#include <mutex>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <system_error>
+#include <thread>
+#include <unistd.h>
+#include <utility>
+
+namespace kontiki::client {
+namespace {
+
+constexpr int kExitCheckMs = 50;  // only while another process holds the standard error of the shell
+constexpr int kExitOfFailedStart = 126;
+
+unexpected<Failure> start_failed(int error) {
+  return failed(ExitCode::kInputOutput, fmt::format("cannot run the command: {}", std::strerror(error)));
+}
+
+struct JobPipe {
+  JobPipe() { is_open = ::pipe2(ends.data(), O_CLOEXEC) == 0; }
+  ~JobPipe() {
+    close(0);
+    close(1);
+  }
+  JobPipe(const JobPipe&) = delete;
+  JobPipe& operator=(const JobPipe&) = delete;
+  void close(std::size_t end) {
+    if (ends[end] >= 0) ::close(std::exchange(ends[end], -1));
+  }
+
+  std::array<int, 2> ends{-1, -1};
+  bool is_open = false;
+};
+
+class LastLine {
+ public:
+  void add(std::string_view bytes) {
+    for (const char one : bytes) {
+      if (one == '\n' || one == '\r')
+        finish();
+      else if (open_.size() < JobProcess::kLineBytesMax)
+        open_ += one;
+    }
+  }
+  const std::string& finish() {
+    if (open_.find_first_not_of(" \t") != std::string::npos) last_ = open_;
+    open_.clear();
+    return last_;
+  }
+
+ private:
+  std::string open_;
+  std::string last_;
+};
+
+std::vector<char*> environment_with(std::vector<std::string>& variables) {
+  std::vector<char*> environment;
+  for (char** one = environ; *one != nullptr; ++one) {
+    const std::string_view inherited = *one, name = inherited.substr(0, inherited.find('=') + 1);
+    if (std::ranges::none_of(variables, [&](const std::string& own) { return own.starts_with(name); }))
+      environment.push_back(*one);
+  }
+  for (std::string& variable : variables) environment.push_back(variable.data());
+  environment.push_back(nullptr);
+  return environment;
+}
+
+// Runs between fork() and exec(), so it makes only system calls.
+//
+// When one end of a pipe is closed, Linux sends a signal to the owner of the other end. Only the worker keeps the two ends of
+// `lifeline`, so its end sends SIGKILL to this group. PR_SET_PDEATHSIG would reach the shell, and not its children.
+[[noreturn]] void become_shell(char* const* words, char* const* environment, int input, int errors,
+                               const JobPipe& lifeline) {
+  bool is_ready = ::setsid() >= 0 && ::dup2(input, STDIN_FILENO) >= 0 && ::dup2(errors, STDERR_FILENO) >= 0;
+  for (const int end : lifeline.ends)
+    is_ready = is_ready && ::fcntl(end, F_SETOWN, -::getpid()) == 0 && ::fcntl(end, F_SETSIG, SIGKILL) == 0 &&
+               ::fcntl(end, F_SETFL, O_ASYNC) == 0;
+  // The worker ignores SIGPIPE. A pipeline in the command needs it.
+  if (is_ready && std::signal(SIGPIPE, SIG_DFL) != SIG_ERR) ::execve(words[0], words, environment);
+  ::_exit(kExitOfFailedStart);
+}
+
+}  // namespace
+
+struct JobProcess::Running {
+  // Copies one piece of the command's standard error. Returns its size, or 0 at the end.
+  std::size_t pass_on() {
+    std::array<char, 16384> buffer{};
+    ssize_t size = 0;
+    while ((size = ::read(errors.ends[0], buffer.data(), buffer.size())) < 0 && errno == EINTR) continue;
+    if (size <= 0) return 0;
+    std::string_view rest(buffer.data(), static_cast<std::size_t>(size));
+    line.add(rest);
+    while (!rest.empty()) {
+      const ssize_t written = ::write(error_output, rest.data(), rest.size());
+      if (written < 0 && errno != EINTR) break;  // nobody reads it, which is no failure of the job
+      rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
+    }
+    return static_cast<std::size_t>(size);
+  }
+
+  // The shell stays a zombie, so that no other process gets the number of its group.
+  bool has_exited(int flags) {
+    while (::waitid(P_PID, static_cast<id_t>(pid), &exit, WEXITED | WNOWAIT | flags) != 0)
+      if (errno != EINTR) return true;
+    return exit.si_pid != 0;
+  }
+
+  void watch() {
+    bool is_open = true;
+    while (is_open && (signal == SIGTERM || !has_exited(WNOHANG))) {
+      pollfd readable{errors.ends[0], POLLIN, 0};
+      if (::poll(&readable, 1, kExitCheckMs) > 0) is_open = pass_on() > 0;
+    }
+    has_exited(0);
+    int unread = 0;
+    if (is_open) ::ioctl(errors.ends[0], FIONREAD, &unread);
+    while (unread > 0) unread -= static_cast<int>(std::max<std::size_t>(pass_on(), 1));
+    report({exit.si_code == CLD_EXITED ? exit.si_status : 128 + exit.si_status, line.finish()});
+    while (is_open) is_open = pass_on() > 0;
+  }
+
+  void report(End end) {
+    const std::scoped_lock lock(mutex);
+    if (signal == 0)
+      for (const int one : lifeline.ends) ::fcntl(one, F_SETFL, 0);
+    else
+      ::kill(-pid, SIGKILL);
+    lifeline.close(0);
+    lifeline.close(1);
+    ::waitpid(std::exchange(pid, 0), nullptr, 0);
+    if (ended) ended(std::move(end));
+  }
+
+  void send(int number) {
+    const std::scoped_lock lock(mutex);
+    if (pid == 0 || signal == SIGKILL) return;
+    signal = number;
+    if (::kill(-pid, number) != 0) ::kill(pid, SIGKILL);  // it has not made its group yet
+  }
+
+  JobPipe lifeline;
+  JobPipe errors;
+  int error_output = STDERR_FILENO;
+  LastLine line;
+  siginfo_t exit{};
+  std::atomic<int> signal = 0;  // the last one that was sent
+
+  std::mutex mutex;  // guards `ended`, and changes of `pid`
+  pid_t pid = 0;     // 0: it has ended
+  Ended ended;
+};
+
+Outcome<std::unique_ptr<JobProcess>> JobProcess::start(Launch launch, Ended ended) {
+  // A file in memory, because a pipe would block this thread if the command does not read.
+  const OpenFile file(::fdopen(::memfd_create("job", MFD_CLOEXEC), "w+"));
+  if (!file || std::fwrite(launch.input.data(), 1, launch.input.size(), file.get()) != launch.input.size() ||
+      std::fflush(file.get()) != 0 || ::lseek(fileno(file.get()), 0, SEEK_SET) != 0)
+    return start_failed(errno);
+  const int input = fileno(file.get());
+  const auto running = std::make_shared<Running>();
+  if (!running->lifeline.is_open || !running->errors.is_open) return start_failed(errno);
+  // A parent that ignores SIGCHLD passes that on, and the exit code would be lost.
+  if (std::signal(SIGCHLD, SIG_DFL) == SIG_ERR) return start_failed(errno);
+  const std::vector<char*> environment = environment_with(launch.variables);
+  std::string shell = "/bin/sh", flag = "-c";
+  const std::array<char*, 4> words{shell.data(), flag.data(), launch.command.data(), nullptr};
+
+  const pid_t pid = ::fork();
+  if (pid < 0) return start_failed(errno);
+  if (pid == 0)
+    become_shell(words.data(), environment.data(), input, running->errors.ends[1], running->lifeline);
+  running->errors.close(1);
+  running->pid = pid;
+  running->error_output = launch.error_output;
+  running->ended = std::move(ended);
+  std::unique_ptr<JobProcess> process(new JobProcess(running));
+  try {
+    std::thread([running] { running->watch(); }).detach();
+  } catch (const std::system_error& error) {
+    return start_failed(error.code().value());
+  }
+  return process;
+}
+
+JobProcess::~JobProcess() {
+  {
+    const std::scoped_lock lock(running_->mutex);
+    running_->ended = nullptr;
+  }
+  kill();
+}
+
+void JobProcess::terminate() {
+  running_->send(SIGTERM);
+}
+
+void JobProcess::kill() {
+  running_->send(SIGKILL);
+}
+
+}  // namespace kontiki::client
