@@ -21,7 +21,8 @@ class Workers(ProcessTest):
         self.http = Http(brokers[0])
         for topic in topics:
             self.create_topic(brokers, topic, partitions, len(brokers))
-            wait_until("takes are served", lambda: self.http.ask("POST", f"/queues/take?from={topic}&lock=1s")[0] == 200)
+            path = f"/queues/take?from={topic}&lock=1s"
+            wait_until("takes are served", lambda: self.http.ask("POST", path)[0] == 200)
 
     def take(self, query="", queues="jobs"):
         return self.http.post(f"/queues/take?from={queues}&{query}")["messages"]
