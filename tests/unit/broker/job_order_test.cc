@@ -117,9 +117,10 @@ TEST_F(JobOrderTest, AJobThatIsSetAsideStaysUnfinishedUntilItIsScheduled) {
   PartitionHost& at = host();
   at.produce(batch_from(std::vector{job("a", kDelay, kYear)}), world.sim().now_us() + kSecond,
              [](const ProduceResult&) {});
+  const Index of_batch = at.replica()->core().last_index();
   at.share()->serve({.group = "t", .member = "m", .records_max = 1, .bytes_max = 1024},
                     [](ErrorCode, const ShareAnswer&) {});
-  EXPECT_EQ(at.share()->proposed_start("t"), Offset(0));
+  EXPECT_EQ(at.replica()->core().last_index(), of_batch) << "nothing finishes it";
   run(1);
   EXPECT_EQ(at.share_start("t"), Offset(1));
   EXPECT_EQ(at.partition().moves().waiting().size(), 1U);
