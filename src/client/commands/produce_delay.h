@@ -2,7 +2,8 @@
 #pragma once
 
 #include "cli/syntax.h"
-#include "client/commands/produce_command.h"
+#include "client/commands/produce_options.h"
+#include "client/terminal/shared.h"
 
 namespace kontiki::client {
 
