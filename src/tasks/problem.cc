@@ -39,7 +39,8 @@ Meaning meaning_of(kafka::ErrorCode error) {
       return {Code::kConflict, "its lock has ended, or it is acknowledged already"};
     case kUnsupportedVersion:
       return {Code::kUnavailable,
-              "the feature is off until every broker runs this version with --share-groups true"};
+              "the feature is off; "
+              "upgrade every broker, and run none with a lower --feature-level or --share-groups false"};
     case kSecurityDisabled:
       return {Code::kTurnedOff, "the broker runs without --acls true"};
     case kInvalidTopicException:

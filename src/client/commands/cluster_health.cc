@@ -59,13 +59,26 @@ Finding look_until_ok(Io& io, std::int64_t timeout_ms, const Judge& judge, Resta
   }
 }
 
+json::array holders_json(const std::vector<metadata::LevelHolder>& holders) {
+  json::array all;
+  for (const auto& [broker, offered] : holders)
+    all.push_back(json::object{{"broker", broker.value},
+                               {"offered_level", offered ? json::value(*offered) : json::value()}});
+  return all;
+}
+
 int run_health(Io& io, const HealthOptions& options) {
   std::string size;
+  std::optional<std::uint32_t> level;
+  std::vector<metadata::LevelHolder> holders;
   const auto [code, problems] =
       look_until_ok(io, options.waits ? options.timeout_ms : 0, [&](const Survey& survey) {
         const ClusterSummary summary = summarize(survey.cluster);
         size = fmt::format("{} running, {}", count_of(survey.cluster.brokers.size(), "broker"),
                            count_of(summary.partitions, "partition"));
+        level = survey.level;
+        holders = survey.level_holders;
+        if (level) size += fmt::format(", feature level {}", *level);
         return judge_health(survey);
       });
   const auto [status, colour] =
@@ -75,13 +88,17 @@ int run_health(Io& io, const HealthOptions& options) {
           : std::pair<const char*, cli::Colour>(code == ExitCode::kUnavailable ? "unavailable" : "unknown",
                                                 cli::Colour::kRed);
   if (options.json) {
-    print_json(io.out,
-               json::object{{"status", status}, {"problems", json::array(problems.begin(), problems.end())}});
+    print_json(io.out, json::object{{"status", status},
+                                    {"problems", json::array(problems.begin(), problems.end())},
+                                    {"feature_level", level ? json::value(*level) : json::value()},
+                                    {"level_held_back_by", holders_json(holders)}});
   } else if (std::string_view(status) == "unknown") {
     return fail(io, {code, problems.front()});
   } else {
     fmt::print(io.out, "{}: {}\n", cli::coloured(io.out, colour, status), size);
     for (const std::string& problem : problems) fmt::print(io.out, "  {}\n", problem);
+    if (!holders.empty())
+      fmt::print(io.out, "  the feature level cannot rise: {}\n", metadata::describe_holders(holders));
   }
   return static_cast<int>(code);
 }

@@ -58,9 +58,9 @@ Outcome<void> require_queue_requests(Session& session) {
   const auto is_offered = session.run(session.client().has_own_apis(), "list the features of the cluster");
   if (!is_offered) return unexpected(is_offered.error());
   if (*is_offered) return {};
-  return failed(
-      ExitCode::kRefused,
-      "this cluster does not offer this command yet; run every broker with this version of Kontiki and with --share-groups true");
+  return failed(ExitCode::kRefused,
+                "this cluster does not offer this command yet; "
+                "upgrade every broker, and run none with a lower --feature-level or --share-groups false");
 }
 
 Outcome<void> require_share_groups(Session& session) {
@@ -69,7 +69,8 @@ Outcome<void> require_share_groups(Session& session) {
   if (!is_offered) return unexpected(is_offered.error());
   if (*is_offered) return {};
   return failed(ExitCode::kRefused,
-                "this cluster does not offer share groups; run every broker with --share-groups true");
+                "this cluster does not offer share groups; "
+                "upgrade every broker, and run none with a lower --feature-level or --share-groups false");
 }
 
 Outcome<void> confirm(Io& io, const std::string& action) {

@@ -64,6 +64,15 @@ Outcome<void> add_quorum(Session& session, std::int32_t broker, Survey& survey) 
   return {};
 }
 
+void add_level(const kafka::DescribeClusterResponse& described, Survey& survey) {
+  const auto known = [](std::int32_t level) {
+    return level < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(level));
+  };
+  survey.level = known(described.feature_level);
+  for (const auto& holder : described.level_holders)
+    survey.level_holders.push_back({NodeId(holder.broker_id), known(holder.offered_level)});
+}
+
 std::size_t running_in_sync(const Survey& survey, const PartitionInfo& partition, std::int32_t without = -1) {
   return std::ranges::count_if(partition.in_sync,
                                [&](std::int32_t id) { return id != without && !survey.down.contains(id); });
@@ -124,11 +133,18 @@ Outcome<Survey> survey_cluster(Session& session) {
   for (const auto& topic : moves->topics)
     for (const auto& partition : topic.partitions)
       survey.moving.insert({topic.name, partition.partition_index});
+  const kafka::DescribeClusterRequest describing{.include_fenced_brokers = true,
+                                                 .include_feature_level = true};
   // Only this request shows a stopped broker that has no replicas. Kafka 3 shows none.
-  if (const auto registered =
-          session.wait(client.call(running, kafka::DescribeClusterRequest{.include_fenced_brokers = true})))
+  if (const auto registered = session.wait(client.call(running, describing))) {
     for (const auto& broker : registered->brokers)
       if (broker.is_fenced) survey.down.insert(broker.broker_id);
+    add_level(*registered, survey);
+  }
+  // During an upgrade only the new brokers name the level.
+  for (const auto& [id, view] : views)
+    if (!survey.level && id != running && !survey.down.contains(id))
+      if (const auto described = session.wait(client.call(id, describing))) add_level(*described, survey);
   return survey;
 }
 

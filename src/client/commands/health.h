@@ -3,8 +3,10 @@
 
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
+#include "metadata/levels.h"
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,6 +18,8 @@ struct Survey {
   std::set<std::int32_t> down;
   PartitionInfo metadata;  // the voters of the metadata as replicas
   std::set<TopicPartition> moving;
+  std::optional<std::uint32_t> level = {};  // the feature level; none: no broker names it, as in Kafka
+  std::vector<metadata::LevelHolder> level_holders = {};
 };
 Outcome<Survey> survey_cluster(Session& session);
 
