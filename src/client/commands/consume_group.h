@@ -3,7 +3,7 @@
 // crash, and none is left out.
 #pragma once
 
-#include "client/commands/consume_command.h"
+#include "client/commands/consume_options.h"
 #include "client/terminal/shared.h"
 
 namespace kontiki::client {

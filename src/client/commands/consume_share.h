@@ -1,7 +1,7 @@
 // `kontiki consume --share`: a worker of a share group. It writes each message, or runs a command for it.
 #pragma once
 
-#include "client/commands/consume_command.h"
+#include "client/commands/consume_options.h"
 #include "client/terminal/shared.h"
 
 namespace kontiki::client {
