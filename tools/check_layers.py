@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks every #include under src/ against tools/layers.txt.
+"""Checks every #include under src/ against tools/layers.txt, and that few files include each other.
 
 Usage: check_layers.py [root]      exit code 0 when the tree keeps to the graph, 1 when it does not.
 """
@@ -7,7 +7,10 @@ import re
 import sys
 from pathlib import Path
 
+from include_pairs import include_pairs
+
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]')
+PAIRS_MAX = 20  # of files that include each other
 
 
 class Layers:
@@ -115,6 +118,9 @@ def check(root):
                 places = ", ".join(used[name] for name in names)
                 problems.append(f"{used[names[-1]]}: {module} uses {' and '.join(names)} together ({places}), which"
                                 f" is for {owner} only. Ask {owner} for what you need")
+    if (pairs := len(include_pairs(src))) > PAIRS_MAX:
+        problems.append(f"src: {pairs} pairs of files include each other, at most {PAIRS_MAX} may;"
+                        " tools/include_pairs.py lists them. Move what both need into a third file")
     return problems
 
 
