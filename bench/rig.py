@@ -11,6 +11,7 @@ import tempfile
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Iterator
 
 ROOT = Path(__file__).resolve().parent.parent
 os.environ.setdefault("KONTIKI", str(ROOT / "build/release/kontiki"))
@@ -102,7 +103,12 @@ class Kontiki(Servers):
 
     def load_by_http(self, **options):
         """As load(), into a topic that exists."""
-        return self.load(driver="http", servers=",".join(one.http for one in self.brokers), no_create=True, **options)
+        return self.load(**{"driver": "http", "servers": ",".join(one.http for one in self.brokers), "no_create": True, **options})
+
+    def create_queue(self, name: str, *words: str) -> None:
+        """Returns when all its replicas are in step."""
+        self.host.kontiki("queue", "create", name, *words, "-b", self.addresses)
+        self.host.wait_in_step(self.brokers, name, self.replicas)
 
     def metric(self, name):
         """The sum over all brokers and labels."""
@@ -146,6 +152,21 @@ def locked_kontiki(count):
         try:
             with kontiki(count, "--users", str(users), "--tls-certificate", pair[0], "--tls-key", pair[1],
                          "--peer-tls-certificate", pair[0], "--peer-tls-key", pair[1], "--peer-tls-ca", made.file("ca")) as servers:
+                yield servers
+        finally:
+            del os.environ["KONTIKI_CLIENT_CONFIG"]
+
+
+@contextmanager
+def kontiki_with_login(count: int, user: str, password: str) -> Iterator[Kontiki]:
+    """The same with a login and without TLS."""
+    with tempfile.TemporaryDirectory() as folder:
+        users = Path(folder) / "users"
+        users.write_text(f"{user}:{password}\n")
+        settings = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "sasl.username": user, "sasl.password": password}
+        os.environ["KONTIKI_CLIENT_CONFIG"] = write_settings(Path(folder) / "client.conf", settings)
+        try:
+            with kontiki(count, "--users", str(users)) as servers:
                 yield servers
         finally:
             del os.environ["KONTIKI_CLIENT_CONFIG"]

@@ -1,22 +1,17 @@
 // Driver "http": Kontiki's HTTP API. The servers are the brokers' HTTP addresses, and the topic must exist (--no-create).
 // A producer posts binary records as the REST Proxy's v2 takes them, to the servers in turn. The brokers choose the
-// partitions. A consumer follows the whole topic by server-sent events.
+// partitions. A consumer follows the whole topic by server-sent events. A worker takes jobs of a queue, and accepts them.
 //
-// --set batch=n: records of a request; the default is 1000. The window decides how many requests are under way.
+// --set login=NAME:PASSWORD: of producers and workers.
 // --set listeners=n: connections of each consumer, each of which gets every message; the default is 1.
-#include "loopback.h"
+#include "http_producer.h"
 #include "message.h"
 #include "sasl/crypto.h"
-#include "servers.h"
-#include "tcp.h"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <deque>
-#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <utility>
@@ -24,130 +19,64 @@
 namespace kontiki::bench {
 namespace {
 
-class HttpConnection {
+// The fields of a request: its media type, and the login if there is one.
+std::string fields_of(const DriverOptions& options, std::string_view type) {
+  std::string fields = fmt::format("Content-Type: {}", type);
+  if (const auto login = options.settings.find("login"); login != options.settings.end())
+    fields += "\r\nAuthorization: Basic " + sasl::to_base64(login->second);
+  return fields;
+}
+
+class ProxyFormat : public SendFormat {
  public:
-  explicit HttpConnection(const Server& server) : host_(server.address()), fd_(connect_tcp(host_)) {}
-  ~HttpConnection() { ::close(fd_); }
-  HttpConnection(const HttpConnection&) = delete;
-  HttpConnection& operator=(const HttpConnection&) = delete;
+  ProxyFormat(const DriverOptions& options, const std::string& topic)
+      : target_("POST /topics/" + topic),
+        fields_(fields_of(options, "application/vnd.kafka.binary.v2+json")) {}
 
-  int fd() const { return fd_; }
-
-  void request(std::string_view target, std::string_view field, std::string_view body) {
-    send_all(fd_, fmt::format("{} HTTP/1.1\r\nHost: {}\r\n{}\r\nContent-Length: {}\r\n\r\n", target, host_,
-                              field, body.size()));
-    send_all(fd_, body);
+  void add(std::string& body, std::size_t index, std::string_view payload) const override {
+    body.append(index == 0 ? R"({"records":[{"value":")" : R"(,{"value":")");
+    body.append(sasl::to_base64(payload)).append(R"("})");
   }
-
-  // Waits for the head of an answer. Returns its Content-Length, or 0 for a stream. Any status but 200 ends the program.
-  std::size_t receive_head() {
-    while (!input_.contains("\r\n\r\n")) receive();
-    if (!input_.starts_with("HTTP/1.1 200"))
-      fail(fmt::format("{} answers: {}", host_, input_.substr(0, 1000)));
-    const std::size_t end = input_.find("\r\n\r\n");
-    constexpr std::string_view kLength = "\r\nContent-Length: ";
-    const std::size_t field = input_.find(kLength);
-    const std::size_t length = field < end ? std::strtoul(&input_[field + kLength.size()], nullptr, 10) : 0;
-    input_.erase(0, end + 4);
-    return length;
+  void post(HttpConnection& connection, std::string& body) const override {
+    connection.request(target_, fields_, body.append("]}"));
   }
-
-  std::string receive_answer() {
-    const std::size_t length = receive_head();
-    while (input_.size() < length) receive();
-    return std::exchange(input_, {});
-  }
-
-  // Waits for bytes, and visits the lines that are complete then.
-  template <class Visit>
-  void receive_lines(const Visit& visit) {
-    receive();
-    std::size_t begin = 0;
-    for (std::size_t end = 0; (end = input_.find('\n', begin)) != input_.npos; begin = end + 1)
-      visit(std::string_view(input_).substr(begin, end - begin));
-    input_.erase(0, begin);
-  }
+  std::string_view written_mark() const override { return R"("error_code":null)"; }
 
  private:
-  void receive() {
-    std::array<char, 64 << 10> bytes;
-    const ssize_t got = ::recv(fd_, bytes.data(), bytes.size(), 0);
-    if (got <= 0) fail(fmt::format("{} closed an HTTP connection", host_));
-    input_.append(bytes.data(), static_cast<std::size_t>(got));
-  }
-
-  const std::string host_;
-  const int fd_;
-  std::string input_;
+  const std::string target_;
+  const std::string fields_;
 };
 
-class HttpProducer : public Producer {
+class HttpWorker : public Consumer {
  public:
-  HttpProducer(const DriverOptions& options, const std::string& topic, OnAcked on_acked)
-      : target_("POST /topics/" + topic),
-        batch_(static_cast<std::size_t>(std::max(1, int_setting(options, "batch", 1000)))),
-        on_acked_(std::move(on_acked)) {
-    const std::vector<Server> servers = parse_servers(options.servers);
-    for (std::size_t i = 0; i * batch_ < options.window; ++i)
-      lanes_.emplace_back(servers[i % servers.size()]);
-  }
+  HttpWorker(const DriverOptions& options, const Server& server, const std::string& queue,
+             std::int32_t messages_max, OnMessage on_message)
+      : take_(fmt::format("POST /queues/{0}/{0}/take?max={1}&wait=500ms", queue, messages_max)),
+        accept_(fmt::format("POST /queues/{0}/{0}/accept", queue)),
+        fields_(fields_of(options, "application/json")),
+        on_message_(std::move(on_message)),
+        connection_(server) {}
 
-  bool send(std::int32_t, std::string_view payload, std::uint64_t number) override {
-    if (gathered_.size() == batch_ && !post()) return false;
-    body_.append(gathered_.empty() ? R"({"records":[{"value":")" : R"(,{"value":")");
-    body_.append(sasl::to_base64(payload)).append(R"("})");
-    gathered_.push_back(number);
-    return true;
-  }
-
-  // A batch that is not full leaves when the caller has nothing more to send.
-  void poll(std::chrono::microseconds timeout) override {
-    if (gathered_.size() == batch_ || (!gathered_.empty() && timeout.count() > 0)) post();
-    waits_.clear();
-    for (const Lane& lane : lanes_) waits_.push_back({lane.connection.fd(), POLLIN, 0});
-    const timespec until{.tv_sec = timeout.count() / 1'000'000,
-                         .tv_nsec = timeout.count() % 1'000'000 * 1000};
-    if (::ppoll(waits_.data(), waits_.size(), &until, nullptr) <= 0) return;
-    for (std::size_t i = 0; i < lanes_.size(); ++i)
-      if (waits_[i].revents != 0) take_answer(lanes_[i]);
+  void poll(std::chrono::microseconds) override {
+    connection_.request(take_, fields_, {});
+    const std::string jobs = connection_.receive_answer();
+    each_field(jobs, "value_base64",
+               [this](std::string_view value) { on_message_(sasl::from_base64(value).value(), 0); });
+    std::string body;
+    each_field(jobs, "receipt", [&](std::string_view receipt) {
+      body.append(body.empty() ? R"({"receipts":[")" : R"(",")").append(receipt);
+    });
+    if (body.empty()) return;
+    connection_.request(accept_, fields_, body.append(R"("]})"));
+    connection_.receive_answer();
   }
 
  private:
-  // A connection with one request at a time.
-  struct Lane {
-    explicit Lane(const Server& server) : connection(server) {}
-    HttpConnection connection;
-    std::vector<std::uint64_t> numbers;  // of the records under way
-  };
-
-  bool post() {
-    const auto lane = std::ranges::find_if(lanes_, [](const Lane& one) { return one.numbers.empty(); });
-    if (lane == lanes_.end()) return false;
-    lane->connection.request(target_, "Content-Type: application/vnd.kafka.binary.v2+json",
-                             body_.append("]}"));
-    body_.clear();
-    lane->numbers.swap(gathered_);
-    return true;
-  }
-
-  void take_answer(Lane& lane) {
-    constexpr std::string_view kWritten = R"("error_code":null)";
-    const std::string answer = lane.connection.receive_answer();
-    std::size_t written = 0;
-    for (std::size_t at = 0; (at = answer.find(kWritten, at)) != answer.npos; at += kWritten.size())
-      ++written;
-    for (const std::uint64_t number : lane.numbers) on_acked_(number, written == lane.numbers.size());
-    lane.numbers.clear();
-  }
-
-  const std::string target_;
-  const std::size_t batch_;
-  const OnAcked on_acked_;
-  std::deque<Lane> lanes_;
-  std::vector<pollfd> waits_;
-  // The next request.
-  std::string body_;
-  std::vector<std::uint64_t> gathered_;
+  const std::string take_;
+  const std::string accept_;
+  const std::string fields_;
+  const OnMessage on_message_;
+  HttpConnection connection_;
 };
 
 // Of a message it hands over only the stamp.
@@ -207,16 +136,24 @@ class HttpDriver : public Driver {
     fail("the driver 'http' creates no topics: --no-create");
   }
   std::unique_ptr<Producer> make_producer(const std::string& topic, OnAcked on_acked) override {
-    return std::make_unique<HttpProducer>(options_, topic, std::move(on_acked));
+    return std::make_unique<HttpProducer>(options_, std::make_unique<ProxyFormat>(options_, topic),
+                                          std::move(on_acked));
   }
   std::unique_ptr<Consumer> make_consumer(const std::string& topic, const std::vector<std::int32_t>&,
                                           bool from_beginning, OnMessage on_message) override {
     if (from_beginning) fail("the driver 'http' reads only new messages");
     return std::make_unique<HttpListeners>(options_, topic, std::move(on_message));
   }
+  std::unique_ptr<Consumer> make_worker(const std::string& topic, std::int32_t messages_max,
+                                        OnMessage on_message) override {
+    const std::vector<Server> servers = parse_servers(options_.servers);
+    return std::make_unique<HttpWorker>(options_, servers[workers_++ % servers.size()], topic, messages_max,
+                                        std::move(on_message));
+  }
 
  private:
   const DriverOptions options_;
+  std::size_t workers_ = 0;
 };
 
 const DriverRegistration kRegistered("http", [](const DriverOptions& options) -> std::unique_ptr<Driver> {
