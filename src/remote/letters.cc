@@ -183,7 +183,7 @@ Task<> Letters::prepare(const LetterMove& how) {
   if (!is_offered)
     co_await refuse(
         Code::kConflict,
-        "This cluster cannot send dead letters back or drop them yet; run every broker with this version of Kontiki and with --share-groups true.");
+        "This cluster cannot send dead letters back or drop them yet; run every broker with this version, the default --feature-level and --share-groups true.");
   if (leaves_gaps_ && !takes_gaps_)
     co_await refuse(
         Code::kConflict,

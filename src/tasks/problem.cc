@@ -40,7 +40,7 @@ Meaning meaning_of(kafka::ErrorCode error) {
     case kUnsupportedVersion:
       return {Code::kUnavailable,
               "the feature is off; "
-              "upgrade every broker, and run none with a lower --feature-level or --share-groups false"};
+              "run every broker with this version, the default --feature-level and --share-groups true"};
     case kSecurityDisabled:
       return {Code::kTurnedOff, "the broker runs without --acls true"};
     case kInvalidTopicException:

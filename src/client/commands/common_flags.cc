@@ -60,7 +60,7 @@ Outcome<void> require_queue_requests(Session& session) {
   if (*is_offered) return {};
   return failed(ExitCode::kRefused,
                 "this cluster does not offer this command yet; "
-                "upgrade every broker, and run none with a lower --feature-level or --share-groups false");
+                "run every broker with this version, the default --feature-level and --share-groups true");
 }
 
 Outcome<void> require_share_groups(Session& session) {
@@ -70,7 +70,7 @@ Outcome<void> require_share_groups(Session& session) {
   if (*is_offered) return {};
   return failed(ExitCode::kRefused,
                 "this cluster does not offer share groups; "
-                "upgrade every broker, and run none with a lower --feature-level or --share-groups false");
+                "run every broker with this version, the default --feature-level and --share-groups true");
 }
 
 Outcome<void> confirm(Io& io, const std::string& action) {
