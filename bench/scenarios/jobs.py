@@ -27,7 +27,9 @@ def in_turns(bench: Any, result: Result, loads: dict[str, Load], figure: Callabl
     """The median figure of each load."""
     for turn in range(1, bench.repeats(TURNS) + 1):
         for number, (name, load) in enumerate(loads.items()):
-            result.runs[f"{name}, turn {turn}"] = checked(load(f"q{number}-{turn}"))
+            run = result.runs[f"{name}, turn {turn}"] = checked(load(f"q{number}-{turn}"))
+            if not run["consumed"]["messages"]:
+                raise RuntimeError(f"{name}: the workers got no job")
     return {name: statistics.median(figure(run) for its, run in result.runs.items() if its.startswith(f"{name}, turn"))
             for name in loads}
 
