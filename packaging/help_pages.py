@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 COLUMN = 30  # where the explanations of a table begin
 ENTRY = re.compile(r"  \S")
 RELATIONS = re.compile(r" (?:Excludes|Needs):.*")
-NAMED = re.compile(r"(TOPIC|GROUP|PROFILE)\b")  # `kontiki topic list --names` and its like list these values
+NAMED = re.compile(r"(TOPIC|QUEUE|GROUP|PROFILE)\b")  # `kontiki topic list --names` and its like list these
 OPTION = re.compile(r"--[\w.-]+")
 
 

@@ -184,8 +184,12 @@ class Member {
   }
 
   Failure cannot_read(rd_kafka_resp_err_t error) const {
-    return {exit_code_of(error), fmt::format("cannot read topic '{}' in group '{}': {}", options_.topic,
-                                             options_.group, describe(error))};
+    const std::string_view hint =
+        error == RD_KAFKA_RESP_ERR_INCONSISTENT_GROUP_PROTOCOL
+            ? "; if this is the group of a queue, use `kontiki queue work` or another --group"
+            : "";
+    return {exit_code_of(error), fmt::format("cannot read topic '{}' in group '{}': {}{}", options_.topic,
+                                             options_.group, describe(error), hint)};
   }
 
   Io& io_;

@@ -23,6 +23,7 @@ struct QueueOptions {
   std::int16_t replication_factor = -1;
   bool adopts = false;
   bool is_forced = false;
+  bool names_only = false;
   bool json = false;
 };
 
@@ -102,6 +103,10 @@ Outcome<void> run_queue_pause(Io& io, Session& session, const QueueOptions& opti
 Outcome<void> run_queue_list(Io& io, Session& session, const QueueOptions& options) {
   const auto queues = session.run(remote::find_queues(session.client()), "list the queues");
   if (!queues) return unexpected(queues.error());
+  if (options.names_only) {
+    for (const remote::Queue& queue : *queues) fmt::print(io.out, "{}\n", queue.name);
+    return {};
+  }
   const auto counts = session.run(remote::count_jobs(session.client(), *queues), "count the jobs");
   if (!counts) return unexpected(counts.error());
   Table table({"queue", "ready", "locked", "waiting", "dead", "oldest ready", "state"});
@@ -194,7 +199,9 @@ void add_queue_commands(Syntax kontiki) {
 
   const Syntax list = queue.command("list", "List all queues with their ready, locked, waiting and dead jobs",
                                     "kontiki queue list\nkontiki queue list --json");
-  list.json(runs_connected(list, run_queue_list).json);
+  QueueOptions& listing = runs_connected(list, run_queue_list);
+  list.json(listing.json);
+  list.boolean("--names", listing.names_only, "write only the names");
   runs_on_queue(
       queue.command("describe", "Show the jobs and the rules of a queue", "kontiki queue describe jobs"),
       run_queue_describe);
