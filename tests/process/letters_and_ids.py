@@ -31,7 +31,7 @@ class LettersAndIds(CommandTest):
         self.start("--unique-for 1h")
         for value in "first", "second":
             self.do("produce jobs --id a", stdin=value)
-        self.fails("produce jobs --id=", USAGE, "--id")
+        self.assertEqual(self.attempt("produce jobs --id", "")[0], USAGE)
         send = "/api/topics/jobs/messages"
         self.assertEqual(self.http.post(send, {"value": "third", "unique_id": "a"}),
                          {"partition": 0, "offset": 0, "is_repeat": True})

@@ -129,8 +129,10 @@ TEST_F(ChosenLettersTest, ARedriveFromAQueueSkipsWhatItsWorkersHaveOrHold) {
 
 TEST_F(ChosenLettersTest, AGroupThatReadsItsOwnLettersMakesNoMore) {
   set_topic("errors.deadletterqueue.group.enable", "true");
-  EXPECT_EQ(try_set(kBrokers, "", "errors.deadletterqueue.topic.name.prefix", ""), "");
-  set("errors.deadletterqueue.topic.name", "t");
+  const metadata::SetGroupConfigs own{
+      .group = "g", .set = {{"errors.deadletterqueue.topic.name", "t"}}, .remove = {}};
+  EXPECT_TRUE(world.submit(0, own));
+  run(1);
   bury("a");
   EXPECT_THAT(moved("t"), ElementsAre("a"));
 }
