@@ -2,6 +2,7 @@
 
 #include "model/record_headers.h"
 #include "partition/command.h"
+#include "sim/check/job_order.h"
 
 #include <fmt/format.h>
 
@@ -140,10 +141,19 @@ std::string MovedRecords::check_source(const std::string& group, const std::stri
                                        const PartitionKey& key, const FoundLog& log, const Losses& losses,
                                        const ShareHistory& history) const {
   std::vector<Slice> batches;
-  for (const Entry& entry : log.entries)
-    if (entry.header.kind == EntryKind::kData) batches.push_back(entry.payload);
+  std::set<std::int64_t> set_aside;  // their copies are the jobs
+  for (const Entry& entry : log.entries) {
+    if (entry.header.kind != EntryKind::kData) continue;
+    batches.push_back(entry.payload);
+    const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
+    batch.for_each([&](const RecordBatchView::Record& record) {
+      if (is_set_aside(batch, record)) set_aside.insert(entry.header.base_offset.value + record.offset_delta);
+      return true;
+    });
+  }
   const Endings endings = endings_of(group, log);
   for (const LoggedRecord& record : logged_records(batches)) {
+    if (set_aside.contains(record.offset)) continue;
     const std::string name = fmt::format("{} {}-{} {}", group, topic, key.partition, record.offset);
     const auto is_gone = [&] { return is_gone_in_time(endings, losses, Offset(record.offset)); };
     const auto letter = letters_.find(name);

@@ -4,6 +4,7 @@
 #include "model/record_headers.h"
 #include "partition/command.h"
 #include "share/recent_verdicts.h"
+#include "sim/check/job_order.h"
 
 #include <fmt/format.h>
 
@@ -38,7 +39,7 @@ std::string check_part(const States& states, const share::Part& part, std::int64
   if (part.state == kAcquired && before.state == kBackingOff) return "is delivered during its back-off";
   const bool was_away = before.state == kAcquired ||
                         (before.state == kBackingOff && part.state == kAvailable) ||
-                        (before.state == kAvailable && part.cause == share::Cause::kExpired);
+                        part.cause == share::Cause::kExpired;
   if (part.state != kAcquired && part.state != kFinished &&
       (!was_away || part.deliveries != before.deliveries))
     return "is given back though nobody had it, or with another count";
@@ -54,7 +55,7 @@ bool take_letters(States& states, const partition::MovePlan& plan) {
 
 // What a log says of its records.
 struct RecordFacts {
-  std::set<std::int64_t> no_records;               // the offsets of control batches
+  std::set<std::int64_t> no_records;               // control batches, and jobs that are set aside
   std::map<std::int64_t, std::int64_t> expiry_ms;  // of those with a ttl
 
   void read(const Entry& entry) {
@@ -63,6 +64,7 @@ struct RecordFacts {
     const std::int64_t base = entry.header.base_offset.value;
     if (batch->is_control()) no_records.insert(base);
     batch->for_each([&](const RecordBatchView::Record& record) {
+      if (is_set_aside(*batch, record)) no_records.insert(base + record.offset_delta);
       for_each_header(record, [&](const RecordHeader& header) {
         if (header.name == "ttl")
           expiry_ms[base + record.offset_delta] =

@@ -2,6 +2,7 @@
 
 #include "kafka/messages/init_producer_id.h"
 #include "model/record_batch.h"
+#include "sim/check/job_order.h"
 
 #include <fmt/format.h>
 
@@ -77,6 +78,7 @@ Slice Producer::build(RequestQueue& request_queue, std::int32_t count) {
     record.timestamp_ms = client_.wall_ms();
   }
   const ProducerStamp stamp{id_, epoch_, id_ == kNoProducer ? -1 : request_queue.next_sequence};
+  if (options_.is_queue) return batch_from(as_jobs(records), stamp);
   if (options_.has_ttl) return batch_from(with_ttl(records), stamp);
   return options_.delays ? batch_from(with_delays(request_queue, records), stamp)
                          : build_batch(records, stamp);
@@ -97,6 +99,22 @@ std::vector<NewRecord> Producer::with_delays(const RequestQueue& request_queue,
       delayed.add({"x-opt-delivery-delay", as_bytes(std::to_string(delay_ms))});
     else
       delayed.add({"x-opt-delivery-time", as_bytes(std::to_string(due_ms))});
+  }
+  return all;
+}
+
+std::vector<NewRecord> Producer::as_jobs(const std::vector<RecordToBuild>& records) {
+  Prng& prng = client_.prng();
+  std::vector<NewRecord> all;
+  const bool is_relative = options_.delays_relative && prng.chance(1, 3);
+  for (const RecordToBuild& record : records) {
+    const bool is_delayed = prng.chance(1, 4), is_old = is_delayed && !is_relative && prng.chance(1, 2);
+    const auto key = record.key ? std::optional(as_bytes(*record.key)) : std::nullopt;
+    all.emplace_back(record.timestamp_ms - (is_old ? kSetAsideAgeMs : 0), key, as_bytes(*record.value));
+    if (!is_delayed) continue;
+    const auto delay_ms = static_cast<std::int64_t>(prng.below(4'000));
+    all.back().add({is_relative ? "x-opt-delivery-delay" : "x-opt-delivery-time",
+                    as_bytes(std::to_string(is_relative ? delay_ms : record.timestamp_ms + delay_ms))});
   }
   return all;
 }

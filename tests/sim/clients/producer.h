@@ -33,6 +33,7 @@ class Producer {
     bool delays = false;           // the topic has a delivery.topic: most records have a due time
     bool delays_relative = false;  // and some have a delay instead
     bool has_ttl = false;          // some records have one
+    bool is_queue = false;         // some jobs have a delay, and some of those are set aside
   };
   static constexpr std::size_t kQueueMax = 20;  // batches per lane; more are not made meanwhile
 
@@ -74,6 +75,7 @@ class Producer {
   Slice build(RequestQueue& request_queue, std::int32_t count);
   std::vector<NewRecord> with_delays(const RequestQueue& request_queue,
                                      const std::vector<RecordToBuild>& records);
+  std::vector<NewRecord> as_jobs(const std::vector<RecordToBuild>& records);
   std::vector<NewRecord> with_ttl(const std::vector<RecordToBuild>& records);
   void pump(RequestQueue& request_queue);
   void send(RequestQueue& request_queue, Batch& batch, Wire& wire);

@@ -155,6 +155,7 @@ void draw_queues(Plan& plan) {
         .retention = one_of<const char*>(prng, {"retention.bytes", "retention.ms", "retention.finished.ms"})};
   if (plan.moves && has_small_wal(plan) && prng.chance(2, 3))
     plan.every_us[static_cast<std::size_t>(FaultKind::kDiskStaysFull)] = 1'000'000;
+  plan.has_queue = plan.jobs && prng.chance(2, 3);
 }
 
 // Likewise.

@@ -100,6 +100,7 @@ struct Plan {
   std::size_t share_members = 0;  // of each
   bool moves = false;  // share groups have back-off and dead letters, and a producer delays records
   std::optional<JobsPlan> jobs;
+  bool has_queue = false;  // only with jobs: the share groups also read an ordered queue with delayed jobs
   std::size_t old_brokers = 0;     // that begin as an older release, and get the new one before the faults
   std::int64_t pause_us = 50'000;  // of producers
   std::int64_t safety_us = 60'000'000;

@@ -285,6 +285,7 @@ void Run::begin_clients() {
   begin_share_members(prng, host);
   if (plan_.moves) begin_delays(prng, *client_nodes_.back());
   if (plan_.jobs) begin_jobs(prng, *client_nodes_.back());
+  if (plan_.has_queue) begin_queue(prng, *client_nodes_.back());
 }
 
 // ---- liveness -------------------------------------------------------------------------------------------

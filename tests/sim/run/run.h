@@ -74,6 +74,8 @@ class Run {
 
  private:
   static constexpr const char* kDelayTopic = "later";
+  static constexpr const char* kQueueTopic = "queue";
+  static constexpr std::int32_t kQueuePartitions = 2;
   static constexpr const char* kJobsTopic = "jobs";
   static constexpr std::int32_t kJobsPartitions = 3;  // the last one is added during the run
 
@@ -92,6 +94,8 @@ class Run {
   bool create_queue(const std::string& name, std::int32_t partitions, metadata::Configs configs,
                     std::vector<std::string> groups);
   void begin_jobs(Prng& prng, SimNode& host);
+  bool set_up_queue();
+  void begin_queue(Prng& prng, SimNode& host);
   void add_jobs_partition(std::int64_t delay_us);
   std::string what_is_not_finished(const Observer::Partition& group, const broker::PartitionHost& host) const;
   void audit_queues();

@@ -1,6 +1,7 @@
 // Run: share groups, dead letters and delayed records, and the upgrade that turns them on.
 
 #include "broker/replicas/partition_host.h"
+#include "sim/check/job_order.h"
 #include "sim/run/run.h"
 
 #include <fmt/format.h>
@@ -47,6 +48,7 @@ bool Run::set_up_shares() {
   }
   if (plan_.moves && !set_up_moves()) return false;
   if (plan_.jobs && !set_up_jobs()) return false;
+  if (plan_.has_queue && !set_up_queue()) return false;
   for (const std::string& group : share_groups())
     if (!set_up_share_group(group, group == "s0")) return false;
   if (plan_.jobs && !set_up_unique_queue(plan_.moves ? kLettersTopic : "")) return false;
@@ -109,6 +111,33 @@ void Run::begin_jobs(Prng& prng, SimNode& host) {
   add_jobs_partition(static_cast<std::int64_t>(prng.below(static_cast<std::uint64_t>(plan_.safety_us / 2))));
 }
 
+bool Run::set_up_queue() {
+  return create_queue(kQueueTopic, kQueuePartitions,
+                      {{"queue.enable", "true"},
+                       {"queue.ordered", "true"},
+                       {"queue.tries", std::to_string(kShareDeliveriesMax)},
+                       {"queue.lock.ms", std::to_string(kShareLockUs / 1000)},
+                       {"queue.backoff.ms", "300"},
+                       {"queue.backoff.max.ms", "1200"},
+                       {"queue.dead.letters", plan_.moves ? kLettersTopic : ""},
+                       {"retention.unfinished", "true"},
+                       {"retention.finished.ms", "1"}},
+                      share_groups());
+}
+
+void Run::begin_queue(Prng& prng, SimNode& host) {
+  const Producer::Options options{.number = static_cast<int>(producers_.size()),
+                                  .topic = kQueueTopic,
+                                  .partitions = kQueuePartitions,
+                                  .idempotent = true,
+                                  .in_flight_max = 1 + prng.below(5),
+                                  .pause_us = 150'000,
+                                  .delays_relative = plan_.are_clocks_right(),
+                                  .is_queue = true};
+  producers_.push_back(std::make_unique<Producer>(host, bootstrap(), prng.next(), watch_, options));
+  producers_.back()->begin();
+}
+
 // Tries again until the partition is there. The producer of the topic does not finish before.
 void Run::add_jobs_partition(std::int64_t delay_us) {
   sim_.scheduler().after(delay_us, [this] {
@@ -148,6 +177,7 @@ void Run::begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host) 
     for (const TopicPlan& topic : plan_.topics)
       if (!topic.compacted) options.topics.push_back(topic.name);
     if (plan_.jobs) options.topics.emplace_back(kJobsTopic);
+    if (plan_.has_queue) options.topics.emplace_back(kQueueTopic);
     // The first group finishes records in partitions from which the second has never fetched.
     if (plan_.jobs && options.group != "s0") options.read_last = kJobsTopic;
     if (plan_.jobs) options.topics.emplace_back(kUniqueTopic);
@@ -245,6 +275,8 @@ void Run::audit_queues() {
                                                                            !plan_.are_clocks_right())));
     watch_.judge("share groups", watch_.shares.judge(group.key, whole.log, whole.losses));
     watch_.judge("lock ends", watch_.lock_ends.judge(group.key, whole.log, whole.losses));
+    if (topic->name == kQueueTopic)
+      watch_.judge("job order", judge_job_order(group.key, whole.log, whole.losses));
     if (!plan_.moves) continue;
     for (const std::string& name : topic->groups)
       watch_.judge("dead letters", watch_.moved.check_source(name, topic->name, group.key, whole.log,

@@ -1,0 +1,113 @@
+#include "sim/check/job_order.h"
+
+#include "model/record_headers.h"
+#include "partition/command.h"
+#include "partition/moves.h"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace kontiki::sim {
+namespace {
+
+std::int64_t due_ms_of(const RecordBatchView& batch, const RecordBatchView::Record& record) {
+  std::int64_t due_ms = 0;
+  for_each_header(record, [&](const RecordHeader& header) {
+    const auto number = [&] { return std::stoll(std::string(as_text(*header.value))); };
+    if (header.name == "x-opt-delivery-time") due_ms = number();
+    if (header.name == "x-opt-delivery-delay") due_ms = batch.max_timestamp() + number();
+  });
+  return due_ms;
+}
+
+class QueueReplay {
+ public:
+  explicit QueueReplay(const Losses& losses) : losses_(losses) {}
+
+  std::string read(const Entry& entry) {
+    const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
+    std::string wrong;
+    batch.for_each([&](const RecordBatchView::Record& record) {
+      const Offset offset = entry.header.base_offset + record.offset_delta;
+      const std::string value(as_text(record.value.value_or(Bytes())));
+      if (partition::move_number(batch) && set_aside_.erase(value) == 0)
+        wrong = fmt::format("offset {} is a second copy, or the copy of a job that was not set aside",
+                            offset.value);
+      if (is_set_aside(batch, record)) return set_aside_.insert(value).second;
+      Job& job = jobs_[offset];
+      job.due_ms = due_ms_of(batch, record);
+      if (!record.key) return true;
+      job.key = as_text(*record.key);
+      by_key_[*job.key].push_back(offset);
+      return true;
+    });
+    return wrong;
+  }
+
+  std::string apply(const share::Change& change, Index index) {
+    std::set<Offset>& finished = finished_[change.group];
+    for (const share::Part& part : change.parts)
+      for (Offset at = part.first; at <= part.last; ++at) {
+        if (part.state == share::State::kFinished) finished.insert(at);
+        if (part.state != share::State::kAcquired) continue;
+        if (const std::string what = check_acquired(at, finished, index); !what.empty())
+          return fmt::format("offset {} goes to group {} by entry {}, {}", at.value, change.group,
+                             index.value, what);
+      }
+    return {};
+  }
+
+  std::size_t still_set_aside() const { return set_aside_.size(); }
+
+ private:
+  struct Job {
+    std::optional<std::string> key = {};
+    std::int64_t due_ms = 0;
+  };
+
+  std::string check_acquired(Offset offset, const std::set<Offset>& finished, Index index) const {
+    const auto job = jobs_.find(offset);
+    if (job == jobs_.end()) return "though it is set aside";
+    if (!losses_.is_committed_after(index, job->second.due_ms)) return "before it is due";
+    if (!job->second.key) return {};
+    for (const Offset earlier : by_key_.at(*job->second.key))
+      if (earlier < offset && earlier >= losses_.gone_below(index) && !finished.contains(earlier))
+        return fmt::format("while offset {} of its key is not finished", earlier.value);
+    return {};
+  }
+
+  const Losses& losses_;
+  std::map<Offset, Job> jobs_;
+  std::map<std::string, std::vector<Offset>> by_key_;
+  std::set<std::string> set_aside_;                   // the values of those without a copy
+  std::map<std::string, std::set<Offset>> finished_;  // by group
+};
+
+}  // namespace
+
+bool is_set_aside(const RecordBatchView& batch, const RecordBatchView::Record& record) {
+  return !batch.is_log_append_time() && due_ms_of(batch, record) - record.timestamp >= kSetAsideAgeMs;
+}
+
+std::string judge_job_order(const PartitionKey& key, const FoundLog& log, const Losses& losses) {
+  QueueReplay replay(losses);
+  for (const Entry& entry : log.entries) {
+    std::string what;
+    if (entry.header.kind == EntryKind::kData) what = replay.read(entry);
+    const auto command =
+        entry.header.kind == EntryKind::kCommand ? partition::decode(entry.payload.bytes()) : std::nullopt;
+    if (const auto* change = command ? std::get_if<share::Change>(&*command) : nullptr)
+      what = replay.apply(*change, entry.header.index);
+    if (const auto* plan = command ? std::get_if<partition::MovePlan>(&*command) : nullptr)
+      what = replay.apply(plan->share_change(), entry.header.index);
+    if (!what.empty()) return fmt::format("{}: {}", key.text(), what);
+  }
+  if (replay.still_set_aside() == 0) return {};
+  return fmt::format("{}: {} jobs were set aside and never came back", key.text(), replay.still_set_aside());
+}
+
+}  // namespace kontiki::sim

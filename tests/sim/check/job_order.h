@@ -1,0 +1,20 @@
+// Order by key and delays, judged on the whole log of an ordered queue. A job is acquired only when it is due and every
+// earlier job of its key is finished. A job that is set aside is never acquired, and comes back exactly once as a copy.
+#pragma once
+
+#include "model/record_batch.h"
+#include "sim/check/whole_logs.h"
+
+#include <cstdint>
+#include <string>
+
+namespace kontiki::sim {
+
+// A producer dates a job back by so much to have it set aside, since no run lasts as long as such a delay.
+inline constexpr std::int64_t kSetAsideAgeMs = 1'200'000;
+bool is_set_aside(const RecordBatchView& batch, const RecordBatchView::Record& record);
+
+// No job waits any more. Empty, or what is wrong.
+std::string judge_job_order(const PartitionKey& key, const FoundLog& log, const Losses& losses);
+
+}  // namespace kontiki::sim
