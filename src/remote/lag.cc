@@ -1,14 +1,27 @@
 #include "remote/lag.h"
 
 #include "kafka/messages/fetch.h"
+#include "model/time_headers.h"
 #include "records/fetched_records.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
 
 namespace kontiki::remote {
 namespace {
+
+// A delayed message counts from its due time, once that has come.
+std::int64_t age_ms_of(const records::RecordView& record, std::int64_t now_ms) {
+  std::int64_t since_ms = record.timestamp_ms;
+  for (const auto& [name, value] : record.headers) {
+    const auto due_ms =
+        name == kDeliveryTimeHeader && value ? read_milliseconds(as_bytes(*value)) : std::nullopt;
+    if (due_ms && *due_ms <= now_ms) since_ms = std::max(since_ms, *due_ms);
+  }
+  return since_ms < 0 ? 0 : std::max<std::int64_t>(now_ms - since_ms, 0);
+}
 
 // Sets first_unread and age_ms from the first record that is not aborted.
 Task<> find_first_unread(Client& client, GroupPosition& position) {
@@ -36,10 +49,8 @@ Task<> find_first_unread(Client& client, GroupPosition& position) {
                                          answer.records ? answer.records->whole() : Slice(), first);
     if (!fetched) co_return;
     if (!fetched->records.empty()) {
-      const std::int64_t timestamp_ms = fetched->records.front().timestamp_ms;
       position.first_unread = fetched->records.front().offset;
-      position.age_ms =
-          timestamp_ms < 0 ? 0 : std::max<std::int64_t>(client.loop().clock.wall_ms() - timestamp_ms, 0);
+      position.age_ms = age_ms_of(fetched->records.front(), client.loop().clock.wall_ms());
       co_return;
     }
     if (fetched->next_offset <= next && !std::exchange(reads_committed, false)) co_return;

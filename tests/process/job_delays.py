@@ -44,6 +44,15 @@ class JobDelays(ProcessTest):
         self.assertEqual(json.loads(self.do("topic delayed jobs --json"))["waiting"], 2)
         wait_until("two jobs that wait, and none that is ready", lambda: [(0, 2)] == [
             (one["ready"], one["waiting"]) for one in json.loads(self.do("queue list --json"))])
+        self.assertIn("up to 2 of them not yet due", self.do("topic trim jobs --all --dry-run"))
+
+    def test_a_delayed_message_keeps_its_partition(self):
+        self.do("topic create orders -p 3")
+        self.do("topic create later -c delivery.topic=orders")
+        self.do("produce orders -K :", stdin="a:now\nb:now\nc:now\nd:now\n")
+        self.do("produce later -K :", stdin="a:later\nb:later\nc:later\nd:later\n")
+        wait_until("the copies", lambda: self.do("consume orders -e").count("later") == 4)
+        self.assertEqual(len(set(self.do("consume orders -e -f %k%p,").split(",")[:-1])), 4)
 
     def test_a_delay_that_would_not_work_is_refused(self):
         self.do("topic create log")

@@ -5,6 +5,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "kafka/messages/list_delayed.h"
 
 #include <fmt/format.h>
 
@@ -56,6 +57,23 @@ Outcome<OffsetRanges> plan_trim(Session& session, const TrimOptions& options) {
   return ranges;
 }
 
+// How many of the messages may still wait for their due time, at most. A user who may not read the topic is told 0.
+Outcome<std::size_t> waiting_among(Session& session, const std::string& topic, const OffsetRanges& ranges) {
+  const std::string what = fmt::format("count the waiting messages of topic '{}'", topic);
+  const auto is_offered = session.run(session.client().has_own_apis(), what);
+  if (!is_offered) return unexpected(is_offered.error());
+  std::size_t waiting = 0;
+  for (const auto& [partition, range] : ranges) {
+    if (!*is_offered || range.begin == range.end) continue;
+    const kafka::ListDelayedRequest request{.topic = topic, .partition = partition, .records_max = 0};
+    const auto page = session.wait(session.client().ask_leader({topic, partition}, request, what), what);
+    if (!page && page.error().code == tasks::Code::kForbidden) break;
+    if (!page) return unexpected(session.failure(page.error(), what));
+    waiting += static_cast<std::size_t>(std::min(page->waiting + page->unread, range.end - range.begin));
+  }
+  return waiting;
+}
+
 Outcome<void> delete_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
                             const std::string& what) {
   remote::Offsets ends;
@@ -79,7 +97,10 @@ Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
     table.add({std::to_string(partition), std::to_string(range.begin), std::to_string(range.end)});
     partitions.push_back({{"partition", partition}, {"before", range.begin}, {"after", range.end}});
   }
-  const std::string messages = fmt::format("{} of topic {}", count_of(total, "message"), options.topic);
+  std::string messages = fmt::format("{} of topic {}", count_of(total, "message"), options.topic);
+  const auto waiting = waiting_among(session, options.topic, *ranges);
+  if (!waiting) return unexpected(waiting.error());
+  if (*waiting > 0) messages += fmt::format(", up to {} of them not yet due", *waiting);
   if (!options.dry_run) {
     if (auto confirmed = confirm(io, "delete " + messages); !confirmed) return confirmed;
     if (auto done = delete_ranges(session, options.topic, *ranges, "delete " + messages); !done) return done;
@@ -88,6 +109,7 @@ Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
     print_json(io.out, {{"topic", options.topic},
                         {"dry_run", options.dry_run},
                         {"messages", total},
+                        {"waiting_max", *waiting},
                         {"partitions", partitions}});
     return {};
   }
