@@ -1,19 +1,13 @@
 #include "client/records/waiting_messages.h"
 
 #include "client/connection/offsets.h"
+#include "model/time_headers.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <string_view>
 
 namespace kontiki::client {
-namespace {
-
-constexpr std::string_view kDueTimeHeader = "x-opt-delivery-time";
-constexpr std::string_view kDelayHeader = "x-opt-delivery-delay";
-
-}  // namespace
 
 Outcome<kafka::ListDelayedResponse> next_delayed_page(Session& session, kafka::ListDelayedRequest& request) {
   const std::string what = fmt::format("list the waiting messages of topic '{}'", request.topic);
@@ -85,11 +79,12 @@ bool WaitingMessages::select(RecordView& record) {
       std::ranges::lower_bound(partition.due, record.offset, {}, [](const auto& one) { return one.first; });
   if (listed == partition.due.end() || listed->first != record.offset)
     return record.offset >= partition.scheduled_end;
-  if (std::erase_if(record.headers, [](const auto& header) { return header.first == kDelayHeader; }) == 0)
+  if (std::erase_if(record.headers,
+                    [](const auto& header) { return header.first == kDeliveryDelayHeader; }) == 0)
     return true;
-  std::erase_if(record.headers, [](const auto& header) { return header.first == kDueTimeHeader; });
+  std::erase_if(record.headers, [](const auto& header) { return header.first == kDeliveryTimeHeader; });
   due_text_ = std::to_string(listed->second);
-  record.headers.emplace_back(kDueTimeHeader, due_text_);
+  record.headers.emplace_back(kDeliveryTimeHeader, due_text_);
   return true;
 }
 
