@@ -235,7 +235,8 @@ std::optional<RecordMover::Target> RecordMover::free_target(const std::string& g
   const auto topic =
       group.empty() ? metadata::delivery_target(cluster, name) : metadata::dead_letter_target(cluster, name);
   if (!topic) {
-    const std::string_view setting = group.empty() ? metadata::kDeliveryTopic : metadata::kDeadLetterTopic;
+    const std::string_view setting =
+        group.empty() ? "delivery.topic or queue.enable" : metadata::kDeadLetterTopic;
     failed(name.empty() ? fmt::format("{} is not set any more; set it again", setting) : topic.error());
     return std::nullopt;
   }

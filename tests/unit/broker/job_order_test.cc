@@ -1,6 +1,7 @@
 // Which job a worker gets in a cluster: order by key, delays in the queue itself, and a ttl without a worker.
 
 #include "broker/queue/share_host.h"
+#include "kafka/job_headers.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "queue_fixture.h"
 
@@ -159,6 +160,40 @@ TEST_F(JobOrderTest, AQueueCarriesItsWaitingJobsPastTheFinishedOnes) {
   EXPECT_EQ(backlog().delayed_elsewhere, 1);
   ShareClient a = member("a");
   EXPECT_THAT(a.get(a.fetch()), IsEmpty());
+}
+
+TEST_F(JobOrderTest, NeitherAHotKeyNorManyWaitingJobsHoldUpTheJobBehindThem) {
+  make_queue();
+  set_topic("queue.ordered", "true");
+  send(std::vector(21'000, job("hot")));
+  send(std::vector(17'000, job("far", kDelay, kYear)));
+  send({job("other")});
+  run(1);
+  const share::Backlog counts = backlog();
+  EXPECT_EQ(std::pair(counts.blocking_key, counts.blocking_jobs),
+            std::pair(std::string("hot"), std::int64_t{20'999}));
+  EXPECT_EQ(std::pair(counts.delayed_elsewhere, counts.no_jobs),
+            std::pair(std::int64_t{17'000}, std::int64_t{17'000}));
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch(9, 1'000)), delivered(0, 0));
+  EXPECT_EQ(a.get(a.fetch(9, 1'000)), delivered(38'000, 38'000));
+}
+
+TEST_F(JobOrderTest, AJobThatWasSentBackToAnotherGroupIsFinishedWithoutADelivery) {
+  ShareClient a = member("a");
+  for (const std::int64_t base : {0, 3}) {
+    const std::vector jobs{job("a", kafka::kRedriveGroupHeader, "other"),
+                           job("b", kafka::kRedriveGroupHeader, "g"),
+                           job("c", kafka::kRedriveGroupHeader, "other")};
+    host().take_moved(
+        batch_from(jobs, partition::move_stamp(LogId(999), static_cast<std::uint64_t>(base) + 1)),
+        [](MoveAnswer) {});
+    EXPECT_EQ(a.get(a.fetch(9, 1'000)), delivered(base + 1, base + 1));
+    EXPECT_EQ(a.acknowledge(1, base + 1, base + 1), ErrorCode::kNone);
+    run(1);
+    EXPECT_EQ(host().share_start("g"), Offset(base + 3));
+    set("share.ordered", "true");  // the group has an index from now on
+  }
 }
 
 TEST_F(JobOrderTest, ATtlEndsWithoutAWorker) {
