@@ -17,7 +17,7 @@ from _cluster import HANG_SECONDS
 
 REGION = "us-east-1"
 ANY_KEY = {"id": "any", "secret": "any"}
-INSIDE = "KONTIKI_SQS_INSIDE"
+INSIDE = "SQS_TEST_IN_OWN_NETWORK"
 OFFLINE = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull,
            "AWS_SHARED_CREDENTIALS_FILE": os.devnull}
 

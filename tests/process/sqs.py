@@ -166,6 +166,20 @@ class OneBroker(SqsTest):
         self.assertEqual(bodies(self.receive(self.url)), ["<" * (1 << 20)])
         self.assertGreater(time.monotonic() - began, 0.99)
 
+    def test_letters_of_a_fifo_queue_return_in_order_and_are_no_repeats(self):
+        letters = self.create("letters.fifo", FifoQueue="true")
+        policy = json.dumps({"deadLetterTargetArn": arn("letters.fifo"), "maxReceiveCount": "1"})
+        self.assertEqual(self.code_of(self.sqs.set_queue_attributes, QueueUrl=self.url,
+                                      Attributes={"RedrivePolicy": policy}), ("InvalidParameterValue", 400))
+        url = self.create("jobs.fifo", FifoQueue="true", RedrivePolicy=policy)
+        for name in "abc":
+            self.json("SendMessage", QueueUrl=url, MessageBody=name, MessageGroupId="g", MessageDeduplicationId=name)
+        self.assertEqual(bodies(self.receive(url, VisibilityTimeout=0)), list("abc"))
+        self.wait_for_counts(letters, 3, 0, 0)
+        self.json("StartMessageMoveTask", SourceArn=arn("letters.fifo"))
+        self.wait_for_counts(url, 3, 0, 0)
+        self.assertEqual(bodies(self.receive(url)), list("abc"))
+
     def test_errors(self):
         sqs, url = self.sqs, self.url
         answer = sqs.send_message_batch(QueueUrl=url, Entries=[{"Id": "bad", "MessageBody": "\0"},
