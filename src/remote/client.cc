@@ -14,6 +14,7 @@
 namespace kontiki::remote {
 namespace {
 
+constexpr std::int64_t kRestUs = 10 * kMillisecondUs;
 constexpr std::int64_t kHomeUs = 500 * kMillisecondUs;  // for which insist() stays with one home broker
 
 env::Address address_at(const std::string& host, std::int32_t port) {
@@ -25,6 +26,9 @@ env::Address address_at(const std::string& host, std::int32_t port) {
 // ---- connections ----------------------------------------------------------------------------------------
 
 Task<std::unique_ptr<Link>> Client::take_link(std::int32_t node) {
+  // The first turn of the loop receives the end of a connection, and the second follows the tasks that this posts.
+  if (dialer_->has_resting_loop() && loop().now_us() - given_back_us_ > kRestUs)
+    for (int turn = 0; turn < 2; ++turn) co_await loop().pause(0);
   for (auto* links : {&idle_links_, &stale_links_})
     for (auto at = links->find(node); at != links->end(); at = links->find(node)) {
       auto link = std::move(links->extract(at).mapped());
@@ -34,6 +38,7 @@ Task<std::unique_ptr<Link>> Client::take_link(std::int32_t node) {
 }
 
 void Client::give_back(std::unique_ptr<Link> link) {
+  given_back_us_ = loop().now_us();
   const std::int32_t node = link->node();
   idle_links_.emplace(node, std::move(link));
 }

@@ -171,6 +171,7 @@ class Client {
   Budget& answers_;
   const std::int64_t patience_us_;
   std::int64_t home_since_us_ = 0;
+  std::int64_t given_back_us_ = 0;                                  // the latest link
   std::string cluster_id_;                                          // empty until it is known
   std::multimap<std::int32_t, std::unique_ptr<Link>> idle_links_;   // by broker
   std::multimap<std::int32_t, std::unique_ptr<Link>> stale_links_;  // idle since before the last sweep

@@ -19,6 +19,8 @@ class Dialer {
   virtual std::int32_t home() const { return kAnyBroker; }
   // The home broker has failed. True if the next connection to kAnyBroker prefers another one.
   virtual bool change_home() { return false; }
+  // Whether the loop rests at times, as that of a command does. A connection that was closed meanwhile looks open.
+  virtual bool has_resting_loop() const { return false; }
   // A new connection, on which the client is logged in.
   virtual Task<std::unique_ptr<Link>> dial(std::int32_t node) = 0;
   // An answer has named the address of a broker.

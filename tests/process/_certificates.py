@@ -24,8 +24,8 @@ class Certificates:
         request, names = self.folder / f"{name}.csr", self.folder / "names"
         names.write_text(f"subjectAltName={hosts}\nauthorityKeyIdentifier=keyid\n")
         self.run("req", *self.new_key(name), "-out", request, "-subj", f"/CN={name}")
-        self.run("x509", "-req", "-in", request, "-CA", self.file(authority), "-CAkey", self.key(authority), "-CAcreateserial",
-                 "-days", str(days), "-extfile", names, "-out", self.file(name))
+        self.run("x509", "-req", "-in", request, "-CA", self.file(authority), "-CAkey", self.key(authority),
+                 "-CAcreateserial", "-days", str(days), "-extfile", names, "-out", self.file(name))
 
     def new_key(self, name):
         return "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", self.key(name)

@@ -30,6 +30,7 @@ class NetworkDialer : public remote::Dialer {
                 std::optional<posix::TlsClient> tls, std::optional<remote::Credentials> login);
 
   bool change_home() override;
+  bool has_resting_loop() const override { return true; }
   // Every failure is remote::unanswered(). trouble() has the reason.
   tasks::Task<std::unique_ptr<remote::Link>> dial(std::int32_t node) override;
   void learn(std::int32_t node, const env::Address& address) override;
