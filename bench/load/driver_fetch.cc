@@ -85,8 +85,8 @@ class FetchConsumer : public Consumer {
     auto client = client::Client::connect(RD_KAFKA_CONSUMER, options.servers);
     if (!client) fail(client.error().message);
     const auto info = (*client)->topic(topic_);
-    const auto brokers = (*client)->brokers();
-    if (!info || !brokers) fail(fmt::format("cannot look up topic {}", topic_));
+    const auto brokers = (*client)->known_brokers();
+    if (!info) fail(fmt::format("cannot look up topic {}", topic_));
     const auto offsets =
         client::query_offsets(**client, topic_, partitions,
                               from_beginning ? client::OffsetKind::kEarliest : client::OffsetKind::kLatest);
@@ -95,7 +95,7 @@ class FetchConsumer : public Consumer {
         asked == options.settings.end() ? kPartitionBytesDefault : std::atoi(asked->second.c_str());
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       const std::int32_t leader = info->partitions.at(static_cast<std::size_t>(partitions[i])).leader;
-      RequestQueue& request_queue = lane_of(leader, *brokers);
+      RequestQueue& request_queue = lane_of(leader, brokers);
       kafka::FetchRequest::Partition wanted;
       wanted.partition = partitions[i];
       wanted.fetch_offset = offsets[i];

@@ -3,10 +3,10 @@
 #include "base/prng.h"
 #include "base/uuid.h"
 #include "client/connection/session.h"
-#include "client/records/batch_reader.h"
 #include "clock.h"
 #include "kafka/messages/share_fetch.h"
 #include "kafka/messages/share_group_heartbeat.h"
+#include "records/fetched_records.h"
 
 #include <fmt/format.h>
 
@@ -92,9 +92,9 @@ class ShareMember : public Consumer {
         return range.first_offset <= offset && offset <= range.last_offset;
       });
     };
-    const auto fetched = client::read_batches(from_, partition.records->whole(),
-                                              static_cast<std::size_t>(fetch_.max_records), is_acquired);
-    if (!fetched) fail(fetched.error().message);
+    const auto fetched = records::unpack(from_.topic, from_.partition, partition.records->whole(),
+                                         {is_acquired, static_cast<std::size_t>(fetch_.max_records)});
+    if (!fetched) fail("a share group's member got a batch that cannot be decoded");
     for (const auto& record : fetched->records) on_message_(record.value.value_or(""), from_.partition);
     kafka::ShareFetchRequest::Partition accepted{from_.partition, {}};
     for (const auto& range : partition.acquired_records)

@@ -66,15 +66,6 @@ class Client {
     const std::int32_t leader = co_await leader_of(partition);
     co_return co_await call(leader, request, wait);
   }
-  // Older forms. The version is not used.
-  template <class Request>
-  auto call(std::int32_t node, const Request& request, std::int16_t, std::int32_t wait_ms = 0) {
-    return call(node, request, Wait(wait_ms));
-  }
-  template <class Request>
-  auto call_leader(const TopicPartition& to, const Request& request, std::int16_t, std::int32_t wait_ms = 0) {
-    return call_leader(to, request, Wait(wait_ms));
-  }
 
   // A request that any broker takes. If the home broker does not answer, up to two others get it.
   template <class Request>

@@ -11,7 +11,6 @@ namespace kontiki::remote {
 namespace {
 
 constexpr std::int64_t kAnswerUs = 5 * kSecondUs;
-constexpr std::size_t kAnswerBytesMax = 256u << 20;  // more than the largest message with its framing
 
 }  // namespace
 

@@ -16,6 +16,8 @@ namespace kontiki::remote {
 template <class Request>
 using ResponseTo = typename kafka::MessageOf<Request>::Response;
 
+inline constexpr std::size_t kAnswerBytesMax = 256u << 20;  // more than the largest message with its framing
+
 // The time for which a request itself asks the broker to wait. The client waits five seconds longer.
 struct Wait {
   constexpr explicit Wait(std::int32_t its_ms = 0) : ms(its_ms) {}
@@ -55,10 +57,6 @@ class Link {
     const auto version = version_of(kafka::MessageOf<Request>::kKey);
     if (version) connection_->send(kafka::encode_request(0, client_id_, request, *version));
     return answer<ResponseTo<Request>>(version, wait);
-  }
-  template <class Request>
-  Task<ResponseTo<Request>> call(const Request& request, std::int16_t, std::int32_t wait_ms = 0) {
-    return call(request, Wait(wait_ms));
   }
 
  private:

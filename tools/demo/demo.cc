@@ -6,7 +6,7 @@
 #include "brokers.h"
 #include "cli/command.h"
 #include "client/commands/cluster_command.h"
-#include "client/connection/client.h"
+#include "client/connection/session.h"
 #include "packages.h"
 #include "receiving.h"
 #include "remote/settings.h"
@@ -96,11 +96,10 @@ class Demo {
       return up;
     }
     fmt::print("Three brokers are a cluster after {:.0f} ms: {}\n", to_ms(Clock::now() - begin), addresses_);
-    auto client = client::Client::connect(RD_KAFKA_CONSUMER, addresses_);
+    auto client = client::Session::connect(addresses_);
     if (!client) return unexpected(client.error());
     client_ = std::move(*client);
-    client::Session& session = client_->session();
-    if (auto created = session.run(remote::create_topic(session.client(), {kTopic, kPartitions, kBrokers}));
+    if (auto created = client_->run(remote::create_topic(client_->client(), {kTopic, kPartitions, kBrokers}));
         !created)
       return unexpected(created.error());
     fmt::print("Topic {}: {} partitions, {} replicas each\n", kTopic, kPartitions, kBrokers);
@@ -115,7 +114,7 @@ class Demo {
   cli::Outcome<void> wait_for(const std::function<bool(const client::ClusterInfo&)>& holds,
                               const std::string& what) {
     const auto deadline = Clock::now() + kPatience;
-    std::unique_ptr<client::Client> client;
+    std::unique_ptr<client::Session> client;
     while (!cli::interrupted()) {
       for (auto& broker : brokers_) {
         if (!broker->is_running())
@@ -125,7 +124,7 @@ class Demo {
       const bool is_ready = client || std::all_of(brokers_.begin(), brokers_.end(),
                                                   [](const auto& broker) { return broker->is_ready(); });
       if (is_ready && !client) {
-        if (auto made = client::Client::connect(RD_KAFKA_CONSUMER, addresses_)) client = std::move(*made);
+        if (auto made = client::Session::connect(addresses_)) client = std::move(*made);
       }
       if (client) {
         if (const auto cluster = client->cluster(); cluster && holds(*cluster)) return {};
@@ -195,7 +194,7 @@ class Demo {
 
   std::string addresses_;  // of all brokers, for clients
   std::vector<std::unique_ptr<BrokerProcess>> brokers_;
-  std::unique_ptr<client::Client>
+  std::unique_ptr<client::Session>
       client_;  // connected before the kill, so that finding the victim takes no time
   BrokerProcess* victim_ = nullptr;
 };

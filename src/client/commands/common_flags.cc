@@ -42,13 +42,6 @@ int exit_with(Io& io, const Outcome<void>& outcome) {
   return outcome ? 0 : fail(io, outcome.error());
 }
 
-int run_connected(Io& io, Connect connect, const std::function<Outcome<void>(Routes&)>& run) {
-  const auto client = connect("");
-  if (!client) return fail(io, client.error());
-  Routes routes(**client, io.err);
-  return exit_with(io, run(routes));
-}
-
 int run_in_session(Io& io, const std::function<Outcome<void>(Session&)>& run, const std::string& brokers) {
   const auto session = Session::connect(brokers, io.err);
   return session ? exit_with(io, run(**session)) : fail(io, session.error());

@@ -1,10 +1,7 @@
 // The flags that several commands share, and the steps before a command runs. One thread.
 #pragma once
 
-#include "client/connection/client.h"
-#include "client/connection/routes.h"
 #include "client/connection/session.h"
-#include "client/requests/offsets.h"
 #include "client/terminal/shared.h"
 
 #include <functional>
@@ -28,20 +25,6 @@ Options& runs_on_cluster(Syntax command, int (*run)(Io&, const Options&)) {
 
 // Prints a failure. Returns the exit code.
 int exit_with(Io& io, const Outcome<void>& outcome);
-
-using Connect = Outcome<std::unique_ptr<Client>> (*)(const std::string& brokers);
-int run_connected(Io& io, Connect connect, const std::function<Outcome<void>(Routes&)>& run);
-
-// Like runs_on_cluster(), and it connects first.
-template <class Options>
-Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Routes&, const Options&),
-                        Connect connect = connect_inspector) {
-  const auto options = std::make_shared<Options>();
-  runs_with_cluster_flags(command, [options, run, connect](Io& io) {
-    return run_connected(io, connect, [&](Routes& routes) { return run(io, routes, *options); });
-  });
-  return *options;
-}
 
 // Connects, runs, and prints a failure. Returns the exit code. `brokers` is as for Session::open().
 int run_in_session(Io& io, const std::function<Outcome<void>(Session&)>& run,

@@ -225,7 +225,12 @@ int run_consume(Io& io, const ConsumeOptions& options) {
   if (options.until_ms && options.from.kind == StartAt::Kind::kTimestamp &&
       *options.until_ms <= options.from.value)
     return fail(io, {ExitCode::kUsage, "--until must be later than --from"});
-  auto client = connect_reader(options.brokers);
+  auto client = Client::connect(RD_KAFKA_CONSUMER, options.brokers,
+                                {{"enable.partition.eof", "true"},
+                                 {"auto.offset.reset", "error"},
+                                 {"fetch.wait.max.ms", "100"},
+                                 {"fetch.error.backoff.ms", "50"},
+                                 {"topic.metadata.refresh.fast.interval.ms", "50"}});
   if (!client) return fail(io, client.error());
   const auto info = (*client)->topic(options.topic);
   if (!info) return fail(io, info.error());

@@ -110,7 +110,7 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
   Conf conf(rd_kafka_conf_new());
   Settings all{{"client.id", "kontiki"},
                {"reconnect.backoff.max.ms", "1000"},
-               {"receive.message.max.bytes", std::to_string(kAnswerBytesMax)}};
+               {"receive.message.max.bytes", std::to_string(remote::kAnswerBytesMax)}};
   // Else a fast reader waits up to a second each time that it has emptied the queue.
   if (type == RD_KAFKA_CONSUMER) all.emplace_back("queued.min.messages", "1000000");
   // Else a member of a group finds added partitions after five minutes.
@@ -153,43 +153,17 @@ Outcome<void> Client::reach() {
   return unexpected(failure(error, "reach the cluster"));
 }
 
-Outcome<MetadataHandle> Client::metadata(bool all, rd_kafka_topic_t* only, std::string_view what) {
+Outcome<MetadataHandle> Client::metadata(rd_kafka_topic_t* only, std::string_view what) {
   const rd_kafka_metadata_t* found = nullptr;
   // librdkafka asks one broker, at random; a second question may reach one that does not hang.
   constexpr int kAttemptMs = static_cast<int>(kReachTimeout.count()) / 2;
-  auto error = rd_kafka_metadata(handle(), all ? 1 : 0, only, &found, kAttemptMs);
+  auto error = rd_kafka_metadata(handle(), 0, only, &found, kAttemptMs);
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    error = rd_kafka_metadata(handle(), all ? 1 : 0, only, &found, kAttemptMs);
+    error = rd_kafka_metadata(handle(), 0, only, &found, kAttemptMs);
   }
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return unexpected(failure(error, what));
   known_ = read_brokers(*found);
   return MetadataHandle(found);
-}
-
-Outcome<std::vector<BrokerInfo>> Client::brokers() {
-  const auto found = metadata(false, nullptr, "list the brokers");
-  if (!found) return unexpected(found.error());
-  return read_brokers(**found);
-}
-
-Outcome<ClusterInfo> Client::cluster() {
-  auto found = metadata(true, nullptr, "list the topics");
-  if (!found) return unexpected(found.error());
-  ClusterInfo info;
-  char* id = rd_kafka_clusterid(handle(), static_cast<int>(kReachTimeout.count()));
-  if (id != nullptr) {
-    info.cluster_id = id;
-    rd_kafka_mem_free(handle(), id);
-  }
-  info.controller = rd_kafka_controllerid(handle(), static_cast<int>(kReachTimeout.count()));
-  info.brokers = read_brokers(**found);
-  for (int i = 0; i < (*found)->topic_cnt; ++i) {
-    const auto& topic = (*found)->topics[i];
-    if (topic.err != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) info.topics.push_back(read_topic(topic));
-  }
-  std::sort(info.topics.begin(), info.topics.end(),
-            [](const TopicInfo& a, const TopicInfo& b) { return a.name < b.name; });
-  return info;
 }
 
 Outcome<TopicInfo> Client::topic(const std::string& name) {
@@ -199,7 +173,7 @@ Outcome<TopicInfo> Client::topic(const std::string& name) {
   // A topic that the question has just created is unknown, or without leaders, for a moment.
   const bool creates = rd_kafka_type(handle()) == RD_KAFKA_PRODUCER;
   while (true) {
-    auto found = metadata(false, topic.get(), fmt::format("look up topic '{}'", name));
+    auto found = metadata(topic.get(), fmt::format("look up topic '{}'", name));
     if (!found) return unexpected(found.error());
     if ((*found)->topic_cnt != 1) return unexpected(session_->unknown_topic(name));
     const rd_kafka_metadata_topic_t& answer = (*found)->topics[0];

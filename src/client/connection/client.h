@@ -39,12 +39,8 @@ class Client {
   // For all other requests to the same cluster. It connects at its first use.
   Session& session() const { return *session_; }
 
-  // The brokers, by id.
-  Outcome<std::vector<BrokerInfo>> brokers();
   // The brokers of the latest answer; sends no request.
   const std::vector<BrokerInfo>& known_brokers() const { return known_; }
-  // Brokers and all topics.
-  Outcome<ClusterInfo> cluster();
   // One topic; kNotFound if it does not exist. A producer's question creates the topic if the cluster does
   // that, and then waits for its leaders.
   Outcome<TopicInfo> topic(const std::string& name);
@@ -62,7 +58,7 @@ class Client {
   struct Log;
   explicit Client(std::unique_ptr<Session> session);
   Outcome<void> reach();
-  Outcome<MetadataHandle> metadata(bool all, rd_kafka_topic_t* only, std::string_view what);
+  Outcome<MetadataHandle> metadata(rd_kafka_topic_t* only, std::string_view what);
 
   const std::unique_ptr<Session> session_;
   std::vector<BrokerInfo> known_;  // as the cluster last said

@@ -15,96 +15,9 @@
 namespace kontiki::client {
 namespace {
 
-constexpr int kRangePollMs = 100;
 constexpr std::chrono::seconds kRangeSilenceMax{30};
 
-class RangeReading {
- public:
-  RangeReading(Client& client, const std::string& topic)
-      : client_(client),
-        name_(topic),
-        topic_(rd_kafka_topic_new(client.handle(), topic.c_str(), nullptr)),
-        queue_(rd_kafka_queue_new(client.handle())) {}
-  ~RangeReading() {
-    while (!open_.empty()) stop(open_.begin()->first);
-  }
-
-  Outcome<void> run(const OffsetRanges& ranges, const RecordVisitor& visit) {
-    if (!topic_) return problem(rd_kafka_last_error());
-    for (const auto& [partition, range] : ranges)
-      if (auto started = start(partition, range); !started) return started;
-    auto heard_at = SteadyClock::now();
-    while (!open_.empty()) {
-      const Message message(rd_kafka_consume_queue(queue_.get(), kRangePollMs));
-      if (!message || exit_code_of(message->err) == ExitCode::kUnreachable) {
-        rd_kafka_poll(client_.handle(), 0);
-        if (SteadyClock::now() - heard_at > kRangeSilenceMax) return problem(RD_KAFKA_RESP_ERR__TIMED_OUT);
-        continue;
-      }
-      const auto goes_on = take(*message, visit);
-      if (!goes_on) return unexpected(goes_on.error());
-      if (!*goes_on) break;
-      heard_at = SteadyClock::now();
-    }
-    return {};
-  }
-
- private:
-  unexpected<Failure> problem(rd_kafka_resp_err_t error) const {
-    return unexpected(client_.failure(error, fmt::format("read topic '{}'", name_)));
-  }
-
-  Outcome<void> start(std::int32_t partition, OffsetRange range) {
-    if (range.begin >= range.end) return {};
-    if (rd_kafka_consume_start_queue(topic_.get(), partition, range.begin, queue_.get()) != 0)
-      return problem(rd_kafka_last_error());
-    open_[partition] = range;
-    return {};
-  }
-
-  void stop(std::int32_t partition) {
-    rd_kafka_consume_stop(topic_.get(), partition);
-    open_.erase(partition);
-  }
-
-  Outcome<bool> take(const rd_kafka_message_t& message, const RecordVisitor& visit) {
-    const auto found = open_.find(message.partition);
-    if (found == open_.end()) return true;
-    const OffsetRange range = found->second;
-    if (message.err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET) {
-      const std::int64_t earliest =
-          query_offsets(client_, name_, {message.partition}, OffsetKind::kEarliest).front();
-      if (earliest <= range.begin) return problem(RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE);
-      stop(message.partition);
-      if (const auto started = start(message.partition, {earliest, range.end}); !started)
-        return unexpected(started.error());
-      return true;
-    }
-    const bool is_record = message.err == RD_KAFKA_RESP_ERR_NO_ERROR;
-    if (!is_record && message.err != RD_KAFKA_RESP_ERR__PARTITION_EOF) return problem(message.err);
-    found->second.begin = message.offset + (is_record ? 1 : 0);
-    if (found->second.begin >= range.end) stop(message.partition);
-    if (!is_record || message.offset >= range.end) return true;
-    return visit(view_of(message));
-  }
-
-  Client& client_;
-  const std::string name_;
-  TopicHandle topic_;
-  Queue queue_;
-  OffsetRanges open_;  // still to be read
-};
-
 }  // namespace
-
-Outcome<std::unique_ptr<Client>> connect_reader(const std::string& brokers) {
-  return Client::connect(RD_KAFKA_CONSUMER, brokers,
-                         {{"enable.partition.eof", "true"},
-                          {"auto.offset.reset", "error"},
-                          {"fetch.wait.max.ms", "100"},
-                          {"fetch.error.backoff.ms", "50"},
-                          {"topic.metadata.refresh.fast.interval.ms", "50"}});
-}
 
 RecordView view_of(const rd_kafka_message_t& message) {
   const auto bytes = [](const void* data, std::size_t size) -> std::optional<std::string_view> {
@@ -129,11 +42,6 @@ RecordView view_of(const rd_kafka_message_t& message) {
     }
   }
   return record;
-}
-
-Outcome<void> read_ranges(Client& client, const std::string& topic, const OffsetRanges& ranges,
-                          const RecordVisitor& visit) {
-  return RangeReading(client, topic).run(ranges, visit);
 }
 
 Outcome<void> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,

@@ -14,9 +14,6 @@
 
 namespace kontiki::client {
 
-// Connects a consumer that reads by partition and offset, as read_ranges() needs it.
-Outcome<std::unique_ptr<Client>> connect_reader(const std::string& brokers);
-
 // The view is valid as long as the message.
 RecordView view_of(const rd_kafka_message_t& message);
 
@@ -24,8 +21,6 @@ RecordView view_of(const rd_kafka_message_t& message);
 using RecordVisitor = std::function<Outcome<bool>(const RecordView&)>;
 // Visits the committed records of the ranges, each partition in order. Records that retention deletes meanwhile are skipped.
 // Fails if no broker sends anything for 30 s.
-Outcome<void> read_ranges(Client& client, const std::string& topic, const OffsetRanges& ranges,
-                          const RecordVisitor& visit);
 Outcome<void> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
                           const RecordVisitor& visit,
                           remote::Isolation isolation = remote::Isolation::kCommitted);

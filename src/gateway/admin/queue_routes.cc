@@ -1,9 +1,9 @@
 // Queues from the operator's side: locked records, and messages that wait for their time.
 #include "gateway/admin/handlers.h"
 #include "kafka/messages/cancel_delayed.h"
-#include "kafka/messages/describe_share_records.h"
 #include "kafka/messages/list_delayed.h"
 #include "remote/letters.h"
+#include "remote/share_records.h"
 
 #include <fmt/format.h>
 
@@ -15,37 +15,14 @@ namespace {
 
 using ShareRecords = kafka::DescribeShareRecordsResponse;
 
-// Repeats the request until the partition's leader answers it without an error.
-template <class Request>
-Task<ResponseTo<Request>> ask_leader(Client& client, const TopicPartition& partition, const Request& request,
-                                     std::string_view action) {
-  auto step = [&]() -> Task<ResponseTo<Request>> {
-    auto response = co_await client.call_leader(partition, request, Wait(request.timeout_ms));
-    const std::optional<std::string> reason = response.error_message;
-    co_await check(response.error_code, action, reason);
-    co_return response;
-  };
-  co_return co_await client.insist(step);
-}
-
-Task<ShareRecords::Partition> share_records_once(Client& client, const std::string& group,
-                                                 const TopicPartition& partition, std::int32_t ranges_max) {
-  kafka::DescribeShareRecordsRequest request;
-  request.group_id = group;
-  request.topics.push_back({partition.topic, {partition.partition}});
-  request.ranges_max = ranges_max;
-  const std::string action = fmt::format("describe the records of the group '{}'", group);
-  auto response = co_await client.call_leader(partition, request);
-  co_await check(response.error_code, action);
-  const auto* of_topic = co_await only_entry(response.topics);
-  const auto& answer = *co_await only_entry(of_topic->partitions);
-  co_await check(answer.error_code, action);
-  co_return answer;
-}
-
 Task<ShareRecords::Partition> share_records(Client& client, const std::string& group,
                                             const TopicPartition& partition, std::int32_t ranges_max) {
-  auto step = [&] { return share_records_once(client, group, partition, ranges_max); };
+  const std::vector<TopicPartition> partitions{partition};
+  auto step = [&]() -> Task<ShareRecords::Partition> {
+    auto found = co_await remote::describe_share_records(client, group, partitions, ranges_max);
+    co_await check(found[partition].error_code, fmt::format("describe the records of the group '{}'", group));
+    co_return std::move(found[partition]);
+  };
   co_return co_await client.insist(step);
 }
 
@@ -86,7 +63,8 @@ Task<Answer> show_waiting(Call& call) {
     request.topic = one.topic;
     request.partition = one.partition;
     request.records_max = static_cast<std::int32_t>(limit);
-    const auto response = co_await ask_leader(*call.client, one, request, "list the waiting messages");
+    const auto response =
+        co_await call.client->ask_leader(one, request, "list the waiting messages", Wait(request.timeout_ms));
     total += response.waiting;
     for (const auto& record : response.records)
       soonest[{record.due_ms, one.partition, record.offset}] = record.id;
@@ -115,7 +93,8 @@ Task<Answer> cancel_waiting(Call& call) {
   bool was_waiting = false;
   for (const TopicPartition& one : partitions) {
     request.partition = one.partition;
-    const auto response = co_await ask_leader(*call.client, one, request, "cancel the message");
+    const auto response =
+        co_await call.client->ask_leader(one, request, "cancel the message", Wait(request.timeout_ms));
     was_waiting = was_waiting || response.cancelled > 0;
   }
   co_return Answer(json::object{{"was_waiting", was_waiting}});
