@@ -104,7 +104,7 @@ class Commands(WorkTest):
         for queue in "jobs", "urgent":
             self.do(f"produce {queue}", stdin=f"{queue}\n" * 200)
         self.assertEqual(set(self.do("queue work urgent jobs -n 20 --exec cat").split()), {"urgent"})
-        served = self.do("queue work urgent jobs:3 -n 120 --exec cat").split()
+        served = self.do("queue work urgent,jobs:3 -n 120 --exec cat").split()
         self.assertTrue(0 < served.count("urgent") < 60, served)
         self.fails("queue work jobs:0 --exec cat", USAGE, "weight from 1")
         self.fails("queue work jobs --lock 10ms --exec cat", USAGE, "from 1s to 12h")

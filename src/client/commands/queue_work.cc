@@ -64,7 +64,7 @@ void add_queue_work_command(Syntax queue) {
       .on_value(
           "QUEUE", [&options](const std::string& text) { return add_wanted_queue(options.queues, text); },
           "a queue is served while those before it are empty; with NAME:WEIGHT, all are served in that proportion")
-      .greedy()
+      .comma_separated()
       .required();
   const auto exec =
       command
