@@ -16,7 +16,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "share groups, dead letters, delays, stored broker settings",
     "listing and cancelling delayed messages, redriving and dropping dead letters",
     "share groups that hold whole topics, key.partitioner, console logins that count at every broker",
-    "queues and their settings, takes without a session, access keys",
+    "queues and their settings, takes without a session, access keys, dead letters by reason or offset",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 
