@@ -107,7 +107,7 @@ Task<std::vector<GroupPosition>> look_up_positions(Client& client, const Group& 
     if (position.lag() <= 0 || position.end < 0) continue;
     // A user who may not read the topic gets the lag in offsets, without an age.
     const Task<> finding = find_first_unread(client, position);
-    static_cast<void>(co_await attempt(finding));
+    [[maybe_unused]] const Outcome<> found = co_await attempt(finding);
   }
   co_return positions;
 }

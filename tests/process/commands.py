@@ -65,7 +65,7 @@ class WhatIsTyped(ProcessTest):
         wait_until("carol is kept out", lambda: self.kontiki("topic", "list", *carol) == "no topics\n")
         self.kontiki("acl", "remove", "User:carol", "all", "--topic", "t", *admin)
         code, _, err = self.try_kontiki("acl", "deny", "User:bob", "read", "--topic", "t", *admin)
-        self.assertEqual((code, "User:bob stands in the --users file" in err), (REFUSED, True), err)
+        self.assertEqual((code, "User:bob is in the --users file" in err), (REFUSED, True), err)
         wait_until("carol is let in", lambda: "t " in self.kontiki("topic", "list", *carol))
 
     def test_a_home_folder_is_where_the_shell_has_it(self):
