@@ -2,7 +2,7 @@
 import unittest
 
 from _beside import BesideTest
-from _commands import CommandTest, hours_ago
+from _commands import NOT_FOUND, REFUSED, CommandTest, hours_ago
 
 
 class Moving(BesideTest, CommandTest):
@@ -26,6 +26,23 @@ class Moving(BesideTest, CommandTest):
         self.do(f"restore {self.home}/saved")
         self.assertEqual((self.records("t"), self.settings("t")), (records, {"retention.ms": "2592000000"}))
         self.assertEqual(self.values("t -g g"), ["3", "after"])
+
+    def test_topics_and_groups_are_administered(self):
+        self.at = ("-b", self.kafka.address)
+        self.do("topic create many -p 7")
+        self.do("topic alter many --partitions 9 --set retention.ms=1h")
+        self.do("produce many -p 8", stdin="a\nb\n")
+        described, = self.ask("topic describe many")
+        self.assertEqual([one["latest"] for one in described["partitions"]], [0] * 8 + [2])
+        self.assertEqual(described["settings"], {"retention.ms": "3600000"})
+        self.do("group reset-offsets readers -t many --to-earliest")
+        self.assertIn("readers", [one["group"] for one in self.ask("group list")])
+        self.assertEqual(self.ask("group describe readers")[0]["total_lag"], 2)
+        self.do("group delete readers")
+        self.fails("group describe readers", NOT_FOUND, "there is no such group")
+        self.fails("topic delayed many", REFUSED, "does not offer this command")
+        self.assertEqual(self.ask("cluster")["reassignments"], [])
+        self.do("topic delete many")
 
 
 if __name__ == "__main__":
