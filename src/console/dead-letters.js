@@ -17,7 +17,7 @@ const WAYS = {
 /** @param {string} topic @param {keyof WAYS} way @param {Reason | null} only null: all @param {() => void} done */
 function handle(topic, way, only, done) {
   const { verb, past, effect } = WAYS[way];
-  const choice = only ? { reason: only.reason, topic: only.topic ?? undefined } : {};
+  const choice = only ? { reason: only.reason, topic: only.topic ?? "" } : {};
   ask({
     title: only ? `${verb} the dead letters of one reason` : `${verb} all dead letters of ${topic}`,
     fields: [only && h("pre", {}, only.reason || "no reason"), h("p", {}, effect)],

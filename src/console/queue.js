@@ -112,16 +112,19 @@ function hindrances({ name, paused, blocking_key: blocking }) {
 }
 
 /** @param {Queue} queue */
+function backoff({ backoff_ms: first, backoff_max_ms: last }) {
+  if (first === 0) return "none";
+  return first < last ? `grows from ${duration(first)} to ${duration(last)}` : duration(first);
+}
+
+/** @param {Queue} queue */
 function rules(queue) {
   const facts = [
     ["Tries", queue.tries === null ? "unlimited" : count(queue.tries)],
-    [
-      "Wait between tries",
-      queue.backoff_ms ? `from ${duration(queue.backoff_ms)} to ${duration(queue.backoff_max_ms)}` : "none",
-    ],
+    ["Wait between tries", backoff(queue)],
     ["Lock", duration(queue.lock_ms)],
     ["Order", queue.ordered ? "by key" : "none"],
-    ["Repeats of an id", queue.unique_ms ? `dropped for ${duration(queue.unique_ms)}` : "taken"],
+    ["Duplicates", queue.unique_ms ? `dropped if their id came within ${duration(queue.unique_ms)}` : "allowed"],
     ["Partitions", count(queue.partitions)],
   ];
   return section(
