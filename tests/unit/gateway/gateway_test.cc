@@ -238,7 +238,7 @@ TEST_F(GatewayTest, AQueueHasASampleForEachMinute) {
   }
   const json::array samples = get("/api/queues/" + queue + "/history").at("samples").as_array();
   ASSERT_GE(samples.size(), 2u);
-  EXPECT_THAT(json::serialize(samples), HasSubstr(R"("ready":1,)"));
+  EXPECT_THAT(json_text(samples), HasSubstr(R"("ready":1,)"));
   EXPECT_EQ(samples.back().at("ready"), 2);
   EXPECT_EQ(samples.back().at("written"), 2);
   EXPECT_EQ(samples.back().at("time_ms").as_int64() % 60'000, 0);
