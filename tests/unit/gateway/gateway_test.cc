@@ -229,7 +229,7 @@ TEST_F(GatewayTest, AQueueHasASampleForEachMinute) {
     const std::string name = fmt::format("mail-{}", i);
     ask("POST /api/queues", fmt::format(R"({{"name":"{}"}})", name));
     world_.run_for(2 * sim::kSecond);
-    if (get("/api/topics/" + name).at("partitions").at(0).at("leader") == 1) queue = name;
+    if (get("/api/topics/" + name).at("partitions").at(0).at("leader") == 0) queue = name;
   }
   ASSERT_FALSE(queue.empty());
   for (int minute = 0; minute < 2; ++minute) {
