@@ -8,6 +8,9 @@ namespace kontiki::adapter {
 namespace {
 
 using client::Owned;
+using NewTopic = Owned<rd_kafka_NewTopic_t, rd_kafka_NewTopic_destroy>;
+using DeleteTopic = Owned<rd_kafka_DeleteTopic_t, rd_kafka_DeleteTopic_destroy>;
+using ConfigResource = Owned<rd_kafka_ConfigResource_t, rd_kafka_ConfigResource_destroy>;
 using Groups = Owned<rd_kafka_DeleteGroup_t, rd_kafka_DeleteGroup_destroy>;
 using Partitions = Owned<rd_kafka_NewPartitions_t, rd_kafka_NewPartitions_destroy>;
 using Records = Owned<rd_kafka_DeleteRecords_t, rd_kafka_DeleteRecords_destroy>;
@@ -66,9 +69,9 @@ void check_groups(const rd_kafka_group_result_t** groups, std::size_t count) {
 }
 
 json::object create_topic(Admin& admin, const json::object& given) {
-  client::NewTopic topic(
-      rd_kafka_NewTopic_new(text_of(given, "topic").c_str(), static_cast<int>(number_of(given, "partitions")),
-                            static_cast<int>(number_of(given, "replication")), nullptr, 0));
+  NewTopic topic(rd_kafka_NewTopic_new(text_of(given, "topic").c_str(),
+                                       static_cast<int>(number_of(given, "partitions")),
+                                       static_cast<int>(number_of(given, "replication")), nullptr, 0));
   if (const auto* configs = given.if_contains("configs"); configs != nullptr && configs->is_object()) {
     for (const auto& [name, value] : configs->as_object())
       rd_kafka_NewTopic_set_config(topic.get(), std::string(name).c_str(), value.as_string().c_str());
@@ -83,7 +86,7 @@ json::object create_topic(Admin& admin, const json::object& given) {
 }
 
 json::object delete_topic(Admin& admin, const json::object& given) {
-  client::DeleteTopic topic(rd_kafka_DeleteTopic_new(text_of(given, "topic").c_str()));
+  DeleteTopic topic(rd_kafka_DeleteTopic_new(text_of(given, "topic").c_str()));
   rd_kafka_DeleteTopic_t* topics[] = {topic.get()};
   rd_kafka_DeleteTopics(admin.handle(), topics, 1, nullptr, admin.queue());
   const auto event = admin.result();
@@ -122,8 +125,8 @@ json::object describe_cluster(Admin& admin, const json::object&) {
   return {{"brokers", brokers}, {"controller", rd_kafka_controllerid(admin.handle(), kTimeoutMs)}};
 }
 
-client::ConfigResource resource_of(const json::object& given) {
-  return client::ConfigResource(
+ConfigResource resource_of(const json::object& given) {
+  return ConfigResource(
       rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, text_of(given, "topic").c_str()));
 }
 
