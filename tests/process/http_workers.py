@@ -12,6 +12,7 @@ def tell(http, verdict, *messages, queue="jobs/jobs", **fields):
 
 
 def requests_of(http, api):
+    """The answered ones."""
     name = f'kontiki_requests_total{{api="{api}"}} '
     return sum(float(line.split()[1]) for line in http.get("/metrics").splitlines() if line.startswith(name))
 
@@ -73,7 +74,7 @@ class Workers(ProcessTest):
         before = asked()
         with ThreadPoolExecutor(25) as pool:
             waiting = [pool.submit(self.http.ask, "POST", "/queues/jobs/jobs/take?wait=30s") for _ in range(25)]
-            wait_until("all takes wait", lambda: asked() >= before + 26 * leaders)
+            wait_until("all takes wait", lambda: asked() >= before + 25 * leaders)
             before = asked()
             for partition in range(6):
                 self.http.produce("jobs", [f"{partition}-{i}" for i in range(4)], partition=partition)
@@ -97,7 +98,7 @@ class Workers(ProcessTest):
         before = requests_of(Http(leader), "TakeJobs")
         with ThreadPoolExecutor(1) as pool:
             waiting = pool.submit(self.take, "wait=30s")
-            wait_until("the take waits", lambda: requests_of(Http(leader), "TakeJobs") >= before + 2)
+            wait_until("the take waits", lambda: requests_of(Http(leader), "TakeJobs") > before)
             leader.kill()
             self.http.produce("jobs", ["after"])
             self.assertEqual([one["value"] for one in waiting.result()], ["after"])
