@@ -1,4 +1,5 @@
 """The row of SQS's protocol. Its requests are JSON, and go only to the broker's port."""
+from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 
 from kafka.partitioner.default import murmur2
@@ -8,9 +9,7 @@ from _cluster import HANG_SECONDS, wait_until
 from _sqs import ANY_KEY, JsonSqs, SqsError
 from _way import Way
 
-
-def batches(items):
-    return ([{"Id": str(i), **one} for i, one in enumerate(items[at:at + 10])] for at in range(0, len(items), 10))
+AT_ONCE = 16  # requests; each has only ten messages
 
 
 class Sqs(Way):
@@ -47,21 +46,27 @@ class Sqs(Way):
         return next(one for one in groups
                     if (murmur2(one.encode()) & 0x7fffffff) % self.partitions == record["partition"])
 
+    def call_all(self, action, all_arguments):
+        with ThreadPoolExecutor(AT_ONCE) as pool:
+            return list(pool.map(lambda arguments: self.call(action, **arguments), all_arguments))
+
+    def call_batches(self, action, items):
+        entries = [{"Id": str(i), **one} for i, one in enumerate(items)]
+        self.call_all(action, [{"Entries": entries[at:at + 10]} for at in range(0, len(entries), 10)])
+
     def writer(self, _user, _topic, records, _patient):
-        for batch in batches([{"MessageBody": one["value"], "MessageGroupId": self.group_for(one)} for one in records]):
-            self.call("SendMessageBatch", Entries=batch)
+        self.call_batches("SendMessageBatch",
+                          [{"MessageBody": one["value"], "MessageGroupId": self.group_for(one)} for one in records])
 
     def take(self):
-        messages = []
-        while more := self.call("ReceiveMessage", MaxNumberOfMessages=10).get("Messages"):
-            messages += more
-            if len(messages) >= 500:
-                break
-        return messages
+        def receive(times):
+            answers = self.call_all("ReceiveMessage", [{"MaxNumberOfMessages": 10}] * times)
+            return [one for answer in answers for one in answer.get("Messages", [])]
+        messages = receive(1)
+        return messages + receive(2 * AT_ONCE) if len(messages) == 10 else messages
 
     def settle(self, action, messages, **fields):
-        for batch in batches([{"ReceiptHandle": one["ReceiptHandle"], **fields} for one in messages]):
-            self.call(action, Entries=batch)
+        self.call_batches(action, [{"ReceiptHandle": one["ReceiptHandle"], **fields} for one in messages])
 
     def begin(self, records):
         self.write(records)
