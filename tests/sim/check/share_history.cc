@@ -102,10 +102,9 @@ class HeldRecords {
   std::size_t next_ = 0;
 };
 
-// All groups of a run begin at the earliest record. Only the position among dead letters jumps.
+// All groups of a run begin at the earliest record.
 bool skips_records(const share::Change& change, Offset gone_below) {
-  return change.kind == share::Change::Kind::kBegin && change.start > gone_below &&
-         !change.group.starts_with(kafka::redrive_group(""));
+  return change.kind == share::Change::Kind::kBegin && change.start > gone_below;
 }
 
 }  // namespace
@@ -153,7 +152,8 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, co
         return fmt::format("{}: entry {} makes a dead letter of a record that is none", key.text(),
                            entry.header.index.value);
     const auto* change = command ? std::get_if<share::Change>(&*command) : nullptr;
-    if (change == nullptr) continue;
+    // The group of a redrive has no members. MovedRecords judges what it finishes.
+    if (change == nullptr || change->group.starts_with(kafka::kRedriveGroupPrefix)) continue;
     const Offset gone_below = losses.gone_below(index);
     if (skips_records(*change, gone_below))
       return fmt::format("{}: group {} begins at {} by entry {}, behind records that are there", key.text(),

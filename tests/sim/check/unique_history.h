@@ -6,6 +6,7 @@
 #include "sim/check/replay.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,7 +30,7 @@ class UniqueHistory {
   std::string judge(const FoundLog& log, bool are_clocks_right) const;
 
  private:
-  Uuid topic_;
+  std::optional<Uuid> topic_;
   std::vector<Answer> answers_;
 };
 
