@@ -137,7 +137,6 @@ std::string ShareHistory::delivered(const std::string& group, const PartitionKey
 
 std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, const Losses& losses) const {
   if (log.start.index != Index(0)) return {};
-  if (std::string what = judge_takers(key, log); !what.empty()) return what;
   std::map<std::string, States> groups;
   RecordFacts records;
   HeldRecords held(losses);
@@ -182,7 +181,8 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, co
         state = {part.state, part.state == share::State::kFinished ? state.deliveries : part.deliveries};
       }
   }
-  return held.check(key, Index(log.entries.size()), groups);
+  if (std::string what = held.check(key, Index(log.entries.size()), groups); !what.empty()) return what;
+  return judge_takers(key, log);
 }
 
 }  // namespace kontiki::sim

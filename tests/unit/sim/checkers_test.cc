@@ -459,6 +459,22 @@ TEST(ShareHistoryTest, ARecordHasOneHolderAndEndsByItsWord) {
   EXPECT_THAT(judge({acquired("a", 0, 9), put(kFinished, 0, 5)}), HasSubstr("without a word"));
 }
 
+TEST(ShareHistoryTest, OnlyTheLastTakeHasAVerdictAndTheLogHasIt) {
+  using enum share::State;
+  ShareHistory history;
+  history.ending("g", kKey, 0);
+  const auto accepted_by = [&](const char* member) {
+    share::Change verdict = put(kFinished, 0, 0);
+    verdict.lock = share::signature_of(member, share::VerdictKind::kAccept);
+    return history.judge(kKey, log_of({acquired("take-a", 0, 0), put(kAvailable, 0, 0, 1),
+                                       acquired("take-b", 0, 0, 2), verdict}));
+  };
+  EXPECT_THAT(accepted_by("take-b"), IsEmpty());
+  EXPECT_THAT(accepted_by("take-a"), HasSubstr("another has got it since"));
+  history.counted(kKey, "take-a", 0);
+  EXPECT_THAT(accepted_by("take-b"), HasSubstr("the log lacks it"));
+}
+
 TEST(ShareHistoryTest, WhatWasAcceptedNeverComesAgainAndCountsRise) {
   ShareHistory history;
   EXPECT_THAT(history.delivered("g", kKey, 1, 1, history.now()), IsEmpty());
