@@ -83,7 +83,10 @@ class Metrics(ProcessTest):
             self.commit(group, 1)
         self.expect(LAG, {r'group="a\"\\x0a",topic="t"': 2, 'group="(others)",' + others: 4})
 
-        self.kontiki("queue", "create", "jobs", "-b", broker.kafka)
+        self.kontiki("queue", "create", "jobs", "--no-dead-letters", "-b", broker.kafka)
+        self.kontiki("produce", "jobs", "-b", broker.kafka, stdin="lost\n")
+        self.kontiki("queue", "work", "jobs", "--exec", "exit 65", "-e", "-b", broker.kafka)
+        wait_until("the loss has a series", lambda: series([broker], "kontiki_share_lost_records_total"))
         self.expect("kontiki_queue_ready_jobs", {'queue="(others)"': 0})
         asked = self.kontiki("metrics", "rules") + str(json.loads(self.kontiki("metrics", "dashboard")))
         shown = set(re.findall(r"^\w+", broker.get("/metrics")[1], re.M))
@@ -91,7 +94,7 @@ class Metrics(ProcessTest):
 
         self.kontiki("queue", "delete", "jobs", "-b", broker.kafka)
         self.kontiki("topic", "delete", "t", "-b", broker.kafka)
-        self.expect("kontiki_topic_produced_messages_total", {'topic="a"': 0, others: 6})
+        self.expect("kontiki_topic_produced_messages_total", {'topic="a"': 0, others: 7})
         self.expect(LAG, {})
 
 
