@@ -136,12 +136,15 @@ TEST_F(TlsNetworkTest, AnAuthorityIsTrustedWithoutTheOneThatSignedIt) {
     connect_as(other, "brokers");
     EXPECT_FALSE(is_echoed()) << other;
   }
-  EXPECT_THAT(Logged::so_far(), Not(HasSubstr("trusts all certificates")));
+  EXPECT_THAT(Logged::so_far(),
+              Not(HasSubstr("both.pem trusts all certificates signed by /CN=ca, and not only those signed by "
+                            "/CN=brokers. To trust only those, remove /CN=ca from the file")));
 
   made_->join("both", "brokers", "ca");
   EXPECT_TRUE(TlsContext::open(made_->of("broker", "both")));
-  EXPECT_THAT(Logged::so_far(), HasSubstr("both.pem trusts all certificates of /CN=ca, not only those of "
-                                          "/CN=brokers: remove /CN=ca from the file"));
+  EXPECT_THAT(Logged::so_far(),
+              HasSubstr("both.pem trusts all certificates signed by /CN=ca, and not only those signed by "
+                        "/CN=brokers. To trust only those, remove /CN=ca from the file"));
 }
 
 TEST_F(TlsNetworkTest, ItWorksWhereOpenSslIsInFipsMode) {
