@@ -89,6 +89,17 @@ TEST_F(JobsTest, AVerdictIsNeverDoneOnceAnotherTakeHasGotTheJob) {
   EXPECT_EQ(say(Kind::kExtend, slow), Rulings{Ruling::kClosed});
 }
 
+TEST_F(JobsTest, AVerdictAfterTheLockOfTheLastTryLeavesTheDeadLetter) {
+  use_dead_letters();
+  set("share.delivery.count.limit", "2");
+  produce(1);
+  say(Kind::kRelease, take(), 0);
+  const auto last = take(1, 0);
+  run(2);
+  EXPECT_EQ(say(Kind::kAccept, last), Rulings{Ruling::kClosed});
+  EXPECT_THAT(moved(), testing::SizeIs(1));
+}
+
 TEST_F(JobsTest, TheNextLeaderKnowsARepeatedVerdict) {
   produce(2);
   const auto accepted = take(), released = take();
