@@ -20,6 +20,13 @@ ProducerBatch only_repeats(const UniqueJobs& jobs, Offset log_end) {
   return {jobs.first_sequence, jobs.last_sequence, log_end, log_end - 1};
 }
 
+std::vector<Offset> offsets_of(const CancelRecords& cancel) {
+  std::vector<Offset> offsets;
+  offsets.reserve(cancel.records.size());
+  for (const WaitingRecord& record : cancel.records) offsets.push_back(record.offset);
+  return offsets;
+}
+
 ProducerId transaction_of(const RecordBatchView& batch) {
   return batch.is_transactional() ? batch.producer_id() : kNoProducer;
 }
@@ -233,6 +240,7 @@ void Partition::apply_command(const Entry& entry) {
     moves_.edit().apply(*end);
   } else if (const auto* cancel = std::get_if<CancelRecords>(&*command)) {
     moves_.edit().apply(*cancel);
+    if (Uniqueness* unique = uniqueness_.find()) unique->applied.forget(offsets_of(*cancel));
   } else if (const auto* jobs = std::get_if<UniqueJobs>(&*command)) {
     apply_unique(*jobs, entry.header);
   } else {

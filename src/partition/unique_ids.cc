@@ -104,6 +104,17 @@ void UniqueIds::forget_below(Offset offset) {
   undecided_.erase(undecided_.begin(), undecided_.lower_bound(offset));
 }
 
+void UniqueIds::forget(std::vector<Offset> offsets) {
+  if (offsets.empty()) return;
+  std::ranges::sort(offsets);
+  const auto is_named = [&](const Job& job) { return std::ranges::binary_search(offsets, job.offset); };
+  const auto first = std::ranges::lower_bound(jobs_, offsets.front(), {}, &Job::offset);
+  const auto end = std::ranges::upper_bound(jobs_, offsets.back(), {}, &Job::offset);
+  for (auto at = first; at != end; ++at)
+    if (is_named(*at)) unlist(*at);
+  jobs_.erase(std::remove_if(first, end, is_named), end);
+}
+
 // A later job may have the same id, if this one had expired by then.
 void UniqueIds::unlist(const Job& job) {
   const auto newest = newest_.find(job.id);

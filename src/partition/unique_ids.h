@@ -72,6 +72,7 @@ class UniqueIds {
   // The producer's transaction, which began at `first_offset`, is over. An abort forgets its ids.
   void end_transaction(ProducerId producer, Offset first_offset, bool aborts);
   void forget_below(Offset offset);
+  void forget(std::vector<Offset> offsets);  // of jobs that are in no open transaction
 
   void write(ByteWriter& out) const;
   bool read(ByteReader& in);  // false, and an unspecified value, on bytes that write() does not make

@@ -6,7 +6,7 @@ from confluent_kafka import Producer
 
 from _cluster import HANG_SECONDS, wait_until
 from _commands import REFUSED, USAGE, CommandTest
-from _http import Http
+from _http import Http, v2_type
 
 LETTERS = "/api/topics/dlq.jobs/dead-letters"
 
@@ -48,6 +48,21 @@ class LettersAndIds(CommandTest):
         self.assertEqual((producer.flush(HANG_SECONDS), errors), (0, [None] * len(ids)))
         self.assertEqual(self.values("jobs"), ["first", "b", *dict.fromkeys(ids)])
         self.assertEqual(self.ask("queue list")[0]["ready"], 32)
+
+    def test_an_id_needs_a_unique_queue_and_ends_with_a_cancellation(self):
+        self.start()
+        self.fails("produce jobs --id a", USAGE, "kontiki queue alter jobs --unique-for", stdin="x")
+        record = {"value": "x", "unique_id": "a"}
+        self.assertEqual(self.http.code("POST", "/api/topics/jobs/messages", record), 40001)
+        self.assertEqual(self.http.code("POST", "/topics/jobs", {"records": [record]}, Content_Type=v2_type("text")),
+                         40001)
+        self.do("queue alter jobs --unique-for 1h")
+        self.do("produce jobs --id a --delay 1h", stdin="old")
+        self.do("produce jobs --id b", stdin="other")
+        self.do("topic delayed jobs --cancel a")
+        for name in "ab":
+            self.do(f"produce jobs --id {name}", stdin=f"new-{name}")
+        self.assertEqual(self.values("jobs"), ["old", "other", "new-a"])
 
     def test_letters_are_chosen_and_the_others_stay(self):
         self.start("--unique-for 1h")

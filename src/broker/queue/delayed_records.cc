@@ -5,6 +5,7 @@
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "kafka/job_headers.h"
 #include "model/record_headers.h"
 #include "partition/record_times.h"
 
@@ -22,12 +23,11 @@ using kafka::ErrorCode;
 constexpr std::size_t kDelayedAtOnce = 1000;  // that one request lists or cancels
 constexpr std::size_t kListedIdBytesMax = 1024;
 
+// A job without such an id goes by its unique one.
 std::optional<std::string_view> delivery_id(const RecordBatchView::Record& record) {
-  std::optional<std::string_view> id;
-  for_each_header(record, [&](const RecordHeader& header) {
-    if (header.name == kDeliveryIdHeader) id = header.value.transform(as_text);
-  });
-  return id;
+  auto header = kafka::last_header(record, kDeliveryIdHeader);
+  if (!header) header = kafka::last_header(record, kafka::kUniqueIdHeader);
+  return header ? header->value.transform(as_text) : std::nullopt;
 }
 
 bool delays_records(const PartitionHost& host) {

@@ -4,6 +4,7 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/produce_delay.h"
 #include "client/connection/client.h"
+#include "client/connection/session.h"
 #include "client/records/key_router.h"
 #include "client/records/record_format.h"
 #include "client/records/sender.h"
@@ -13,6 +14,7 @@
 #include "client/terminal/table.h"
 #include "kafka/job_headers.h"
 #include "records/json_record.h"
+#include "remote/queues.h"
 
 #include <fmt/format.h>
 
@@ -56,7 +58,7 @@ class LineParser {
                  options_.key_delimiter);
     if (lines_ > 1 && options_.has_id)
       fmt::print(io_.err,
-                 "kontiki: all {} lines have the same --id, so a queue with --unique-for stores one at most; "
+                 "kontiki: all {} lines have the same --id, so the queue stores one at most; "
                  "with --input json, each line can have its own \"unique_id\"\n",
                  lines_);
     if (has_only_returns_)
@@ -120,6 +122,22 @@ Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser, 
   return {};
 }
 
+// Fails if the topic would store a repeat.
+Outcome<void> check_topic_is_unique(Io& io, const ProduceOptions& options) {
+  const auto connected = Session::connect(options.brokers, io.err);
+  if (!connected) return unexpected(connected.error());
+  Session& session = **connected;
+  const auto queue = session.wait(remote::find_queue(session.client(), options.topic));
+  if (!queue && queue.error().code != tasks::Code::kNoTopic)
+    return unexpected(session.failure(queue.error()));
+  if (queue && queue->rules.unique_ms > 0) return {};
+  return failed(
+      ExitCode::kUsage,
+      fmt::format(
+          "--id needs a queue with --unique-for, and '{0}' would store a repeat; see `kontiki queue {1} --unique-for 5m`",
+          options.topic, queue ? "alter " + options.topic : "create " + options.topic + " --adopt"));
+}
+
 Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   const bool is_all = options.acks == "all" || options.acks == "-1";
   if (options.idempotent == true && !is_all)
@@ -143,6 +161,8 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
     return unexpected(exists.error());
   if (options.has_delay)
     if (auto delays = check_topic_delays(io, options); !delays) return delays;
+  if (options.has_id)
+    if (auto unique = check_topic_is_unique(io, options); !unique) return unique;
 
   catch_interrupts();  // Ctrl-C ends the input; the lines before it are still delivered
   LineReader lines(*file ? fileno(file->get()) : io.in,

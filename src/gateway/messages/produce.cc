@@ -29,6 +29,23 @@ Outcome<Embedded> format_of(const Call& call) {
           v2_type(Embedded::kJson), type));
 }
 
+// Fails if the topic would store a repeat.
+Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings) {
+  if (!settings) return refuse(Code::kUnavailable, "This broker does not know the topic yet. Try again.");
+  if (settings->queue.rules && settings->queue.rules->unique_ms > 0) return {};
+  return refuse(
+      Code::kBadRequest,
+      "unique_id needs a queue with unique_ms, and this topic would store a repeat. `kontiki queue alter --unique-for` sets it.");
+}
+
+// The header alone is no request: a copy of a job has it, too.
+bool names_unique_id(const records::RecordView& message, const std::string& body) {
+  if (message.headers.empty() || message.headers.back().first != kafka::kUniqueIdHeader) return false;
+  const auto parsed = records::parse_json(body);
+  std::string error;
+  return parsed && JsonFields(*parsed, error).has("unique_id");
+}
+
 // Many clients send a whole request again after any status but 200. So a record that the topic can never take keeps the
 // others from being written.
 class Screening {
@@ -53,6 +70,8 @@ class Screening {
                       "request is written.",
                       place));
   }
+
+  const std::optional<metadata::TopicSettings>& settings() const { return settings_; }
 
   // One for each record; none if all may be sent.
   std::vector<Outcome<Outbox::Written>> refusals() const {
@@ -97,6 +116,8 @@ Outcome<> add_records(Call& call, const std::string& body, Embedded format,
     const std::string_view id = fields.has("unique_id") ? fields.text("unique_id") : std::string_view();
     if (fields.has("unique_id") && id.empty()) fields.reject("unique_id", "a text that is not empty");
     if (!error.empty()) return check_body(fmt::format("in record {}, {}", i, error), Code::kBadRecords);
+    if (!id.empty())
+      if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
     const auto record = outbox.add(own, time_ms, key, value);
     if (!record) return unexpected(record.error());
     add_headers(**record, headers);
@@ -166,6 +187,10 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   if (!message) co_await check_body(message.error());
   const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
   const Delay delay = co_await delay_of(call, call.arguments[0]);
+  if (names_unique_id(*message, body)) {
+    const auto settings = co_await applied_settings(*call.client, call.arguments[0]);
+    co_await check_is_unique(settings);
+  }
   Outbox outbox(topic, turn);
   std::optional<std::int64_t> partition;
   if (message->partition >= 0) partition = message->partition;
