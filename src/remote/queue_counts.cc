@@ -1,5 +1,6 @@
 // Counts the jobs of queues, and removes them.
 #include "kafka/dead_letter.h"
+#include "metadata/topic_configs.h"
 #include "remote/groups.h"
 #include "remote/queues.h"
 #include "remote/share_records.h"
@@ -82,12 +83,14 @@ Task<bool> owns_letters(Client& client, const Queue& queue, const std::vector<Qu
   });
 }
 
-Task<> refuse_loss(Client& client, const Queue& queue, bool loses_letters) {
+Task<> refuse_loss(Client& client, const Queue& whole, bool loses_written_letters) {
+  Queue queue = whole;
+  // A letter that is not written yet goes with the queue in any case.
+  if (!loses_written_letters) queue.rules.dead_letter_topic.clear();
   const JobCounts counts = co_await count_jobs(client, queue);
   const std::int64_t jobs = counts.ready + counts.locked + counts.waiting;
-  const std::int64_t letters = loses_letters ? counts.dead : 0;
-  if (jobs == 0 && letters == 0) co_return;
-  const std::string dead = letters < 0 ? "unknown" : std::to_string(letters);
+  if (jobs == 0 && counts.dead == 0) co_return;
+  const std::string dead = counts.dead < 0 ? "unknown" : std::to_string(counts.dead);
   co_await refuse(
       Code::kConflict,
       fmt::format("The queue '{}' is not empty (unfinished jobs: {}, dead letters: {}). To delete them "
@@ -142,9 +145,19 @@ Task<QueueReport> describe_queue(Client& client, const std::string& name) {
   QueueReport report;
   report.queue = co_await find_queue(client, name);
   report.counts = co_await count_jobs(client, report.queue);
-  const auto reading = keep_ms_of(client, name);
-  auto keep_ms = co_await attempt(reading);
-  if (keep_ms || keep_ms.error().code != Code::kForbidden) report.keep_ms = co_await std::move(keep_ms);
+  const auto reading = read_settings(client, client.home(), SettingsOf::kTopic, name);
+  auto read = co_await attempt(reading);
+  if (!read && read.error().code == Code::kForbidden) co_return report;
+  const std::vector<Setting> settings = co_await std::move(read);
+  metadata::Configs configs;
+  for (const Setting& setting : settings) configs[setting.name] = setting.value.value_or("");
+  const metadata::TopicSettings applied = metadata::topic_settings(configs);
+  const auto [shorter_ms, longer_ms] = std::minmax(applied.retention_ms, applied.queue.retention_finished_ms);
+  report.keep_ms = shorter_ms >= 0 ? shorter_ms : longer_ms;
+  if (!applied.queue.keeps_unfinished) {
+    report.unfinished_ms = applied.retention_ms;
+    report.unfinished_bytes = applied.retention_bytes;
+  }
   co_return report;
 }
 

@@ -39,6 +39,8 @@ records::json::object queue_json(const Queue& queue, const JobCounts& counts) {
 records::json::object queue_json(const QueueReport& report) {
   records::json::object shown = queue_json(report.queue, report.counts);
   if (report.keep_ms) shown["keep_ms"] = number_json(*report.keep_ms);
+  if (report.unfinished_ms >= 0) shown["unfinished_ms"] = report.unfinished_ms;
+  if (report.unfinished_bytes >= 0) shown["unfinished_bytes"] = report.unfinished_bytes;
   return shown;
 }
 

@@ -206,14 +206,4 @@ Task<std::vector<Queue>> find_queues(Client& client) {
   co_return queues;
 }
 
-Task<std::int64_t> keep_ms_of(Client& client, const std::string& name) {
-  const std::vector<Setting> settings =
-      co_await read_settings(client, client.home(), SettingsOf::kTopic, name);
-  metadata::Configs configs;
-  for (const Setting& setting : settings) configs[setting.name] = setting.value.value_or("");
-  const metadata::TopicSettings applied = metadata::topic_settings(configs);
-  const auto [shorter_ms, longer_ms] = std::minmax(applied.retention_ms, applied.queue.retention_finished_ms);
-  co_return shorter_ms >= 0 ? shorter_ms : longer_ms;
-}
-
 }  // namespace kontiki::remote

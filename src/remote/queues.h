@@ -51,8 +51,6 @@ Task<Queue> alter_queue(Client& client, const std::string& name, const QueueChan
 // Both take only the right to describe the topic. Code::kNoTopic if there is none, or if it is not a queue.
 Task<Queue> find_queue(Client& client, const std::string& name);
 Task<std::vector<Queue>> find_queues(Client& client);  // by name
-// How long finished jobs stay; -1: for ever. It takes the right to describe the topic's settings.
-Task<std::int64_t> keep_ms_of(Client& client, const std::string& name);
 
 // -1: a partition has no leader, or the user may not describe the queue's group or its dead letters.
 struct JobCounts {
@@ -78,7 +76,11 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
 struct QueueReport {
   Queue queue = {};
   JobCounts counts = {};
-  std::optional<std::int64_t> keep_ms = {};  // none: the user may not describe the topic's settings
+  // None: the user may not describe the topic's settings. -1: no limit.
+  std::optional<std::int64_t> keep_ms = {};  // of finished jobs
+  // With retention.unfinished=false, retention deletes unfinished jobs beyond this age, or this size of a partition.
+  std::int64_t unfinished_ms = -1;
+  std::int64_t unfinished_bytes = -1;
 };
 Task<QueueReport> describe_queue(Client& client, const std::string& name);
 

@@ -125,6 +125,10 @@ class NamedQueues(ProcessTest):
         shown = json.loads(self.do("queue describe jobs --json"))
         self.assertEqual([shown[name] for name in ("tries", "backoff_ms", "backoff_max_ms", "keep_ms", "dead_letters")],
                          [None, 2000, 3_600_000, 30 * 86_400_000, None])
+        self.assertNotIn("unfinished", self.do("queue describe jobs"))
+        self.do("queue alter jobs --set retention.unfinished=false --set retention.ms=4d")
+        self.assertIn("deleted beyond 4d", self.do("queue describe jobs"))
+        self.assertEqual(json.loads(self.do("queue describe jobs --json"))["unfinished_ms"], 4 * 86_400_000)
         self.assertIn("1 to 1000", self.ask("PATCH", "/api/queues/jobs", {"tries": 0})["message"])
 
         self.do("group reset-offsets mail --topic jobs --to-earliest")
@@ -159,6 +163,19 @@ class NamedQueues(ProcessTest):
         self.do(f"restore {self.folder}/saved")
         self.assertEqual(self.do("queue list --json"), before)
         self.assertEqual(sorted(one["group"] for one in json.loads(self.do("group list --json"))), ["a", "b", "c"])
+
+    def test_a_letter_waits_until_its_queue_is_made_anew(self):
+        self.start(1)
+        self.do("queue create failed --no-dead-letters")
+        self.do("queue create jobs --dead-letters failed")
+        self.do("queue delete failed --force")
+        self.do("produce jobs", "poison\n")
+        self.settle("reject")
+        self.refused("queue delete jobs", REFUSED, "dead letters: 1")
+        self.do("queue create failed --no-dead-letters")
+        wait_until("the letter arrives", lambda: json.loads(self.do("queue describe failed --json"))["ready"] == 1)
+        wait_until("the queue can go",
+                   lambda: self.try_kontiki("queue", "delete", "jobs", "-b", self.nodes[0].kafka)[0] == 0)
 
 
 if __name__ == "__main__":

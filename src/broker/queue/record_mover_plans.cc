@@ -7,6 +7,7 @@
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "metadata/move_targets.h"
+#include "metadata/queues.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -232,8 +233,10 @@ std::optional<RecordMover::Target> RecordMover::free_target(const std::string& g
     create_target(name);
     return std::nullopt;
   }
-  const auto topic =
-      group.empty() ? metadata::delivery_target(cluster, name) : metadata::dead_letter_target(cluster, name);
+  // A queue takes the letters of another queue without a setting, also after it was deleted and made anew.
+  const bool joins_queues = host_.queue_settings().rules && metadata::queue_named(cluster, name) != nullptr;
+  const auto topic = group.empty() || joins_queues ? metadata::delivery_target(cluster, name)
+                                                   : metadata::dead_letter_target(cluster, name);
   if (!topic) {
     const std::string_view setting =
         group.empty() ? "delivery.topic or queue.enable" : metadata::kDeadLetterTopic;

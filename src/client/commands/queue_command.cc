@@ -137,6 +137,10 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
   if (report->keep_ms)
     fmt::print(io.out, "  keep          {}\n",
                *report->keep_ms < 0 ? "forever" : cli::duration_text(*report->keep_ms));
+  constexpr std::string_view kLoss =
+      "  unfinished    deleted beyond {}, because retention.unfinished=false\n";
+  if (report->unfinished_ms >= 0) fmt::print(io.out, kLoss, cli::duration_text(report->unfinished_ms));
+  if (report->unfinished_bytes >= 0) fmt::print(io.out, kLoss, cli::size_text(report->unfinished_bytes));
   if (jobs.ready > 0) fmt::print(io.out, "  oldest ready  {}\n", age_of_jobs(jobs));
   if (const auto& key = jobs.blocking_key)
     fmt::print(io.out, "the key '{}' holds up {} in partition {}\n", kontiki::printable(key->key),
