@@ -180,6 +180,47 @@ class OneBroker(SqsTest):
         self.wait_for_counts(url, 3, 0, 0)
         self.assertEqual(bodies(self.receive(url)), list("abc"))
 
+    def ended_task(self, source):
+        def task():
+            found, = self.json("ListMessageMoveTasks", SourceArn=arn(source))["Results"]
+            return found["Status"] != "RUNNING" and found
+        return wait_until("the task has ended", task)
+
+    def test_a_queue_of_the_command_keeps_its_rules_and_gets_its_letters_back(self):
+        self.kontiki("queue", "create", "own", "--tries", "1", "--lock", "1500ms", "-b", self.broker.kafka)
+
+        def settings():
+            shown = self.kontiki("topic", "settings", "own", "-b", self.broker.kafka)
+            return [line for line in shown.splitlines() if not line.startswith("sqs.")]
+        before = settings()
+        shown = self.json("GetQueueAttributes", QueueUrl="own", AttributeNames=[
+            "MessageRetentionPeriod", "VisibilityTimeout", "RedrivePolicy"])["Attributes"]
+        self.json("SetQueueAttributes", QueueUrl="own", Attributes=shown)
+        url = self.create("own", **shown)
+        self.assertEqual(settings(), before)
+
+        self.json("SendMessage", QueueUrl=url, MessageBody="x")
+        self.receive(url, VisibilityTimeout=0)
+        wait_until("it has a letter", lambda: self.kcat(self.broker, "-C", "-t", "dlq.own", "-e"))
+        self.assertIn("holds dead letters", str(self.json_error(self.json, "ReceiveMessage", QueueUrl="dlq.own")))
+        self.assertEqual(self.json("ListDeadLetterSourceQueues", QueueUrl="dlq.own"), {"queueUrls": [url]})
+        self.json("StartMessageMoveTask", SourceArn=json.loads(shown["RedrivePolicy"])["deadLetterTargetArn"])
+        self.assertEqual((self.ended_task("dlq.own")["Status"], bodies(self.receive(url))), ("COMPLETED", ["x"]))
+
+    def test_a_message_without_an_origin_holds_up_no_letter(self):
+        policy = json.dumps({"deadLetterTargetArn": arn("jobs"), "maxReceiveCount": 1})
+        url = self.create("origin", RedrivePolicy=policy)
+        for count, queue in enumerate((self.url, url, self.url, url, self.url), 1):
+            self.json("SendMessage", QueueUrl=queue, MessageBody=str(count))
+            wait_until("it is there", lambda: not self.receive(url, wait=0, VisibilityTimeout=0) and
+                       self.counts(self.url)[0] == count)
+        self.json("StartMessageMoveTask", SourceArn=arn("jobs"))
+        task = self.ended_task("jobs")
+        self.assertEqual((task["Status"], task["ApproximateNumberOfMessagesMoved"]), ("FAILED", 2))
+        self.assertIn("CouldNotDetermineMessageSource: all messages are moved but 3", task["FailureReason"])
+        self.wait_for_counts(url, 2, 0, 0)
+        self.assertEqual([bodies(self.receive(one)) for one in (url, self.url)], [["2", "4"], ["1", "3", "5"]])
+
     def test_errors(self):
         sqs, url = self.sqs, self.url
         answer = sqs.send_message_batch(QueueUrl=url, Entries=[{"Id": "bad", "MessageBody": "\0"},

@@ -84,17 +84,43 @@ struct Move {
   std::unique_ptr<remote::Letters> letters = {};
   remote::LetterMove how = {};
   MoveReport report = {};
+  std::int64_t moved_before = 0;  // by earlier `letters`
+  std::int64_t skipped = 0;
 
   std::int64_t now_ms() const { return client->loop().clock.wall_ms(); }
 };
 
 Task<> store_report(Move& move) {
   move.report.reported_ms = move.now_ms();
-  move.report.moved = move.letters->moved();
+  move.report.moved = move.moved_before + move.letters->moved();
   json::object object;
   move.report.fields([&](std::string_view name, const auto& field) { object[name] = field; });
   const std::string text = json_text(object);
   co_await store_setting(*move.client, move.source, metadata::kSqsMove, text);
+}
+
+// False once no letter is left. A message without an origin that exists stays, and holds up no other.
+Task<bool> move_some(Move& move, std::int64_t count) {
+  const std::vector<remote::LetterRange> ahead =
+      move.letters->rest();  // a step that fails still passes its letters
+  const Task<> moving = move.letters->move(move.how, count);
+  const Outcome<> moved = co_await attempt(moving);
+  if (moved) co_return !move.letters->is_over();
+  const remote::Letters::Refusal refused = move.letters->refusal().value_or(remote::Letters::Refusal());
+  const bool lacks_origin = refused.error == kafka::ErrorCode::kInvalidTopicException ||
+                            refused.error == kafka::ErrorCode::kUnknownTopicOrPartition;
+  if (!lacks_origin || !move.how.target.empty()) co_await unexpected(moved.error());
+  ++move.skipped;
+  remote::LetterChoice rest;
+  for (remote::LetterRange range : ahead) {
+    if (range.partition == refused.partition) range.first = std::max(range.first, refused.offset + 1);
+    if (range.first <= range.last) rest.ranges.push_back(range);
+  }
+  if (rest.ranges.empty()) co_return false;
+  move.moved_before += move.letters->moved();
+  move.letters = std::make_unique<remote::Letters>(*move.client, move.source, std::move(rest));
+  co_await move.letters->open();
+  co_return !move.letters->is_over();
 }
 
 // Ends early if the task is cancelled, or if another task has taken its place.
@@ -104,11 +130,11 @@ Task<> move_all(Move& move) {
   while (!move.letters->is_over()) {
     if (move.login != nullptr && move.login->is_ended) co_await unexpected(login_ended());
     const std::int64_t since_us = loop.now_us();
-    co_await move.letters->move(move.how, count);
-    if (move.letters->is_over()) break;
+    const bool has_more = co_await move_some(move, count);
+    if (!has_more) break;
     if (move.report.rate > 0)
       co_await loop.pause(std::max<std::int64_t>(0, since_us + kSecondUs - loop.now_us()));
-    const Task<Queue> finding = queue_named(*move.client, move.source);
+    const Task<Queue> finding = queue_or_letters_named(*move.client, move.source);
     const Queue queue = co_await finding;
     const MoveReport newest = newest_report(queue, move.now_ms());
     if (newest.handle != move.report.handle && newest.started_ms >= move.report.started_ms) co_return;
@@ -118,6 +144,11 @@ Task<> move_all(Move& move) {
     }
     if (move.now_ms() - move.report.reported_ms >= 1000) co_await store_report(move);
   }
+  if (move.skipped > 0)
+    co_await invalid(
+        fmt::format("CouldNotDetermineMessageSource: all messages are moved but {}, which came from no "
+                    "queue that exists. Start a task with a DestinationArn for those.",
+                    move.skipped));
   move.report.status = "COMPLETED";
 }
 
@@ -137,7 +168,7 @@ Task<> run_move(std::unique_ptr<Move> move) {
 }
 
 Task<Queue> queue_of_task(Client& client, std::string name) {
-  const Task<Queue> finding = queue_named(client, std::move(name));
+  const Task<Queue> finding = queue_or_letters_named(client, std::move(name));
   Outcome<Queue> queue = co_await attempt(finding);
   if (!queue && fault_of(queue.error()) == Fault::kQueueDoesNotExist)
     co_await fault(Fault::kResourceNotFoundException, queue.error().message);
@@ -173,7 +204,9 @@ Task<json::object> start_move_task(Request& request) {
   move->source = source.name;
   if (!text_in(request.arguments, "DestinationArn").value_or("").empty()) {
     const Queue destination = co_await queue_in_arn(request, "DestinationArn");
-    if (destination.name == source.name || destination.is_fifo() != source.is_fifo())
+    const auto is_queue = [](const Queue& one) { return one.setting(metadata::kQueueEnable) == "true"; };
+    if (destination.name == source.name || !is_queue(destination) ||
+        (is_queue(source) && destination.is_fifo() != source.is_fifo()))
       co_await invalid("The destination must be another queue, and FIFO only if the source is.");
     move->report.destination = move->how.target = destination.name;
   }

@@ -1,5 +1,6 @@
 // The calls that create, find, change and delete queues.
 #include "gateway/sqs/actions.h"
+#include "metadata/names.h"
 #include "metadata/sqs_configs.h"
 #include "remote/queues.h"
 
@@ -39,10 +40,32 @@ Outcome<> check_new_name(std::string_view name, const SettingChanges& given) {
   return {};
 }
 
+// An attribute shows some settings only roughly, such as a retention without an end. So an attribute that a client writes
+// back as it is shown changes nothing.
+Outcome<SettingChanges> changes_to(const Queue& queue, const Request& request) {
+  const json::object shown = attributes_of(queue, request.region);
+  const auto settings_of_one = [&](std::string_view name, std::string_view value) {
+    json::object one;
+    one[name] = value;
+    return settings_for(one, queue.is_fifo());
+  };
+  SettingChanges changes;
+  for (const auto& entry : map_in(request.arguments, "Attributes")) {
+    Outcome<SettingChanges> wanted = settings_of_one(entry.key(), entry.value().get_string());
+    if (!wanted) return wanted;
+    const Outcome<SettingChanges> now =
+        settings_of_one(entry.key(), text_in(shown, entry.key()).value_or(""));
+    if (!now || *now != *wanted) changes.merge(*wanted);
+  }
+  return changes;
+}
+
 // Creating a queue again succeeds, unless an attribute that the request gives differs.
-Outcome<> check_same(const Outcome<Queue>& queue, const SettingChanges& given) {
+Outcome<> check_same(const Outcome<Queue>& queue, const Request& request) {
   if (!queue) return fault(Fault::kQueueNameExists, queue.error().message);
-  for (const auto& [name, value] : given)
+  const Outcome<SettingChanges> changes = changes_to(*queue, request);
+  if (!changes) return unexpected(changes.error());
+  for (const auto& [name, value] : *changes)
     if (queue->setting(name) != value)
       return fault(
           Fault::kQueueNameExists,
@@ -101,12 +124,12 @@ Task<json::object> create_queue(Request& request) {
     const std::string text = co_await tags_setting(tags);
     wanted.change.settings[std::string(metadata::kSqsTags)] = text;
   }
-  co_await check_dead_letter_queue(request.client(), given, is_fifo);
 
   // Programs create their queues at each start. That needs no right to create one, if it exists.
   Task<Queue> finding = queue_named(request.client(), wanted.name);
   Outcome<Queue> existing = co_await attempt(finding);
   if (!existing) {
+    co_await check_dead_letter_queue(request.client(), given, is_fifo);
     const Task<remote::Queue> creating = remote::create_queue(request.client(), wanted);
     const Outcome<remote::Queue> created = co_await attempt(creating);
     if (created) co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
@@ -114,7 +137,7 @@ Task<json::object> create_queue(Request& request) {
     finding = queue_named(request.client(), wanted.name);
     existing = co_await attempt(finding);
   }
-  co_await check_same(existing, given);
+  co_await check_same(existing, request);
   request.call.is_dry_run = true;
   co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
 }
@@ -148,7 +171,9 @@ Task<json::object> list_queues(Request& request) {
 }
 
 Task<json::object> list_source_queues(Request& request) {
-  const Queue queue = co_await queue_of(request);
+  const Task<Queue> finding =
+      queue_or_letters_named(request.client(), std::string(name_in_url(request.text("QueueUrl"))));
+  const Queue queue = co_await finding;
   const Task<std::vector<std::string>> listing = queue_names(request.client(), queue.name);
   const std::vector<std::string> names = co_await listing;
   co_return co_await page_of_urls(request, names, "queueUrls");
@@ -183,8 +208,10 @@ Task<json::object> get_attributes(Request& request) {
 
 Task<json::object> set_attributes(Request& request) {
   const Queue queue = co_await queue_of(request);
-  SettingChanges settings = co_await settings_for(map_in(request.arguments, "Attributes"), queue.is_fifo());
-  co_await check_dead_letter_queue(request.client(), settings, queue.is_fifo());
+  SettingChanges settings = co_await changes_to(queue, request);
+  const auto target = settings.find(std::string(metadata::kQueueDeadLetters));
+  if (target != settings.end() && target->second != metadata::own_dead_letter_topic(queue.name))
+    co_await check_dead_letter_queue(request.client(), settings, queue.is_fifo());
   settings.erase(std::string(metadata::kQueueOrdered));  // FifoQueue may only be repeated
   settings[std::string(metadata::kSqsModified)] = std::to_string(request.now_ms() / 1000);
   const Task<> changing = change_queue(request, queue, std::move(settings));

@@ -3,6 +3,7 @@
 #include "broker/broker.h"
 #include "metadata/names.h"
 #include "metadata/queue_configs.h"
+#include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
 
@@ -48,7 +49,7 @@ std::string Request::url_of(std::string_view queue) const {
   return fmt::format("{}/{}/{}", call.base_url(), kAccount, queue);
 }
 
-Task<Queue> queue_named(Client& client, std::string name) {
+Task<Queue> queue_or_letters_named(Client& client, std::string name) {
   if (!metadata::is_valid_topic_name(name)) co_await no_such_queue(name);
   const Task<TopicRef> describing = client.topic(name);
   const Outcome<TopicRef> described = co_await attempt(describing);
@@ -60,12 +61,24 @@ Task<Queue> queue_named(Client& client, std::string name) {
       queue.topic->partitions.size() != stored.partitions)
     queue.topic = co_await client.current_topic(name);
   const auto rules = metadata::queue_rules(queue.configs);
-  if (!rules)
+  if (!rules && queue.setting(metadata::kTakesDeadLetters) != "true")
     co_await fault(
         Fault::kQueueDoesNotExist,
         fmt::format("The topic '{0}' is not a queue. `kontiki queue create {0} --adopt` makes it one.",
                     name));
   queue.rules = rules.value_or(metadata::QueueRules());
+  co_return queue;
+}
+
+Task<Queue> queue_named(Client& client, std::string name) {
+  const Task<Queue> finding = queue_or_letters_named(client, name);
+  Queue queue = co_await finding;
+  if (queue.setting(metadata::kQueueEnable) != "true")
+    co_await fault(
+        Fault::kQueueDoesNotExist,
+        fmt::format("The topic '{}' holds dead letters, and is not a queue. `kontiki dlq` shows them, and "
+                    "StartMessageMoveTask moves them. To receive letters, name a queue in the RedrivePolicy.",
+                    name));
   co_return queue;
 }
 

@@ -32,6 +32,8 @@ struct Request {
 // These read the settings from this broker's memory, so the right to describe a queue is enough. Every right to use it
 // includes that.
 Task<Queue> queue_named(Client& client, std::string name);
+// Also a topic for dead letters, such as dlq.NAME, with the default rules. SQS can only move its letters back.
+Task<Queue> queue_or_letters_named(Client& client, std::string name);
 Task<Queue> queue_of(const Request& request);  // by its QueueUrl
 // In their order. With `dead_letter_topic`, only the queues whose letters go there.
 Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic);
