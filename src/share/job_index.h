@@ -22,7 +22,7 @@
 
 namespace kontiki::share {
 
-// Times are ms since 1970.
+// Times are ms, each by its own clock: see JobIndex::advance().
 struct Job {
   std::optional<std::string_view> key = {};  // none: the job is in no order
   std::int64_t due_ms = 0;

@@ -9,7 +9,6 @@
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
-#include "partition/record_times.h"
 
 #include <algorithm>
 
@@ -19,6 +18,7 @@ namespace {
 constexpr std::size_t kIndexReadBytes = 64u << 10;  // at once
 constexpr std::size_t kIndexStepBytes = 1u << 20;   // of one Step
 constexpr std::size_t kOneRecordBytes = 4u << 10;
+constexpr std::int64_t kClockStepMs = 1'000;
 
 // A letter keeps the headers of its job, and must not expire by them.
 bool is_dead_letter(const RecordBatchView& batch, const RecordBatchView::Record& record) {
@@ -30,11 +30,7 @@ bool is_dead_letter(const RecordBatchView& batch, const RecordBatchView::Record&
 
 JobIndexes::JobIndexes(ShardContext& shard, PartitionHost& host, share::Leader& leader,
                        const std::deque<Slice>& uncommitted)
-    : shard_(shard),
-      host_(host),
-      leader_(leader),
-      uncommitted_(uncommitted),
-      wall_ahead_ms_(shard.clock().wall_ms() - shard.clock().monotonic_us() / 1000) {}
+    : shard_(shard), host_(host), leader_(leader), uncommitted_(uncommitted) {}
 
 share::JobIndex* JobIndexes::current(const std::string& group, const metadata::GroupSettings& settings) {
   const metadata::QueueSettings& topic = host_.queue_settings();
@@ -47,9 +43,20 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
     return nullptr;
   }
   Reading& reading = readings_[group];
-  if (leader_.index(group) == nullptr || reading.rules != rules) {
+  const share::JobIndex* index = leader_.index(group);
+  const Clocks now = clocks();
+  const bool has_waits = index != nullptr && index->delayed() > 0;
+  // The waits were measured by a clock that was behind, and may be shorter.
+  const bool has_stepped = now.wall_ms - reading.clocks.wall_ms > kClockStepMs ||
+                           now.due_ms - reading.clocks.due_ms > kClockStepMs;
+  if (index == nullptr || reading.rules != rules || (has_waits && has_stepped)) {
     leader_.index_anew(group);
-    reading = {.rules = rules};
+    reading = {.rules = rules, .clocks = now};
+  } else if (has_waits) {
+    reading.clocks = {std::min(reading.clocks.wall_ms, now.wall_ms),
+                      std::min(reading.clocks.due_ms, now.due_ms)};
+  } else {
+    reading.clocks = now;
   }
   advance(place_of(group));
   return leader_.index(group);
@@ -161,7 +168,11 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
   if (!rules.delays) times = {.timestamp_ms = times.timestamp_ms};
   if (times.is_set_aside) at.reading.set_aside_end = offset + 1;
   if (times.is_set_aside || (partition::move_number(batch) && !kafka::is_for_group(record, at.group))) return;
-  share::Job job{.due_ms = times.due_ms};
+  share::Job job;
+  if (times.due_ms > 0) {
+    const std::int64_t left_ms = wait_left_ms(times, !headers.delivery_time_ms && batch.is_log_append_time());
+    if (left_ms > 0) job.due_ms = steady_ms() + left_ms;
+  }
   if (rules.is_ordered) job.key = record.key.transform(as_text);
   if (rules.has_ttl && headers.ttl_ms && !is_dead_letter(batch, record))
     job.expires_ms =
@@ -184,16 +195,25 @@ Offset JobIndexes::passable_end(const std::string& group) const {
 
 // ---- time -----------------------------------------------------------------------------------------------
 
-// A job waits in its place for minutes at most, so it cannot wait for the due clock to settle after a start. The wall
-// clock counts instead, but a jump ahead during this lead counts only when the due clock has followed it.
-std::int64_t JobIndexes::due_now_ms() {
-  const std::int64_t steady_ms = shard_.clock().monotonic_us() / 1000 + wall_ahead_ms_;
-  return std::min(shard_.clock().wall_ms(), std::max(steady_ms, shard_.due_clock().now_ms(witness_ms_)));
+std::int64_t JobIndexes::steady_ms() const {
+  return shard_.clock().monotonic_us() / 1000;
+}
+
+JobIndexes::Clocks JobIndexes::clocks() {
+  return {shard_.clock().wall_ms() - steady_ms(), shard_.due_clock().now_ms(witness_ms_) - steady_ms()};
+}
+
+// The job is in the log, so its whole delay is the most that can be left, whatever the clocks say. That covers a due
+// clock that has not settled, and a timestamp from a broker whose clock was ahead. A producer's timestamp may lie ahead.
+std::int64_t JobIndexes::wait_left_ms(const partition::JobTimes& times, bool is_relative) {
+  const std::int64_t left_ms =
+      times.due_ms - std::max(shard_.due_clock().now_ms(witness_ms_) - 1, times.timestamp_ms);
+  return is_relative ? left_ms : std::max(left_ms, times.due_ms - shard_.clock().wall_ms());
 }
 
 void JobIndexes::advance(const Place& at) {
   const bool may_expire = at.index.next_expiry_ms() != share::kNoDeadline;
-  at.index.advance(at.window, due_now_ms(), may_expire ? shard_.due_clock().now_ms(witness_ms_) : 0);
+  at.index.advance(at.window, steady_ms(), may_expire ? shard_.due_clock().now_ms(witness_ms_) : 0);
 }
 
 std::int64_t JobIndexes::next_change_in_ms(const std::string& group) {
@@ -201,7 +221,7 @@ std::int64_t JobIndexes::next_change_in_ms(const std::string& group) {
   const auto wait_ms = [](std::int64_t last_ms, std::int64_t now_ms) {
     return last_ms == share::kNoDeadline ? last_ms : std::max<std::int64_t>(last_ms + 1 - now_ms, 1);
   };
-  return std::min(wait_ms(index.next_due_ms(), due_now_ms()),
+  return std::min(wait_ms(index.next_due_ms(), steady_ms()),
                   wait_ms(index.next_expiry_ms(), shard_.due_clock().now_ms(witness_ms_)));
 }
 

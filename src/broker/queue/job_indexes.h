@@ -8,6 +8,7 @@
 #include "broker/replicas/missing.h"
 #include "metadata/group_configs.h"
 #include "model/record_batch.h"
+#include "partition/record_times.h"
 #include "share/job_index.h"
 #include "share/leader.h"
 
@@ -66,8 +67,13 @@ class JobIndexes {
     Offset end;
     std::size_t bytes = 0;
   };
+  struct Clocks {  // by how much they are ahead of the steady clock
+    std::int64_t wall_ms = 0;
+    std::int64_t due_ms = 0;
+  };
   struct Reading {
     Rules rules = {};
+    Clocks clocks = {};              // the lowest since a job of the index has been waiting
     Offset set_aside_end{0};         // behind the last job that is set aside
     Offset opaque_end{0};            // behind the last batch that could not be unpacked
     std::deque<Step> ahead = {};     // what was read beyond the window; bounded by kLookAheadBytes
@@ -91,14 +97,15 @@ class JobIndexes {
   void add(const Place& at, const RecordBatchView& batch, const RecordBatchView::Record& record);
   bool add_opaque(const Place& at);
   void advance(const Place& at);
-  std::int64_t due_now_ms();
+  std::int64_t steady_ms() const;
+  Clocks clocks();
+  std::int64_t wait_left_ms(const partition::JobTimes& times, bool is_relative);
   std::int64_t ready_since_ms(const Place& at);
 
   ShardContext& shard_;
   PartitionHost& host_;
   share::Leader& leader_;
   const std::deque<Slice>& uncommitted_;
-  const std::int64_t wall_ahead_ms_;                      // of the steady clock, when the lead began
   std::map<std::string, Reading, std::less<>> readings_;  // by group
   std::int64_t witness_ms_ = -1;                          // for DueClock: the newest timestamp that was read
 };

@@ -39,7 +39,9 @@ class QueueReplay {
                             offset.value);
       if (is_set_aside(batch, record)) return set_aside_.insert(value).second;
       Job& job = jobs_[offset];
-      job.due_ms = due_ms_of(batch, record);
+      // A broker whose clock was ahead at its start has stamped a time that says nothing about the arrival.
+      if (losses_.is_committed_after(entry.header.index, batch.max_timestamp()))
+        job.due_ms = due_ms_of(batch, record);
       if (!record.key) return true;
       job.key = as_text(*record.key);
       by_key_[*job.key].push_back(offset);
