@@ -270,9 +270,11 @@ void Run::audit_queues() {
       watch_.judge("share groups",
                    fmt::format("{}: no replica could read entry {}", group.name, whole.last().value + 1));
     if (topic->name == kUniqueTopic)
-      watch_.judge("uniqueness",
-                   watch_.unique.judge(whole.log, !watch_.exemptions.grant(Exemption::kIdWithWrongClock,
-                                                                           !plan_.are_clocks_right())));
+      watch_.judge(
+          "uniqueness",
+          watch_.unique.judge(whole.log, !watch_.exemptions.grant(Exemption::kIdWithWrongClock,
+                                                                  !plan_.are_clocks_right() ||
+                                                                      plan_.has(FaultKind::kClockAtStart))));
     watch_.judge("share groups", watch_.shares.judge(group.key, whole.log, whole.losses));
     watch_.judge("lock ends", watch_.lock_ends.judge(group.key, whole.log, whole.losses));
     if (topic->name == kQueueTopic)
