@@ -410,7 +410,7 @@ class ThreeBrokers(SqsTest):
         here("StartMessageMoveTask", SourceArn=arn("letters"))
         self.assertEqual(ended("COMPLETED", None), 2)
         self.wait_for_counts(url, 2, 0, 0)
-        self.assertEqual(self.counts(letters), [0, 0, 0])
+        self.wait_for_counts(letters, 0, 0, 0)
         back = self.receive(url, VisibilityTimeout=600)
         self.assertEqual({*bodies(back), letter["Body"]}, {"one", "two", "three"})
         self.assertEqual((back[0]["MessageAttributes"], back[0]["Attributes"]["ApproximateReceiveCount"]),

@@ -228,10 +228,18 @@ Task<json::object> start_move_task(Request& request) {
 
 Task<json::object> cancel_move_task(Request& request) {
   const std::string handle = request.text("TaskHandle");
-  const Task<Queue> finding = queue_of_task(request.client(), handle.substr(0, handle.find('/')));
-  const Queue source = co_await finding;
+  const Loop& loop = request.client().loop();
+  Queue source;
+  MoveReport report;
+  // Another broker may have started the task a moment ago, and this one has yet to learn of it.
+  for (const std::int64_t until_us = loop.now_us() + 2 * kSecondUs;;) {
+    const Task<Queue> finding = queue_of_task(request.client(), handle.substr(0, handle.find('/')));
+    source = co_await finding;
+    report = newest_report(source, request.now_ms());
+    if (report.handle == handle || loop.now_us() >= until_us) break;
+    co_await loop.pause(20 * kMillisecondUs);
+  }
   request.call.change += " " + source.name;
-  const MoveReport report = newest_report(source, request.now_ms());
   if (report.handle != handle || !report.is_active())
     co_await fault(Fault::kResourceNotFoundException, "No task with this TaskHandle is running.");
   co_await store_setting(request.client(), source.name, metadata::kSqsMoveCancelled, handle);

@@ -82,8 +82,16 @@ Task<Queue> queue_named(Client& client, std::string name) {
   co_return queue;
 }
 
+// Another broker may have created the queue a moment ago, and this one has yet to learn of it.
 Task<Queue> queue_of(const Request& request) {
-  return queue_named(request.client(), std::string(name_in_url(request.text("QueueUrl"))));
+  const std::string name(name_in_url(request.text("QueueUrl")));
+  for (int tries = 5;; --tries) {
+    const Task<Queue> finding = queue_named(request.client(), name);
+    Outcome<Queue> queue = co_await attempt(finding);
+    if (queue || tries == 1 || fault_of(queue.error()) != Fault::kQueueDoesNotExist)
+      co_return co_await std::move(queue);
+    co_await request.client().loop().pause(50 * kMillisecondUs);
+  }
 }
 
 Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic) {
