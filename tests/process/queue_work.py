@@ -77,6 +77,11 @@ class Commands(WorkTest):
         self.await_line(worker, "killed the command of offset 0")
         wait_until("the command has ended", lambda: not is_running(pids[0]))
 
+    def test_a_lock_of_zero_still_keeps_a_running_job(self):
+        self.start(1, queue="jobs --set queue.lock.ms=0")
+        self.do("produce jobs", stdin="a\n")
+        self.assertEqual(self.do("queue work jobs -j 2 -n 2 -e --exec", "sleep 1; echo $KONTIKI_DELIVERY"), "1\n")
+
     def test_the_last_line_and_a_timeout_are_reasons(self):
         self.start(1, queue="jobs --tries 1")
         self.do("produce jobs", stdin="echo a >&2; echo no such user >&2; exit 65\nexit 3\nsleep 300\n")

@@ -5,6 +5,7 @@
 #include "client/commands/job_run.h"
 #include "client/records/message_writer.h"
 #include "remote/job_source.h"
+#include "remote/new_group.h"
 
 #include <fmt/format.h>
 
@@ -276,6 +277,14 @@ Outcome<void> work_on_queues(Io& io, Session& session, std::vector<remote::Wante
   remote::Wanted wanted;
   wanted.queues = std::move(queues);
   wanted.lock_ms = options.lock_ms;
+  // SQS allows a lock of 0. Such a lock would end before its first renewal.
+  for (const remote::Wanted::Queue& queue : wanted.queues) {
+    if (wanted.lock_ms || options.exec.empty()) break;
+    const auto rules = session.run(remote::rules_of_topic(session.client(), queue.name.topic));
+    if (!rules) return unexpected(rules.error());
+    const std::optional<metadata::QueueRules>& of_queue = *rules;
+    if (of_queue && of_queue->lock_ms < kJobLockMsMin) wanted.lock_ms = metadata::QueueRules().lock_ms;
+  }
   if (auto made = make_room_for(options.jobs); !made) return made;
   if (options.exec.empty() && is_pipe(io.out))
     fmt::print(
