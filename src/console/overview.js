@@ -5,7 +5,6 @@ import { h, replace, update } from "./dom.js";
 import { SIZE_UNITS, UNKNOWN, bytes, count, duration, plural, rounded } from "./format.js";
 import { REDRIVE_PREFIX } from "./groups.js";
 import { routes } from "./page.js";
-import { Rates } from "./rates.js";
 import { badge, bar, figures, heading, link, muted, named, notice, section, table } from "./widgets.js";
 
 /** @import {Broker, Cluster, Groups, History, Reassignment, Reassignments, Sample} from "#api" */
@@ -157,10 +156,23 @@ function brokerTable(cluster) {
   );
 }
 
-/** @param {Reassignments} answer @param {Rates} rates */
-function reassignmentSection({ total, reassignments }, rates) {
+/**
+ * Copies arrive in large steps, so a rate counts from the first poll that saw the reassignment.
+ * @param {Reassignments} answer @param {Map<string, {bytes: number, timeMs: number}>} firstSeen
+ */
+function reassignmentSection({ total, reassignments }, firstSeen) {
   const key = (/** @type {Reassignment} */ move) => `${move.topic}/${move.partition}`;
-  const perSecond = rates.next(reassignments.map((move) => [key(move), move.copied_bytes]));
+  const timeMs = performance.now();
+  const listed = new Set(reassignments.map(key));
+  for (const name of firstSeen.keys()) if (!listed.has(name)) firstSeen.delete(name);
+  /** @type {Map<string, number>} */
+  const perSecond = new Map();
+  for (const move of reassignments) {
+    const [first, copied] = [firstSeen.get(key(move)), move.copied_bytes];
+    if (copied === null) continue;
+    if (!first || copied < first.bytes) firstSeen.set(key(move), { bytes: copied, timeMs });
+    else perSecond.set(key(move), (1000 * (copied - first.bytes)) / (timeMs - first.timeMs));
+  }
   /** @param {Reassignment} move */
   const timeLeft = (move) => {
     const rate = perSecond.get(key(move));
@@ -209,7 +221,7 @@ export function show(page) {
   const health = h("div", { class: "stack", role: "status" });
   const [summary, moves, brokers, refusal] = [h("div"), h("div"), h("div"), h("div")];
   const traffic = new Traffic();
-  const rates = new Rates();
+  const firstSeen = new Map();
   replace(page.root, heading("Overview", null), health, summary, moves, brokers, refusal, traffic.element);
 
   /** @type {{cluster: Cluster | null, groups: HTMLElement[]}} */
@@ -241,7 +253,7 @@ export function show(page) {
   const loadActivity = async (signal) => {
     try {
       const [moving] = await Promise.all([get("api/reassignments", {}, signal), traffic.load(signal)]);
-      update(moves, reassignmentSection(moving, rates));
+      update(moves, reassignmentSection(moving, firstSeen));
       update(refusal);
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 403)) throw error;

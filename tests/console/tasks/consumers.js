@@ -45,6 +45,7 @@ await task("a group falls behind, catches up, and is rewound after a preview", a
 await task("a group with a hostile name is listed, opened and deleted", async (tab) => {
   await kontiki("consume orders -e -g", { words: [`${MARKUP}/../?a=%00&b+#\u202e`] });
   await tab.go("consumers");
+  await tab.sees("billing", tab.rows);
   await tab.page.getByLabel("Filter groups").fill("&b+#");
   await tab.rows.filter({ hasText: "billing" }).waitFor({ state: "detached" });
   await tab.rows.getByRole("link").click();
