@@ -15,6 +15,7 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr std::int64_t kBusyRetryMs = 100;
+constexpr std::int64_t kSlowAnswerMs = 1'000;
 constexpr std::size_t kDeferredMax = 100'000;
 
 share::Change change_of(const std::string& group, std::vector<share::Part> parts) {
@@ -26,6 +27,20 @@ bool gives_back(const share::Change& change) {
   return change.kind != share::Change::Kind::kParts ||
          std::ranges::any_of(change.parts,
                              [](const share::Part& part) { return part.state == share::State::kAvailable; });
+}
+
+// A member cannot go on with its other records while it waits for the answer to an acknowledgement.
+void prolong_locks(share::Leader& leader, const std::string& group, const std::string& member,
+                   std::int64_t by_ms) {
+  const share::Window* window = leader.live().find(group);
+  const share::Window::Held* held = window == nullptr ? nullptr : window->held_by(member);
+  if (held == nullptr) return;
+  std::vector<std::pair<share::Acknowledged::Renewal, std::int64_t>> locks;  // renewing merges ranges
+  for (const Offset first : held->ranges) {
+    const share::Window::Range& range = window->ranges().at(first);
+    if (range.until_ms != share::kNoDeadline) locks.push_back({{first, range.last}, range.until_ms});
+  }
+  for (const auto& [range, until_ms] : locks) leader.renew(group, member, {&range, 1}, until_ms + by_ms);
 }
 
 }  // namespace
@@ -104,6 +119,15 @@ void ShareHost::run_deferred() {
 // ---- requests -------------------------------------------------------------------------------------------
 
 ShareHost::Decided ShareHost::serve(const ShareRequest& request, Done done) {
+  if (!request.acknowledgements.empty())
+    done = [&shard = shard_, id = host_.id(), group = request.group, member = request.member,
+            since_ms = now_ms(), answer_to = std::move(done)](ErrorCode error, ShareAnswer answer) mutable {
+      PartitionHost* host = error == ErrorCode::kNone ? shard.host(id) : nullptr;
+      ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
+      if (share != nullptr && share->now_ms() - since_ms >= kSlowAnswerMs)
+        prolong_locks(share->leader_, group, member, share->now_ms() - since_ms);
+      answer_to(error, std::move(answer));
+    };
   if (may_decide()) return decide(request, std::move(done));
   is_cut_short_ |= request.records_max > 0;
   if (request.acknowledgements.empty()) {

@@ -151,6 +151,18 @@ TEST_F(BusyShareSessionsTest, AnAcknowledgementPassesTheBoundThatStopsProducers)
   EXPECT_EQ(replica.core().last_index(), last + 1);
 }
 
+TEST_F(BusyShareSessionsTest, TheWaitForAnAcknowledgementDoesNotCountAgainstOtherLocks) {
+  set("share.record.lock.duration.ms", "10000");
+  produce(6);
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 5));
+  world.node(0).disk().set_sync_delay_us(3 * kSecond, 3 * kSecond);
+  for (std::int64_t offset = 0; offset < 5; ++offset)
+    EXPECT_EQ(a.acknowledge(1, offset, offset), ErrorCode::kNone);
+  world.sim().run_for(15 * kSecond);
+  EXPECT_EQ(window().acquired_records(), 0) << "the lock still ends";
+}
+
 class QuietShareSessionsTest : public ShareSessionsTest {
  protected:
   QuietShareSessionsTest() : ShareSessionsTest(options()) {}
