@@ -22,6 +22,7 @@ Refused invalid(const Acknowledgement& one, std::string_view why) {
 
 std::optional<Refused> check_form(const Acknowledgement& one, Offset from, bool renews) {
   if (one.first < Offset(0) || one.first > one.last) return invalid(one, "names no range of offsets");
+  if (one.last > kOffsetMax) return invalid(one, "is beyond what was ever acquired");
   if (one.first < from) return invalid(one, "stands behind a later one, or overlaps with it");
   const std::size_t types = one.types.size();
   if (types != 1 && std::cmp_not_equal(types, one.last - one.first + 1))
