@@ -4,6 +4,7 @@
 #include "broker/cluster/disk_watch.h"
 #include "broker/replicas/partition_host.h"
 #include "model/record_headers.h"
+#include "multiraft/shard_parts.h"
 #include "share_fixture.h"
 
 #include <gmock/gmock.h>
@@ -161,19 +162,20 @@ TEST_F(FullDiskTest, AFullFollowerDropsWhatTheOthersHaveFinished) {
       [&] { return world.host(follower, "t", 0)->partition().high_watermark() == Offset(2 * kJobs); }));
 }
 
-TEST_F(FullDiskTest, AFollowerThatCatchesUpLeavesItsReserve) {
+TEST_F(FullDiskTest, AFollowerThatCatchesUpDoesNotFillItsDisk) {
   const std::size_t follower = other_than(leader());
   fill_disk(follower, DiskRoom::kReserve);
   for (int round = 0; round < 4; ++round) send_jobs();
   sim::SimDisk& disk = world.node(follower).disk();
-  disk.set_sync_delay_us(kSecond / 50, kSecond / 50);
+  disk.set_sync_delay_us(kSecond, kSecond);  // all that the leader sends arrives during one flush
   const DiskFloors floors = world.broker(follower).disk_watch().floors();
   const auto other = disk.open("/data/other", env::OpenMode::kWrite);
-  ASSERT_TRUE((*other)->truncate((*other)->size().value() - floors.reserve_bytes));
-  run(10);
+  ASSERT_TRUE((*other)->truncate((*other)->size().value() - 2 * floors.reserve_bytes));
+  const storage::Store& store = *world.broker(follower).node().shard(0).parts().store;
+  EXPECT_FALSE(world.wait([&] { return store.waits_for_room(); }, 10 * kSecond));
   EXPECT_GT(world.host(follower, "t", 0)->replica()->next_offset(), Offset(0));
-  EXPECT_GT(disk.space("/data")->usable_bytes, floors.none_bytes());
 
+  disk.set_sync_delay_us(1'000, 1'000);
   ASSERT_TRUE((*other)->truncate(0));
   EXPECT_TRUE(world.wait(
       [&] { return world.host(follower, "t", 0)->replica()->next_offset() == Offset(4 * kJobs); }));
