@@ -94,15 +94,15 @@ TEST_F(JobOrderTest, AShortDelayWaitsInPlaceAndCountsFromTheArrival) {
 }
 
 TEST_F(JobOrderTest, AClockThatIsAheadMakesAShortDelayNeitherEarlyNorEndless) {
-  constexpr std::int64_t kDayMs = 86'400'000;
+  constexpr std::int64_t kOneDayMs = 86'400'000;
   make_queue();
   send({job("a", kDelay, "20000")});
   auto& clock = world.node(leader()).clock();
-  clock.jump_wall_ms(kDayMs);
+  clock.jump_wall_ms(kOneDayMs);
   send({job("b", kDelay, "10000")});
   ShareClient a = member("a");
   EXPECT_THAT(a.get(a.fetch(9, 3'000)), IsEmpty());
-  clock.jump_wall_ms(-kDayMs);
+  clock.jump_wall_ms(-kOneDayMs);
   EXPECT_EQ(a.get(a.fetch(9, 8'000)), delivered(1, 1));
   EXPECT_EQ(a.acknowledge(1, 1, 1), ErrorCode::kNone);
   EXPECT_EQ(a.get(a.fetch(9, 11'000)), delivered(0, 0));
