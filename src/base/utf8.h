@@ -10,7 +10,7 @@ namespace kontiki {
 bool is_utf8(std::string_view text);
 // Replaces each byte that is not part of a character by U+FFFD.
 std::string as_utf8(std::string text);
-// Likewise, and cut behind the last character that fits into `bytes_max`.
+// Repairs the text as as_utf8() does, and cuts it behind the last character that fits into `bytes_max`.
 std::string short_text(std::string_view text, std::size_t bytes_max);
 
 }  // namespace kontiki

@@ -48,7 +48,7 @@ class ShareMember {
   Task<> staying_;
 };
 
-// Whether a worker should wait and try again: after an outage, or a login that is refused for now.
+// Whether a worker should wait and try again: after an outage, or a temporary refusal of its login.
 inline bool is_worth_waiting(const Problem& problem) {
   return problem.passes() || problem.code == Code::kNotLoggedIn;
 }

@@ -104,7 +104,7 @@ struct ProposeCall {
   using Answer = NoFields;
   Slice command = {};
   static void fields(auto& io, auto& self) { io.rest(self.command); }
-  // What is in the log must be understood by all: a damaged command stays out of it.
+  // Every broker must be able to read the log, so a damaged command stays out of it.
   bool is_valid() const { return metadata::decode(command.bytes()).has_value(); }
 };
 void serve(ShardContext& at, const ProposeCall& call, CallDone<ProposeCall> done);

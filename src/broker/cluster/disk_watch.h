@@ -69,7 +69,7 @@ class DiskWatch {
   Deadlines::Id next_ = Deadlines::Id::kNone;
 };
 
-// What the disk of broker `node` takes by now. A broker that misses it is told again.
+// This call reports the room on the disk of broker `node`. A broker that misses it is told again.
 struct TellRoomCall {
   static constexpr PeerCall kKind = PeerCall::kTellRoom;
   using Answer = NoFields;

@@ -119,7 +119,7 @@ bool JobIndexes::read_step(const Place& at, Read& result, std::size_t& bytes) {
     });
     if (is_whole) at.index.add_none(at.window, std::min(stretch.end, end) - 1);
   } else if (end == host_.partition().high_watermark()) {
-    // Whatever is decided on these batches stands behind them in the log.
+    // A decision about these batches stands behind them in the log.
     const auto next = std::ranges::partition_point(uncommitted_, [&](const Slice& payload) {
       return offset_behind(*RecordBatchView::parse(payload.bytes())) <= from;
     });

@@ -71,7 +71,7 @@ class PartitionReader {
 
   // There is more to read, or the answer has changed: the requests that wait look again.
   void wake();
-  // What was found out under another leader does not count any more.
+  // The reader forgets the results that it has from the time of another leader.
   void role_changed();
   // Gives back memory that is not in use.
   void upkeep();

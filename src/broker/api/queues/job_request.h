@@ -1,4 +1,4 @@
-// What TakeJobs and SettleJobs have in common.
+// The handlers of TakeJobs and SettleJobs share this code.
 #pragma once
 
 #include "base/result.h"
