@@ -17,6 +17,8 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "listing and cancelling delayed messages, redriving and dropping dead letters",
     "share groups that hold whole topics, key.partitioner, console logins that count at every broker",
     "queues and their settings, takes without a session, access keys, dead letters by reason or offset",
+    "topic ids in requests, transactions 2, groups that change protocol, rules for groups of users, quotas, "
+    "reading from followers",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 

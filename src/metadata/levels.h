@@ -21,7 +21,13 @@ inline constexpr std::uint32_t kLevelOfSharedSessions = 3;  // brokers ask each 
 inline constexpr std::uint32_t kLevelOfNoRoom = 3;          // brokers understand DiskRoom::kNone
 inline constexpr std::uint32_t kLevelOfRecordLists = 3;     // a call asks for several records at once
 inline constexpr std::uint32_t kLevelOfQueues = 4;
-inline constexpr std::uint32_t kLevelMax = kLevelOfQueues;  // known to this program
+inline constexpr std::uint32_t kLevelOfTopicIds = 5;
+inline constexpr std::uint32_t kLevelOfTransactionsV2 = 5;
+inline constexpr std::uint32_t kLevelOfGroupMigration = 5;
+inline constexpr std::uint32_t kLevelOfGroupPrincipals = 5;  // also of address ranges in access rules
+inline constexpr std::uint32_t kLevelOfQuotas = 5;
+inline constexpr std::uint32_t kLevelOfFollowerReads = 5;
+inline constexpr std::uint32_t kLevelMax = 5;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.
 std::string_view features_of_level(std::uint32_t level);
