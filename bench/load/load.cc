@@ -21,22 +21,6 @@ constexpr std::int64_t kLeadNs = 100'000'000;       // from all threads being th
 constexpr std::int64_t kReadPauseNs = 20'000'000;   // between looks at how far consumers are
 constexpr std::int64_t kSilenceNs = 2 * kSecondNs;  // consumers that receive nothing for so long are done
 
-void check(const LoadOptions& options) {
-  if (options.partitions < 1 || options.producers < 0 || options.consumers < 0) {
-    fail("there must be at least one partition, and no negative number of clients");
-  }
-  if (options.producers + options.consumers == 0) fail("neither producers nor consumers: nothing to do");
-  if (options.queue.window < 1 || options.stick < 1) fail("--window and --stick must be at least 1");
-  for (const std::int32_t partition : options.volley) {
-    if (partition < 0 || partition >= options.partitions)
-      fail(fmt::format("--volley: there is no partition {}", partition));
-  }
-  if (options.rounds && (options.producers != 1 || options.consumers < 1 || options.queue.window != 1))
-    fail("--rounds needs one producer with a window of 1, and a consumer");
-  if (options.queue.due_within_ms < 1) fail("--due-within-ms must be at least 1");
-  if (options.seconds <= 0) fail("--seconds must be above 0");
-}
-
 // The partitions of consumer `index` of `count`.
 std::vector<std::int32_t> share_of(std::int32_t partitions, int index, int count) {
   std::vector<std::int32_t> share;
@@ -172,8 +156,26 @@ class Run {
 
 }  // namespace
 
+void check_load(const LoadOptions& options) {
+  if (options.partitions < 1 || options.producers < 0 || options.consumers < 0) {
+    fail("there must be at least one partition, and no negative number of clients");
+  }
+  if (options.producers + options.consumers == 0) fail("neither producers nor consumers: nothing to do");
+  if (options.queue.window < 1 || options.stick < 1) fail("--window and --stick must be at least 1");
+  for (const std::int32_t partition : options.volley) {
+    if (partition < 0 || partition >= options.partitions)
+      fail(fmt::format("--volley: there is no partition {}", partition));
+  }
+  if (options.rounds && (options.producers != 1 || options.consumers < 1 || options.queue.window != 1))
+    fail("--rounds needs one producer with a window of 1, and a consumer");
+  if (options.queue.due_within_ms < 1) fail("--due-within-ms must be at least 1");
+  if (options.batch_messages < 1 || options.behind < 0)
+    fail("--batch must be at least 1, and --behind at least 0");
+  if (options.seconds <= 0) fail("--seconds must be above 0");
+}
+
 LoadResult run_load(const LoadOptions& options) {
-  check(options);
+  check_load(options);
   ::prctl(PR_SET_TIMERSLACK, 1);  // threads inherit it: an open loop wakes up when its message is due
   return Run(options).run();
 }

@@ -43,6 +43,9 @@ struct LoadOptions {
   bool kill_gently = false;      // by SIGTERM, which it may take its time for
   std::vector<std::int32_t> volley;  // partitions that a message is due for at the moment of the kill
   double kill_seconds = 0;           // ... after so much of the time that counts
+  // Only the light client (light.h) has these.
+  std::uint64_t batch_messages = 1;  // of each request
+  std::int64_t behind = 0;  // consumers read the last so many messages of their partition, again and again
 };
 
 // When things happen, in nanoseconds of clock.h. Shared by all threads, constant once they run (but for
@@ -107,6 +110,9 @@ struct LoadResult {
   std::int64_t killed_ns = 0;
   double ended_at = 0;  // the end of the time that counted, in seconds since 1970
 };
+
+// Fails for options that make no run.
+void check_load(const LoadOptions& options);
 
 LoadResult run_load(const LoadOptions& options);
 

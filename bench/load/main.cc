@@ -5,6 +5,7 @@
 #include "client/connection/client_config.h"
 #include "clock.h"
 #include "driver.h"
+#include "light.h"
 #include "limits.h"
 #include "load.h"
 
@@ -26,20 +27,48 @@ struct LoadCommand {
 
   void define(CLI::App& app) {
     define_queue(app);
-    app.add_flag("--create,!--no-create", options.creates,
-                 "create the topic if it is missing, and wait for it");
+    define_run(app);
     define_load(app);
     define_reading(app);
+  }
+
+  void define_light(CLI::App& app) {
+    app.add_option("--driver", options.driver, "which protocol: kafka, redis, nats");
+    define_topic(app);
+    define_run(app);
+    app.add_option("--set", settings, "of redis: wait=REPLICAS or waitaof=REPLICAS");
+    app.add_option("--batch", options.batch_messages, "messages of a request");
+    app.add_option("--window", options.queue.window, "requests under way, of each producer");
+    app.add_option("--consumers", options.consumers, "each reads one partition, from its end");
+    app.add_option("--behind", options.behind,
+                   "a consumer reads the last so many messages of its partition instead, again and again");
+  }
+
+  void define_topic(CLI::App& app) {
+    app.add_option("-b,--servers", options.queue.servers, "HOST:PORT,...")->required();
+    app.add_option("--topic", options.topic);
+    app.add_option("-p,--partitions", options.partitions);
+    app.add_option("-r,--replicas", options.replicas);
+  }
+
+  void define_run(CLI::App& app) {
+    app.add_flag("--create,!--no-create", options.creates,
+                 "create the topic if it is missing, and wait for it");
+    app.add_option("--producers", options.producers);
+    app.add_option("--size", options.message_bytes, "bytes of a message");
+    app.add_option("--messages", options.messages, "end when each producer has sent so many");
+    app.add_option("--warmup", options.warmup_seconds, "seconds before the time that counts");
+    app.add_option("--seconds", options.seconds, "the time that counts");
+    app.add_option("--drain", options.drain_seconds, "seconds to wait for answers at the end");
+    app.add_option("--watch", options.watched,
+                   "processes whose CPU, memory and disk writes are measured beside");
   }
 
   void define_queue(CLI::App& app) {
     DriverOptions& queue = options.queue;
     app.add_option("--driver", options.driver,
                    fmt::format("which queue: {}", fmt::join(driver_names(), ", ")));
-    app.add_option("-b,--servers", queue.servers, "HOST:PORT,...")->required();
-    app.add_option("--topic", options.topic);
-    app.add_option("-p,--partitions", options.partitions);
-    app.add_option("-r,--replicas", options.replicas);
+    define_topic(app);
     app.add_option("--acks", queue.acks, "all, 1 or 0");
     app.add_option("--compression", queue.compression);
     app.add_option("--batch-bytes", queue.batch_bytes, "largest batch");
@@ -50,25 +79,17 @@ struct LoadCommand {
   }
 
   void define_load(CLI::App& app) {
-    app.add_option("--producers", options.producers);
-    app.add_option("--size", options.message_bytes, "bytes of a message");
     app.add_option("--keys", options.queue.keys, "so many keys in turn (kafka only); 0: none");
     app.add_option("--transaction", options.queue.transaction,
                    "messages of each transaction (kafka only), one after the other; 0: none");
     app.add_option("--due-at-ms", options.queue.due_at_ms,
                    "messages have a header with this due time, since 1970 (kafka only)");
     app.add_option("--due-within-ms", options.queue.due_within_ms, "or a random one of so many from then on");
-    app.add_option("--messages", options.messages, "end when each producer has sent so many");
     app.add_option("--window", options.queue.window, "messages outstanding at most, of each producer");
     app.add_option(
         "--rate", options.rate,
         "messages per second of all producers (open loop); 0: as many as the window lets through (closed)");
     app.add_option("--stick", options.stick, "so many messages in a row go to one partition");
-    app.add_option("--warmup", options.warmup_seconds, "seconds before the time that counts");
-    app.add_option("--seconds", options.seconds, "the time that counts");
-    app.add_option("--drain", options.drain_seconds, "seconds to wait for answers at the end");
-    app.add_option("--watch", options.watched,
-                   "processes whose CPU, memory and disk writes are measured beside");
     app.add_option("--kill", options.kill, "kill -9 this process in between");
     app.add_flag("--kill-gently", options.kill_gently, "by SIGTERM instead");
     app.add_option("--volley", options.volley,
@@ -93,9 +114,9 @@ struct LoadCommand {
                    "end when all consumers together have so much payload");
   }
 
-  int run() {
+  int run(LoadResult (*client)(const LoadOptions&)) {
     read_settings();
-    fmt::print("{}\n", report(options, run_load(options)));
+    fmt::print("{}\n", report(options, client(options)));
     return 0;
   }
 
@@ -129,6 +150,10 @@ int main(int argc, char** argv) {
   load.define_queue(*creating);
   CLI::App* loading = app.add_subcommand("load", "produce, consume, and tell how fast");
   load.define(*loading);
+  CLI::App* light = app.add_subcommand(
+      "light",
+      "the same with ready-made requests from one thread; each producer and consumer is a connection");
+  load.define_light(*light);
   kontiki::bench::LimitOptions limits;
   CLI::App* measuring = app.add_subcommand("limits", "measure what disk, memory and loopback can do");
   CLI::App* replicating =
@@ -150,7 +175,8 @@ int main(int argc, char** argv) {
     if (!config) kontiki::bench::fail(config.error());
     kontiki::client::set_client_config(std::move(*config));
   }
-  if (loading->parsed()) return load.run();
+  if (loading->parsed()) return load.run(kontiki::bench::run_load);
+  if (light->parsed()) return load.run(kontiki::bench::run_light);
   if (creating->parsed()) return load.create_topic();
   if (bare->parsed()) kontiki::bench::serve_bare_kafka(limits.folder, port);
   if (listing->parsed()) {

@@ -97,6 +97,7 @@ json::value options_json(const LoadOptions& options) {
           {"work_ms", options.work_ms},
           {"rounds", options.rounds},
           {"message_bytes", options.message_bytes},
+          {"batch_messages", options.batch_messages},
           {"stick", options.stick},
           {"rate", options.rate},
           {"read_rate", options.read_rate},

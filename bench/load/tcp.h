@@ -6,10 +6,13 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <string>
+#include <string_view>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utility>
@@ -35,6 +38,24 @@ inline int connect_tcp(const std::string& address) {
   const int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   return fd;
+}
+
+inline void send_text(int fd, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t sent = ::send(fd, text.data(), text.size(), MSG_NOSIGNAL);
+    if (sent <= 0) fail("a server closed its connection");
+    text.remove_prefix(static_cast<std::size_t>(sent));
+  }
+}
+
+// Waits for some bytes, 30 s at most, and appends them to `text`.
+inline void receive_text(int fd, std::string& text) {
+  pollfd readable{fd, POLLIN, 0};
+  if (::poll(&readable, 1, 30'000) == 0) fail("a server did not answer within 30 s");
+  std::array<char, 4096> bytes{};
+  const ssize_t got = ::recv(fd, bytes.data(), bytes.size(), 0);
+  if (got <= 0) fail("a server closed its connection");
+  text.append(bytes.data(), static_cast<std::size_t>(got));
 }
 
 }  // namespace kontiki::bench
