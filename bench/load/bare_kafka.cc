@@ -154,7 +154,10 @@ class BareKafka {
     for (const auto key : {kafka::ApiKey::kProduce, kafka::ApiKey::kFetch, kafka::ApiKey::kMetadata,
                            kafka::ApiKey::kApiVersions}) {
       const auto& range = kafka::find_api(key)->advertised;
-      response.api_keys.push_back({static_cast<std::int16_t>(key), range.min, range.max});
+      // Its topics have no ids.
+      const auto max = static_cast<std::int16_t>(key == kafka::ApiKey::kProduce ? kafka::kProduceByIdSince - 1
+                                                                                : range.max);
+      response.api_keys.push_back({static_cast<std::int16_t>(key), range.min, max});
     }
     return response;
   }

@@ -14,15 +14,15 @@
 //   API(key, name, versions advertised, versions of the codec, first flexible version)
 // Advertised and codec ranges differ where a client
 // decides its features by an old version lying inside the advertised range although the request itself is
-// refused (Produce 0-2: older librdkafka would not compress otherwise), and where the codec is ahead of the
-// broker (Fetch by topic id).
+// refused (Produce 0-2: older librdkafka would not compress otherwise). A version that no released broker serves is
+// offered from a feature level on: see broker/api/brokers/api_versions.cc.
 #define KONTIKI_KAFKA_APIS(API)                        \
-  API(0, Produce, 0, 11, 3, 11, 9)                     \
-  API(1, Fetch, 4, 12, 4, 16, 12)                      \
+  API(0, Produce, 0, 13, 3, 13, 9)                     \
+  API(1, Fetch, 4, 18, 4, 18, 12)                      \
   API(2, ListOffsets, 1, 11, 1, 11, 6)                 \
   API(3, Metadata, 0, 13, 0, 13, 9)                    \
-  API(8, OffsetCommit, 1, 9, 1, 9, 8)                  \
-  API(9, OffsetFetch, 1, 9, 1, 9, 6)                   \
+  API(8, OffsetCommit, 1, 10, 1, 10, 8)                \
+  API(9, OffsetFetch, 1, 10, 1, 10, 6)                 \
   API(10, FindCoordinator, 0, 6, 0, 6, 3)              \
   API(11, JoinGroup, 0, 9, 0, 9, 6)                    \
   API(12, Heartbeat, 0, 4, 0, 4, 4)                    \
@@ -39,9 +39,9 @@
   API(23, OffsetForLeaderEpoch, 2, 4, 2, 4, 4)         \
   API(24, AddPartitionsToTxn, 0, 3, 0, 3, 3)           \
   API(25, AddOffsetsToTxn, 0, 4, 0, 4, 3)              \
-  API(26, EndTxn, 0, 4, 0, 4, 3)                       \
+  API(26, EndTxn, 0, 5, 0, 5, 3)                       \
   API(27, WriteTxnMarkers, 1, 1, 1, 1, 1)              \
-  API(28, TxnOffsetCommit, 0, 4, 0, 4, 3)              \
+  API(28, TxnOffsetCommit, 0, 5, 0, 5, 3)              \
   API(29, DescribeAcls, 1, 3, 1, 3, 2)                 \
   API(30, CreateAcls, 1, 3, 1, 3, 2)                   \
   API(31, DeleteAcls, 1, 3, 1, 3, 2)                   \
@@ -53,7 +53,7 @@
   API(42, DeleteGroups, 0, 2, 0, 2, 2)                 \
   API(43, ElectLeaders, 0, 2, 0, 2, 2)                 \
   API(44, IncrementalAlterConfigs, 0, 1, 0, 1, 1)      \
-  API(45, AlterPartitionReassignments, 0, 0, 0, 0, 0)  \
+  API(45, AlterPartitionReassignments, 0, 1, 0, 1, 0)  \
   API(46, ListPartitionReassignments, 0, 0, 0, 0, 0)   \
   API(47, OffsetDelete, 0, 0, 0, 0, kNeverFlexible)    \
   API(48, DescribeClientQuotas, 0, 1, 0, 1, 1)         \
@@ -65,7 +65,7 @@
   API(61, DescribeProducers, 0, 0, 0, 0, 0)            \
   API(64, UnregisterBroker, 0, 0, 0, 0, 0)             \
   API(65, DescribeTransactions, 0, 0, 0, 0, 0)         \
-  API(66, ListTransactions, 0, 1, 0, 1, 0)             \
+  API(66, ListTransactions, 0, 2, 0, 2, 0)             \
   API(68, ConsumerGroupHeartbeat, 0, 1, 0, 1, 0)       \
   API(69, ConsumerGroupDescribe, 0, 1, 0, 1, 0)        \
   API(74, ListConfigResources, 0, 1, 0, 1, 0)          \
@@ -108,6 +108,11 @@ constexpr std::int16_t kNeverFlexible = std::numeric_limits<std::int16_t>::max()
 constexpr std::int16_t kFirstOwnKey = 32000;
 constexpr const char* kOwnApisFeature = "kontiki.queue.version";
 
+// The first versions that name topics by their ids.
+constexpr std::int16_t kProduceByIdSince = 13;
+constexpr std::int16_t kFetchByIdSince = 13;
+constexpr std::int16_t kOffsetsByIdSince = 10;
+
 struct VersionRange {
   std::int16_t min = 0;
   std::int16_t max = 0;
@@ -118,7 +123,7 @@ struct VersionRange {
 struct ApiInfo {
   ApiKey key;
   const char* name;
-  VersionRange advertised;  // stands in ApiVersions
+  VersionRange advertised;  // stands in ApiVersions at the highest feature level
   VersionRange codec;       // can be encoded and decoded
   std::int16_t flexible_since;
 

@@ -32,10 +32,11 @@ bool ProduceOutline::read_part(Reader& in) {
       if (in.ok()) next_ = topics_left_ > 0 ? Part::kTopic : Part::kEnd;
       break;
     case Part::kTopic: {
-      const Bytes name = in.raw(read_length(in, true));
+      const Bytes name = has_ids_ ? Bytes() : in.raw(read_length(in, true));
+      const Uuid id = has_ids_ ? in.uuid() : Uuid();
       partitions_left_ = read_length(in, false);
       if (!in.ok()) break;
-      request_.topic_data.emplace_back().name = as_text(name);
+      request_.topic_data.push_back({std::string(as_text(name)), {}, id});
       next_ = partitions_left_ > 0 ? Part::kPartition : Part::kTopicEnd;
       break;
     }

@@ -17,14 +17,15 @@ class ProduceOutline {
   static constexpr std::size_t kBytesMax = 256u << 10;
 
   explicit ProduceOutline(std::int16_t version)
-      : is_flexible_(version >= MessageOf<ProduceRequest>::kFlexibleSince) {}
+      : is_flexible_(version >= MessageOf<ProduceRequest>::kFlexibleSince),
+        has_ids_(version >= kProduceByIdSince) {}
 
   // Takes the next bytes, beginning behind the API key and version. Returns false if they exceed kBytesMax.
   bool take(const Slice& piece);
   // A malformed request never becomes complete.
   bool is_complete() const { return next_ == Part::kEnd; }
   std::int32_t correlation_id() const { return correlation_id_; }
-  // Has acks, and the names of topics and partitions.
+  // Has acks, and the topics' names or ids, and the partitions.
   const ProduceRequest& request() const { return request_; }
 
  private:
@@ -35,6 +36,7 @@ class ProduceOutline {
   void skip_tags(Reader& in) const;
 
   const bool is_flexible_;
+  const bool has_ids_;
   Part next_ = Part::kStart;
   std::string unread_;  // the beginning of the next part
   std::size_t kept_bytes_ = 0;

@@ -39,12 +39,14 @@ struct AlterPartitionReassignmentsRequest {
 
   std::int32_t timeout_ms = 60'000;
   std::vector<Topic> topics;
+  bool allow_replication_factor_change = true;
 
   friend bool operator==(const AlterPartitionReassignmentsRequest&,
                          const AlterPartitionReassignmentsRequest&) = default;
   template <class V>
   void fields(V& v) {
     v("timeout_ms", timeout_ms);
+    v("allow_replication_factor_change", allow_replication_factor_change, since(1));
     v("topics", topics);
   }
 };
@@ -80,12 +82,14 @@ struct AlterPartitionReassignmentsResponse {
   ErrorCode error_code = ErrorCode::kNone;
   std::optional<std::string> error_message = std::string();  // null: no error
   std::vector<Topic> responses;
+  bool allow_replication_factor_change = true;  // as in the request
 
   friend bool operator==(const AlterPartitionReassignmentsResponse&,
                          const AlterPartitionReassignmentsResponse&) = default;
   template <class V>
   void fields(V& v) {
     v("throttle_time_ms", throttle_time_ms);
+    v("allow_replication_factor_change", allow_replication_factor_change, since(1));
     v("error_code", error_code);
     v("error_message", error_message);
     v("responses", responses);

@@ -36,6 +36,9 @@ struct FetchRequest {
     std::int32_t last_fetched_epoch = -1;
     std::int64_t log_start_offset = -1;
     std::int32_t partition_max_bytes = 0;
+    // Only Kafka's own replicas send these two.
+    Uuid replica_directory_id = {};
+    std::int64_t high_watermark = std::numeric_limits<std::int64_t>::max();
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -46,6 +49,8 @@ struct FetchRequest {
       v("last_fetched_epoch", last_fetched_epoch, since(12));
       v("log_start_offset", log_start_offset, since(5));
       v("partition_max_bytes", partition_max_bytes);
+      v.tagged("replica_directory_id", replica_directory_id, 0, since(17));
+      v.tagged("high_watermark", high_watermark, 1, since(18), std::numeric_limits<std::int64_t>::max());
     }
   };
 

@@ -6,6 +6,7 @@
 #include "kafka/field.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,8 @@ namespace kontiki::kafka {
 struct ListTransactionsRequest {
   std::vector<std::string> state_filters;
   std::vector<std::int64_t> producer_id_filters;
-  std::int64_t duration_filter = -1;  // ms that it has been open at least; -1: any
+  std::int64_t duration_filter = -1;                         // ms that it has been open at least; -1: any
+  std::optional<std::string> transactional_id_pattern = {};  // a regular expression; null or empty: any
 
   friend bool operator==(const ListTransactionsRequest&, const ListTransactionsRequest&) = default;
   template <class V>
@@ -22,6 +24,7 @@ struct ListTransactionsRequest {
     v("state_filters", state_filters);
     v("producer_id_filters", producer_id_filters);
     v("duration_filter", duration_filter, since(1));
+    v("transactional_id_pattern", transactional_id_pattern, since(2));
   }
 };
 

@@ -1,6 +1,7 @@
 // OffsetCommit (API key 8): stores how far a group has read.
 #pragma once
 
+#include "base/uuid.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
 #include "kafka/field.h"
@@ -34,11 +35,13 @@ struct OffsetCommitRequest {
   struct Topic {
     std::string name;
     std::vector<Partition> partitions;
+    Uuid topic_id = {};
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
     void fields(V& v) {
-      v("name", name);
+      v("name", name, until(9));
+      v("topic_id", topic_id, since(10));
       v("partitions", partitions);
     }
   };
@@ -78,11 +81,13 @@ struct OffsetCommitResponse {
   struct Topic {
     std::string name;
     std::vector<Partition> partitions;
+    Uuid topic_id = {};
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
     void fields(V& v) {
-      v("name", name);
+      v("name", name, until(9));
+      v("topic_id", topic_id, since(10));
       v("partitions", partitions);
     }
   };

@@ -1,6 +1,7 @@
 // OffsetFetch (API key 9): how far a group has read; from version 8, several groups at once.
 #pragma once
 
+#include "base/uuid.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
 #include "kafka/field.h"
@@ -16,11 +17,13 @@ struct OffsetFetchRequest {
   struct Topic {
     std::string name;
     std::vector<std::int32_t> partition_indexes;
+    Uuid topic_id = {};
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
     void fields(V& v) {
-      v("name", name);
+      v("name", name, until(9));
+      v("topic_id", topic_id, since(10));
       v("partition_indexes", partition_indexes);
     }
   };
@@ -79,11 +82,13 @@ struct OffsetFetchResponse {
   struct Topic {
     std::string name;
     std::vector<Partition> partitions;
+    Uuid topic_id = {};
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
     void fields(V& v) {
-      v("name", name);
+      v("name", name, until(9));
+      v("topic_id", topic_id, since(10));
       v("partitions", partitions);
     }
   };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/slice.h"
+#include "base/uuid.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
 #include "kafka/field.h"
@@ -29,11 +30,13 @@ struct ProduceRequest {
   struct Topic {
     std::string name;
     std::vector<Partition> partition_data;
+    Uuid topic_id = {};
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
     void fields(V& v) {
-      v("name", name);
+      v("name", name, until(12));
+      v("topic_id", topic_id, since(13));
       v("partition_data", partition_data);
     }
   };
@@ -121,11 +124,13 @@ struct ProduceResponse {
   struct Topic {
     std::string name;
     std::vector<Partition> partition_responses;
+    Uuid topic_id = {};
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
     void fields(V& v) {
-      v("name", name);
+      v("name", name, until(12));
+      v("topic_id", topic_id, since(13));
       v("partition_responses", partition_responses);
     }
   };

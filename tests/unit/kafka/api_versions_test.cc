@@ -56,7 +56,7 @@ TEST(ApiVersions, AdvertisesTheOldVersionsByWhichClientsDecideTheirFeatures) {
   const auto range = [](ApiKey key) { return find_api(key)->advertised; };
   // librdkafka up to 2.11: these exact versions must lie inside, or it compresses nothing, or writes old
   // message sets.
-  EXPECT_EQ(range(ApiKey::kProduce), (VersionRange{0, 11}));
+  EXPECT_EQ(range(ApiKey::kProduce), (VersionRange{0, 13}));
   EXPECT_TRUE(range(ApiKey::kFetch).has(4));
   EXPECT_TRUE(range(ApiKey::kFetch).has(10));
   EXPECT_TRUE(range(ApiKey::kListOffsets).has(1));

@@ -32,7 +32,33 @@ bool is_of_share_groups(kafka::ApiKey key) {
   return std::ranges::find(kAll, key) != kAll.end();
 }
 
+// Versions that are offered from a level on, so that released brokers and this one offer the same.
+struct LaterVersions {
+  kafka::ApiKey key;
+  std::int16_t first;
+  std::uint32_t level;
+};
+constexpr std::uint32_t kLevelOfUnfinished = metadata::kLevelMax + 1;
+constexpr LaterVersions kLaterVersions[] = {
+    {kafka::ApiKey::kProduce, 12, kLevelOfUnfinished},
+    {kafka::ApiKey::kEndTxn, 5, kLevelOfUnfinished},
+    {kafka::ApiKey::kTxnOffsetCommit, 5, kLevelOfUnfinished},
+    {kafka::ApiKey::kFetch, kafka::kFetchByIdSince, metadata::kLevelOfTopicIds},
+    {kafka::ApiKey::kOffsetCommit, kafka::kOffsetsByIdSince, metadata::kLevelOfTopicIds},
+    {kafka::ApiKey::kOffsetFetch, kafka::kOffsetsByIdSince, metadata::kLevelOfTopicIds},
+    {kafka::ApiKey::kAlterPartitionReassignments, 1, metadata::kLevelOfTopicIds},
+    {kafka::ApiKey::kListTransactions, 2, metadata::kLevelOfTopicIds},
+};
+
 }  // namespace
+
+std::int16_t newest_offered(const kafka::ApiInfo& api, std::uint32_t level) {
+  std::int16_t newest = api.advertised.max;
+  for (const LaterVersions& later : kLaterVersions)
+    if (later.key == api.key && level < later.level)
+      newest = std::min(newest, static_cast<std::int16_t>(later.first - 1));
+  return newest;
+}
 
 kafka::ApiVersionsResponse api_versions(const kafka::ApiVersionsRequest& request, std::int16_t version,
                                         std::uint32_t level) {
@@ -56,7 +82,7 @@ kafka::ApiVersionsResponse api_versions(const kafka::ApiVersionsRequest& request
   for (const kafka::ApiInfo& api : kafka::apis())
     if (!api.is_own() && (shares || !is_of_share_groups(api.key)))
       response.api_keys.push_back(
-          {static_cast<std::int16_t>(api.key), api.advertised.min, api.advertised.max});
+          {static_cast<std::int16_t>(api.key), api.advertised.min, newest_offered(api, level)});
   return response;
 }
 

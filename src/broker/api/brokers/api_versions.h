@@ -8,6 +8,7 @@
 namespace kontiki::broker {
 
 // `level`: metadata::Cluster::level().
+std::int16_t newest_offered(const kafka::ApiInfo& api, std::uint32_t level);
 kafka::ApiVersionsResponse api_versions(const kafka::ApiVersionsRequest& request, std::int16_t version,
                                         std::uint32_t level);
 
