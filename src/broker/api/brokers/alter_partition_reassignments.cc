@@ -11,6 +11,8 @@
 #include "broker/api/pending_response.h"
 #include "metadata/topic_configs.h"
 
+#include <fmt/format.h>
+
 #include <map>
 #include <memory>
 #include <set>
@@ -43,7 +45,7 @@ AdminError explain_assignment(metadata::Error error) {
 }
 
 AdminResult<metadata::ReassignPartition> plan(const metadata::Cluster& cluster, const std::string& topic_name,
-                                              const WantedReassignment& wanted) {
+                                              const WantedReassignment& wanted, bool may_change_factor) {
   const metadata::Topic* topic = cluster.topic(topic_name);
   if (topic == nullptr) return unexpected(explain_assignment(metadata::Error::kUnknownTopic));
   metadata::ReassignPartition command{.id = topic->id, .partition = wanted.partition_index, .target = {}};
@@ -56,6 +58,13 @@ AdminResult<metadata::ReassignPartition> plan(const metadata::Cluster& cluster, 
     return unexpected(explain_assignment(error));
   const metadata::PartitionInfo& info = topic->partitions[static_cast<std::size_t>(wanted.partition_index)];
   const metadata::Replicas& next = command.target.empty() ? info.reassignment->before : command.target;
+  const std::size_t factor = info.reassignment ? info.reassignment->target.size() : info.replicas.size();
+  if (!may_change_factor && !command.target.empty() && next.size() != factor)
+    return refused(
+        ErrorCode::kInvalidReplicationFactor,
+        fmt::format(
+            "The partition has {} replicas and would have {}. The request forbids a change of the replication factor.",
+            factor, next.size()));
   if (auto message = metadata::check_replica_configs(topic->configs, next.size()))
     return refused(ErrorCode::kInvalidReplicaAssignment, std::move(*message));
   return command;
@@ -79,6 +88,7 @@ void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsReq
   const auto timeout_us = admin_timeout_us(request.timeout_ms);
   const auto run = pending_response(shard, std::move(respond));
   run->response.error_message.reset();
+  run->response.allow_replication_factor_change = request.allow_replication_factor_change;
   std::map<std::string_view, std::set<std::int32_t>> seen;
   struct Planned {
     std::size_t topic;
@@ -97,7 +107,7 @@ void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsReq
         fail(one, {ErrorCode::kInvalidRequest, "The request names the partition more than once."});
         continue;
       }
-      auto command = plan(shard.cluster(), topic.name, wanted);
+      auto command = plan(shard.cluster(), topic.name, wanted, request.allow_replication_factor_change);
       if (!command)
         fail(one, command.error());
       else

@@ -68,11 +68,9 @@ void handle(const RequestContext& context, kafka::DescribeProducersRequest reque
       DescribeProducersAnswer answer;
       answer.partition_index = number;
       const auto* info = shard.cluster().partition(topic.name, number);
-      if (metadata::is_internal_topic(topic.name))
-        answer.error_code = ErrorCode::kInvalidTopicException;
-      else if (info == nullptr)
+      if (info == nullptr)
         answer.error_code = ErrorCode::kUnknownTopicOrPartition;
-      else
+      else if (!metadata::is_internal_topic(topic.name))  // a coordinator's log has no producers
         lookups.push_back({shard.shard_of(info->log_id), info->log_id, response.topics.size() - 1,
                            to.partitions.size(), answer});
       to.partitions.push_back(std::move(answer));

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <re2/re2.h>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,7 @@ bool is_state(const std::string& name) {
 struct ListTransactionsQuery {
   LogId coordinator;
   std::shared_ptr<const kafka::ListTransactionsRequest> request;
+  std::shared_ptr<const re2::RE2> pattern;  // of the ids; null: any
   std::int64_t wall_ms = 0;
   transaction::Error error = transaction::Error::kNone;
   std::vector<ListedTransaction> found;
@@ -37,6 +39,13 @@ struct ListTransactionsQuery {
 template <class T>
 bool passes(const std::vector<T>& filter, const T& value) {
   return filter.empty() || std::ranges::find(filter, value) != filter.end();
+}
+
+// A pattern that needs more memory is refused like one that does not parse.
+std::shared_ptr<const re2::RE2> compile_pattern(const std::string& text) {
+  re2::RE2::Options options(re2::RE2::Quiet);
+  options.set_max_mem(1 << 20);
+  return std::make_shared<const re2::RE2>(text, options);
 }
 
 void look(const TransactionHost* host, transaction::Error error, ListTransactionsQuery& query) {
@@ -50,6 +59,7 @@ void look(const TransactionHost* host, transaction::Error error, ListTransaction
     if (!passes(query.request->state_filters, std::string(to_string(known.state)))) continue;
     if (!passes(query.request->producer_id_filters, known.producer.value)) continue;
     if (least_ms >= 0 && (!is_open || query.wall_ms - known.begin_ms <= least_ms)) continue;
+    if (query.pattern != nullptr && !re2::RE2::FullMatch(id, *query.pattern)) continue;
     query.found.push_back({id, known.producer.value, to_string(known.state)});
   }
 }
@@ -62,12 +72,21 @@ void handle(const RequestContext& context, kafka::ListTransactionsRequest reques
   kafka::ListTransactionsResponse response;
   for (const std::string& name : request.state_filters)
     if (!is_state(name)) response.unknown_state_filters.push_back(name);
+  std::shared_ptr<const re2::RE2> pattern;
+  if (!request.transactional_id_pattern.value_or("").empty())
+    pattern = compile_pattern(*request.transactional_id_pattern);
+  if (pattern != nullptr && !pattern->ok()) {
+    response.error_code = kafka::ErrorCode::kInvalidRegularExpression;
+    shard.count_error(response.error_code);
+    return respond(response);
+  }
   const auto shared = std::make_shared<const kafka::ListTransactionsRequest>(std::move(request));
   std::vector<ListTransactionsQuery> queries;
   if (const metadata::Topic* topic = shard.cluster().topic(metadata::kTransactionsTopic))
     for (const auto& partition : topic->partitions)
       queries.push_back({.coordinator = partition.log_id,
                          .request = shared,
+                         .pattern = pattern,
                          .wall_ms = shard.clock().wall_ms(),
                          .found = {}});
   query_coordinators<ListTransactionsQuery, TransactionHost>(
