@@ -10,6 +10,7 @@
 #include "broker/api/run_table.h"
 #include "broker/cluster/catch_up.h"
 #include "broker/cluster/elections.h"
+#include "broker/cluster/gone_topics.h"
 #include "broker/cluster/metadata_members.h"
 #include "broker/cluster/preferred_leaders.h"
 #include "broker/cluster/producer_ids.h"
@@ -69,6 +70,7 @@ class ShardBroker final : public ShardContext {
   RunTable<ProduceRun>& produces() override { return produces_; }
   RunTable<FetchRun>& fetches() override { return fetches_; }
   RunTable<ShareRun>& share_runs() override { return share_runs_; }
+  GoneTopics& gone_topics() override { return gone_topics_; }
   FetchSessions& sessions() override { return sessions_; }
   ShareSessions& share_sessions() override { return share_sessions_; }
   BatchCutter& batch_cutter() override { return batch_cutter_; }
@@ -127,6 +129,7 @@ class ShardBroker final : public ShardContext {
   RunTable<FetchRun> fetches_;
   RunTable<ShareRun> share_runs_;
   Queues queues_{*this};
+  GoneTopics gone_topics_{*this};
   FetchSessions sessions_;
   ShareSessions share_sessions_{*this};
   BatchCutter batch_cutter_{*this};

@@ -100,6 +100,7 @@ void ShardBroker::follow() {
     } else if (const auto* added = std::get_if<metadata::PartitionsAdded>(&change)) {
       replica_work_.start(added->id);
     } else if (const auto* deleted = std::get_if<metadata::TopicDeleted>(&change)) {
+      gone_topics_.add(deleted->topic.id);
       topic_deleted(deleted->topic);
     } else if (const auto* replicas = std::get_if<metadata::ReplicasChanged>(&change)) {
       follow_replicas(*replicas);

@@ -1,6 +1,8 @@
 #include "broker/api/dispatch.h"
 
 #include "broker/api/handlers.h"
+#include "broker/api/topic_ids.h"
+#include "broker/shard/shard_context.h"
 #include "kafka/all_messages.h"
 
 #include <algorithm>
@@ -12,6 +14,7 @@ template <class Request>
 Result<void, std::string> serve(const RequestContext& context, const Slice& body, Reply reply) {
   auto request = kafka::decode<Request>(body, context.version());
   if (!request) return unexpected(std::string(kafka::to_string(request.error())));
+  name_topics(context.shard.cluster(), *request);
   Respond<typename kafka::MessageOf<Request>::Response> respond{std::move(reply), context.header};
   if (context.caller != nullptr) {
     auto permitted = permit(context.caller, *request);

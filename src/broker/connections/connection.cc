@@ -224,6 +224,7 @@ void Connection::refuse_too_large() {
   for (const auto& topic : outline->request().topic_data) {
     auto& refusals = response.responses.emplace_back();
     refusals.name = topic.name;
+    refusals.topic_id = topic.topic_id;
     for (const auto& partition : topic.partition_data) {
       auto& refusal = refusals.partition_responses.emplace_back();
       refusal.index = partition.index;

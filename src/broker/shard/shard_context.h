@@ -41,6 +41,7 @@ class EarlyExpiry;
 class Elections;
 class FetchRun;
 class FetchSessions;
+class GoneTopics;
 class HoldRequests;
 class PartitionHost;
 class ProduceRun;
@@ -121,6 +122,7 @@ class ShardContext {
   virtual ClusterNode& broker() = 0;
   virtual Elections& elections() = 0;
   virtual ProducerIds& producer_ids() = 0;
+  virtual GoneTopics& gone_topics() = 0;
   virtual const MetadataQuorum& quorum() const = 0;
   // queue:
   virtual Queues& queues() = 0;

@@ -4,6 +4,7 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/request.h"
+#include "broker/cluster/gone_topics.h"
 
 #include <cstddef>
 #include <string>
@@ -12,27 +13,43 @@
 
 namespace kontiki::broker {
 
-// `commit`: without its partitions, which are those of the request.
+// `commit`: without its partitions, which are those of the request. `is_by_id`: the request's version has topic ids.
 template <class Request, class Response>
 void commit_offsets(ShardContext& shard, Request& request, group::CommitRequest commit,
-                    Respond<Response> respond) {
+                    Respond<Response> respond, [[maybe_unused]] bool is_by_id = false) {
   struct Run {
     ShardContext& shard;
     Respond<Response> respond;
     Response response;
     std::vector<std::pair<std::size_t, std::size_t>> places;  // in the response, by the coordinator's parts
+    std::vector<std::pair<std::size_t, TopicId>> unknown;     // topics of the response
 
-    void finish() {
+    void finish() && {
+      std::vector<TopicId> ids;
+      for (const auto& one : unknown) ids.push_back(one.second);
+      GoneTopics& gone = shard.gone_topics();
+      gone.check(std::move(ids), [run = std::move(*this)]() mutable { run.answer(); });
+    }
+    void answer() {
+      for (const auto& [topic, id] : unknown)
+        for (auto& partition : response.topics[topic].partitions)
+          partition.error_code = shard.gone_topics().has(id) ? kafka::ErrorCode::kUnknownTopicId
+                                                             : kafka::ErrorCode::kCoordinatorLoadInProgress;
       for (const auto& topic : response.topics)
         for (const auto& partition : topic.partitions) shard.count_error(partition.error_code);
       respond(response);
     }
   };
-  Run run{shard, std::move(respond), {}, {}};
+  Run run{shard, std::move(respond), {}, {}, {}};
   for (auto& topic : request.topics) {
     const metadata::Topic* known = shard.cluster().topic(topic.name);
     auto& shown = run.response.topics.emplace_back();
     shown.name = topic.name;
+    if constexpr (requires { topic.topic_id; }) {
+      shown.topic_id = topic.topic_id;
+      if (is_by_id && known == nullptr)
+        run.unknown.emplace_back(run.response.topics.size() - 1, topic.topic_id);
+    }
     for (auto& wanted : topic.partitions) {
       auto& partition = shown.partitions.emplace_back();
       partition.partition_index = wanted.partition_index;
@@ -49,7 +66,7 @@ void commit_offsets(ShardContext& shard, Request& request, group::CommitRequest 
                                    .topic_id = known->id});
     }
   }
-  if (commit.partitions.empty()) return run.finish();
+  if (commit.partitions.empty()) return std::move(run).finish();
   const std::string group = commit.caller.group;
   ask_coordinator(shard, group, std::move(commit),
                   [run = std::move(run)](const group::ListAnswer& answer) mutable {
@@ -57,7 +74,7 @@ void commit_offsets(ShardContext& shard, Request& request, group::CommitRequest 
                       const auto& [topic, partition] = run.places[i];
                       run.response.topics[topic].partitions[partition].error_code = code_of(answer, i);
                     }
-                    run.finish();
+                    std::move(run).finish();
                   });
 }
 

@@ -18,7 +18,8 @@ void handle(const RequestContext& context, kafka::OffsetCommitRequest request,
       .partitions = {},
       .retention_ms = request.retention_time_ms,
   };
-  commit_offsets(context.shard, request, std::move(commit), std::move(respond));
+  commit_offsets(context.shard, request, std::move(commit), std::move(respond),
+                 context.version() >= kafka::kOffsetsByIdSince);
 }
 
 }  // namespace kontiki::broker

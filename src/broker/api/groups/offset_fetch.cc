@@ -5,6 +5,7 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
+#include "broker/cluster/gone_topics.h"
 
 #include <map>
 #include <set>
@@ -46,7 +47,12 @@ kafka::OffsetFetchResponse::Partition show(std::int32_t number, const group::Com
   return shown;
 }
 
-// What was committed for an earlier topic of the same name is left out.
+// A request by name has no id, nor has an offset that an early release stored.
+bool may_be_same(const TopicId& a, const TopicId& b) {
+  return a.is_zero() || b.is_zero() || a == b;
+}
+
+// Offsets of an earlier topic of the same name are left out.
 group::Error show(const CoordinatorHost& host, const group::Offsets& offsets, OffsetFetchQuery& query) {
   const auto staged = query.wants_stable ? host.groups().staged(query.group) : std::set<TopicPartition>();
   const auto add = [&](auto& topic, std::int32_t number, const group::Committed* committed) {
@@ -65,16 +71,18 @@ group::Error show(const CoordinatorHost& host, const group::Offsets& offsets, Of
     for (const auto& [partition, committed] : offsets) {
       if (is_replaced(partition.topic, committed)) continue;
       if (topics.empty() || topics.back().name != partition.topic)
-        topics.emplace_back().name = partition.topic;
+        topics.push_back({partition.topic, {}, committed.topic_id});
       add(topics.back(), partition.partition, &committed);
     }
   } else {
     for (const auto& topic : *query.topics) {
       auto& to = topics.emplace_back();
       to.name = topic.name;
+      to.topic_id = topic.topic_id;
       for (const std::int32_t number : topic.partition_indexes) {
         const auto at = offsets.find({topic.name, number});
-        const bool is_there = at != offsets.end() && !is_replaced(topic.name, at->second);
+        const bool is_there = at != offsets.end() && !is_replaced(topic.name, at->second) &&
+                              may_be_same(topic.topic_id, at->second.topic_id);
         add(to, number, is_there ? &at->second : nullptr);
       }
     }
@@ -108,11 +116,38 @@ void refuse_each(const AskedTopics& topics, ShownOffsets& shown) {
   }
 }
 
+// Completes a group's answer in the versions that name topics by id.
+void show_ids(ShardContext& shard, ShownOffsets& shown) {
+  for (auto& topic : shown.topics) {
+    if (topic.name.empty()) {
+      if (!shard.gone_topics().has(topic.topic_id)) shown.error_code = ErrorCode::kCoordinatorLoadInProgress;
+      for (auto& partition : topic.partitions) partition.error_code = ErrorCode::kUnknownTopicId;
+    } else if (const metadata::Topic* known = shard.cluster().topic(topic.name);
+               known != nullptr && topic.topic_id.is_zero()) {
+      topic.topic_id = known->id;
+    }
+  }
+  std::erase_if(shown.topics, [&](const auto& topic) {
+    return shown.error_code != ErrorCode::kNone || (!topic.name.empty() && topic.topic_id.is_zero());
+  });
+}
+
+std::vector<TopicId> unknown_ids(const kafka::OffsetFetchRequest& request) {
+  std::vector<TopicId> ids;
+  for (const auto& group : request.groups) {
+    if (!group.topics) continue;
+    for (const auto& topic : *group.topics)
+      if (topic.name.empty()) ids.push_back(topic.topic_id);
+  }
+  return ids;
+}
+
 void answer(ShardContext& shard, std::int16_t version, std::vector<OffsetFetchQuery> queries,
             std::vector<ShownOffsets> groups, Respond<kafka::OffsetFetchResponse>& respond) {
   for (OffsetFetchQuery& query : queries) {
     if (version < kErrorSince && query.shown.error_code != ErrorCode::kNone)
       refuse_each(query.topics, query.shown);
+    if (version >= kafka::kOffsetsByIdSince) show_ids(shard, query.shown);
     groups[query.place] = std::move(query.shown);
   }
   for (const ShownOffsets& shown : groups) shard.count_error(shown.error_code);
@@ -126,15 +161,25 @@ void answer(ShardContext& shard, std::int16_t version, std::vector<OffsetFetchQu
   respond(response);
 }
 
+void ask_for_offsets(ShardContext& shard, std::int16_t version, std::vector<OffsetFetchQuery> queries,
+                     std::vector<ShownOffsets> groups, Respond<kafka::OffsetFetchResponse> respond) {
+  query_coordinators<OffsetFetchQuery>(
+      shard, std::move(queries), &look,
+      [&shard, version, groups = std::move(groups),
+       respond = std::move(respond)](std::vector<OffsetFetchQuery> done) mutable {
+        answer(shard, version, std::move(done), std::move(groups), respond);
+      });
+}
+
 // Each group and partition once, however often it is named: what was committed is larger than its name.
 void make_distinct(std::vector<kafka::OffsetFetchRequest::Group>& groups) {
   std::set<std::string> seen;
   std::erase_if(groups, [&](const auto& group) { return !seen.insert(group.group_id).second; });
   for (auto& group : groups) {
     if (!group.topics) continue;
-    std::map<std::string_view, std::set<std::int32_t>> partitions;
+    std::map<std::pair<std::string_view, TopicId>, std::set<std::int32_t>> partitions;
     for (auto& topic : *group.topics) {
-      auto& numbers = partitions[topic.name];
+      auto& numbers = partitions[{topic.name, topic.topic_id}];
       std::erase_if(topic.partition_indexes,
                     [&](std::int32_t number) { return !numbers.insert(number).second; });
     }
@@ -153,6 +198,7 @@ void handle(const RequestContext& context, kafka::OffsetFetchRequest request,
     only.topics = std::move(request.topics);
   }
   make_distinct(request.groups);
+  std::vector<TopicId> unknown = unknown_ids(request);
   std::vector<OffsetFetchQuery> queries;
   std::vector<ShownOffsets> groups(request.groups.size());
   for (std::size_t i = 0; i < groups.size(); ++i) {
@@ -173,11 +219,10 @@ void handle(const RequestContext& context, kafka::OffsetFetchRequest request,
     groups[i].error_code = ErrorCode::kNotCoordinator;
     if (version < kErrorSince) refuse_each(asked.topics, groups[i]);
   }
-  query_coordinators<OffsetFetchQuery>(
-      shard, std::move(queries), &look,
-      [&shard, version, groups = std::move(groups),
-       respond = std::move(respond)](std::vector<OffsetFetchQuery> done) mutable {
-        answer(shard, version, std::move(done), std::move(groups), respond);
+  shard.gone_topics().check(
+      std::move(unknown), [&shard, version, queries = std::move(queries), groups = std::move(groups),
+                           respond = std::move(respond)]() mutable {
+        ask_for_offsets(shard, version, std::move(queries), std::move(groups), std::move(respond));
       });
 }
 

@@ -78,11 +78,12 @@ Permit<kafka::ProduceResponse> permit(const CallerRef& caller, kafka::ProduceReq
   auto permit = take_out(
       request.topic_data, &Response::responses,
       [&](const auto& topic) {
-        return may_transact && caller->may(AclOperation::kWrite, AclResource::kTopic, topic.name);
+        return may_transact && may_or_is_unknown(*caller, AclOperation::kWrite, topic.name, topic.topic_id);
       },
       [error](const auto& topic) {
         Response::Topic refused;
         refused.name = topic.name;
+        refused.topic_id = topic.topic_id;
         for (const auto& partition : topic.partition_data) {
           auto& answered = refused.partition_responses.emplace_back();
           answered.index = partition.index;
@@ -170,10 +171,13 @@ Permit<kafka::FetchResponse> permit(const CallerRef& caller, kafka::FetchRequest
   request.forgotten_topics_data.clear();
   return take_out(
       request.topics, &Response::responses,
-      [&](const auto& topic) { return caller->may(AclOperation::kRead, AclResource::kTopic, topic.topic); },
+      [&](const auto& topic) {
+        return may_or_is_unknown(*caller, AclOperation::kRead, topic.topic, topic.topic_id);
+      },
       [](const auto& topic) {
         Response::Topic refused;
         refused.topic = topic.topic;
+        refused.topic_id = topic.topic_id;
         for (const auto& partition : topic.partitions) {
           auto& answered = refused.partitions.emplace_back();
           answered.partition_index = partition.partition;

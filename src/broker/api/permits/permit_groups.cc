@@ -80,10 +80,11 @@ Permit<kafka::OffsetCommitResponse> permit(const CallerRef& caller, kafka::Offse
   return take_out(
       request.topics, &Response::topics,
       [&](const auto& topic) {
-        return may_group && caller->may(AclOperation::kRead, AclResource::kTopic, topic.name);
+        return may_group && may_or_is_unknown(*caller, AclOperation::kRead, topic.name, topic.topic_id);
       },
       [error](const auto& topic) {
         Response::Topic refused;
+        refused.topic_id = topic.topic_id;
         refused.name = topic.name;
         for (const auto& partition : topic.partitions)
           refused.partitions.push_back({partition.partition_index, error});
@@ -115,7 +116,7 @@ std::vector<FetchedTopic> refuse_offsets(const OffsetFetchTopics& topics, ErrorC
 // What was asked for by name says why there is nothing; of all that there is, the rest is left out.
 void hide_offsets(const Caller& caller, bool wants_all, std::vector<FetchedTopic>& topics) {
   const auto may = [&](const FetchedTopic& topic) {
-    return caller.may(AclOperation::kDescribe, AclResource::kTopic, topic.name);
+    return may_or_is_unknown(caller, AclOperation::kDescribe, topic.name, topic.topic_id);
   };
   if (wants_all) {
     std::erase_if(topics, [&](const FetchedTopic& topic) { return !may(topic); });

@@ -41,6 +41,12 @@ Permit<Response> take_out(std::vector<Asked>& asked, std::vector<Answered> Respo
   return permit;
 }
 
+// A topic that the request may name by its id. An unknown id needs no right: the handler refuses it.
+inline bool may_or_is_unknown(const Caller& caller, AclOperation operation, const std::string& name,
+                              const Uuid& id) {
+  return (name.empty() && !id.is_zero()) || caller.may(operation, AclResource::kTopic, name);
+}
+
 // For lists of topics with a `name`. `caller` outlives it.
 inline auto may_topic(const CallerRef& caller, AclOperation operation) {
   return [&caller, operation](const auto& topic) {

@@ -3,6 +3,7 @@
 #include "broker/api/records/answer_budget.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/gone_topics.h"
 #include "broker/cluster/leader_wait.h"
 #include "broker/replicas/command_host.h"
 #include "broker/replicas/replicas.h"
@@ -191,7 +192,7 @@ void FetchRun::look_up(std::vector<FetchItem> items) {
   std::vector<std::size_t> shard_order;
   std::unordered_set<LogId> seen;
   for (FetchItem& item : items) {
-    const bool by_id = version_ >= 13;
+    const bool by_id = version_ >= kafka::kFetchByIdSince;
     const metadata::Topic* topic = by_id ? cluster.topic(item.key.topic_id) : cluster.topic(item.key.topic);
     const auto number = static_cast<std::size_t>(item.key.partition);
     Place& place = places_.emplace_back(
@@ -232,7 +233,14 @@ void FetchRun::look_up(std::vector<FetchItem> items) {
 void FetchRun::start(std::uint64_t id) {
   id_ = id;
   begun_us_ = shard_.clock().monotonic_us();
-  read();
+  std::vector<TopicId> unknown;
+  for (const Place& place : places_)
+    if (place.answer.data.error_code == kafka::ErrorCode::kUnknownTopicId)
+      unknown.push_back(place.key.topic_id);
+  if (unknown.empty()) return read();
+  shard_.gone_topics().check(std::move(unknown), [&shard = shard_, id] {
+    if (FetchRun* run = shard.fetches().find(id)) run->read();
+  });
 }
 
 void FetchRun::read() {
@@ -385,6 +393,8 @@ void FetchRun::finish() {
   response.session_id = session_id_;
   for (Place& place : places_) {
     kafka::FetchResponse::Partition& data = place.answer.data;
+    if (data.error_code == kafka::ErrorCode::kUnknownTopicId && !shard_.gone_topics().has(place.key.topic_id))
+      data.error_code = kafka::ErrorCode::kNotLeaderOrFollower;
     if (!place.answer.batches.empty())
       shard_.count_fetched(place.key.topic.empty() ? shard_.cluster().topic(place.key.topic_id)
                                                    : shard_.cluster().topic(place.key.topic),

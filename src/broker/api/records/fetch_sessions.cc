@@ -12,7 +12,7 @@ constexpr std::int32_t kInitialEpoch = 0;  // a full request that asks for a ses
 constexpr std::int32_t kFinalEpoch = -1;   // a full request that wants none, and ends the one named
 
 bool is_by_id(std::int16_t version) {
-  return version >= 13;
+  return version >= kafka::kFetchByIdSince;
 }
 
 FetchKey key_of(const std::string& topic, const Uuid& topic_id, std::int32_t partition, bool by_id) {

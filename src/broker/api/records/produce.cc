@@ -9,6 +9,7 @@
 #include "broker/api/run_table.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/gone_topics.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
@@ -49,6 +50,21 @@ void answer(ShardContext& shard, std::uint64_t run_id, std::size_t place, Produc
   if (run->complete()) shard.produces().end(run_id);
 }
 
+using PlacesById = std::map<TopicId, std::vector<std::size_t>>;
+
+// A batch for a topic that turns out to be new is refused all the same: later batches may have passed it.
+void refuse_unknown_ids(ShardContext& shard, std::uint64_t run_id, PlacesById unknown) {
+  std::vector<TopicId> ids;
+  for (const auto& one : unknown) ids.push_back(one.first);
+  shard.gone_topics().check(std::move(ids), [&shard, run_id, unknown = std::move(unknown)] {
+    for (const auto& [id, places] : unknown) {
+      const auto error = shard.gone_topics().has(id) ? kafka::ErrorCode::kUnknownTopicId
+                                                     : kafka::ErrorCode::kNotLeaderOrFollower;
+      for (const std::size_t place : places) answer(shard, run_id, place, {.error = error, .message = {}});
+    }
+  });
+}
+
 // On the shard of the partitions.
 void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::int64_t deadline_us,
              std::vector<Delivery> deliveries) {
@@ -85,6 +101,7 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
 
   std::map<std::size_t, std::vector<Delivery>> by_shard;
   std::vector<std::pair<std::size_t, kafka::ErrorCode>> refused;
+  PlacesById unknown;
   const bool acks_known = request.acks >= -1 && request.acks <= 1;
   std::set<LogId> seen;
   std::size_t places = 0;
@@ -92,8 +109,12 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
     bool new_topic = true;
     for (auto& partition : topic.partition_data) {
       const std::size_t place =
-          run.add(topic.name, std::exchange(new_topic, false), partition.index, partition.records);
+          run.add(topic, std::exchange(new_topic, false), partition.index, partition.records);
       ++places;
+      if (topic.name.empty() && context.version() >= kafka::kProduceByIdSince) {
+        unknown[topic.topic_id].push_back(place);
+        continue;
+      }
       const auto* info = shard.cluster().partition(topic.name, partition.index);
       kafka::ErrorCode error = check_batch(partition.records, context.version());
       if (info == nullptr) error = kafka::ErrorCode::kUnknownTopicOrPartition;
@@ -120,6 +141,7 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
 
   // From here on the run may end at any answer.
   for (const auto& [place, why] : refused) answer(shard, run_id, place, {.error = why, .message = {}});
+  if (!unknown.empty()) refuse_unknown_ids(shard, run_id, std::move(unknown));
   const std::int64_t deadline_us = shard.clock().monotonic_us() + wait_us;
   for (auto& [number, deliveries] : by_shard)
     shard.to_shard(number, [home = shard.number(), run_id, deadline_us,

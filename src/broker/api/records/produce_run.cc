@@ -24,10 +24,11 @@ ProduceRun::ProduceRun(ShardContext& shard, std::int16_t acks, std::string remot
                        Respond<kafka::ProduceResponse> respond)
     : shard_(shard), acks_(acks), remote_(std::move(remote)), respond_(std::move(respond)) {}
 
-std::size_t ProduceRun::add(const std::string& topic, bool new_topic, std::int32_t partition,
+std::size_t ProduceRun::add(const kafka::ProduceRequest::Topic& topic, bool new_topic, std::int32_t partition,
                             const std::optional<Slice>& batch) {
   auto& topics = response_.responses;
-  if (new_topic) topics.push_back({.name = topic, .partition_responses = {}});
+  if (new_topic)
+    topics.push_back({.name = topic.name, .partition_responses = {}, .topic_id = topic.topic_id});
   auto& partitions = topics.back().partition_responses;
   auto& added = partitions.emplace_back();
   added.index = partition;

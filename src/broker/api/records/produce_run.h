@@ -30,7 +30,7 @@ class ProduceRun {
              Respond<kafka::ProduceResponse> respond);
 
   // The places of the answer, in the order of the request; the number is that of the place.
-  std::size_t add(const std::string& topic, bool new_topic, std::int32_t partition,
+  std::size_t add(const kafka::ProduceRequest::Topic& topic, bool new_topic, std::int32_t partition,
                   const std::optional<Slice>& batch);
   // All places are added: from now on the last answer ends the run.
   void set_places(std::size_t open) { open_ = open; }
