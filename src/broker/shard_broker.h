@@ -6,6 +6,7 @@
 
 #include "broker/api/queues/batch_cutter.h"
 #include "broker/api/queues/share_sessions.h"
+#include "broker/api/quotas/quota_budgets.h"
 #include "broker/api/records/fetch_sessions.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/catch_up.h"
@@ -75,12 +76,14 @@ class ShardBroker final : public ShardContext {
   ShareSessions& share_sessions() override { return share_sessions_; }
   BatchCutter& batch_cutter() override { return batch_cutter_; }
   AnswerBudget& answer_budget() override { return connections_; }
+  QuotaBudgets& quota_budgets() override { return quota_budgets_; }
   Connections& connections() override { return connections_; }
   ConnectionQuota& quota() override { return quota_; }
 
   void wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) override;
   void notify(std::shared_ptr<ParticipantNotice> notice) override;
   Result<void, std::string> create_dead_letter_topic(const std::string& name) override;
+  void list_clients(std::vector<ConnectedClient>& into) override { connections_.list(into); }
   void enqueue(env::Task task) override { connections_.request_queue().enter(std::move(task)); }
   void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) override;
   void apply_metadata(std::span<const Entry> entries) override;
@@ -133,6 +136,7 @@ class ShardBroker final : public ShardContext {
   FetchSessions sessions_;
   ShareSessions share_sessions_{*this};
   BatchCutter batch_cutter_{*this};
+  QuotaBudgets quota_budgets_{*this};
   Connections connections_{*this};  // opened once the metadata has caught up
 
   BrokerOptions process_options_ = options_;  // without the settings that the cluster stores

@@ -312,6 +312,14 @@ void show_traffic(Page& page, const broker::Metrics& metrics) {
                "Kafka connections that were closed because they sent an invalid request. The log has the "
                "reasons.",
                metrics.connections_broken);
+  page.gauge("kontiki_connections_throttled", "Connections that a quota has slowed in the last five seconds.",
+             metrics.connections_throttled);
+  page.family("kontiki_throttled_seconds_total",
+              "Time for which connections have waited for a quota, or were told to pause.",
+              MetricType::Counter);
+  for (std::size_t kind = 0; kind < metrics.throttled_us.size(); ++kind)
+    page.series({{"quota", broker::quota_name(kind)}},
+                seconds(static_cast<std::int64_t>(metrics.throttled_us[kind])));
   page.counter("kontiki_received_bytes_total", "Bytes of Kafka requests received.", metrics.bytes_in);
   page.counter("kontiki_sent_bytes_total", "Bytes of Kafka answers sent.", metrics.bytes_out);
   page.counter("kontiki_produced_bytes_total", "Bytes of record batches appended to led partitions.",

@@ -83,7 +83,8 @@
   API(32003, RedriveDeadLetters, 0, 0, 0, 0, 0)        \
   API(32010, AccessKeys, 0, 0, 0, 0, 0)                \
   API(32020, TakeJobs, 0, 0, 0, 0, 0)                  \
-  API(32021, SettleJobs, 0, 0, 0, 0, 0)
+  API(32021, SettleJobs, 0, 0, 0, 0, 0)                \
+  API(32030, DescribeClients, 0, 0, 0, 0, 0)
 
 // One line per message that travels as bytes inside others, with a version of its own:
 //   MESSAGE(name, versions of the codec); none is flexible

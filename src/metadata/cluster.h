@@ -120,6 +120,7 @@ class Cluster {
   const std::map<std::string, ScramCredentials, std::less<>>& users() const { return users_; }
   const AccessKeys& access_keys() const { return access_keys_; }
   const Acls& acls() const { return acls_; }
+  const Quotas& quotas() const { return quotas_; }
   // What all registered brokers know; see kLevelOfShareGroups.
   std::uint32_t level() const { return level_; }
   // Settings of share groups, by group; without those that have none of their own.
@@ -160,6 +161,7 @@ class Cluster {
   Error check_command(const FinishReassignment& command) const;
   Error check_command(const SetUserCredentials& command) const;
   Error check_command(const SetAccessKey& command) const;
+  Error check_command(const SetQuotas& command) const;
   Error check_command(const RemoveNode& command) const;
   Error check_command(const ChangeAcls& command) const;
   Error check_command(const RaiseLevel& command) const;
@@ -182,6 +184,7 @@ class Cluster {
   void execute(const FinishReassignment& command, ApplyResult& result);
   void execute(const SetUserCredentials& command, ApplyResult& result);
   void execute(const SetAccessKey& command, ApplyResult& result);
+  void execute(const SetQuotas& command, ApplyResult& result);
   void execute(const RemoveNode& command, ApplyResult& result);
   void execute(const ChangeAcls& command, ApplyResult& result);
   void execute(const RaiseLevel& command, ApplyResult& result);
@@ -209,6 +212,7 @@ class Cluster {
   bool read_users_and_endpoints(ByteReader& in);
   void write_access_keys(ByteWriter& out) const;
   bool read_access_keys(ByteReader& in);
+  bool read_stored_quotas(ByteReader& in);
   bool read_rules(ByteReader& in);
   bool read_level_and_group_configs(ByteReader& in);
   bool read_broker_configs(ByteReader& in);
@@ -226,6 +230,7 @@ class Cluster {
       users_;               // each with at least one; bounded by kUsersMax
   AccessKeys access_keys_;  // bounded by kAccessKeysMax
   Acls acls_;
+  Quotas quotas_;  // Invariant: each has a value; bounded by kQuotasMax.
   std::uint32_t level_ = 0;
   // Invariant: none is without any; bounded by kGroupsWithConfigsMax.
   std::map<std::string, Configs, std::less<>> group_configs_;

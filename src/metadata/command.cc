@@ -32,6 +32,7 @@ enum class Kind : std::uint8_t {
   kReleaseTopics = 19,
   kMakeQueue = 20,
   kSetAccessKey = 30,
+  kSetQuotas = 45,
 };
 
 Kind kind_of(const SetClusterId&) {
@@ -67,6 +68,9 @@ Kind kind_of(const SetUserCredentials&) {
 }
 Kind kind_of(const SetAccessKey&) {
   return Kind::kSetAccessKey;
+}
+Kind kind_of(const SetQuotas&) {
+  return Kind::kSetQuotas;
 }
 Kind kind_of(const RemoveNode&) {
   return Kind::kRemoveNode;
@@ -137,6 +141,9 @@ void write(ByteWriter& out, const SetAccessKey& command) {
   out.text(command.id);
   out.fixed(static_cast<std::uint8_t>(command.key.has_value()));
   if (command.key) write_access_key(out, *command.key);
+}
+void write(ByteWriter& out, const SetQuotas& command) {
+  write_quotas(out, command.changes);
 }
 void write(ByteWriter& out, const RemoveNode& command) {
   out.fixed(command.node.value);
@@ -342,6 +349,8 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
       if (in.fixed<std::uint8_t>() != 0) command.key = read_access_key(in);
       return command;
     }
+    case Kind::kSetQuotas:
+      return SetQuotas{read_quotas(in)};
     case Kind::kRemoveNode:
       return RemoveNode{NodeId(in.fixed<std::int32_t>())};
     case Kind::kChangeAcls: {

@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "base/slice.h"
 #include "metadata/acls.h"
+#include "metadata/quotas.h"
 #include "metadata/types.h"
 
 #include <cstdint>
@@ -166,10 +167,18 @@ struct SetBrokerConfigs {
   friend bool operator==(const SetBrokerConfigs&, const SetBrokerConfigs&) = default;
 };
 
-using CommandBody = std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions,
-                                 SetTopicConfigs, AllocateProducerIds, ReassignPartition, FinishReassignment,
-                                 SetUserCredentials, SetAccessKey, RemoveNode, ChangeAcls, RaiseLevel,
-                                 SetGroupConfigs, SetBrokerConfigs, HoldTopic, ReleaseTopics, MakeQueue>;
+// Sets and removes values of quotas. The other values of an entity stay.
+struct SetQuotas {
+  static constexpr double kRemove = 0;  // in place of a value
+  Quotas changes = {};
+  friend bool operator==(const SetQuotas&, const SetQuotas&) = default;
+};
+
+using CommandBody =
+    std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions, SetTopicConfigs,
+                 AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, SetAccessKey,
+                 RemoveNode, ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic,
+                 ReleaseTopics, MakeQueue, SetQuotas>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

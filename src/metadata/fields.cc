@@ -1,5 +1,7 @@
 #include "metadata/fields.h"
 
+#include <bit>
+
 namespace kontiki::metadata {
 
 void write_node(ByteWriter& out, const Node& node) {
@@ -141,6 +143,33 @@ std::vector<Acl> read_acls(ByteReader& in) {
     acl.allows = in.fixed<std::uint8_t>() != 0;
   }
   return acls;
+}
+
+void write_quotas(ByteWriter& out, const Quotas& quotas) {
+  out.fixed(static_cast<std::uint32_t>(quotas.size()));
+  for (const auto& [entity, values] : quotas) {
+    for (const QuotaEntity::Name* name : {&entity.user, &entity.client_id}) {
+      out.fixed(static_cast<std::uint8_t>(name->has_value()));
+      if (*name) out.text(**name);
+    }
+    for (const std::optional<double>& value : values) {
+      out.fixed(static_cast<std::uint8_t>(value.has_value()));
+      if (value) out.fixed(std::bit_cast<std::uint64_t>(*value));
+    }
+  }
+}
+
+Quotas read_quotas(ByteReader& in) {
+  Quotas quotas;
+  const std::size_t count = in.count(2 + kQuotaKinds.size());
+  for (std::size_t i = 0; i < count && in.ok(); ++i) {
+    QuotaEntity entity;
+    for (QuotaEntity::Name* name : {&entity.user, &entity.client_id})
+      if (in.fixed<std::uint8_t>() != 0) *name = in.text();
+    for (std::optional<double>& value : quotas[entity])
+      if (in.fixed<std::uint8_t>() != 0) value = std::bit_cast<double>(in.fixed<std::uint64_t>());
+  }
+  return quotas;
 }
 
 }  // namespace kontiki::metadata

@@ -4,6 +4,7 @@
 
 #include "base/bytes_io.h"
 #include "metadata/acls.h"
+#include "metadata/quotas.h"
 #include "metadata/types.h"
 
 #include <string>
@@ -36,5 +37,8 @@ AccessKey read_access_key(ByteReader& in);
 
 void write_acls(ByteWriter& out, const std::vector<Acl>& acls);
 std::vector<Acl> read_acls(ByteReader& in);
+
+void write_quotas(ByteWriter& out, const Quotas& quotas);
+Quotas read_quotas(ByteReader& in);
 
 }  // namespace kontiki::metadata

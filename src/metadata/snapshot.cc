@@ -21,7 +21,8 @@ constexpr std::uint16_t kVersionOfLevels = 5;  // and of the settings of share g
 constexpr std::uint16_t kVersionOfBrokerConfigs = 6;
 constexpr std::uint16_t kVersionOfHolds = 7;  // and of deleted groups
 constexpr std::uint16_t kVersionOfAccessKeys = 8;
-constexpr std::uint16_t kVersionMax = kVersionOfAccessKeys;
+constexpr std::uint16_t kVersionOfQuotas = 9;
+constexpr std::uint16_t kVersionMax = kVersionOfQuotas;
 
 void write_partition(ByteWriter& out, const PartitionInfo& partition) {
   write_replicas(out, partition.replicas);
@@ -111,6 +112,7 @@ Outcome read_outcome(ByteReader& in) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (!quotas_.empty()) return kVersionOfQuotas;
   if (!access_keys_.empty()) return kVersionOfAccessKeys;
   if (!holds_.empty() || !deleted_groups_.empty()) return kVersionOfHolds;
   if (!broker_configs_.empty()) return kVersionOfBrokerConfigs;
@@ -167,6 +169,7 @@ void Cluster::write_state(ByteWriter& out) const {
   }
   if (needed_version() >= kVersionOfHolds) write_holds(out);
   if (needed_version() >= kVersionOfAccessKeys) write_access_keys(out);
+  if (needed_version() >= kVersionOfQuotas) write_quotas(out, quotas_);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -192,6 +195,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfBrokerConfigs || read_broker_configs(in)) &&
          (version < kVersionOfHolds || read_holds(in)) &&
          (version < kVersionOfAccessKeys || read_access_keys(in)) &&
+         (version < kVersionOfQuotas || read_stored_quotas(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

@@ -1,6 +1,7 @@
 #include "broker/api/dispatch.h"
 
 #include "broker/api/handlers.h"
+#include "broker/api/quotas/within_quota.h"
 #include "broker/api/topic_ids.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/all_messages.h"
@@ -25,6 +26,7 @@ Result<void, std::string> serve(const RequestContext& context, const Slice& body
     }
     if (permitted.amend) respond.amend(std::move(permitted.amend));
   }
+  if (context.throttle != nullptr && !keep_within_quota(context, *request, respond)) return {};
   handle(context, std::move(*request), std::move(respond));
   return {};
 }

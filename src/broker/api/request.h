@@ -24,6 +24,7 @@
 namespace kontiki::broker {
 
 class ShardContext;
+class Throttle;
 
 // Valid during the call of the handler only: copy what is needed later. `shard` outlives every handler.
 struct RequestContext {
@@ -34,6 +35,7 @@ struct RequestContext {
   std::size_t& work_shard;    // the connection's; a handler sets it if one other does all of the work
   std::uint64_t connection;   // its number on the shard
   const CallerRef& caller;    // null if the client may do everything; most handlers need not look at it
+  const std::shared_ptr<Throttle>& throttle;  // null while the cluster has no quotas
   std::int16_t version() const { return header.api_version; }
 };
 
@@ -50,8 +52,13 @@ class Respond {
     (*amend_)(amended);
     reply_.send(kafka::encode_response(correlation_id_, amended, version_));
   }
-  // See Permit.
+  // See Permit. A later change runs before the earlier ones.
   void amend(std::function<void(Response&)> change) {
+    if (amend_ != nullptr)
+      change = [first = std::move(change), then = std::move(*amend_)](Response& response) {
+        first(response);
+        then(response);
+      };
     amend_ = std::make_unique<std::function<void(Response&)>>(std::move(change));
   }
   void end_unless_answered(std::string_view why) { end_ = why; }

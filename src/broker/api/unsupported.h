@@ -6,6 +6,5 @@ namespace kontiki::broker {
 
 inline constexpr const char* kNoAuthorizer =
     "There are no ACLs here: the broker requires no login (--users), and every client may do everything.";
-inline constexpr const char* kNoQuotas = "Quotas of clients are not supported.";
 
 }  // namespace kontiki::broker

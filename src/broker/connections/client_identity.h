@@ -1,6 +1,7 @@
 // ClientIdentity: the way by which a client comes, and its user. A value.
 #pragma once
 
+#include "broker/connections/client_traffic.h"
 #include "env/network.h"
 #include "metadata/types.h"
 
@@ -13,6 +14,7 @@ struct ClientIdentity {
   std::string user = {};  // empty until it has logged in, if it has to
   // "host:port" of a client of some broker's HTTP port; that broker has checked its login. Else empty.
   std::string relayed_from = {};
+  ClientTraffic traffic = {};
 
   bool is_relayed() const { return !relayed_from.empty(); }
   std::string remote(const env::Connection& stream) const {

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "broker/api/dispatch.h"
 #include "broker/api/queues/share_sessions.h"
+#include "broker/api/quotas/throttle.h"
 #include "broker/api/request.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/connections/connections.h"
@@ -106,6 +107,7 @@ void Connection::close(std::string_view why) {
   auto dead = std::exchange(connection_, nullptr);
   if (const std::size_t charge = std::exchange(queued_charge_, 0); charge > 0)
     shard_.connections().release(charge);
+  if (const auto held = std::exchange(held_, std::nullopt)) shard_.connections().release(held->charge);
   if (incoming_ && std::exchange(incoming_->is_reserved, false))
     shard_.connections().release(incoming_->charge);
   for (const auto& [place, request] : std::exchange(in_service_, {}))
@@ -120,7 +122,7 @@ void Connection::close(std::string_view why) {
 // ---- reading --------------------------------------------------------------------------------------------
 
 bool Connection::may_read() const {
-  return connection_ != nullptr && !reading_ && !starved_ && !congested_ && queued_charge_ == 0 &&
+  return connection_ != nullptr && !reading_ && !starved_ && !congested_ && !muted_ && queued_charge_ == 0 &&
          has_place();
 }
 
@@ -189,6 +191,7 @@ std::string Connection::why_refused(const Incoming& incoming) const {
 
 void Connection::read_rest() {
   if (!incoming_->is_reserved) {
+    if (throttle_ != nullptr && waits_before_reading()) return;
     if (!shard_.connections().reserve(incoming_->charge, shared_from_this())) {
       starved_ = true;
       return;
@@ -250,20 +253,28 @@ void Connection::rest_read(const Slice& rest) {
   shard_.metrics().bytes_in += kStartBytes + rest.size();
   active_us_ = shard_.clock().monotonic_us();
   Slice body;
-  const auto header = kafka::parse_header(incoming.key, incoming.version, rest, body);
+  auto header = kafka::parse_header(incoming.key, incoming.version, rest, body);
   if (!header) {
     shard_.connections().release(incoming.charge);
     return close(fmt::format("a request header that does not parse ({})", kafka::to_string(header.error())));
   }
-  const bool waits = !skips_the_queue(header->api_key) && !shard_.connections().request_queue().is_free();
-  // The request queue has no room while clients do not take their answers, and throws them out: that may be us.
-  if (connection_ == nullptr) return shard_.connections().release(incoming.charge);
-  if (waits) return enqueue({*header, body, rest.size(), incoming.charge});
-  serve({*header, body, rest.size(), incoming.charge});
-  read_next();
+  client_.traffic.received(*header, body, kStartBytes + rest.size(), active_us_);
+  Request request{std::move(*header), std::move(body), rest.size(), incoming.charge};
+  if (throttle_ == nullptr && shard_.cluster().quotas().empty()) return admit(std::move(request));
+  admit_within_quota(std::move(request));
 }
 
 // ---- serving --------------------------------------------------------------------------------------------
+
+void Connection::admit(Request request) {
+  const bool waits =
+      !skips_the_queue(request.header.api_key) && !shard_.connections().request_queue().is_free();
+  // The request queue has no room while clients do not take their answers, and throws them out: that may be us.
+  if (connection_ == nullptr) return shard_.connections().release(request.charge);
+  if (waits) return enqueue(std::move(request));
+  serve(request);
+  read_next();
+}
 
 void Connection::enqueue(Request request) {
   queued_charge_ = request.charge;
@@ -291,12 +302,15 @@ void Connection::serve(const Request& request) {
   const kafka::ApiInfo* api = kafka::find_api(header.api_key);
   const std::uint64_t place = begin_service(header.api_key, request.charge);
   const std::int64_t since_us = shard_.clock().monotonic_us();
+  if (throttle_ != nullptr) throttle_->begin_service();
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
   std::size_t work_shard = shard_.number();
-  const RequestContext context{shard_, header, remote_, request.buffer_bytes, work_shard, id_, caller_};
+  const RequestContext context{shard_,     header, remote_, request.buffer_bytes,
+                               work_shard, id_,    caller_, throttle_};
   const auto done = find_handler(header.api_key)(context, request.body, Reply(weak_from_this(), place));
   count_work(header.api_key, work_shard);
+  if (throttle_ != nullptr) throttle_->worked(shard_.clock().monotonic_us() - since_us);
   if (!skips_the_queue(header.api_key))
     shard_.connections().request_queue().worked(shard_.clock().monotonic_us() - since_us);
   if (!done)
@@ -307,7 +321,8 @@ void Connection::serve(const Request& request) {
 // ---- moving to the shard that does the work -------------------------------------------------------------
 
 bool Connection::is_quiet() const {
-  return replies_.size() == 0 && !watching_ && connection_->unsent_bytes() == 0;
+  return replies_.size() == 0 && !held_ && queued_charge_ == 0 && !watching_ &&
+         connection_->unsent_bytes() == 0;
 }
 
 // Others, such as Metadata, come now and then from every client and say nothing about where it should be.
@@ -358,6 +373,7 @@ void Connection::answer(std::uint64_t place, std::vector<Slice> pieces) {
     const std::size_t bytes = kafka::total_bytes(ready);
     held_bytes_ -= bytes;
     shard_.metrics().bytes_out += bytes;
+    client_.traffic.sent(bytes, now);
     connection_->send(std::move(ready));
   }
   count_owed();

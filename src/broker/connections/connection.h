@@ -37,6 +37,7 @@ class ProduceOutline;
 namespace kontiki::broker {
 
 class ShardContext;
+class Throttle;
 
 // A request whose size and API are known.
 struct Incoming {
@@ -65,6 +66,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   const std::string& remote() const { return remote_; }
   // Closes the connection if its user no longer exists.
   void users_changed();
+  bool is_throttled() const;
+  void list(std::vector<ConnectedClient>& into) const;
 
   // ReplySink
   void answer(std::uint64_t place, std::vector<Slice> pieces) override;
@@ -108,6 +111,12 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::uint64_t begin_service(kafka::ApiKey key, std::size_t charge);  // returns the place of the answer
   // What is wrong with a request that claims to be this; empty if nothing is.
   std::string why_refused(const Incoming& incoming) const;
+  // These four run only while the cluster has quotas, or had some at the last request.
+  bool waits_before_reading();  // the rest of incoming_
+  void admit_within_quota(Request request);
+  void look_at_quota();
+  void look_at_quota_in(std::int64_t delay_us);
+  void admit(Request request);
   void enqueue(Request request);
   void serve(const Request& request);
   // Whether the client waits for nothing, and has taken every answer.
@@ -150,6 +159,11 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::int64_t progress_us_ = 0;   // when it last did; meaningful while watching_ is set
   std::int64_t active_us_ = 0;     // when a whole request was last read, or an answer sent
   Deadlines::Id idle_ = Deadlines::Id::kNone;
+
+  std::shared_ptr<Throttle> throttle_;  // null while the cluster has no quotas
+  std::optional<Request> held_;         // waits for a quota
+  bool muted_ = false;                  // a Produce request waits for a quota
+  Deadlines::Id quota_timer_ = Deadlines::Id::kNone;
 
   std::size_t work_shard_ = 0;     // where the last request to produce or fetch was carried out
   std::size_t work_in_a_row_ = 0;  // so many there, each of which found the connection quiet

@@ -29,6 +29,7 @@ void Connection::start_login(const Slice& size) {
 
 void Connection::login_read(const Slice& frame) {
   shard_.metrics().bytes_in += kafka::kFrameSizeBytes + frame.size();
+  client_.traffic.received_before_login(frame, shard_.clock().monotonic_us());
   reading_ = true;  // until it is answered
   shard_.connections().login_queue().enter([weak = weak_from_this(), frame] {
     const auto self = weak.lock();

@@ -128,6 +128,12 @@ void Connections::count(Metrics& into) const {
   into.connections = connections_.size();
   into.request_bytes_in_service = request_bytes();
   into.answer_bytes_unsent = owed_bytes_;
+  for (const auto& [id, connection] : connections_)
+    if (connection->is_throttled()) ++into.connections_throttled;
+}
+
+void Connections::list(std::vector<ConnectedClient>& into) const {
+  for (const auto& [id, connection] : connections_) connection->list(into);
 }
 
 // ---- the budget for requests ----------------------------------------------------------------------------

@@ -21,6 +21,7 @@
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
+#include <vector>
 
 namespace kontiki::broker {
 
@@ -71,6 +72,7 @@ class Connections final : public AnswerBudget {
   sasl::Passwords& passwords() { return passwords_; }
 
   void count(Metrics& into) const;
+  void list(std::vector<ConnectedClient>& into) const;
 
  private:
   using Waiting = std::deque<std::weak_ptr<Connection>>;

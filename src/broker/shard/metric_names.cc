@@ -2,6 +2,7 @@
 
 #include "kafka/api.h"
 #include "kafka/error.h"
+#include "metadata/quotas.h"
 
 namespace kontiki::broker {
 
@@ -11,6 +12,10 @@ std::string api_name(std::int16_t api_key) {
 
 std::string error_name(std::int16_t error_code) {
   return kafka::to_string(static_cast<kafka::ErrorCode>(error_code));
+}
+
+std::string quota_name(std::size_t kind) {
+  return std::string(metadata::kQuotaKeys.at(kind));
 }
 
 }  // namespace kontiki::broker

@@ -48,8 +48,11 @@ void Metrics::add(const Metrics& other) {
     apis[key].latency.add(api.latency);
   }
   for (const auto& [error, count] : other.errors) errors[error] += count;
+  for (std::size_t kind = 0; kind < throttled_us.size(); ++kind)
+    throttled_us[kind] += other.throttled_us[kind];
   using Counter = std::uint64_t Metrics::*;
   for (const Counter counter : {&Metrics::connections,
+                                &Metrics::connections_throttled,
                                 &Metrics::connections_accepted,
                                 &Metrics::connections_refused,
                                 &Metrics::connections_broken,

@@ -48,10 +48,12 @@ class ProduceRun;
 class ProducerIds;
 class QueueEvents;
 class Queues;
+class QuotaBudgets;
 class Replicas;
 class ShareIndex;
 class ShareRun;
 class ShareSessions;
+struct ConnectedClient;
 struct MetadataQuorum;
 struct ParticipantNotice;
 struct ReadAheadBudget;
@@ -139,6 +141,7 @@ class ShardContext {
   virtual ShareSessions& share_sessions() = 0;
   virtual BatchCutter& batch_cutter() = 0;
   virtual AnswerBudget& answer_budget() = 0;
+  virtual QuotaBudgets& quota_budgets() = 0;
   // connections:
   virtual Connections& connections() = 0;
   virtual ConnectionQuota& quota() = 0;  // the broker's, on shard 0 only
@@ -151,6 +154,8 @@ class ShardContext {
   virtual void notify(std::shared_ptr<ParticipantNotice> notice) = 0;
   // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
   virtual Result<void, std::string> create_dead_letter_topic(const std::string& name) = 0;
+  // Adds one for each connection of this shard that has sent a request.
+  virtual void list_clients(std::vector<ConnectedClient>& into) = 0;
   // Runs the task when the queue for slow requests comes to it.
   virtual void enqueue(env::Task task) = 0;
   // Changes the metadata: the command is sent to the leader of the metadata log, as often as it takes

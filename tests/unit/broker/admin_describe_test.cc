@@ -4,11 +4,9 @@
 #include "broker/cluster/metadata_members.h"
 #include "broker/cluster/quorum_call.h"
 #include "broker/replicas/partition_host.h"
-#include "kafka/messages/alter_client_quotas.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/delete_acls.h"
 #include "kafka/messages/describe_acls.h"
-#include "kafka/messages/describe_client_quotas.h"
 #include "kafka/messages/describe_log_dirs.h"
 #include "kafka/messages/describe_producers.h"
 #include "kafka/messages/describe_quorum.h"
@@ -325,28 +323,6 @@ TEST(Security, IsAnsweredAsByABrokerWithoutIt) {
   ASSERT_THAT(answer.results, SizeIs(2));
   EXPECT_EQ(answer.results[0].error_code, ErrorCode::kDuplicateResource);
   EXPECT_EQ(answer.results[1].error_code, ErrorCode::kResourceNotFound);
-}
-
-TEST(ClientQuotas, CannotBeSetAndAreNotThere) {
-  World world({});
-  ASSERT_TRUE(world.wait_ready());
-  TestClient client = world.client(0);
-  for (std::int16_t v = 0; v <= 1; ++v) {
-    kafka::DescribeClientQuotasRequest describe;
-    EXPECT_THAT(*client.call(describe, v).entries, IsEmpty());
-    describe.components = {{"user", 0, "a"}, {"client-id", 1, std::nullopt}};
-    EXPECT_THAT(*client.call(describe, v).entries, IsEmpty());
-    describe.components = {{"user", 0, "a"}, {"user", 2, std::nullopt}};
-    EXPECT_EQ(client.call(describe, v).error_code, ErrorCode::kInvalidRequest);
-    kafka::AlterClientQuotasRequest alter;
-    alter.entries.push_back({{{"user", "a"}}, {{"producer_byte_rate", 10, false}}});
-    alter.entries.push_back({{{"user", "a"}}, {{"producer_byte_rate", 0, true}}});
-    const auto answer = client.call(alter, v);
-    ASSERT_THAT(answer.entries, SizeIs(2));
-    EXPECT_EQ(answer.entries[0].error_code, ErrorCode::kInvalidRequest);
-    EXPECT_EQ(answer.entries[0].entity.at(0).entity_name, "a");
-    EXPECT_EQ(answer.entries[1].error_code, ErrorCode::kNone) << "there is nothing to remove";
-  }
 }
 
 }  // namespace

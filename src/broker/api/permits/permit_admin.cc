@@ -14,6 +14,7 @@
 #include "kafka/messages/delete_topics.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_client_quotas.h"
+#include "kafka/messages/describe_clients.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/describe_log_dirs.h"
@@ -212,6 +213,7 @@ KONTIKI_NEEDS_CLUSTER(DescribeLogDirs, kDescribe)
 KONTIKI_NEEDS_CLUSTER(DescribeQuorum, kDescribe)
 KONTIKI_NEEDS_CLUSTER(UnregisterBroker, kAlter)
 KONTIKI_NEEDS_CLUSTER(DescribeClientQuotas, kDescribeConfigs)
+KONTIKI_NEEDS_CLUSTER(DescribeClients, kDescribe)
 KONTIKI_NEEDS_CLUSTER(DescribeUserScramCredentials, kDescribe)
 KONTIKI_NEEDS_CLUSTER(DescribeAcls, kDescribe)
 #undef KONTIKI_NEEDS_CLUSTER

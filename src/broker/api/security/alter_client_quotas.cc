@@ -1,30 +1,114 @@
-// AlterClientQuotas (API key 49): none can be set, and there is nothing to remove.
+// AlterClientQuotas (API key 49): sets and removes quotas. All sound entries of a request become one command.
 
 #include "kafka/messages/alter_client_quotas.h"
 
+#include "base/limits.h"
+#include "broker/admin/admin_error.h"
 #include "broker/api/handlers.h"
-#include "broker/api/unsupported.h"
 #include "broker/shard/shard_context.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <map>
+#include <utility>
 
 namespace kontiki::broker {
+namespace {
+
+using QuotaEntry = kafka::AlterClientQuotasRequest::Entry;
+
+constexpr std::int64_t kQuotasTimeoutUs = 30'000'000;  // the request does not say
+
+unexpected<AdminError> invalid_quota(std::string message) {
+  return refused(kafka::ErrorCode::kInvalidRequest, std::move(message));
+}
+
+// Removing a key that cannot be set changes nothing, and is no error.
+AdminResult<metadata::QuotaValues> quota_changes(const QuotaEntry& entry) {
+  metadata::QuotaValues values;
+  for (const auto& operation : entry.ops) {
+    const auto kind = metadata::quota_kind_named(operation.key);
+    if (!kind && operation.remove) continue;
+    if (!kind)
+      return invalid_quota(fmt::format("Kontiki has no quota {:?}. It has {}.", operation.key.substr(0, 100),
+                                       fmt::join(metadata::kQuotaKeys, ", ")));
+    if (values[*kind]) return invalid_quota(fmt::format("The entry names {} twice.", operation.key));
+    if (!operation.remove && !metadata::is_quota_value(*kind, operation.value))
+      return invalid_quota(fmt::format("{} must be a {}number above 0, not {}.", operation.key,
+                                       kind == metadata::kRequestTime ? "" : "whole ", operation.value));
+    values[*kind] = operation.remove ? metadata::SetQuotas::kRemove : operation.value;
+  }
+  return values;
+}
+
+// The result is empty if the entry has nothing to change.
+AdminResult<metadata::Quotas> planned_quota(const metadata::Cluster& cluster, const QuotaEntry& entry) {
+  if (entry.entity.empty()) return invalid_quota("The entry names no user and no client id.");
+  const bool sets = std::ranges::any_of(entry.ops, [](const auto& operation) { return !operation.remove; });
+  const auto entity = metadata::entity_of_parts(entry.entity);
+  const bool is_possible = entity && entity->is_valid();
+  const bool is_offered = cluster.level() >= metadata::kLevelOfQuotas;
+  if (!sets && (!is_possible || !is_offered)) return {};
+  if (!is_possible)
+    return invalid_quota(fmt::format(
+        "A quota is for one user, one client-id, or both, with names of 1 to {} bytes. Kontiki has no quotas "
+        "for other types, such as ip: max.connections.per.ip limits the connections of an address.",
+        limits::kMetadataTextBytesMax));
+  const auto values = quota_changes(entry);
+  if (!values) return unexpected(values.error());
+  if (!is_offered) return invalid_quota("Quotas are off until every broker runs this version.");
+  return metadata::Quotas{{*entity, *values}};
+}
+
+AdminError explain_quotas(AdminError error) {
+  if (error.code == kafka::ErrorCode::kPolicyViolation)
+    error.message =
+        fmt::format("A cluster holds {} quotas at most. Use a default for the others.", metadata::kQuotasMax);
+  return error;
+}
+
+}  // namespace
 
 void handle(const RequestContext& context, kafka::AlterClientQuotasRequest request,
             Respond<kafka::AlterClientQuotasResponse> respond) {
+  ShardContext& shard = context.shard;
+  std::map<std::optional<metadata::QuotaEntity>, std::size_t> times_named;
+  for (const QuotaEntry& entry : request.entries) ++times_named[metadata::entity_of_parts(entry.entity)];
   kafka::AlterClientQuotasResponse response;
-  for (auto& entry : request.entries) {
-    auto& answer = response.entries.emplace_back();
-    for (auto& entity : entry.entity)
-      answer.entity.push_back({std::move(entity.entity_type), std::move(entity.entity_name)});
-    const bool sets =
-        std::any_of(entry.ops.begin(), entry.ops.end(), [](const auto& op) { return !op.remove; });
-    if (!sets && !entry.entity.empty()) continue;
-    answer.error_code = kafka::ErrorCode::kInvalidRequest;
-    answer.error_message = sets ? kNoQuotas : "The entry names nobody.";
-    context.shard.count_error(answer.error_code);
+  metadata::SetQuotas command;
+  for (const QuotaEntry& entry : request.entries) {
+    auto& shown = response.entries.emplace_back();
+    for (const auto& part : entry.entity) shown.entity.push_back({part.entity_type, part.entity_name});
+    auto planned = planned_quota(shard.cluster(), entry);
+    if (planned && !planned->empty() && times_named[planned->begin()->first] > 1)
+      planned = invalid_quota("The request names this user and client id twice.");
+    if (planned) {
+      command.changes.merge(*planned);
+      continue;
+    }
+    shown.error_code = planned.error().code;
+    shown.error_message = planned.error().message;
   }
-  respond(response);
+  auto answer = [&shard, response = std::move(response),
+                 respond = std::move(respond)](const AdminError& error) mutable {
+    for (auto& shown : response.entries) {
+      if (shown.error_code == kafka::ErrorCode::kNone && error.code != kafka::ErrorCode::kNone) {
+        shown.error_code = error.code;
+        shown.error_message = error.message;
+      }
+      shard.count_error(shown.error_code);
+    }
+    respond(response);
+  };
+  if (command.changes.empty()) return answer(AdminError());
+  const metadata::Error error = shard.cluster().check(command);
+  if (request.validate_only || error != metadata::Error::kNone) return answer(explain_quotas(explain(error)));
+  shard.submit(std::move(command), kQuotasTimeoutUs,
+               [answer = std::move(answer)](const SubmitResult& result) mutable {
+                 answer(explain_quotas(explain(result)));
+               });
 }
 
 }  // namespace kontiki::broker

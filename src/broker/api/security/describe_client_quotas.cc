@@ -1,11 +1,13 @@
-// DescribeClientQuotas (API key 48): there are none, so whatever is looked for is not found.
+// DescribeClientQuotas (API key 48): the quotas that match a filter.
 
 #include "kafka/messages/describe_client_quotas.h"
 
 #include "broker/api/handlers.h"
 #include "broker/shard/shard_context.h"
 
+#include <algorithm>
 #include <set>
+#include <utility>
 
 namespace kontiki::broker {
 namespace {
@@ -28,6 +30,17 @@ const char* problem_of(const kafka::DescribeClientQuotasRequest& request) {
   return nullptr;
 }
 
+bool passes_filter(const kafka::DescribeClientQuotasRequest& request,
+                   const std::vector<kafka::DescribeClientQuotasResponse::Entity>& parts) {
+  if (request.strict && parts.size() != request.components.size()) return false;
+  return std::ranges::all_of(request.components, [&](const auto& component) {
+    return std::ranges::any_of(parts, [&](const auto& part) {
+      return part.entity_type == component.entity_type &&
+             (component.match_type == kMatchAny || part.entity_name == component.match);
+    });
+  });
+}
+
 }  // namespace
 
 void handle(const RequestContext& context, kafka::DescribeClientQuotasRequest request,
@@ -39,6 +52,17 @@ void handle(const RequestContext& context, kafka::DescribeClientQuotasRequest re
     response.error_message = problem;
     response.entries.reset();
     context.shard.count_error(response.error_code);
+    return respond(response);
+  }
+  auto& entries = response.entries.emplace();
+  for (const auto& [entity, values] : context.shard.cluster().quotas()) {
+    kafka::DescribeClientQuotasResponse::Entry entry;
+    metadata::write_parts(entity, entry.entity);
+    if (!passes_filter(request, entry.entity)) continue;
+    for (const metadata::QuotaKind kind : metadata::kQuotaKinds)
+      if (const auto& value = values[kind])
+        entry.values.push_back({std::string(metadata::kQuotaKeys[kind]), *value});
+    entries.push_back(std::move(entry));
   }
   respond(response);
 }

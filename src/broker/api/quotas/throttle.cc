@@ -1,0 +1,244 @@
+#include "broker/api/quotas/throttle.h"
+
+#include "broker/shard/shard_context.h"
+#include "kafka/codec.h"
+#include "kafka/messages/fetch.h"
+#include "kafka/messages/share_fetch.h"
+#include "kafka/messages/take_jobs.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kQuotaLookUs = 1'000'000;    // a waiting request notices a changed quota so soon
+constexpr std::int64_t kTimeWaitUsMax = 1'000'000;  // as in Kafka
+constexpr std::int64_t kTimeDebtUsMax = 10'000'000;
+constexpr std::int64_t kRelayedWaitUsMax = 2'000'000;
+constexpr std::int64_t kFetchPauseUsMax = 1'000'000;  // some clients pause their heartbeats, too
+constexpr std::int64_t kShownThrottledUs = 5'000'000;
+constexpr std::int64_t kSocketWorkUs = 20;    // a request's reading and answering, which are not measured
+constexpr double kMicrosPerPercent = 10'000;  // of a second
+constexpr double kFetchSecondsMin = 0.1;      // of its quota, which a fetch may take when its turn has come
+constexpr std::size_t kSharerBytesMax = 256;  // longer client ids with the same beginning share a budget
+constexpr std::int32_t kFetchPatienceMsMin = 100;  // a client that is denied at once asks again at once
+constexpr std::int32_t kTakePatienceMsMin = 1000;  // takes ask for no wait, since a watch waits for them
+
+// The facts of a request that may read records.
+struct ReadIntent {
+  bool reads = false;
+  bool is_urgent = false;
+  std::int32_t patience_ms = 0;
+};
+
+bool has_acknowledgements(const kafka::ShareFetchRequest& request) {
+  for (const auto& topic : request.topics)
+    for (const auto& partition : topic.partitions)
+      if (!partition.acknowledgement_batches.empty()) return true;
+  return false;
+}
+
+// The handler refuses a request that does not parse.
+ReadIntent read_intent(const kafka::RequestHeader& header, const Slice& body) {
+  if (header.api_key == kafka::ApiKey::kFetch) {
+    const auto fetch = kafka::decode<kafka::FetchRequest>(body, header.api_version);
+    return fetch ? ReadIntent{true, false, std::max(fetch->max_wait_ms, kFetchPatienceMsMin)} : ReadIntent();
+  }
+  if (header.api_key == kafka::ApiKey::kShareFetch) {
+    const auto fetch = kafka::decode<kafka::ShareFetchRequest>(body, header.api_version);
+    if (!fetch) return {};
+    const bool is_urgent =
+        fetch->share_session_epoch < 0 || fetch->is_renew_ack || has_acknowledgements(*fetch);
+    return {true, is_urgent, std::max(fetch->max_wait_ms, kFetchPatienceMsMin)};
+  }
+  const auto take = kafka::decode<kafka::TakeJobsRequest>(body, header.api_version);
+  if (!take) return {};
+  return {take->action == kafka::TakeJobsRequest::kTake, take->action == kafka::TakeJobsRequest::kTether,
+          std::max(take->max_wait_ms, kTakePatienceMsMin)};
+}
+
+std::int32_t whole_ms(std::int64_t us) {
+  return static_cast<std::int32_t>(std::min<std::int64_t>((us + 999) / 1000, INT32_MAX));
+}
+
+}  // namespace
+
+bool may_be_urgent(kafka::ApiKey key) {
+  using enum kafka::ApiKey;
+  constexpr std::array kUrgent = {kHeartbeat,
+                                  kConsumerGroupHeartbeat,
+                                  kShareGroupHeartbeat,
+                                  kJoinGroup,
+                                  kSyncGroup,
+                                  kLeaveGroup,
+                                  kOffsetCommit,
+                                  kTxnOffsetCommit,
+                                  kEndTxn,
+                                  kShareAcknowledge,
+                                  kShareFetch,
+                                  kSettleJobs,
+                                  kApiVersions,
+                                  kSaslHandshake,
+                                  kSaslAuthenticate};
+  return std::ranges::find(kUrgent, key) != kUrgent.end();
+}
+
+Throttle::Throttle(ShardContext& shard, const std::string& user, bool is_relayed)
+    : shard_(shard), user_(user.empty() ? metadata::kAnonymousUser : user), is_relayed_(is_relayed) {}
+
+std::int64_t Throttle::now_us() const {
+  return shard_.clock().monotonic_us();
+}
+
+// ---- budgets --------------------------------------------------------------------------------------------
+
+void Throttle::set_client_id(const std::string& client_id) {
+  if (client_id == client_id_) return;
+  client_id_ = client_id;
+  followed_.reset();
+}
+
+void Throttle::follow_quotas() {
+  const metadata::Cluster& cluster = shard_.cluster();
+  if (std::exchange(followed_, cluster.applied()) == cluster.applied()) return;
+  for (const metadata::QuotaKind kind : metadata::kQuotaKinds) {
+    std::shared_ptr<QuotaBudget> budget;
+    if (const auto* quota = metadata::find_quota(cluster.quotas(), kind, user_, client_id_)) {
+      QuotaBudget::Key key{kind};
+      if (quota->first.user) key.sharers.user = user_;
+      if (quota->first.client_id) key.sharers.client_id = client_id_.substr(0, kSharerBytesMax);
+      const double unit = kind == metadata::kRequestTime ? kMicrosPerPercent : 1;
+      budget = shard_.quota_budgets().open(std::move(key), quota->second[kind].value_or(0) * unit);
+    }
+    if (budget != accounts_[kind].budget) accounts_[kind] = {std::move(budget)};
+  }
+}
+
+void Throttle::take_turn(metadata::QuotaKind kind) {
+  Account& account = accounts_[kind];
+  if (account.budget != nullptr && !account.turn) account.turn = account.budget->spent();
+}
+
+std::int64_t Throttle::until_turn_us(metadata::QuotaKind kind) const {
+  const Account& account = accounts_[kind];
+  return account.turn ? account.budget->wait_us(*account.turn, now_us()) : 0;
+}
+
+std::int64_t Throttle::debt_us(metadata::QuotaKind kind) const {
+  const auto& budget = accounts_[kind].budget;
+  return budget == nullptr ? 0 : budget->wait_us(budget->spent(), now_us());
+}
+
+void Throttle::spend(metadata::QuotaKind kind, double amount) {
+  if (const auto& budget = accounts_[kind].budget) shard_.quota_budgets().spend(*budget, amount);
+}
+
+// ---- a request ------------------------------------------------------------------------------------------
+
+void Throttle::start(std::optional<metadata::QuotaKind> bytes_kind) {
+  follow_quotas();
+  is_lined_up_ = true;
+  is_denied_ = false;
+  bytes_kind_ = bytes_kind;
+  since_us_ = now_us();
+  time_until_us_ = since_us_ + kTimeWaitUsMax;
+  bytes_until_us_ = 0;
+  take_turn(metadata::kRequestTime);
+  if (bytes_kind) take_turn(*bytes_kind);
+}
+
+void Throttle::line_up_produce(std::size_t bytes) {
+  accounts_[metadata::kProducerBytes].turn.reset();
+  start(metadata::kProducerBytes);
+  is_denied_ = is_relayed_ && until_turn_us(metadata::kProducerBytes) > kRelayedWaitUsMax;
+  if (is_denied_) return;
+  bytes_until_us_ = std::numeric_limits<std::int64_t>::max();
+  spend(metadata::kProducerBytes, static_cast<double>(bytes));
+}
+
+void Throttle::line_up(const kafka::RequestHeader& header, const Slice& body) {
+  using enum kafka::ApiKey;
+  const kafka::ApiKey key = header.api_key;
+  if (key == kProduce) return line_up_produce(body.size());
+  if (key != kFetch && key != kShareFetch && key != kTakeJobs) {
+    start(std::nullopt);
+    if (may_be_urgent(key)) hurry();
+    return;
+  }
+  start(metadata::kConsumerBytes);
+  if (until_turn_us(metadata::kConsumerBytes) == 0 && until_turn_us(metadata::kRequestTime) == 0) return;
+  const ReadIntent intent = read_intent(header, body);
+  if (!intent.reads) bytes_kind_.reset();
+  bytes_until_us_ = since_us_ + std::min(std::int64_t{intent.patience_ms} * 1000,
+                                         shard_.options().limits.fetch_wait_us_max);
+  if (intent.is_urgent) hurry();
+}
+
+std::int64_t Throttle::wait_us() {
+  follow_quotas();
+  const std::int64_t for_time_us = std::min(until_turn_us(metadata::kRequestTime), time_until_us_ - now_us());
+  const std::int64_t for_bytes_us =
+      bytes_kind_ ? std::min(until_turn_us(*bytes_kind_), bytes_until_us_ - now_us()) : 0;
+  const std::int64_t us = std::clamp<std::int64_t>(std::max(for_time_us, for_bytes_us), 0, kQuotaLookUs);
+  if (us > 0)
+    count_throttled(bytes_kind_ && for_bytes_us >= for_time_us ? *bytes_kind_ : metadata::kRequestTime, us);
+  return us;
+}
+
+void Throttle::begin_service() {
+  is_lined_up_ = false;
+  accounts_[metadata::kRequestTime].turn.reset();
+  if (bytes_kind_ != metadata::kConsumerBytes) return;
+  is_denied_ = until_turn_us(metadata::kConsumerBytes) > 0;
+  if (!is_denied_) accounts_[metadata::kConsumerBytes].turn.reset();
+}
+
+// Urgent requests never wait and the others only for a second, so this debt needs a bound.
+void Throttle::worked(std::int64_t us) {
+  if (debt_us(metadata::kRequestTime) < kTimeDebtUsMax)
+    spend(metadata::kRequestTime, static_cast<double>(us + kSocketWorkUs));
+}
+
+std::int32_t Throttle::waited_ms() const {
+  return static_cast<std::int32_t>((now_us() - since_us_) / 1000);
+}
+
+std::int32_t Throttle::fetch_bytes_max() const {
+  const auto& budget = accounts_[metadata::kConsumerBytes].budget;
+  if (budget == nullptr) return INT32_MAX;
+  const double bytes = std::max(budget->credit(now_us()), budget->rate() * kFetchSecondsMin);
+  return static_cast<std::int32_t>(std::clamp<double>(bytes, 1, INT32_MAX));
+}
+
+// ---- answers --------------------------------------------------------------------------------------------
+
+void Throttle::fetched(std::size_t bytes) {
+  spend(metadata::kConsumerBytes, static_cast<double>(bytes));
+}
+
+std::int32_t Throttle::pause_ms(metadata::QuotaKind kind) {
+  const std::int64_t for_time_us = std::min(debt_us(metadata::kRequestTime), kTimeWaitUsMax);
+  const std::int64_t for_bytes_us =
+      kind == metadata::kProducerBytes ? debt_us(kind) : std::min(debt_us(kind), kFetchPauseUsMax);
+  const std::int64_t us = std::max(for_time_us, for_bytes_us);
+  if (us > 0) count_throttled(for_bytes_us >= for_time_us ? kind : metadata::kRequestTime, us);
+  return whole_ms(us);
+}
+
+// A client that ignores a pause waits for the same time in the broker. That time counts once.
+void Throttle::count_throttled(metadata::QuotaKind kind, std::int64_t for_us) {
+  const std::int64_t from_us = now_us();
+  const std::int64_t added_us = from_us + for_us - std::max(from_us, throttled_until_us_);
+  if (added_us <= 0) return;
+  throttled_until_us_ = from_us + for_us;
+  throttled_us_ += added_us;
+  shard_.metrics().throttled_us[kind] += static_cast<std::uint64_t>(added_us);
+}
+
+bool Throttle::is_throttled() const {
+  return throttled_us_ > 0 && now_us() < throttled_until_us_ + kShownThrottledUs;
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,93 @@
+// Throttle: decides how long the next request of one connection waits for its client's quotas. The Connection does the
+// waiting, and within_quota.h changes the request and its answer. See docs/design/quotas.md.
+//
+// Shared between the Connection and the answers under way; used only on their shard.
+#pragma once
+
+#include "base/slice.h"
+#include "broker/api/quotas/quota_budgets.h"
+#include "kafka/header.h"
+#include "model/ids.h"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace kontiki::broker {
+
+// Heartbeats, acknowledgements and logins, which never wait for a quota. A ShareFetch may hold acknowledgements.
+bool may_be_urgent(kafka::ApiKey key);
+
+class Throttle {
+ public:
+  // `user` is empty if the client needs no login. `is_relayed`: the client is a gateway, which cannot wait for long.
+  Throttle(ShardContext& shard, const std::string& user, bool is_relayed);
+
+  void set_client_id(const std::string& client_id);
+
+  // ---- a request, in this order ----
+  // A Produce request is paid for at once, so it can wait before its records are read from the socket.
+  void line_up_produce(std::size_t bytes);
+  void line_up(const kafka::RequestHeader& header, const Slice& body);
+  bool is_lined_up() const { return is_lined_up_; }
+  // The time after which to ask again, a second at most. 0: the request is served now.
+  std::int64_t wait_us();
+  // An urgent request has come behind it. Not for Produce.
+  void hurry() { time_until_us_ = bytes_until_us_ = 0; }
+  void begin_service();
+  void worked(std::int64_t us);
+
+  // ---- for the request whose service has begun ----
+  // Its turn has not come. It may neither read nor write records.
+  bool is_denied() const { return is_denied_; }
+  std::int32_t waited_ms() const;
+  std::int32_t fetch_bytes_max() const;
+
+  // ---- for answers ----
+  void fetched(std::size_t bytes);
+  // The value of throttle_time_ms, for kProducerBytes or kConsumerBytes.
+  std::int32_t pause_ms(metadata::QuotaKind kind);
+
+  bool is_throttled() const;  // now, or in the last five seconds
+  std::int64_t throttled_us() const { return throttled_us_; }
+
+ private:
+  struct Account {
+    std::shared_ptr<QuotaBudget> budget = {};  // null: no quota of this kind applies
+    // The request may pass when the budget has earned this. A denied fetch leaves its turn to the next one.
+    std::optional<double> turn = {};
+  };
+
+  void follow_quotas();
+  void start(std::optional<metadata::QuotaKind> bytes_kind);
+  void take_turn(metadata::QuotaKind kind);
+  std::int64_t until_turn_us(metadata::QuotaKind kind) const;
+  std::int64_t debt_us(metadata::QuotaKind kind) const;
+  void spend(metadata::QuotaKind kind, double amount);
+  void count_throttled(metadata::QuotaKind kind, std::int64_t for_us);
+  std::int64_t now_us() const;
+
+  ShardContext& shard_;
+  const std::string user_;
+  const bool is_relayed_;
+
+  std::string client_id_;
+  std::optional<Index> followed_;  // the metadata from which the accounts follow
+  std::array<Account, metadata::kQuotaKinds.size()> accounts_;
+
+  // Of the latest request.
+  bool is_lined_up_ = false;
+  bool is_denied_ = false;
+  std::optional<metadata::QuotaKind> bytes_kind_;  // none: it moves no records
+  std::int64_t since_us_ = 0;
+  std::int64_t time_until_us_ = 0;   // then it is served, also without its turn for request time
+  std::int64_t bytes_until_us_ = 0;  // then it is denied, unless its turn for bytes has come
+
+  std::int64_t throttled_us_ = 0;
+  std::int64_t throttled_until_us_ = 0;
+};
+
+}  // namespace kontiki::broker

@@ -1,0 +1,113 @@
+#include "broker/api/quotas/within_quota.h"
+
+#include "broker/api/quotas/throttle.h"
+#include "broker/api/records/fetch_sessions.h"
+#include "broker/shard/shard_context.h"
+#include "kafka/messages/fetch.h"
+#include "kafka/messages/produce.h"
+#include "kafka/messages/share_fetch.h"
+#include "kafka/messages/take_jobs.h"
+
+#include <algorithm>
+
+namespace kontiki::broker {
+namespace {
+
+template <class Partitions>
+std::size_t record_bytes_in(const Partitions& partitions) {
+  std::size_t bytes = 0;
+  for (const auto& partition : partitions)
+    if (partition.records) bytes += partition.records->size();
+  return bytes;
+}
+
+template <class Request>
+void cut_to_quota(const Throttle& throttle, Request& request) {
+  request.max_bytes = std::min(request.max_bytes, throttle.fetch_bytes_max());
+  if (request.max_wait_ms > 0) request.max_wait_ms = std::max(request.max_wait_ms - throttle.waited_ms(), 0);
+}
+
+// Kafka's answer names no partition. Clients know it by its throttle time, which must not be 0.
+kafka::FetchResponse denied_fetch(const RequestContext& context, const kafka::FetchRequest& request) {
+  kafka::FetchResponse response;
+  response.throttle_time_ms = std::max(context.throttle->pause_ms(metadata::kConsumerBytes), 1);
+  if (request.session_epoch <= 0) return response;
+  // The client counts the request as a step of its session.
+  const auto opened =
+      context.shard.sessions().open(request, context.version(), context.shard.clock().monotonic_us());
+  response.error_code = opened.error;
+  response.session_id = opened.session_id;
+  context.shard.count_error(opened.error);
+  return response;
+}
+
+kafka::ProduceResponse denied_produce(const RequestContext& context, const kafka::ProduceRequest& request) {
+  kafka::ProduceResponse response;
+  response.throttle_time_ms = context.throttle->pause_ms(metadata::kProducerBytes);
+  for (const auto& topic : request.topic_data) {
+    auto& refusals = response.responses.emplace_back();
+    refusals.name = topic.name;
+    refusals.topic_id = topic.topic_id;
+    for (const auto& partition : topic.partition_data) {
+      auto& refusal = refusals.partition_responses.emplace_back();
+      refusal.index = partition.index;
+      refusal.error_code = kafka::ErrorCode::kThrottlingQuotaExceeded;
+      refusal.base_offset = -1;
+      context.shard.count_error(refusal.error_code);
+    }
+  }
+  return response;
+}
+
+}  // namespace
+
+bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& request,
+                       Respond<kafka::ProduceResponse>& respond) {
+  if (context.throttle->is_denied()) {
+    respond(denied_produce(context, request));
+    return false;
+  }
+  respond.amend([throttle = context.throttle](kafka::ProduceResponse& response) {
+    response.throttle_time_ms = throttle->pause_ms(metadata::kProducerBytes);
+  });
+  return true;
+}
+
+bool keep_within_quota(const RequestContext& context, kafka::FetchRequest& request,
+                       Respond<kafka::FetchResponse>& respond) {
+  if (context.throttle->is_denied()) {
+    respond(denied_fetch(context, request));
+    return false;
+  }
+  cut_to_quota(*context.throttle, request);
+  respond.amend([throttle = context.throttle](kafka::FetchResponse& response) {
+    for (const auto& topic : response.responses) throttle->fetched(record_bytes_in(topic.partitions));
+    response.throttle_time_ms = throttle->pause_ms(metadata::kConsumerBytes);
+  });
+  return true;
+}
+
+// The answer has no throttle time: Java would keep its acknowledgements back for so long.
+bool keep_within_quota(const RequestContext& context, kafka::ShareFetchRequest& request,
+                       Respond<kafka::ShareFetchResponse>& respond) {
+  if (context.throttle->is_denied()) request.max_records = 0;
+  cut_to_quota(*context.throttle, request);
+  respond.amend([throttle = context.throttle](const kafka::ShareFetchResponse& response) {
+    for (const auto& topic : response.responses) throttle->fetched(record_bytes_in(topic.partitions));
+  });
+  return true;
+}
+
+// A denied take only learns whether there are jobs.
+bool keep_within_quota(const RequestContext& context, kafka::TakeJobsRequest& request,
+                       Respond<kafka::TakeJobsResponse>& respond) {
+  if (request.action != kafka::TakeJobsRequest::kTake) return true;
+  if (context.throttle->is_denied()) request.action = kafka::TakeJobsRequest::kWatch;
+  cut_to_quota(*context.throttle, request);
+  respond.amend([throttle = context.throttle](const kafka::TakeJobsResponse& response) {
+    throttle->fetched(record_bytes_in(response.partitions));
+  });
+  return true;
+}
+
+}  // namespace kontiki::broker

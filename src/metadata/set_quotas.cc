@@ -1,0 +1,56 @@
+// Cluster: the quotas of users and client ids.
+#include "metadata/cluster.h"
+#include "metadata/fields.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::metadata {
+namespace {
+
+QuotaValues values_after(const Quotas& quotas, const QuotaEntity& entity, const QuotaValues& change) {
+  const auto known = quotas.find(entity);
+  QuotaValues values = known == quotas.end() ? QuotaValues() : known->second;
+  for (const QuotaKind kind : kQuotaKinds)
+    if (change[kind]) values[kind] = change[kind] == SetQuotas::kRemove ? std::nullopt : change[kind];
+  return values;
+}
+
+bool is_sound_quota(const QuotaEntity& entity, const QuotaValues& values) {
+  return entity.is_valid() && std::ranges::all_of(kQuotaKinds, [&](QuotaKind kind) {
+           return !values[kind] || is_quota_value(kind, *values[kind]);
+         });
+}
+
+}  // namespace
+
+Error Cluster::check_command(const SetQuotas& command) const {
+  if (level_ < kLevelOfQuotas) return Error::kInvalidRequest;
+  std::size_t count = quotas_.size();
+  for (const auto& [entity, change] : command.changes) {
+    const QuotaValues values = values_after(quotas_, entity, change);
+    if (!is_sound_quota(entity, values)) return Error::kInvalidRequest;
+    if (values != QuotaValues()) ++count;
+    count -= quotas_.count(entity);
+  }
+  return count <= kQuotasMax ? Error::kNone : Error::kLimit;
+}
+
+void Cluster::execute(const SetQuotas& command, ApplyResult&) {
+  for (const auto& [entity, change] : command.changes) {
+    const QuotaValues values = values_after(quotas_, entity, change);
+    if (values == QuotaValues())
+      quotas_.erase(entity);
+    else
+      quotas_[entity] = values;
+  }
+}
+
+bool Cluster::read_stored_quotas(ByteReader& in) {
+  quotas_ = read_quotas(in);
+  return in.ok() && std::ranges::all_of(quotas_, [](const auto& one) {
+           return one.second != QuotaValues() && is_sound_quota(one.first, one.second);
+         });
+}
+
+}  // namespace kontiki::metadata
