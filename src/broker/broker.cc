@@ -274,9 +274,10 @@ void Broker::call(NodeId, const Slice& request, Reply reply) {
 }
 
 void Broker::relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,
-                     std::string remote) {
-  owned_shards_[shard]->connections().accept(std::move(connection),
-                                             {.user = std::move(user), .relayed_from = std::move(remote)});
+                     std::vector<std::string> groups, std::string remote) {
+  owned_shards_[shard]->connections().accept(
+      std::move(connection),
+      {.user = std::move(user), .groups = std::move(groups), .relayed_from = std::move(remote)});
 }
 
 }  // namespace kontiki::broker

@@ -81,7 +81,7 @@ class Broker final : public ClusterNode {
   void nodes_changed() override;
   void call(NodeId from, const Slice& request, Reply reply) override;
   void relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,
-               std::string remote) override;
+               std::vector<std::string> groups, std::string remote) override;
 
  private:
   Broker(env::Clock& clock, env::Disk& disk, BrokerOptions options);

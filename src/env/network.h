@@ -39,6 +39,12 @@ struct Address {
 // "host:port" or "[v6]:port"; else what it must be, to be put after the name of what was given.
 Result<Address, std::string> parse_address(std::string_view text);
 
+// The names in a certificate that a trusted authority has signed. Empty if there is none.
+struct CertificateNames {
+  std::string subject = {};      // as RFC 2253 writes it: "CN=billing,O=Example"
+  std::string common_name = {};  // empty unless the subject has exactly one
+};
+
 class Connection {
  public:
   virtual ~Connection() = default;  // closes; no callback runs after
@@ -66,6 +72,8 @@ class Connection {
   virtual std::uint64_t received_bytes() const = 0;
   virtual std::string remote() const = 0;  // "host:port" for log lines
   virtual bool is_encrypted() const { return false; }
+  // Of the peer, once something has been read.
+  virtual CertificateNames certificate() const { return {}; }
   // After a read has got kClosed: whether the peer has only ended its sending, as TCP allows. A peer that has
   // closed the connection shows only in its refusal of the next bytes, a round trip after they were sent.
   virtual bool may_still_receive() const { return false; }

@@ -1,7 +1,8 @@
 #include "metadata/acl_words.h"
 
+#include "metadata/address_range.h"
+
 #include <algorithm>
-#include <arpa/inet.h>
 #include <array>
 
 namespace kontiki::metadata {
@@ -46,6 +47,12 @@ std::optional<Enum> value_of(const std::array<Named<Enum>, kCount>& names, std::
   return std::nullopt;
 }
 
+// A group, or a user whose name looks like one.
+bool needs_its_prefix(std::string_view principal) {
+  return principal.substr(principal.starts_with(kUserPrefix) ? kUserPrefix.size() : 0)
+      .starts_with(kGroupPrefix);
+}
+
 }  // namespace
 
 std::string acl_operation_name(std::int8_t number) {
@@ -71,12 +78,12 @@ std::optional<AclResource> acl_resource_named(std::string_view name) {
 }
 
 std::string without_user_prefix(std::string_view name) {
-  const std::string prefix = principal_of("");
-  return std::string(name.starts_with(prefix) ? name.substr(prefix.size()) : name);
+  if (!name.starts_with(kUserPrefix) || needs_its_prefix(name)) return std::string(name);
+  return std::string(name.substr(kUserPrefix.size()));
 }
 
 std::string principal_of(std::string_view user) {
-  return std::string("User:").append(user);
+  return std::string(needs_its_prefix(user) ? "" : kUserPrefix).append(user);
 }
 
 bool applies(AclOperation operation, AclResource resource) {
@@ -99,13 +106,8 @@ bool applies(AclOperation operation, AclResource resource) {
 
 std::optional<std::string> acl_host(const std::string& text) {
   if (text == kAnyName) return text;
-  for (const int family : {AF_INET, AF_INET6}) {
-    std::array<unsigned char, sizeof(in6_addr)> address{};
-    std::array<char, INET6_ADDRSTRLEN> plain{};
-    if (::inet_pton(family, text.c_str(), address.data()) == 1)
-      return ::inet_ntop(family, address.data(), plain.data(), plain.size());
-  }
-  return std::nullopt;
+  const auto range = AddressRange::parse(text);
+  return range ? std::optional(range->text()) : std::nullopt;
 }
 
 }  // namespace kontiki::metadata

@@ -23,11 +23,11 @@ std::optional<AclResource> acl_resource_named(std::string_view name);
 
 // "User:bob", as Kafka's tools write it, is bob.
 std::string without_user_prefix(std::string_view name);
-std::string principal_of(std::string_view user);  // the reverse
+std::string principal_of(std::string_view user);  // the reverse; "Group:ops" stays as it is
 
 // Whether brokers ever ask for this right. A rule about any other has no effect.
 bool applies(AclOperation operation, AclResource resource);
-// "*" or an IP address, as brokers spell it. None for any other text.
+// "*", an IP address or a range of them, as brokers spell it. None for any other text.
 std::optional<std::string> acl_host(const std::string& text);
 
 }  // namespace kontiki::metadata

@@ -8,6 +8,8 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace kontiki::metadata {
 
@@ -29,16 +31,26 @@ enum class AclOperation : std::int8_t {
 
 inline constexpr std::string_view kClusterName = "kafka-cluster";  // of the only resource of its kind
 inline constexpr std::string_view kAnyName = "*";                  // also of users and hosts
+inline constexpr std::string_view kUserPrefix = "User:";
+inline constexpr std::string_view kGroupPrefix = "Group:";  // of users, as their tokens name it
 
 struct Acl {
-  std::string principal;  // "User:alice"; "User:*": everybody
+  std::string principal;  // "User:alice" or "Group:ops"; "User:*": everybody
   AclResource resource = AclResource::kTopic;
   std::string name;                          // "*": all
   bool is_prefix = false;                    // of names, otherwise it is one
-  std::string host = std::string(kAnyName);  // from which the user comes
+  std::string host = std::string(kAnyName);  // from which the user comes: an address, or a range
   AclOperation operation = AclOperation::kAll;
   bool allows = true;  // otherwise it denies
   friend auto operator<=>(const Acl&, const Acl&) = default;
+};
+
+// A client as the rules see it.
+struct AclClient {
+  AclClient(std::string_view user, std::string_view its_host, const std::vector<std::string>& groups = {});
+
+  std::vector<std::string> principals;  // that stand for it in rules
+  std::string host;
 };
 
 class Acls {
@@ -53,12 +65,13 @@ class Acls {
       for (const Acl& acl : acls) visit(acl);
   }
 
-  // Whether the user (a name, without "User:") may do this to the resource.
-  bool allow(std::string_view user, std::string_view host, AclOperation operation, AclResource resource,
+  // Whether the client may do this to the resource.
+  bool allow(const AclClient& client, AclOperation operation, AclResource resource,
              std::string_view name) const;
   // The same of any resource of the kind.
-  bool allow_any(std::string_view user, std::string_view host, AclOperation operation,
-                 AclResource resource) const;
+  bool allow_any(const AclClient& client, AclOperation operation, AclResource resource) const;
+  // Whether a rule is about the resource, for any principal and operation.
+  bool mention(AclResource resource, std::string_view name) const;
 
   friend bool operator==(const Acls&, const Acls&) = default;
 
@@ -67,6 +80,8 @@ class Acls {
 
   std::map<std::string, std::set<Acl>, std::less<>> by_principal_;  // none empty
   std::size_t size_ = 0;                                            // Invariant: of all; bounded by kAclsMax
+  // Derived: the number of rules for each name, by the kind of resource and by Acl::is_prefix. None is 0 or empty.
+  std::map<std::pair<AclResource, bool>, std::map<std::string, std::size_t, std::less<>>> names_;
 };
 
 }  // namespace kontiki::metadata

@@ -121,6 +121,8 @@ struct FrameWriter {
     put(meta, f.to);
     meta.text(f.user);
     meta.text(f.remote);
+    if (!f.groups.empty()) meta.fixed(static_cast<std::uint32_t>(f.groups.size()));
+    for (const std::string& group : f.groups) meta.text(group);
     return Type::kRelay;
   }
 };
@@ -176,6 +178,13 @@ SnapshotTransfer take_snapshot_transfer(ByteReader& in, const Slice& payload) {
   return f;
 }
 
+Relay take_relay_frame(ByteReader& in) {
+  Relay f{in.uuid(), in.fixed<std::uint64_t>(), take_node(in), in.text(), in.text()};
+  if (in.left() == 0) return f;
+  for (std::size_t left = in.count(4); left > 0; --left) f.groups.push_back(in.text());
+  return f;
+}
+
 Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& payload) {
   switch (type) {
     case Type::kHello:
@@ -224,7 +233,7 @@ Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& pay
     case Type::kAnswer:
       return Answer{in.fixed<std::uint64_t>(), payload};
     case Type::kRelay:
-      return Relay{in.uuid(), in.fixed<std::uint64_t>(), take_node(in), in.text(), in.text()};
+      return take_relay_frame(in);
   }
   return unexpected(FrameError::kUnknownType);
 }

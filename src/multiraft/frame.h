@@ -96,9 +96,10 @@ struct Answer {
 struct Relay {
   Uuid cluster_id;
   std::uint64_t seeds_hash = 0;
-  NodeId to;           // broker id
-  std::string user;    // empty: the client needs no login
-  std::string remote;  // "host:port" of the client
+  NodeId to;                             // broker id
+  std::string user;                      // empty: the client needs no login
+  std::string remote;                    // "host:port" of the client
+  std::vector<std::string> groups = {};  // of the user's token; only from feature level 5
 };
 
 using Frame = std::variant<Hello, HelloReply, Heartbeat, RaftMessages, Leaderships, SnapshotTransfer,

@@ -157,8 +157,10 @@ void Node::call(NodeId node, const Slice& request, std::int64_t timeout_us, Call
   waiting.timer = executors_[0]->schedule(timeout_us, [this, id] { finish_call(id, std::nullopt); });
 }
 
-std::vector<Slice> Node::relay_frame(NodeId node, const std::string& user, const std::string& remote) const {
-  return encode_frame(Relay{cluster_id_, options_.seeds_hash, node, user, remote});
+std::vector<Slice> Node::relay_frame(NodeId node, const std::string& user,
+                                     const std::vector<std::string>& groups,
+                                     const std::string& remote) const {
+  return encode_frame(Relay{cluster_id_, options_.seeds_hash, node, user, remote, groups});
 }
 
 void Node::called(NodeId slot, const Call& call) {

@@ -74,7 +74,8 @@ class Node {
   void call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done);
 
   // The first bytes of a connection to the peer address of `node` that goes on in the Kafka protocol.
-  std::vector<Slice> relay_frame(NodeId node, const std::string& user, const std::string& remote) const;
+  std::vector<Slice> relay_frame(NodeId node, const std::string& user, const std::vector<std::string>& groups,
+                                 const std::string& remote) const;
 
   // Stops listening and every shard (each on its own executor), then runs `done` on shard 0.
   void close(env::Task done);

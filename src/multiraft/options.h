@@ -85,7 +85,7 @@ class NodeEvents {
   virtual void call(NodeId from, const Slice& request, Reply reply) = 0;
   // On `shard`: another node has opened a Kafka connection for one of its clients (frame.h, Relay).
   virtual void relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,
-                       std::string remote) = 0;
+                       std::vector<std::string> groups, std::string remote) = 0;
 };
 
 }  // namespace kontiki::multiraft

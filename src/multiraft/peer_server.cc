@@ -262,7 +262,7 @@ void PeerServer::take_relay(Incoming& from, Relay&& relay) {
   from.closed = true;
   node_.executors_[from.executor]->post([this, &from, relay = std::move(relay)]() mutable {
     node_.events_.relayed(from.executor, std::move(from.connection), std::move(relay.user),
-                          std::move(relay.remote));
+                          std::move(relay.groups), std::move(relay.remote));
     forget(from);
   });
 }

@@ -33,6 +33,7 @@ class TlsConnection : public env::Connection {
   std::uint64_t received_bytes() const override { return plain_->received_bytes(); }
   std::string remote() const override { return plain_->remote(); }
   bool is_encrypted() const override { return true; }
+  env::CertificateNames certificate() const override;
   bool may_still_receive() const override { return !over_ && plain_->may_still_receive(); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
 

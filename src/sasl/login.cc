@@ -1,5 +1,7 @@
 #include "sasl/login.h"
 
+#include "sasl/bearer.h"
+
 #include <utility>
 
 namespace kontiki::sasl {
@@ -12,6 +14,7 @@ std::optional<ScramMechanism> scram_of(Mechanism mechanism) {
     case Mechanism::kScramSha512:
       return ScramMechanism::kSha512;
     case Mechanism::kPlain:
+    case Mechanism::kOauthBearer:
       break;
   }
   return std::nullopt;
@@ -60,12 +63,14 @@ Result<Login::Answer, std::string> Login::next_plain(std::string_view message) {
 LoginClient::LoginClient(Mechanism mechanism, const std::string& user, const std::string& password) {
   if (const auto scram = scram_of(mechanism))
     scram_.emplace(*scram, user, password);
+  else if (mechanism == Mechanism::kOauthBearer)
+    only_message_ = bearer_message(password);
   else
-    plain_ = std::string(1, '\0') + user + std::string(1, '\0') + password;
+    only_message_ = std::string(1, '\0') + user + std::string(1, '\0') + password;
 }
 
 std::string LoginClient::first() {
-  return scram_ ? scram_->first() : plain_;
+  return scram_ ? scram_->first() : only_message_;
 }
 
 Result<std::optional<std::string>, std::string> LoginClient::next(std::string_view answer) {

@@ -15,7 +15,7 @@
 
 namespace kontiki::sasl {
 
-// The server's side.
+// The server's side of the mechanisms with a password.
 class Login {
  public:
   // The credentials of a user; null if there is none of this name. Valid until the call that asked is over.
@@ -46,6 +46,7 @@ class Login {
 // The client's side.
 class LoginClient {
  public:
+  // For OAUTHBEARER, `password` is the token.
   LoginClient(Mechanism mechanism, const std::string& user, const std::string& password);
 
   std::string first();
@@ -54,8 +55,8 @@ class LoginClient {
   Result<std::optional<std::string>, std::string> next(std::string_view answer);
 
  private:
-  std::optional<ScramClient> scram_;  // none: PLAIN
-  std::string plain_;
+  std::optional<ScramClient> scram_;  // none: PLAIN or OAUTHBEARER
+  std::string only_message_;
   bool has_proved_ = false;
 };
 

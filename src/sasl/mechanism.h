@@ -8,8 +8,9 @@
 
 namespace kontiki::sasl {
 
-enum class Mechanism : std::uint8_t { kScramSha256, kScramSha512, kPlain };
+enum class Mechanism : std::uint8_t { kScramSha256, kScramSha512, kPlain, kOauthBearer };
 
+// Those with a password.
 inline constexpr std::array kMechanisms{Mechanism::kScramSha256, Mechanism::kScramSha512, Mechanism::kPlain};
 
 // As the protocol writes it.

@@ -1,5 +1,8 @@
 #include "broker/admin/acl_filter.h"
 
+#include "metadata/address_range.h"
+#include "metadata/levels.h"
+
 #include <fmt/format.h>
 
 #include <string>
@@ -19,7 +22,6 @@ constexpr std::int8_t kLiteral = 3;
 constexpr std::int8_t kPrefixed = 4;
 constexpr std::int8_t kDeny = 2;
 constexpr std::int8_t kAllow = 3;
-constexpr std::string_view kPrincipalType = "User:";
 
 bool matches(const std::optional<std::string>& wanted, const std::string& text) {
   return !wanted || *wanted == text;
@@ -47,7 +49,7 @@ bool matches(const kafka::DeleteAclsRequest::Filter& filter, const Acl& acl) {
 
 }  // namespace
 
-AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation) {
+AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation, std::uint32_t level) {
   using metadata::AclOperation;
   using metadata::AclResource;
   const auto wrong = [](std::string message) {
@@ -60,8 +62,20 @@ AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation) {
     return wrong(fmt::format("The name of the cluster is {}.", metadata::kClusterName));
   if (creation.resource_pattern_type != kLiteral && creation.resource_pattern_type != kPrefixed)
     return wrong("The pattern type of a rule must be literal or prefixed.");
-  if (!creation.principal.starts_with(kPrincipalType) || creation.principal.size() == kPrincipalType.size())
-    return wrong("The principal of a rule must be one user, as in User:alice, or all users, as in User:*.");
+  const std::string& principal = creation.principal;
+  const bool is_group = principal.starts_with(metadata::kGroupPrefix);
+  const std::string named = principal.substr(principal.find(':') + 1);
+  if (named.empty() ||
+      (is_group ? named == metadata::kAnyName : !principal.starts_with(metadata::kUserPrefix)))
+    return wrong(
+        "The principal of a rule must be one user, as in User:alice, or all users, as in User:*, or one group, as in Group:ops.");
+  const bool is_range = creation.host.contains('/');
+  if (is_range && !metadata::AddressRange::parse(creation.host))
+    return wrong("A range of addresses must be its first address and a prefix length, as in 10.1.0.0/16.");
+  if ((is_group || is_range) && level < metadata::kLevelOfGroupPrincipals)
+    return wrong(fmt::format(
+        "Rules for groups and for ranges of addresses need feature level {}, and the cluster has level {}. Upgrade all brokers first.",
+        metadata::kLevelOfGroupPrincipals, level));
   const auto operation = static_cast<AclOperation>(creation.operation);
   if (operation < AclOperation::kAll || operation > AclOperation::kIdempotentWrite)
     return wrong("The operation is unknown.");

@@ -1,8 +1,11 @@
 #include "broker/api/permissions.h"
 
+#include "base/utf8.h"
 #include "broker/shard/remote_host.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/acl_words.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
@@ -10,16 +13,29 @@ namespace kontiki::broker {
 using metadata::AclOperation;
 using metadata::AclResource;
 
-CallerRef caller_of(const ShardContext& shard, const std::string& user, std::string_view remote) {
+constexpr std::size_t kMissingRightsMax = 10;
+constexpr std::size_t kMissingNameBytesMax = 1000;
+
+CallerRef caller_of(const ShardContext& shard, const std::string& user,
+                    const std::vector<std::string>& groups, std::string_view remote) {
   if (!shard.options().acls || user.empty() || shard.given_users().contains(user)) return nullptr;
-  return std::make_shared<const Caller>(shard, user, plain_host_of(remote));
+  return std::make_shared<const Caller>(shard, metadata::AclClient(user, plain_host_of(remote), groups));
 }
 
-Caller::Caller(const ShardContext& shard, std::string user, std::string host)
-    : shard_(shard), user_(std::move(user)), host_(std::move(host)) {}
+bool Caller::is_allowed(AclOperation operation, AclResource resource, std::string_view name) const {
+  const metadata::Acls& acls = cluster().acls();
+  return acls.allow(client_, operation, resource, name) ||
+         (shard_.options().access.allows_without_rule && !acls.mention(resource, name));
+}
 
 bool Caller::may(AclOperation operation, AclResource resource, std::string_view name) const {
-  return shard_.cluster().acls().allow(user_, host_, operation, resource, name);
+  if (is_allowed(operation, resource, name)) return true;
+  if (!shard_.options().access.audit || missing_.size() >= kMissingRightsMax) return false;
+  AuditEvent::Right right{metadata::acl_operation_name(std::to_underlying(operation)),
+                          metadata::acl_resource_name(std::to_underlying(resource)),
+                          short_text(name, kMissingNameBytesMax)};
+  if (std::ranges::count(missing_, right) == 0) missing_.push_back(std::move(right));
+  return false;
 }
 
 bool Caller::may_cluster(AclOperation operation) const {
@@ -27,14 +43,16 @@ bool Caller::may_cluster(AclOperation operation) const {
 }
 
 bool Caller::may_any(AclOperation operation, AclResource resource) const {
-  return shard_.cluster().acls().allow_any(user_, host_, operation, resource);
+  // Only a rule about all names covers the empty one.
+  return cluster().acls().allow_any(client_, operation, resource) || is_allowed(operation, resource, "");
 }
 
 std::int32_t Caller::allowed(std::int32_t operations, AclResource resource, std::string_view name) const {
   std::int32_t allowed = 0;
   for (std::int8_t number = 0; number < 31; ++number) {
     const std::int32_t bit = std::int32_t{1} << number;
-    if ((operations & bit) != 0 && may(static_cast<AclOperation>(number), resource, name)) allowed |= bit;
+    if ((operations & bit) != 0 && is_allowed(static_cast<AclOperation>(number), resource, name))
+      allowed |= bit;
   }
   return allowed;
 }

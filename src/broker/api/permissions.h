@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/uuid.h"
+#include "broker/shard/audit.h"
 #include "kafka/api.h"
 #include "metadata/acls.h"
 
@@ -13,6 +14,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace kontiki::broker {
 
@@ -28,7 +31,7 @@ namespace kontiki::broker {
 // shard.
 class Caller {
  public:
-  Caller(const ShardContext& shard, std::string user, std::string host);
+  Caller(const ShardContext& shard, metadata::AclClient client) : shard_(shard), client_(std::move(client)) {}
 
   bool may(metadata::AclOperation operation, metadata::AclResource resource, std::string_view name) const;
   bool may_cluster(metadata::AclOperation operation) const;
@@ -38,15 +41,21 @@ class Caller {
   const metadata::Cluster& cluster() const;
   // Whether asking for a topic of this name would make it.
   bool would_create(const std::string& name) const;
+  // For the audit log: the first rights that may() has refused since the last call.
+  std::vector<AuditEvent::Right> take_missing() const { return std::exchange(missing_, {}); }
 
  private:
+  bool is_allowed(metadata::AclOperation operation, metadata::AclResource resource,
+                  std::string_view name) const;
+
   const ShardContext& shard_;
-  const std::string user_;
-  const std::string host_;
+  const metadata::AclClient client_;
+  mutable std::vector<AuditEvent::Right> missing_;  // bounded by kMissingRightsMax
 };
 using CallerRef = std::shared_ptr<const Caller>;  // null: who may do everything
 // `user` is empty if the client needs no login; `remote` is its "host:port".
-CallerRef caller_of(const ShardContext& shard, const std::string& user, std::string_view remote);
+CallerRef caller_of(const ShardContext& shard, const std::string& user,
+                    const std::vector<std::string>& groups, std::string_view remote);
 
 template <class Response>
 struct Permit {

@@ -36,6 +36,7 @@ struct RequestContext {
   std::uint64_t connection;   // its number on the shard
   const CallerRef& caller;    // null if the client may do everything; most handlers need not look at it
   const std::shared_ptr<Throttle>& throttle;  // null while the cluster has no quotas
+  const std::string& user;                    // empty if the client needs no login
   std::int16_t version() const { return header.api_version; }
 };
 

@@ -87,10 +87,7 @@ void Connection::start() {
   active_us_ = shard_.clock().monotonic_us();
   // Who has moved has produced, and so had logged in.
   if (shard_.options().must_log_in(client_.listener) && !has_moved_ && !client_.is_relayed())
-    authenticator_ =
-        std::make_unique<Authenticator>([this](std::string_view user) { return shard_.credentials_of(user); },
-                                        shard_.connections().passwords(), shard_.cluster().level(),
-                                        [this](kafka::ErrorCode error) { shard_.count_error(error); });
+    authenticator_ = std::make_unique<Authenticator>(shard_, client_, remote_);
   watch_idle();
   read_next();
 }
@@ -163,6 +160,9 @@ void Connection::start_read(const Slice& bytes) {
                     .bytes = *size - kafka::kHeaderStartBytes,
                     .charge = kServiceBytes + *size * memory_per_byte(start.api_key)};
   if (const std::string why = why_refused(incoming); !why.empty()) return close(why);
+  if (is_too_late(incoming.key))
+    return close(
+        fmt::format("the login of {:?} has ended, and the client did not log in again", client_.user));
   if (!is_quiet()) work_in_a_row_ = 0;
   if (incoming.charge - kServiceBytes > shard_.options().limits.request_memory_max) {
     outline_ = std::make_unique<kafka::ProduceOutline>(incoming.version);
@@ -305,9 +305,10 @@ void Connection::serve(const Request& request) {
   if (throttle_ != nullptr) throttle_->begin_service();
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
+  if (renews_login(header.api_key)) return renew_login(request, place);
   std::size_t work_shard = shard_.number();
-  const RequestContext context{shard_,     header, remote_, request.buffer_bytes,
-                               work_shard, id_,    caller_, throttle_};
+  const RequestContext context{shard_, header,  remote_,   request.buffer_bytes, work_shard,
+                               id_,    caller_, throttle_, client_.user};
   const auto done = find_handler(header.api_key)(context, request.body, Reply(weak_from_this(), place));
   count_work(header.api_key, work_shard);
   if (throttle_ != nullptr) throttle_->worked(shard_.clock().monotonic_us() - since_us);
@@ -333,9 +334,9 @@ void Connection::count_work(kafka::ApiKey key, std::size_t shard) {
 }
 
 bool Connection::should_move(const Incoming& incoming) const {
-  return !has_moved_ && !client_.is_relayed() && incoming.key == kafka::ApiKey::kProduce &&
-         work_shard_ != shard_.number() && work_in_a_row_ >= kWorkToMove &&
-         !shard_.share_sessions().has_any(id_);
+  return !has_moved_ && !client_.is_relayed() && renewal_ == nullptr &&
+         incoming.key == kafka::ApiKey::kProduce && work_shard_ != shard_.number() &&
+         work_in_a_row_ >= kWorkToMove && !shard_.share_sessions().has_any(id_);
 }
 
 void Connection::move_to_work(const Incoming& incoming) {

@@ -93,11 +93,19 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
 
   // Until the client has logged in, one small frame at a time is read and answered.
   void read_login();
-  void start_login(const Slice& size);
-  void login_read(const Slice& frame);
+  void start_login(const Slice& start);
+  void login_read(const Slice& rest);
   void answer_login(const Slice& frame);
+  void log_in_by_certificate(const Slice& start);
+  void logged_in(std::unique_ptr<Authenticator> by);
   void know_user();
-  void refuse_login(std::vector<Slice> answer, const std::string& why);
+  // A login that ends is renewed by ordinary requests, between the others (KIP-368).
+  bool renews_login(kafka::ApiKey key) const;
+  void renew_login(const Request& request, std::uint64_t place);
+  bool is_too_late(kafka::ApiKey key) const;  // the login has ended
+  // `place`: none before the first login.
+  void refuse_login(Authenticator::Answer refused, std::optional<std::uint64_t> place);
+  void after_pause(std::int64_t pause_us, env::Task task);  // unless the connection closes before
 
   bool may_read() const;
   bool has_place() const;  // for one more request
@@ -140,6 +148,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::unique_ptr<env::Connection> connection_;  // null once closed
 
   std::unique_ptr<Authenticator> authenticator_;  // while the client has to log in
+  Slice login_start_;                             // of the frame that it waits for, without the size
+  std::unique_ptr<Authenticator> renewal_;        // while the client logs in again
 
   ReplyQueue replies_;
   std::unordered_map<std::uint64_t, InService> in_service_;  // by place; those not answered yet

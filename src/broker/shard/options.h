@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "broker/shard/access_options.h"
 #include "env/network.h"
 #include "group/coordinator.h"
 #include "metadata/group_configs.h"
@@ -84,6 +85,7 @@ struct BrokerOptions {
   // Those that the cluster knows may do what its rules allow them, and nothing else. Those of `users`, and
   // clients that need not log in, may do everything.
   bool acls = false;
+  AccessOptions access;
 
   bool accept_old_copy = false;  // go on with a data folder that has forgotten something: folder_age.h
 

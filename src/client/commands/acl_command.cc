@@ -46,7 +46,7 @@ Outcome<void> print_rules(Io& io, Session& session, const AclOptions& options) {
   Table table({"user", "may", "what", "from"});
   json::array rules;
   for (const remote::AccessRule& rule : listed->rules) {
-    const std::string user = rule.principal.substr(rule.principal.find(':') + 1);
+    const std::string user = metadata::without_user_prefix(rule.principal);
     const std::string name = rule.resource_name + (rule.resource_pattern_type == kAclPrefixed ? "*" : "");
     const std::string operation = acl_operation_name(rule.operation);
     const std::string type = acl_resource_name(rule.resource_type);
@@ -68,7 +68,8 @@ Outcome<void> print_rules(Io& io, Session& session, const AclOptions& options) {
 
 // Returns the argument for the operations.
 cli::Flag add_rule_flags(Syntax command, AclOptions& options) {
-  add_user_argument(command, options.user, "name of the user, or '*' for everybody");
+  add_user_argument(command, options.user,
+                    "name of the user, Group:NAME for a group of a token, or '*' for everybody");
   command.texts("--topic TOPIC", options.topics, "a topic, a prefix such as 'orders-*', or '*' for all")
       .greedy();
   command.texts("--group GROUP", options.groups, "a group, a prefix, or '*'").greedy();
@@ -84,7 +85,8 @@ cli::Flag add_rule_flags(Syntax command, AclOptions& options) {
 void add_rule_command(Syntax command, int (*run)(Io&, const AclOptions&)) {
   auto& options = runs_on_cluster(command, run);
   add_rule_flags(command, options).required();
-  command.text("--host ADDRESS", options.host, "apply the rule only to clients at this IP address");
+  command.text("--host ADDRESS", options.host,
+               "apply the rule only to clients at this IP address, or in a range such as 10.1.0.0/16");
 }
 
 }  // namespace

@@ -44,10 +44,12 @@ AclOperation operation_of(const std::string& name) {
 // Rules are compared with the address that a client comes from: as the brokers spell it.
 Outcome<std::string> host_of(const std::string& text) {
   if (auto host = metadata::acl_host(text)) return std::move(*host);
-  return unexpected(
-      Failure{ExitCode::kUsage, fmt::format("--host must be one IP address, not '{}': brokers compare it "
-                                            "with the client's address",
-                                            text)});
+  return unexpected(Failure{
+      ExitCode::kUsage,
+      fmt::format(
+          "--host must be one IP address or a range such as 10.1.0.0/16, not '{}': brokers compare it "
+          "with the client's address",
+          text)});
 }
 
 bool can_be_a_topic(std::string_view name) {
@@ -101,14 +103,14 @@ std::vector<kafka::DeleteAclsRequest::Filter> acl_filters(const AclOptions& opti
   if (operations.empty()) operations.push_back(kAclAny);
   std::vector<kafka::DeleteAclsRequest::Filter> filters;
   // The second is what "User:bob" was taken for before it meant bob.
-  for (const char* kind : {"User:", "User:User:"})
+  for (const std::string& principal : {metadata::principal_of(options.user), "User:User:" + options.user})
     for (const Resource& resource : resources)
       for (const std::int8_t operation : operations)
         filters.push_back(
             {.resource_type_filter = resource.type,
              .resource_name_filter = resource.type == kAclAny ? std::nullopt : std::optional(resource.name),
              .pattern_type_filter = resource.pattern,
-             .principal_filter = kind + options.user,
+             .principal_filter = principal,
              .host_filter = std::nullopt,
              .operation = operation,
              .permission_type = kAclAny});

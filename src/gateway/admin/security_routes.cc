@@ -87,7 +87,7 @@ Task<Rule> rule_in_body(Call& call, bool is_new) {
   if (!operation)
     fields.reject("operation", fmt::format("one of {}", fmt::join(metadata::acl_operation_names(), ", ")));
   if (!resource) fields.reject("resource", "topic, group, cluster or transactional-id");
-  if (!host) fields.reject("host", "* or one IP address");
+  if (!host) fields.reject("host", "* or one IP address, or a range such as 10.1.0.0/16");
   if (is_new && resource == metadata::AclResource::kTopic && name.contains('*') &&
       (is_prefix || name != metadata::kAnyName))
     fields.reject("name", "* or a name without *; \"is_prefix\" takes all names that begin so");

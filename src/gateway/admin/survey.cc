@@ -24,7 +24,7 @@ bool may_on_topic(const broker::CallerRef& caller, AclOperation operation, const
 }
 
 ClusterSurvey cluster_survey(broker::ShardBroker& shard, const Identity& identity) {
-  const auto caller = broker::caller_of(shard, identity.user, identity.remote);
+  const auto caller = broker::caller_of(shard, identity.user, identity.groups, identity.remote);
   const broker::ClusterView view = broker::view_of(shard);
   ClusterSurvey survey;
   survey.id = view.cluster_id().value_or("");
@@ -65,7 +65,7 @@ ClusterSurvey cluster_survey(broker::ShardBroker& shard, const Identity& identit
 }
 
 TopicSurvey topic_survey(broker::ShardBroker& shard, const Identity& identity, Page page, TopicKind kind) {
-  const auto caller = broker::caller_of(shard, identity.user, identity.remote);
+  const auto caller = broker::caller_of(shard, identity.user, identity.groups, identity.remote);
   const broker::ClusterView view = broker::view_of(shard);
   TopicSurvey survey;
   for (const auto& [name, topic] : view.cluster.topics()) {
@@ -155,7 +155,7 @@ Task<std::vector<broker::Readings>> survey_lags(Call& call, const std::vector<Gr
   }
   return call.services.broker.ask<Lags>([identity = call.client->identity(), all = std::move(all)](
                                             broker::Broker& broker, Setter<Lags> set) mutable {
-    const auto caller = broker::caller_of(broker.shard(0), identity.user, identity.remote);
+    const auto caller = broker::caller_of(broker.shard(0), identity.user, identity.groups, identity.remote);
     for (broker::Readings& readings : all)
       std::erase_if(readings, [&](const auto& one) {
         return !may_on_topic(caller, AclOperation::kDescribe, one.first);
@@ -170,7 +170,8 @@ Task<std::vector<std::string>> survey_rights(Call& call, std::string topic, std:
   return call.services.broker.ask<Names>(
       [identity = call.client->identity(), topic = std::move(topic), group = std::move(group)](
           broker::Broker& broker, const Setter<Names>& set) {
-        set(rights_survey(broker::caller_of(broker.shard(0), identity.user, identity.remote), topic, group));
+        set(rights_survey(broker::caller_of(broker.shard(0), identity.user, identity.groups, identity.remote),
+                          topic, group));
       });
 }
 

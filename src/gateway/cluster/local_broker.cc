@@ -44,7 +44,7 @@ std::unique_ptr<env::Connection> LocalBroker::connect_here(const Identity& clien
   env::Executor& executor = broker_->shard(shard).executor();
   auto ends = env::pipe(loop_.executor, executor);
   executor.post([&broker = *broker_, shard, end = std::move(ends.second), client]() mutable {
-    broker.relayed(shard, std::move(end), client.user, client.remote);
+    broker.relayed(shard, std::move(end), client.user, client.groups, client.remote);
   });
   return std::move(ends.first);
 }
@@ -55,7 +55,7 @@ Task<LocalBroker::Route> LocalBroker::route_to(std::int32_t node, const Identity
     if (found == nullptr || !std::ranges::binary_search(broker.shard(0).alive(), id)) return set({});
     const auto address = env::parse_address(found->peer_address);
     if (!address) return set({});
-    set({*address, broker.node().relay_frame(id, client.user, client.remote)});
+    set({*address, broker.node().relay_frame(id, client.user, client.groups, client.remote)});
   });
 }
 

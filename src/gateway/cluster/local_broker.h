@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace kontiki::broker {
 class Broker;
@@ -22,6 +23,8 @@ namespace kontiki::gateway {
 struct Identity {
   std::string user;    // empty: it needs no login
   std::string remote;  // "host:http"
+  std::vector<std::string> groups = {};
+  bool has_token = false;  // then the cluster need not store the user
   friend auto operator<=>(const Identity&, const Identity&) = default;
 };
 

@@ -43,6 +43,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.limits = options_.limits;
   options.users = options_.users;
   options.acls = options_.acls;
+  options.access = options_.access;
   if (options_.external) {
     options.external = {name(i), 19092};
     options.external_advertised = {"outside-" + name(i), 19092};

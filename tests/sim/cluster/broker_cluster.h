@@ -34,6 +34,7 @@ class BrokerCluster {
     broker::BrokerLimits limits = {};
     decltype(broker::BrokerOptions::users) users = {};
     bool acls = false;
+    broker::AccessOptions access = {};
     bool external = false;             // there is a second port for clients, 19092; only they log in
     std::size_t old_brokers = 0;       // the first so many answer as an older release until they start again
     multiraft::NodeOptions node = {};  // sizes and timing

@@ -64,6 +64,7 @@ World::World(Options options)
                                         .limits = options.limits,
                                         .users = options.users,
                                         .acls = options.acls,
+                                        .access = options.access.value_or(AccessOptions()),
                                         .external = options.external,
                                         .old_brokers = options.old_brokers,
                                         .node = {}};

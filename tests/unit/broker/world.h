@@ -108,6 +108,7 @@ class World {
     bool small_wal = false;                         // so that what is written soon stands in segments
     decltype(BrokerOptions::users) users = {};      // who may log in; none: nobody has to
     bool acls = false;                              // others may do what they are allowed
+    std::optional<AccessOptions> access = {};
     std::size_t old_brokers = 0;  // the first so many answer as an older release until they start again
     bool external = false;        // port 19092 is for others, who log in; those inside need not
   };

@@ -11,7 +11,7 @@ using enum AclResource;
 struct AclsTest : ::testing::Test {
   void add(Acl acl) { EXPECT_TRUE(acls.add(acl)); }
   bool may(AclOperation operation, std::string_view topic, std::string_view host = "1.2.3.4") const {
-    return acls.allow("alice", host, operation, kTopic, topic);
+    return acls.allow({"alice", host}, operation, kTopic, topic);
   }
   Acls acls;
 };
@@ -22,8 +22,8 @@ TEST_F(AclsTest, NothingIsAllowedThatNoRuleAllows) {
   EXPECT_TRUE(may(kRead, "orders"));
   EXPECT_FALSE(may(kWrite, "orders"));
   EXPECT_FALSE(may(kRead, "orders2"));
-  EXPECT_FALSE(acls.allow("bob", "1.2.3.4", kRead, kTopic, "orders"));
-  EXPECT_FALSE(acls.allow("alice", "1.2.3.4", kRead, kGroup, "orders"));
+  EXPECT_FALSE(acls.allow({"bob", "1.2.3.4"}, kRead, kTopic, "orders"));
+  EXPECT_FALSE(acls.allow({"alice", "1.2.3.4"}, kRead, kGroup, "orders"));
 }
 
 TEST_F(AclsTest, NamesMayBePrefixesOrAll) {
@@ -32,7 +32,7 @@ TEST_F(AclsTest, NamesMayBePrefixesOrAll) {
   EXPECT_FALSE(may(kRead, "o"));
   add({.principal = "User:*", .name = "*", .operation = kWrite});
   EXPECT_TRUE(may(kWrite, "whatever"));
-  EXPECT_TRUE(acls.allow("bob", "", kWrite, kTopic, "whatever"));
+  EXPECT_TRUE(acls.allow({"bob", ""}, kWrite, kTopic, "whatever"));
 }
 
 TEST_F(AclsTest, ADenialWinsOverWhateverAllows) {
@@ -62,7 +62,7 @@ TEST_F(AclsTest, ARuleMayBeAboutOneHost) {
 }
 
 TEST_F(AclsTest, AnyResourceOfAKind) {
-  const auto may_any = [&] { return acls.allow_any("alice", "", kWrite, kTopic); };
+  const auto may_any = [&] { return acls.allow_any({"alice", ""}, kWrite, kTopic); };
   EXPECT_FALSE(may_any());
   add({.principal = "User:alice", .name = "t", .operation = kWrite});
   EXPECT_TRUE(may_any());

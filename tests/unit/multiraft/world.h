@@ -80,7 +80,8 @@ class Host : public NodeEvents {
   void call(NodeId from, const Slice& request, Reply reply) override {
     reply(Slice::copy_of(fmt::format("{} from {}", request.text(), from.value)));
   }
-  void relayed(std::size_t, std::unique_ptr<env::Connection>, std::string user, std::string remote) override {
+  void relayed(std::size_t, std::unique_ptr<env::Connection>, std::string user, std::vector<std::string>,
+               std::string remote) override {
     relayed_clients.push_back(user + " at " + remote);
   }
 

@@ -17,7 +17,8 @@ constexpr std::int64_t kCreateAclsTimeoutUs = 30'000'000;  // the request does n
 
 // The users of the --users file may do everything: who denies them something would take it for done.
 bool denies_in_vain(const metadata::Acl& acl, const BrokerOptions& options) {
-  return !acl.allows && options.users->contains(acl.principal.substr(acl.principal.find(':') + 1));
+  return !acl.allows && acl.principal.starts_with(metadata::kUserPrefix) &&
+         options.users->contains(acl.principal.substr(metadata::kUserPrefix.size()));
 }
 
 }  // namespace
@@ -31,7 +32,7 @@ void handle(const RequestContext& context, kafka::CreateAclsRequest request,
   }
   metadata::ChangeAcls command;
   for (const auto& creation : request.creations) {
-    const auto acl = acl_of(creation);
+    const auto acl = acl_of(creation, context.shard.cluster().level());
     auto& result = response.results.emplace_back();
     if (acl && denies_in_vain(*acl, context.shard.options())) {
       result = {

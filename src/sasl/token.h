@@ -1,0 +1,38 @@
+// Token: the statement of an identity provider about a client, once it is checked. Values.
+#pragma once
+
+#include "base/result.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::sasl {
+
+inline constexpr std::size_t kTokenBytesMax = 30u << 10;  // with some hundred groups
+
+struct Token {
+  std::string user = {};
+  std::vector<std::string> groups = {};  // sorted, each once
+  std::int64_t expires_ms = 0;           // by the provider's clock
+  std::int64_t accepted_until_ms = 0;    // later by the allowed skew of the clocks
+};
+
+struct TokenError {
+  enum class Kind : std::uint8_t {
+    kRefused,
+    kUnknownKey,   // newer keys may accept the token
+    kAwaitingKeys  // newer keys are on their way: ask again after kTokenRetryUs
+  };
+  std::string reason;  // "the token ...", for the client and the log; it never holds the token
+  Kind kind = Kind::kRefused;
+};
+inline constexpr std::int64_t kTokenRetryUs = 50'000;
+
+// Called from any thread, and never blocks. It answers kAwaitingKeys for some seconds at most.
+using CheckToken = std::function<Result<Token, TokenError>(std::string_view token, std::int64_t wall_ms)>;
+
+}  // namespace kontiki::sasl
