@@ -144,6 +144,18 @@ bool Replica::is_in_step(NodeId member) const {
   return peer != peers.end() && shard_.leaders.keeps_up(*peer, Leaders::kInStepUs);
 }
 
+bool Replica::send_commits(NodeId member, Index until) {
+  return is_leader() && shard_.loop.step(*this, raft::SendCommits{member, until});
+}
+
+// After a leader's snapshot the state is ahead of the log. Entries of the log up to `applied` may then be missing, or
+// be those of an earlier leader.
+bool Replica::follows_whole() const {
+  if (state.damaged || state.apply_paused || state.core.in_doubt()) return false;
+  return state.core.role() == raft::Role::kFollower && leader() != kNoNode &&
+         state.applied <= state.core.commit();
+}
+
 bool Replica::transfer_leader(NodeId to) {
   const bool has_less_room =
       state.machine.holds_messages() && shard_.rooms.room_of(to) > shard_.rooms.room_of(state.core.self());

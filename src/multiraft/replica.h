@@ -109,6 +109,10 @@ class Replica {
 
   // As leader: the member is there, and as good as up to date.
   bool is_in_step(NodeId member) const;
+  // As leader: see raft::SendCommits. False if this node does not lead, or does not know the member.
+  bool send_commits(NodeId member, Index until);
+  // This follower has a leader, applies its commits, and holds all applied entries in its log.
+  bool follows_whole() const;
   // Asks the leader (this node) to hand its lead to `to`; best effort. False if this node does not lead, or
   // if `to` is seconds behind: nothing can be written while it catches up.
   bool transfer_leader(NodeId to);

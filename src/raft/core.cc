@@ -50,6 +50,7 @@ void Core::step(const Event& event, Effects& effects) {
   const NodeId leader = leader_;
   effects.number = ++number_;
   std::visit([&](const auto& e) { on(e, effects); }, event);
+  if (effects.commit) send_awaited_commits(effects);
   if (hard_ != hard_before_) effects.hard_state = hard_;
   if (role_ != role || leader_ != leader || hard_.term != hard_before_.term) {
     effects.role = RoleChange{.role = role_, .term = hard_.term, .leader = leader_};

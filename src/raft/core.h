@@ -70,6 +70,12 @@ struct Filled {
 };
 // There is room again for what was Filled with nothing.
 struct Resume {};
+// Consumers read at this peer. The leader sends it each new commit index at once, and not with the next entries or
+// the next tick, until it has sent `until`. Refused unless leader.
+struct SendCommits {
+  NodeId peer;
+  Index until;
+};
 // Retention cut the log: `index`, which must be committed, is the last entry cut away.
 struct LogStartMoved {
   Index index;
@@ -117,7 +123,7 @@ struct PeerUp {
 };
 
 using Event = std::variant<Tick, Receive, Propose, ProposeConfiguration, Persisted, Filled, Resume,
-                           LogStartMoved, SnapshotSent, SnapshotInstalled, ReadIndex, Campaign,
+                           SendCommits, LogStartMoved, SnapshotSent, SnapshotInstalled, ReadIndex, Campaign,
                            TransferLeader, Founding, Founded, PeerDown, PeerUp>;
 
 // ---- effects ----
@@ -272,6 +278,7 @@ class Core {
   void receive(const Message&, const AppendReply&, Effects&);
   void on(const Filled&, Effects&);
   void on(const Resume&, Effects&);
+  void on(const SendCommits&, Effects&);
   void on(const SnapshotSent&, Effects&);
   void accepted(Progress&, const AppendReply&, Effects&);
   void refused(Progress&, const AppendReply&, Effects&);
@@ -280,6 +287,7 @@ class Core {
   void send_entries(Progress&, Index prev, std::uint64_t count, Effects&);
   void send_empty(Progress&, Effects&);
   void send_empty_to_all(Effects&);
+  void send_awaited_commits(Effects&);
   bool may_act_on_term() const;
   void reconnect(Progress&, Effects&);
   void tick_peer(Progress&, Effects&);

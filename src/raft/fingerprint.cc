@@ -38,7 +38,7 @@ class Writer {
     for (const std::uint64_t value :
          {name(peer.peer), peer.match.value, peer.next.value, static_cast<std::uint64_t>(peer.mode),
           static_cast<std::uint64_t>(peer.waiting), static_cast<std::uint64_t>(peer.is_held),
-          peer.commit_known.value, peer.commit_sent.value, peer.round,
+          peer.commit_known.value, peer.commit_sent.value, peer.commits_awaited.value, peer.round,
           static_cast<std::uint64_t>(peer.silent_ticks), peer.inflight_bytes, peer.certain.value, peer.doubt,
           peer.doubted_match.value, peer.barrier.value}) {
       number(value);

@@ -46,6 +46,7 @@ struct Progress {
   bool is_held = false;            // replicate: it takes no more entries, so none are sent
   Index commit_known;              // the commit index that the peer told
   Index commit_sent;               // the commit index that it must know if nothing was lost
+  Index commits_awaited;           // up to here it gets each commit index at once: see SendCommits
   std::uint64_t round = 0;         // the last read-index round that it answered
   std::uint32_t silent_ticks = 0;  // since it answered or was asked, while something is missing
   // At most one message with entries per step, so that Filled can bound the next.

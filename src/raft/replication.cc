@@ -84,6 +84,22 @@ void Core::send_empty_to_all(Effects& effects) {
   for (Progress& peer : peers_) send_empty(peer, effects);
 }
 
+// The message follows all that was sent, so the peer need not wait for its own disk before it applies.
+void Core::send_awaited_commits(Effects& effects) {
+  for (Progress& peer : peers_) {
+    if (peer.commits_awaited <= peer.commit_sent || peer.mode != Mode::kReplicate) continue;
+    if (peer.commit_sent < std::min(commit_, peer.next - 1)) ask(peer, effects);
+  }
+}
+
+void Core::on(const SendCommits& event, Effects& effects) {
+  Progress* peer = role_ == Role::kLeader ? find(event.peer) : nullptr;
+  effects.refused = peer == nullptr;
+  if (peer == nullptr) return;
+  peer->commits_awaited = std::max(peer->commits_awaited, event.until);
+  send_awaited_commits(effects);
+}
+
 void Core::reconnect(Progress& peer, Effects& effects) {
   peer.forget(log_.start(), log_.last());
   replicate(peer, effects);
