@@ -4,6 +4,7 @@
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
 #include "broker/cluster/folder_age.h"
+#include "broker/cluster/follower_calls.h"
 #include "broker/cluster/hand_over_call.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/participants.h"
@@ -46,6 +47,8 @@ void answer_peer_call(ShardContext& first, const Slice& request, PeerReply reply
       &answer_if_it_is<TellParticipantsCall>,
       &answer_if_it_is<TellRoomCall>,
       &answer_if_it_is<LevelCall>,
+      &answer_if_it_is<FollowerOfferCall>,
+      &answer_if_it_is<SendCommitsCall>,
       &answer_if_it_is<BacklogsCall>,
       &answer_if_it_is<ReportCall>,
       &answer_if_it_is<ShareOffsetsCall>,

@@ -284,7 +284,9 @@ void ShardBroker::drop_replica(LogId log_id, kafka::ErrorCode why) {
 }
 
 void ShardBroker::leadership_changed(const multiraft::Leadership& leadership) {
-  // Whoever waits to read here may have to look elsewhere: the host knows when its own role changes.
+  // A follower that is out of sync now sends its consumers back. A host notices by itself when its role changes.
+  if (PartitionHost* replica = host(leadership.log_id); replica != nullptr && !replica->leads())
+    replica->wake();
   if (std::ranges::binary_search(alive_, leadership.leader)) elections().led(leadership.log_id);
 }
 

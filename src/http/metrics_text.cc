@@ -328,6 +328,9 @@ void show_traffic(Page& page, const broker::Metrics& metrics) {
                metrics.produce_batches);
   page.counter("kontiki_fetched_bytes_total", "Bytes of record batches sent to consumers.",
                metrics.fetch_bytes);
+  page.counter("kontiki_follower_fetched_bytes_total",
+               "Bytes of record batches that this broker has sent as a follower to consumers in its rack.",
+               metrics.follower_fetch_bytes);
   page.gauge("kontiki_requests_in_service_bytes", "Memory that is reserved for the requests in service.",
              metrics.request_bytes_in_service);
   page.gauge("kontiki_answers_unsent_bytes", "Bytes of large answers that clients have not taken yet.",

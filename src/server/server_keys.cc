@@ -43,9 +43,10 @@ std::vector<ServerKey> cluster_keys() {
           "The seeds of an existing cluster. Use it instead of --seeds for an added broker, or for a seed "
           "that has lost its data folder.",
           [](ServerConfig& c, const std::string& text) { return set_seeds(c, text, true); }),
-      text_key({{"rack"}, {"broker.rack"}}, "NAME", "none",
-               "The rack or zone of this broker. The replicas of a new partition go to different racks.",
-               set_rack),
+      text_key(
+          {{"rack"}, {"broker.rack"}}, "NAME", "none",
+          "The rack or zone of this broker. The replicas of a new partition go to different racks. Consumers with this client.rack read here.",
+          set_rack),
       number_key({{"shards"}}, {kCount, 1, 256}, KONTIKI_FIELD(shards),
                  "The threads that serve partitions. A data folder keeps its number.",
                  "one per processor and 512MiB of memory"),

@@ -199,9 +199,12 @@ class Brokers:
         broker.wait_ready()
         return broker
 
-    def cluster(self, *node_ids, options=()):
+    def cluster(self, *node_ids, options=(), racks=False):
+        """`racks`: each broker is in a rack of its own, zone-ID."""
         brokers = self.make_brokers(*node_ids, options=options)
         for broker in brokers:
+            if racks:
+                broker.options += ["--rack", f"zone-{broker.node_id}"]
             broker.start()
         for broker in brokers:
             broker.wait_ready()

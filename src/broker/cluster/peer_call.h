@@ -40,6 +40,9 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kMovedBatch = 14,
   // Since level 2.
   kReadRecord = 17,
+  // Since level 5.
+  kFollowerOffer = 24,
+  kSendCommits = 25,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -1,6 +1,7 @@
 #include "broker/replicas/partition_reader.h"
 
 #include "base/log.h"
+#include "broker/replicas/rack_notes.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 
@@ -127,12 +128,24 @@ void PartitionReader::role_changed() {
   if (rare_ == nullptr) return;
   rare_->astray.clear();
   rare_->emptied.clear();
+  rare_->rack_notes.reset();
 }
 
 void PartitionReader::upkeep() {
   if (purgatory_->empty()) purgatory_.reset();
-  if (rare_ != nullptr && rare_->astray.empty() && rare_->loads.is_empty() && rare_->emptied.empty())
+  if (rare_ == nullptr) return;
+  if (rare_->rack_notes != nullptr && !std::exchange(rare_->rack_notes->is_used, false))
+    rare_->rack_notes.reset();
+  if (rare_->astray.empty() && rare_->loads.is_empty() && rare_->emptied.empty() &&
+      rare_->rack_notes == nullptr)
     rare_.reset();
+}
+
+RackNotes& PartitionReader::rack_notes() {
+  auto& notes = rare().rack_notes;
+  if (notes == nullptr) notes = std::make_shared<RackNotes>();
+  notes->is_used = true;
+  return *notes;
 }
 
 PartitionReader::Rare& PartitionReader::rare() {
@@ -177,23 +190,17 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
 
   const Offset offset(want.fetch_offset);
   const Offset high_watermark = partition_.high_watermark();
-  data.high_watermark = high_watermark.value;
-  data.last_stable_offset = last_stable_offset().value;
-  data.log_start_offset = log_start().value;
-  if (isolation_level != 0) data.aborted_transactions.emplace();
+  tell_watermarks(isolation_level, data);
 
-  if (want.last_fetched_epoch >= 0) {
+  if (diverges(want)) {
+    answer.undecided = !is_surely_astray(offset);
+    if (answer.undecided) return answer;
     const auto end = partition_.end_offset_for_epoch(want.last_fetched_epoch);
-    const bool is_unknown = end.end_offset == kNoOffset;
-    if (is_unknown || end.leader_epoch < want.last_fetched_epoch || end.end_offset < offset) {
-      answer.undecided = !is_surely_astray(offset);
-      if (answer.undecided) return answer;
-      if (is_unknown)
-        data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
-      else
-        data.diverging_epoch = {end.leader_epoch, end.end_offset.value};
-      return answer;
-    }
+    if (end.end_offset == kNoOffset)
+      data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
+    else
+      data.diverging_epoch = {end.leader_epoch, end.end_offset.value};
+    return answer;
   }
   if (offset > replica()->next_offset()) answer.undecided = !is_surely_astray(offset);
   if (answer.undecided) return answer;
@@ -204,6 +211,22 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
   const Offset end = isolation_level == 0 ? high_watermark : last_stable_offset();
   if (offset < end) read(want, limits, end, answer);
   return answer;
+}
+
+void PartitionReader::tell_watermarks(std::int8_t isolation_level,
+                                      kafka::FetchResponse::Partition& data) const {
+  data.high_watermark = partition_.high_watermark().value;
+  data.last_stable_offset = last_stable_offset().value;
+  data.log_start_offset = log_start().value;
+  if (isolation_level != 0) data.aborted_transactions.emplace();
+}
+
+// The applied log does not have the consumer's last record in the epoch that the consumer names.
+bool PartitionReader::diverges(const kafka::FetchRequest::Partition& want) const {
+  if (want.last_fetched_epoch < 0) return false;
+  const auto end = partition_.end_offset_for_epoch(want.last_fetched_epoch);
+  return end.end_offset == kNoOffset || end.leader_epoch < want.last_fetched_epoch ||
+         end.end_offset < Offset(want.fetch_offset);
 }
 
 // Retention may have taken the first records of what is open.

@@ -1,6 +1,6 @@
 // PartitionReader: the reading side of one partition on this broker: Fetch, ListOffsets and OffsetForLeaderEpoch, and
-// the requests that wait for records. It changes neither the log nor the partition's state. Only the leader answers:
-// check_leader() and serves() decide that.
+// the requests that wait for records. It changes neither the log nor the partition's state. The leader answers:
+// check_leader() and serves() decide that. A follower answers only fetch_as_follower().
 //
 // Owned by the PartitionHost, used on its shard.
 #pragma once
@@ -24,6 +24,8 @@
 
 namespace kontiki::broker {
 
+struct RackNotes;
+
 // One partition of a fetch, read.
 struct FetchAnswer {
   kafka::FetchResponse::Partition data;  // without its records
@@ -35,6 +37,9 @@ struct FetchAnswer {
   bool more = false;                     // there is more to be read there
   bool too_large = false;                // a batch was read that did not fit
   bool undecided = false;                // the leader does not know yet what there is, and wakes who waits
+  bool asks_follower = false;            // undecided, until a follower has said whether it takes the consumer
+  bool from_follower = false;
+  bool redirects = false;  // the consumer has to get data.preferred_read_replica at once
   std::optional<Missing> missing;
 };
 
@@ -55,6 +60,14 @@ class PartitionReader {
   };
   FetchAnswer fetch(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
                     const FetchLimits& limits);
+  // This replica follows, and its leader counts it as in sync.
+  bool can_serve_as_follower() const;
+  // Reads the records that this follower has applied. Requires can_serve_as_follower(). None: only the leader can
+  // answer, so there is never an error.
+  std::optional<FetchAnswer> fetch_as_follower(const kafka::FetchRequest::Partition& want,
+                                               std::int8_t isolation_level, const FetchLimits& limits);
+  // The reader forgets them when the leader changes, and after a minute without use.
+  RackNotes& rack_notes();
   // Tells consumers that read only what is committed what to leave out of the answer's batches from there on.
   void name_aborted(FetchAnswer& answer, std::size_t from) const;
   // Counts the changes that wake fetches. A fetch that saw another number has missed one.
@@ -87,6 +100,7 @@ class PartitionReader {
     ColdLoads loads;
     // From which offset to which compaction has left no records: who reads on there goes on behind it.
     std::map<Offset, Offset> emptied;
+    std::shared_ptr<RackNotes> rack_notes;
   };
 
   ShardContext& shard() const { return host_.shard(); }
@@ -97,6 +111,8 @@ class PartitionReader {
   kafka::ErrorCode check_leader(std::int32_t current_leader_epoch) const;
   kafka::ErrorCode find_timestamp(std::int64_t timestamp, kafka::ListOffsetsResponse::Partition& answer);
   bool is_surely_astray(Offset offset);
+  bool diverges(const kafka::FetchRequest::Partition& want) const;
+  void tell_watermarks(std::int8_t isolation_level, kafka::FetchResponse::Partition& data) const;
   void read(const kafka::FetchRequest::Partition& want, const FetchLimits& limits, Offset end,
             FetchAnswer& answer);
   Offset last_stable_offset() const;

@@ -51,6 +51,8 @@ class Replicas {
   // Bytes of the batches for which their partitions have no room yet, all together.
   std::size_t queued_bytes() const { return queued_bytes_; }
   void count_queued(std::int64_t bytes) { queued_bytes_ += static_cast<std::size_t>(bytes); }
+  // Calls between leaders and followers for consumers with a rack, which have no answer yet.
+  std::size_t& rack_calls() { return rack_calls_; }
 
  private:
   const Hosted& find(LogId log_id) const;
@@ -59,6 +61,7 @@ class Replicas {
   const Hosted none_ = {};
   std::unordered_map<LogId, Hosted> hosts_;
   std::size_t queued_bytes_ = 0;  // Invariant: the sum of the partitions'
+  std::size_t rack_calls_ = 0;
 };
 
 }  // namespace kontiki::broker

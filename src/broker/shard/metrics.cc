@@ -62,6 +62,7 @@ void Metrics::add(const Metrics& other) {
                                 &Metrics::produce_batches,
                                 &Metrics::produce_messages,
                                 &Metrics::fetch_bytes,
+                                &Metrics::follower_fetch_bytes,
                                 &Metrics::request_bytes_in_service,
                                 &Metrics::answer_bytes_unsent,
                                 &Metrics::fetch_waiters,

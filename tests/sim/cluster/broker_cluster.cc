@@ -40,6 +40,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.peer = {name(i), 9093};
   for (std::size_t seed = 0; seed < seeds(); ++seed) options.seeds.push_back({name(seed), 9093});
   options.seed = options_.seed * 1000 + starts_;
+  if (options_.racks != 0) options.rack = rack(i % options_.racks);
   options.limits = options_.limits;
   options.users = options_.users;
   options.acls = options_.acls;

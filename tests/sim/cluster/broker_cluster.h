@@ -30,6 +30,7 @@ class BrokerCluster {
     std::size_t nodes = 1;
     std::size_t seeds = 0;  // the first so many; the others join them. 0: all
     std::size_t shards = 1;
+    std::size_t racks = 0;  // the brokers take turns: see rack()
     std::uint64_t seed = 1;
     broker::BrokerLimits limits = {};
     decltype(broker::BrokerOptions::users) users = {};
@@ -54,6 +55,7 @@ class BrokerCluster {
   std::size_t seeds() const { return options_.seeds == 0 ? size() : options_.seeds; }
   static NodeId node_id(std::size_t i);  // none is i itself
   static std::string name(std::size_t i) { return "n" + std::to_string(i); }
+  static std::string rack(std::size_t number) { return "rack" + std::to_string(number); }
   static std::optional<std::size_t> number_of(NodeId id);
   SimNode& node(std::size_t i) { return *nodes_.at(i); }
   broker::Broker& broker(std::size_t i) { return *brokers_.at(i); }

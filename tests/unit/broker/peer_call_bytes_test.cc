@@ -3,6 +3,7 @@
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
 #include "broker/cluster/folder_age.h"
+#include "broker/cluster/follower_calls.h"
 #include "broker/cluster/hand_over_call.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/participants.h"
@@ -118,6 +119,13 @@ TEST(PeerCallBytes, AProposalIsItsCommandAndADamagedOneIsRefused) {
   const ProposeCall read =
       decode_call<ProposeCall>(encode_call(ProposeCall{command}).bytes()).value_or(ProposeCall{});
   EXPECT_EQ(as_text(read.command.bytes()), as_text(command.bytes()));
+}
+
+TEST(PeerCallBytes, OfFollowersThatServeConsumers) {
+  expect_peer_bytes(FollowerOfferCall{LogId(7)}, "01180700000000000000", {Offset(2), Offset(300)},
+                    "010002000000000000002c01000000000000");
+  expect_peer_bytes(SendCommitsCall{LogId(7), NodeId(3), Index(300)},
+                    "01190700000000000000030000002c01000000000000", {}, "0100");
 }
 
 TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {

@@ -60,6 +60,7 @@ World::World(Options options)
         sim::BrokerCluster::Options out{.nodes = options.nodes,
                                         .seeds = options.seeds,
                                         .shards = options.shards,
+                                        .racks = options.racks,
                                         .seed = options.seed,
                                         .limits = options.limits,
                                         .users = options.users,

@@ -101,6 +101,7 @@ class World {
     std::size_t nodes = 1;
     std::size_t seeds = 0;  // the first so many; the others join them. 0: all
     std::size_t shards = 1;
+    std::size_t racks = 0;  // broker i is in BrokerCluster::rack(i % racks)
     std::uint64_t seed = 1;
     BrokerLimits limits = {};
     std::size_t uncommitted_bytes_max = 64u << 20;  // per group

@@ -1,6 +1,7 @@
 #include "broker/api/records/fetch_run.h"
 
 #include "broker/api/records/answer_budget.h"
+#include "broker/api/records/nearest_replica.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/gone_topics.h"
@@ -70,9 +71,10 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
   } else {
     read.changes = host.reader().changes();
   }
-  FetchAnswer step = host.reader().fetch(
-      want, pass.isolation_level,
-      {.step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet});
+  const PartitionReader::FetchLimits limits{
+      .step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet};
+  FetchAnswer step = pass.near.empty() ? host.reader().fetch(want, pass.isolation_level, limits)
+                                       : fetch_nearest(host, pass.near, want, pass.isolation_level, limits);
   if (step.bytes > pass.bytes_left) {
     pass.overdrawn_bytes = step.bytes - pass.bytes_left;
     pass.overdrawn_shard = read.shard;
@@ -113,7 +115,8 @@ bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
   switch (pass.kind) {
     case FetchPass::Kind::kRead:
       if (host != nullptr) return read_from(shard.answer_budget(), *host, pass, read);
-      read.answer = elsewhere(shard, read);
+      read.answer =
+          pass.near.empty() ? elsewhere(shard, read) : send_to_leader(shard, read.log_id, read.want);
       return false;
     case FetchPass::Kind::kLoad:
       return false;  // see load()
@@ -175,6 +178,7 @@ FetchRun::FetchRun(ShardContext& shard, std::int16_t version, const kafka::Fetch
     : shard_(shard),
       version_(version),
       isolation_level_(request.isolation_level),
+      near_(brokers_in_rack(shard.cluster(), request.rack_id)),
       min_bytes_(static_cast<std::size_t>(std::max(request.min_bytes, 0))),
       max_bytes_(std::min(static_cast<std::size_t>(std::max(request.max_bytes, 0)),
                           shard.options().limits.fetch_response_bytes_max)),
@@ -283,6 +287,7 @@ void FetchRun::send(FetchPass::Kind kind, std::size_t bytes_max) {
   pass->home = shard_.number();
   pass->run = id_;
   pass->isolation_level = isolation_level_;
+  if (kind == FetchPass::Kind::kRead) pass->near = near_;
   pass->bytes_left = bytes_max;
   pass->nothing_yet = bytes_max > 0;
   pass->reads = std::exchange(reads_, {});
@@ -341,12 +346,19 @@ bool FetchRun::has_errors() const {
   });
 }
 
+bool FetchRun::any_answer(bool FetchAnswer::* flag) const {
+  return std::ranges::any_of(reads_, [flag](const FetchRead& read) { return read.answer.*flag; });
+}
+
 bool FetchRun::is_enough() const {
   if (has_errors() || too_many() || lacks_room()) return true;
-  const bool is_undecided =
-      std::any_of(reads_.begin(), reads_.end(), [](const FetchRead& read) { return read.answer.undecided; });
-  if (bytes_ == 0 && is_undecided)
+  const bool has_rack = !near_.empty();
+  const bool redirects = has_rack && any_answer(&FetchAnswer::redirects);
+  // An undecided partition gets an error, so the others wait the one round trip to a follower.
+  const bool asks_follower = has_rack && any_answer(&FetchAnswer::asks_follower);
+  if (asks_follower || (bytes_ == 0 && !redirects && any_answer(&FetchAnswer::undecided)))
     return expired_ && shard_.clock().monotonic_us() - begun_us_ >= kNewLeaderWaitUsMax;
+  if (redirects) return true;
   if (expired_ || reads_.empty() || bytes_ >= min_bytes_) return true;
   // Whoever does not get all that is there asks again at once.
   return std::any_of(reads_.begin(), reads_.end(),
@@ -399,6 +411,7 @@ void FetchRun::finish() {
       shard_.count_fetched(place.key.topic.empty() ? shard_.cluster().topic(place.key.topic_id)
                                                    : shard_.cluster().topic(place.key.topic),
                            place.answer.bytes);
+    if (place.answer.from_follower) shard_.metrics().follower_fetch_bytes += place.answer.bytes;
     data.records.emplace(std::move(place.answer.batches));
     shard_.count_error(data.error_code);
     const bool changes = session == nullptr || session->told(place.key, data);

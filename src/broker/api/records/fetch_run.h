@@ -43,6 +43,7 @@ struct FetchPass {
   std::size_t home = 0;   // shard of the run
   std::uint64_t run = 0;  // its number there
   std::int8_t isolation_level = 0;
+  std::vector<NodeId> near;  // kRead: the brokers in the consumer's rack
   std::size_t bytes_left = 0;
   bool nothing_yet = true;  // no partition has given anything
   bool changes = false;     // kWatch: a partition has changed since it was read
@@ -98,6 +99,7 @@ class FetchRun {
   bool must_load() const;
   bool lacks_room() const;
   bool has_errors() const;
+  bool any_answer(bool FetchAnswer::* flag) const;
   bool is_enough() const;
   bool too_many() const;
   kafka::FetchResponse::Topic& topic_of(kafka::FetchResponse& response, const FetchKey& key) const;
@@ -106,6 +108,7 @@ class FetchRun {
   ShardContext& shard_;
   const std::int16_t version_;
   const std::int8_t isolation_level_;
+  const std::vector<NodeId> near_;  // the brokers in the consumer's rack
   const std::size_t min_bytes_;
   const std::size_t max_bytes_;
   const std::int64_t wait_us_;

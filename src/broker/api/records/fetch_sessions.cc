@@ -66,7 +66,9 @@ bool FetchSession::told(const FetchKey& key, const kafka::FetchResponse::Partiti
   const bool diverges = answer.diverging_epoch.epoch >= 0;
   const bool moved =
       answer.high_watermark != cached.high_watermark || answer.log_start_offset != cached.log_start_offset;
-  const bool changes = failed || has_records || diverges || moved || cached.fresh || cached.failed;
+  const bool redirects = answer.preferred_read_replica >= 0;
+  const bool changes =
+      failed || has_records || diverges || redirects || moved || cached.fresh || cached.failed;
   cached.failed = failed;
   cached.fresh = false;
   cached.high_watermark = answer.high_watermark;

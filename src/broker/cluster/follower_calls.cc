@@ -1,0 +1,20 @@
+#include "broker/cluster/follower_calls.h"
+
+#include "broker/replicas/partition_host.h"
+
+namespace kontiki::broker {
+
+void serve(ShardContext& at, const FollowerOfferCall& call, CallDone<FollowerOfferCall> done) {
+  PartitionHost* host = at.host(call.partition);
+  if (host == nullptr || !host->reader().can_serve_as_follower()) return done(FollowerOffer{});
+  done(FollowerOffer{.first = host->log_start(), .last = host->replica()->next_offset()});
+}
+
+void serve(ShardContext& at, const SendCommitsCall& call, CallDone<SendCommitsCall> done) {
+  const PartitionHost* host = at.host(call.partition);
+  if (host == nullptr || !host->leads() || !host->replica()->send_commits(call.follower, call.until))
+    return done(unexpected(CallStatus::kNotLeader));
+  done({});
+}
+
+}  // namespace kontiki::broker
