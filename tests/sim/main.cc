@@ -64,16 +64,16 @@ void print_summary(const Plan& plan, const Summary& summary, double wall_s) {
   const double virtual_s = static_cast<double>(summary.virtual_us) / 1e6;
   fmt::print(
       "seed {} ok: nodes={} shards={} topics={} virtual={:.1f}s wall={:.2f}s speed={:.0f}x events={} "
-      "acknowledged={} consumed={} batches={} topic_changes={} deletions={} compacted={} commits={} "
+      "acknowledged={} consumed={} from_followers={} batches={} topic_changes={} deletions={} compacted={} commits={} "
       "transactions={} shared={} queue_cuts={} dead_letters={} delayed={} cancelled={} redriven={} loads={} "
       "exits={} "
       "trace={:016x} "
       "faults:{} exemptions:{}\n",
       plan.seed, plan.nodes, plan.shards, plan.topics.size(), virtual_s, wall_s, virtual_s / wall_s,
-      summary.events, summary.acknowledged, summary.consumed, summary.batches, summary.topic_changes,
-      summary.deletions, summary.compacted, summary.commits, summary.transactions, summary.shared,
-      summary.queue_cuts, summary.dead_letters, summary.delayed, summary.cancelled, summary.redriven,
-      summary.loads, summary.exits, summary.trace, faults, summary.exemptions);
+      summary.events, summary.acknowledged, summary.consumed, summary.from_followers, summary.batches,
+      summary.topic_changes, summary.deletions, summary.compacted, summary.commits, summary.transactions,
+      summary.shared, summary.queue_cuts, summary.dead_letters, summary.delayed, summary.cancelled,
+      summary.redriven, summary.loads, summary.exits, summary.trace, faults, summary.exemptions);
   std::fflush(stdout);
 }
 

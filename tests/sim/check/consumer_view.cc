@@ -19,7 +19,7 @@ std::string ConsumerView::consumed(int consumer, const PartitionKey& key, const 
           fmt::format("got {}, beyond the high watermark {}", batch.text(), answer.high_watermark.value));
     at = batch.end();
   }
-  if (answer.epoch < 0) return {};
+  if (answer.epoch < 0 || answer.from_follower) return {};
   Seen& seen = seen_[{consumer, key}];
   if (answer.epoch < seen.epoch) return {};  // it knows better; told by a broker that does not
   if (answer.epoch == seen.epoch && answer.high_watermark < seen.high_watermark)

@@ -18,6 +18,7 @@ struct Consumed {
   Offset log_start{0};
   std::int32_t epoch = -1;  // of the leader, as the consumer named it in its request
   std::vector<BatchFacts> batches;
+  bool from_follower = false;  // then the watermark may lie below the leader's
 };
 
 class ConsumerView {

@@ -11,6 +11,7 @@ void Watch::consumed(int consumer, const PartitionKey& key, const Consumed& answ
   for (const BatchFacts& batch : answer.batches) {
     if (!compacts(key.topic)) seen(key, batch, fmt::format("consumer {}", consumer));
     records_consumed_ += static_cast<std::uint64_t>(batch.count);
+    if (answer.from_follower) records_from_followers_ += static_cast<std::uint64_t>(batch.count);
   }
 }
 

@@ -75,12 +75,14 @@ class Watch {
   void compacting(const Uuid& topic) { compacted_.insert(topic); }
   bool compacts(const Uuid& topic) const { return compacted_.contains(topic); }
   std::uint64_t records_consumed() const { return records_consumed_; }
+  std::uint64_t records_from_followers() const { return records_from_followers_; }
 
  private:
   std::function<void(const std::string&)> note_;
   std::set<Uuid> deleted_;
   std::set<Uuid> compacted_;
   std::uint64_t records_consumed_ = 0;
+  std::uint64_t records_from_followers_ = 0;
 };
 
 }  // namespace kontiki::sim

@@ -28,32 +28,42 @@ Offset Consumer::position(const PartitionKey& key) const {
 
 void Consumer::tick() {
   if (std::exchange(refresh_wanted_, false)) client_.refresh([] {});
-  std::set<std::int32_t> leaders;
+  std::set<std::int32_t> sources;
   for (const auto& [name, topic] : client_.topics()) {
     if (topic.id.is_zero()) refresh_wanted_ = true;
-    for (const auto& place : topic.partitions) {
-      if (place.leader >= 0) leaders.insert(place.leader);
-      if (place.leader < 0) refresh_wanted_ = true;
-    }
+    for (std::size_t p = 0; p < topic.partitions.size(); ++p) sources.insert(source_of(topic, p));
   }
-  for (const std::int32_t leader : leaders)
-    if (!asking_.contains(leader)) fetch_from(leader);
+  if (sources.erase(-1) != 0) refresh_wanted_ = true;
+  for (const std::int32_t source : sources)
+    if (!asking_.contains(source)) fetch_from(source);
   client_.executor().schedule(kTickUs, [this] { tick(); });
+}
+
+// -1: the partition has no leader.
+std::int32_t Consumer::source_of(const KafkaClient::TopicView& topic, std::size_t partition) const {
+  const KafkaClient::Place& place = topic.partitions[partition];
+  const auto at = positions_.find({topic.id, static_cast<std::int32_t>(partition)});
+  const bool has_preferred =
+      at != positions_.end() && at->second.preferred >= 0 && at->second.preferred_epoch == place.epoch;
+  return has_preferred && place.leader >= 0 ? at->second.preferred : place.leader;
 }
 
 void Consumer::fetch_from(std::int32_t broker) {
   Wire* wire = client_.wire_to(broker);
-  if (wire == nullptr) return;
+  if (wire == nullptr) return lost();
+  std::set<PartitionKey> followed;
   Request request;
   request.max_wait_ms = options_.max_wait_ms;
+  request.rack_id = options_.rack;
   request.min_bytes = 1;
   request.max_bytes = 1 << 20;
   request.isolation_level = options_.read_committed ? 1 : 0;
   for (const auto& [name, topic] : client_.topics()) {
     Request::Topic wanted{.topic = name, .topic_id = {}, .partitions = {}};
     for (std::size_t p = 0; p < topic.partitions.size(); ++p) {
-      if (topic.partitions[p].leader != broker) continue;
+      if (source_of(topic, p) != broker) continue;
       const auto number = static_cast<std::int32_t>(p);
+      if (topic.partitions[p].leader != broker) followed.insert({topic.id, number});
       auto& partition = wanted.partitions.emplace_back();
       partition.partition = number;
       partition.current_leader_epoch = topic.partitions[p].epoch;
@@ -64,13 +74,16 @@ void Consumer::fetch_from(std::int32_t broker) {
   }
   asking_.insert(broker);
   wire->call<Request>(request, kFetchVersion, kAnswerTimeoutUs,
-                      [this, broker, request](std::optional<Response> response) {
-                        answered(broker, request, std::move(response));
+                      [this, broker, request, followed](std::optional<Response> response) {
+                        answered(broker, request, followed, std::move(response));
                       });
 }
 
-void Consumer::answered(std::int32_t broker, const Request& request, std::optional<Response> response) {
+void Consumer::answered(std::int32_t broker, const Request& request, const std::set<PartitionKey>& followed,
+                        std::optional<Response> response) {
   asking_.erase(broker);
+  if (!response)
+    for (const PartitionKey& key : followed) positions_[key].preferred = -1;
   if (!response || response->error_code != ErrorCode::kNone) return lost();
   for (const auto& topic : response->responses)
     for (const auto& got : topic.partitions) {
@@ -79,17 +92,21 @@ void Consumer::answered(std::int32_t broker, const Request& request, std::option
         for (const auto& partition : wanted.partitions)
           if (wanted.topic == topic.topic && partition.partition == got.partition_index) asked = &partition;
       if (asked == nullptr) return watch_.garbled(who(), "a fetched partition that was not asked for");
-      take(topic.topic, *asked, got);
+      take(topic.topic, *asked, got, followed);
     }
   if (!asking_.contains(broker) && !refresh_wanted_) fetch_from(broker);
 }
 
-void Consumer::take(const std::string& name, const Request::Partition& asked,
-                    const Response::Partition& got) {
+void Consumer::take(const std::string& name, const Request::Partition& asked, const Response::Partition& got,
+                    const std::set<PartitionKey>& followed) {
   const auto* topic = client_.topic(name);
   if (topic == nullptr) return;
   const PartitionKey key{topic->id, asked.partition};
   Position& position = positions_[key];
+  const bool from_follower = followed.contains(key);
+  if (got.error_code == ErrorCode::kOffsetOutOfRange && from_follower)
+    return watch_.judge("consumer view", fmt::format("{}: a follower told {} that offset {} is out of range",
+                                                     key.text(), who(), asked.fetch_offset));
   if (got.error_code == ErrorCode::kOffsetOutOfRange) {
     // Retention has passed the consumer; it can never be ahead of a leader of the epoch that it named.
     if (asked.fetch_offset < got.log_start_offset) {
@@ -107,12 +124,19 @@ void Consumer::take(const std::string& name, const Request::Partition& asked,
   if (!batches)
     return watch_.judge("consumer view", fmt::format("{}: {} asked for {} and got bytes that are not batches",
                                                      key.text(), who(), asked.fetch_offset));
+  if (got.preferred_read_replica >= 0) {
+    if (!batches->empty()) return watch_.garbled(who(), "records beside a preferred replica");
+    position.preferred = got.preferred_read_replica;
+    position.preferred_epoch = asked.current_leader_epoch;
+    return;
+  }
   watch_.consumed(options_.number, key,
                   {.asked = Offset(asked.fetch_offset),
                    .high_watermark = Offset(got.high_watermark),
                    .log_start = Offset(got.log_start_offset),
                    .epoch = asked.current_leader_epoch,
-                   .batches = *batches});
+                   .batches = *batches,
+                   .from_follower = from_follower});
   if (options_.read_committed) take_committed(key, got, *batches);
   if (!batches->empty()) position.next = batches->back().end();
 }

@@ -158,6 +158,12 @@ void draw_queues(Plan& plan) {
   plan.has_queue = plan.jobs && prng.chance(2, 3);
 }
 
+// The racks have dice of their own.
+void draw_racks(Plan& plan) {
+  Prng prng(plan.seed ^ 0x7261636b73ull);
+  if (prng.chance(1, 2)) plan.racks = 2 + prng.below(2);
+}
+
 // Likewise.
 void draw_seeds(Plan& plan) {
   Prng prng(plan.seed ^ 0x7365656473ull);
@@ -192,6 +198,7 @@ Plan draw_plan(std::uint64_t seed) {
   draw_compaction(plan);
   draw_transactions(plan);
   draw_seeds(plan);
+  draw_racks(plan);
   draw_names(plan);
   draw_starts(plan);
   draw_parts(plan);
@@ -241,6 +248,7 @@ std::string Plan::text() const {
       "faults:",
       nodes, seeds, shards, topics.size(), partitions, producers + keyed_producers, consumers, admins,
       deleters, groups, members, transactors, share_groups, share_members, old_brokers);
+  if (racks != 0) out = fmt::format("{} racks, {}", racks, out);
   for (std::size_t kind = 0; kind < kFaultKinds; ++kind)
     if (every_us[kind] > 0) out += fmt::format(" {}/{}s", kTable[kind].name, every_us[kind] / 1'000'000);
   return out;

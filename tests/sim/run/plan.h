@@ -84,6 +84,7 @@ struct Plan {
   std::size_t nodes = 3;
   std::size_t seeds = 3;  // the first so many; the others join them
   std::size_t shards = 1;
+  std::size_t racks = 0;            // of the brokers; then each consumer names one
   multiraft::NodeOptions node;      // sizes and timing
   std::vector<TopicPlan> topics;    // if one is compacted, it is the last
   std::size_t compaction_keys = 0;  // that are known at once, per shard

@@ -58,6 +58,7 @@ Run::Run(Plan plan, bool print_trace)
       cluster_(sim_, {.nodes = plan_.nodes,
                       .seeds = plan_.seeds,
                       .shards = plan_.shards,
+                      .racks = plan_.racks,
                       .seed = plan_.seed,
                       .limits = limits_of(plan_),
                       .old_brokers = plan_.old_brokers,
@@ -226,6 +227,7 @@ void Run::begin_clients() {
                               .max_wait_ms = static_cast<std::int32_t>(50 + prng.below(1000)),
                               .partition_bytes = prng.chance(1, 3) ? 300 : 64 << 10,
                               .read_committed = plan_.transactors > 0 && i + 1 == plan_.consumers};
+    if (plan_.racks != 0) options.rack = BrokerCluster::rack(i % plan_.racks);
     consumers_.push_back(std::make_unique<Consumer>(**host++, bootstrap(), prng.next(), watch_, options));
     consumers_.back()->begin();
   }

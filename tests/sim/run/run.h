@@ -40,7 +40,8 @@ struct Summary {
   std::uint64_t trace = 0;         // digest of the whole run
   std::uint64_t acknowledged = 0;  // records
   std::uint64_t consumed = 0;
-  std::uint64_t batches = 0;  // distinct ones in the ledger
+  std::uint64_t from_followers = 0;  // of these
+  std::uint64_t batches = 0;         // distinct ones in the ledger
   std::uint64_t topic_changes = 0;
   std::uint64_t commits = 0;    // of offsets, acknowledged
   std::uint64_t deletions = 0;  // of records, answered

@@ -98,6 +98,7 @@ Summary Run::summary() const {
           .trace = scheduler.trace(),
           .acknowledged = watch_.acks.records(),
           .consumed = watch_.records_consumed(),
+          .from_followers = watch_.records_from_followers(),
           .batches = watch_.ledger.batches(),
           .topic_changes = watch_.topics.changes(),
           .commits = watch_.groups.commits(),

@@ -28,6 +28,17 @@ TEST(SimulatorTest, TheSameSeedIsTheSameRunEventForEvent) {
   }
 }
 
+TEST(SimulatorTest, ConsumersWithARackReadFromFollowersUnderFaults) {
+  Plan plan = draw_plan(1);
+  plan.nodes = plan.seeds = plan.racks = 3;
+  plan.topics = {{.name = "t0", .partitions = 3, .replication = 3, .segment_bytes = 16 << 10}};
+  plan.keyed_producers = plan.deleters = plan.old_brokers = 0;
+  plan.safety_us = 5'000'000;
+  sim::Run run(plan, false);
+  EXPECT_TRUE(run.execute()) << run.violation().value_or(Violation{}).what;
+  EXPECT_GT(run.summary().from_followers, 0u);
+}
+
 TEST(SimulatorTest, OtherSeedsAreOtherRuns) {
   EXPECT_NE(short_run(1).trace, short_run(2).trace);
 }
