@@ -125,12 +125,12 @@ class Kontiki(Servers):
 
 
 @contextmanager
-def kontiki(count, *options, binary=None):
-    """So many brokers in temporary folders under tempfile's folder."""
+def kontiki(count, *options, binary=None, racks=False):
+    """So many brokers in temporary folders under tempfile's folder. `racks`: as in Brokers.cluster()."""
     host = Brokers(binary)
     done = False
     try:
-        brokers = host.cluster(*range(1, count + 1), options=options) if count > 1 else [host.one_broker(*options)]
+        brokers = host.cluster(*range(1, count + 1), options=options, racks=racks) if count > 1 else [host.one_broker(*options)]
         yield Kontiki(host, brokers)
         done = True
     finally:

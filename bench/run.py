@@ -20,11 +20,11 @@ import machine
 import plots
 import rig
 import table
-from scenarios import builds, cluster, jobs, over_http, peers, producing, queues, reading
+from scenarios import builds, cluster, jobs, nearest, over_http, peers, producing, queues, reading
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             producing.transactions, producing.tls, reading.catch_up, reading.cold,
-                                            reading.compaction, cluster.idle, cluster.failover, cluster.clean_stop,
+                                            reading.compaction, nearest.nearest, cluster.idle, cluster.failover, cluster.clean_stop,
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
                                             jobs.ordered, jobs.backlog, jobs.http_rounds, jobs.idle_worker, jobs.sqs,
                                             over_http.http_produce, over_http.listeners, peers.peers, peers.in_turn,
