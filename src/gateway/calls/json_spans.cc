@@ -3,6 +3,7 @@
 #include "records/json_fields.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::gateway {
 namespace {
@@ -15,17 +16,29 @@ std::size_t size_of_first(std::string_view text) {
                  : ValueEnd().find(text).value_or(text.size());
 }
 
+// The bytes of a string up to its closing quote, which is not counted; all of `text` if the string goes on. `is_escaped`
+// tells whether the next byte follows a backslash, before and after. Most bytes of a body are in strings, so the search
+// for quotes is the C library's.
+std::size_t rest_of_string(std::string_view text, bool& is_escaped) {
+  for (std::size_t from = 0; from < text.size();) {
+    if (std::exchange(is_escaped, false)) ++from;
+    const std::size_t quote = std::min(text.find('"', from), text.size());
+    for (std::size_t at = quote; at > from && text[at - 1] == '\\'; --at) is_escaped = !is_escaped;
+    if (!is_escaped) return quote;
+    from = quote;
+  }
+  return text.size();
+}
+
 }  // namespace
 
 std::optional<std::size_t> ValueEnd::find(std::string_view text) {
   for (std::size_t at = 0; at < text.size(); ++at) {
+    if (is_in_string_) at += rest_of_string(text.substr(at), is_escaped_);
+    if (at == text.size()) break;
     const char c = text[at];
-    if (is_escaped_) {
-      is_escaped_ = false;
-    } else if (c == '"') {
+    if (c == '"') {
       is_in_string_ = !is_in_string_;
-    } else if (is_in_string_) {
-      is_escaped_ = c == '\\';
     } else if (c == '{' || c == '[') {
       ++depth_;
     } else if ((c == '}' || c == ']') && depth_ > 0) {
@@ -37,14 +50,17 @@ std::optional<std::size_t> ValueEnd::find(std::string_view text) {
 }
 
 void ValueCount::add(std::string_view text) {
-  for (const char c : text) {
-    const bool is_blank = !is_in_string_ && (c == ' ' || c == '\n' || c == '\r' || c == '\t');
-    if (!is_blank || unfinished_bytes_ > 0) ++unfinished_bytes_;
+  for (std::size_t at = 0; at < text.size(); ++at) {
     if (is_in_string_) {
-      is_in_string_ = is_escaped_ || c != '"';
-      is_escaped_ = !is_escaped_ && c == '\\';
+      const std::size_t inside = rest_of_string(text.substr(at), is_escaped_);
+      at += inside;
+      is_in_string_ = at == text.size();
+      unfinished_bytes_ += is_in_string_ ? inside : inside + 1;
       continue;
     }
+    const char c = text[at];
+    const bool is_blank = c == ' ' || c == '\n' || c == '\r' || c == '\t';
+    if (!is_blank || unfinished_bytes_ > 0) ++unfinished_bytes_;
     if (is_blank) continue;
     const bool opens = c == '{' || c == '[';
     if (c == ',' || (opens && !is_after_comma_)) ++values_;

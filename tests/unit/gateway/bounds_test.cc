@@ -64,6 +64,23 @@ TEST(ValueCount, CountsBracketsAndNothingInsideAString) {
   EXPECT_EQ(count.unfinished_bytes(), 3u);
 }
 
+TEST(ValueCount, APieceMayEndAnywhereInAString) {
+  const std::string_view text = R"({"a\\":["\\\"],","\"\"[\\\\",""]} ["\")";
+  const std::size_t first_end = text.find("} ") + 1;
+  for (std::size_t step = 1; step <= text.size(); ++step) {
+    ValueCount count;
+    for (std::size_t at = 0; at < text.size(); at += step) count.add(text.substr(at, step));
+    EXPECT_EQ(count.values(), 5u) << step;
+    EXPECT_EQ(count.wholes(), 1u) << step;
+    EXPECT_EQ(count.unfinished_bytes(), 4u) << step;
+  }
+  for (std::size_t cut = 0; cut < first_end; ++cut) {
+    ValueEnd end;
+    EXPECT_EQ(end.find(text.substr(0, cut)), std::nullopt) << cut;
+    EXPECT_EQ(end.find(text.substr(cut)), first_end - cut) << cut;
+  }
+}
+
 class GuessesTest : public ::testing::Test {
  protected:
   using enum Guesses::Verdict;
