@@ -5,24 +5,39 @@
 #include "model/batch_format.h"
 
 #include <algorithm>
+#include <bit>
+#include <iterator>
 
 namespace kontiki {
 
 namespace {
 
-void put_varint(std::vector<std::byte>& out, std::int64_t v) {
-  auto n = (static_cast<std::uint64_t>(v) << 1) ^ static_cast<std::uint64_t>(v >> 63);
-  while (n >= 0x80) {
-    out.push_back(static_cast<std::byte>(n | 0x80));
-    n >>= 7;
-  }
-  out.push_back(static_cast<std::byte>(n));
+std::uint64_t zigzag_of(std::int64_t v) {
+  return (static_cast<std::uint64_t>(v) << 1) ^ static_cast<std::uint64_t>(v >> 63);
+}
+
+std::size_t varint_bytes(std::int64_t v) {
+  return (static_cast<std::size_t>(std::bit_width(zigzag_of(v) | 1)) + 6) / 7;
+}
+
+template <class Out>
+Out put_varint(Out out, std::int64_t v) {
+  std::uint64_t n = zigzag_of(v);
+  for (; n >= 0x80; n >>= 7) *out++ = static_cast<std::byte>(n | 0x80);
+  *out++ = static_cast<std::byte>(n);
+  return out;
 }
 
 void put_nullable(std::vector<std::byte>& out, std::optional<Bytes> bytes) {
-  if (!bytes) return put_varint(out, -1);
-  put_varint(out, static_cast<std::int64_t>(bytes->size()));
-  out.insert(out.end(), bytes->begin(), bytes->end());
+  put_varint(std::back_inserter(out), bytes ? std::ssize(*bytes) : -1);
+  if (bytes) out.insert(out.end(), bytes->begin(), bytes->end());
+}
+
+void stamp_producer(std::span<std::byte> batch, ProducerStamp producer) {
+  batch_format::store(batch, batch_format::kProducerIdAt, producer.id.value);
+  batch_format::store(batch, batch_format::kProducerEpochAt, producer.epoch);
+  batch_format::store(batch, batch_format::kBaseSequenceAt, producer.base_sequence);
+  batch_format::store(batch, batch_format::kCrcAt, crc32c(batch.subspan(batch_format::kAttributesAt)));
 }
 
 }  // namespace
@@ -50,10 +65,13 @@ void NewRecord::add(const RecordHeader& header) {
   ++header_count_;
 }
 
-void NewRecord::write(std::vector<std::byte>& out) const {
-  out.insert(out.end(), key_and_value_.begin(), key_and_value_.end());
-  put_varint(out, header_count_);
-  out.insert(out.end(), headers_.begin(), headers_.end());
+std::size_t NewRecord::written_size() const {
+  return size() + varint_bytes(header_count_);
+}
+
+std::byte* NewRecord::write(std::byte* out) const {
+  out = std::copy(key_and_value_.begin(), key_and_value_.end(), out);
+  return std::copy(headers_.begin(), headers_.end(), put_varint(out, header_count_));
 }
 
 Slice build_batch(std::span<const RecordToBuild> records, ProducerStamp producer, std::int16_t attributes) {
@@ -69,46 +87,50 @@ Slice build_batch(std::span<const RecordToBuild> records, ProducerStamp producer
 Slice batch_from(std::span<const NewRecord> records, ProducerStamp producer, std::int16_t attributes) {
   CHECK(!records.empty());
   const std::int64_t base_timestamp = records.front().timestamp_ms();
+  // Unsigned: timestamps are the clients', and may overflow.
+  const auto time_delta = [&](std::size_t i) {
+    return static_cast<std::int64_t>(static_cast<std::uint64_t>(records[i].timestamp_ms()) -
+                                     static_cast<std::uint64_t>(base_timestamp));
+  };
+  const auto length = [&](std::size_t i) {
+    return static_cast<std::int64_t>(1 + varint_bytes(time_delta(i)) +
+                                     varint_bytes(static_cast<std::int64_t>(i)) + records[i].written_size());
+  };
   std::int64_t max_timestamp = base_timestamp;
-  std::vector<std::byte> out(RecordBatchView::kHeaderBytes);
-  constexpr std::size_t kRecordFrameBytesMax = 26;
-  std::size_t bytes_max = out.size();
-  for (const NewRecord& record : records) bytes_max += record.size() + kRecordFrameBytesMax;
-  out.reserve(bytes_max);
-  std::vector<std::byte> body;
+  std::size_t size = RecordBatchView::kHeaderBytes;
   for (std::size_t i = 0; i < records.size(); ++i) {
-    body.assign(1, std::byte{0});
     max_timestamp = std::max(max_timestamp, records[i].timestamp_ms());
-    // Unsigned: timestamps are the clients', and may overflow.
-    put_varint(body, static_cast<std::int64_t>(static_cast<std::uint64_t>(records[i].timestamp_ms()) -
-                                               static_cast<std::uint64_t>(base_timestamp)));
-    put_varint(body, static_cast<std::int64_t>(i));
-    records[i].write(body);
-    put_varint(out, static_cast<std::int64_t>(body.size()));
-    out.insert(out.end(), body.begin(), body.end());
+    size += varint_bytes(length(i)) + static_cast<std::size_t>(length(i));
   }
-  const std::span<std::byte> batch(out);
+  Buffer out(size);
+  std::byte* at = std::fill_n(out.data(), RecordBatchView::kHeaderBytes, std::byte{0});
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    at = put_varint(at, length(i));
+    *at++ = std::byte{0};  // attributes
+    at = put_varint(at, time_delta(i));
+    at = put_varint(at, static_cast<std::int64_t>(i));
+    at = records[i].write(at);
+  }
+  CHECK(at == out.data() + size);
+  const std::span<std::byte> batch = out.span();
   const auto count = static_cast<std::int32_t>(records.size());
   batch_format::store(batch, batch_format::kLengthAt,
                       static_cast<std::int32_t>(out.size() - batch_format::kLengthCovers));
   batch_format::store(batch, batch_format::kLeaderEpochAt, std::int32_t{-1});
-  out[batch_format::kMagicAt] = std::byte{2};
+  batch[batch_format::kMagicAt] = std::byte{2};
   batch_format::store(batch, batch_format::kAttributesAt, attributes);
   batch_format::store(batch, batch_format::kLastOffsetDeltaAt, count - 1);
   batch_format::store(batch, batch_format::kBaseTimestampAt, base_timestamp);
   batch_format::store(batch, batch_format::kMaxTimestampAt, max_timestamp);
   batch_format::store(batch, batch_format::kRecordCountAt, count);
-  return with_producer(batch, producer);
+  stamp_producer(batch, producer);
+  return out;
 }
 
 Slice with_producer(Bytes batch, ProducerStamp producer) {
   CHECK(batch.size() >= RecordBatchView::kHeaderBytes);
   Slice copy = Slice::copy_of(batch);
-  const std::span<std::byte> out = copy.writable();
-  batch_format::store(out, batch_format::kProducerIdAt, producer.id.value);
-  batch_format::store(out, batch_format::kProducerEpochAt, producer.epoch);
-  batch_format::store(out, batch_format::kBaseSequenceAt, producer.base_sequence);
-  batch_format::store(out, batch_format::kCrcAt, crc32c(out.subspan(batch_format::kAttributesAt)));
+  stamp_producer(copy.writable(), producer);
   return copy;
 }
 

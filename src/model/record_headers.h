@@ -28,8 +28,9 @@ class NewRecord {
   std::int64_t timestamp_ms() const { return timestamp_ms_; }
   void set_timestamp_ms(std::int64_t timestamp_ms) { timestamp_ms_ = timestamp_ms; }
   std::size_t size() const { return key_and_value_.size() + headers_.size(); }
-  // Appends key, value and headers as they stand in a batch.
-  void write(std::vector<std::byte>& out) const;
+  // Writes key, value and headers as they stand in a batch, and returns their end. They take written_size() bytes.
+  std::byte* write(std::byte* out) const;
+  std::size_t written_size() const;
 
  private:
   std::int64_t timestamp_ms_;
