@@ -1,6 +1,7 @@
 #include "sasl/crypto.h"
 
 #include "base/check.h"
+#include "sasl/wide_base64.h"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -8,6 +9,8 @@
 #include <openssl/rand.h>
 
 #include <array>
+#include <bit>
+#include <cstring>
 
 namespace kontiki::sasl {
 namespace {
@@ -93,13 +96,14 @@ std::string to_base64(std::string_view bytes) {
 
 // OpenSSL's decoder is slower, and producing by HTTP spends much of its time here.
 std::optional<std::string> from_base64(std::string_view text) {
+  static_assert(std::endian::native == std::endian::little);
   static constexpr auto kValues = [] {
     constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     std::array<std::array<std::uint32_t, 256>, 4> values{};  // by the place of a digit in its group
     for (std::size_t place = 0; place < 4; ++place) {
       values[place].fill(UINT32_MAX);
       for (std::uint32_t i = 0; i < kDigits.size(); ++i)
-        values[place][static_cast<unsigned char>(kDigits[i])] = i << (18 - 6 * place);
+        values[place][static_cast<unsigned char>(kDigits[i])] = std::byteswap(i << (26 - 6 * place));
     }
     return values;
   }();
@@ -108,20 +112,25 @@ std::optional<std::string> from_base64(std::string_view text) {
   const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
   std::string last(text.substr(text.size() - 4));
   last.replace(4 - padding, padding, padding, 'A');
-  std::string out(text.size() / 4 * 3, '\0');
-  char* to = out.data();
   std::uint32_t all = 0;
-  for (const std::string_view part : {text.substr(0, text.size() - 4), std::string_view(last)})
-    for (const unsigned char *at = bytes_of(part), *end = at + part.size(); at != end; at += 4) {
-      const std::uint32_t group =
-          kValues[0][at[0]] | kValues[1][at[1]] | kValues[2][at[2]] | kValues[3][at[3]];
-      all |= group;
-      *to++ = static_cast<char>(group >> 16);
-      *to++ = static_cast<char>(group >> 8);
-      *to++ = static_cast<char>(group);
-    }
+  std::string out;
+  // Each group stores four bytes at once, of which the next group replaces the last.
+  out.resize_and_overwrite(text.size() / 4 * 3 + 1, [&](char* to, std::size_t) {
+    const std::size_t decoded = decode_base64_blocks(text.substr(0, text.size() - 4), to);
+    to += decoded / 4 * 3;
+    std::uint32_t seen = 0;
+    for (const std::string_view part :
+         {text.substr(decoded, text.size() - 4 - decoded), std::string_view(last)})
+      for (const unsigned char *at = bytes_of(part), *end = at + part.size(); at != end; at += 4, to += 3) {
+        const std::uint32_t group =
+            kValues[0][at[0]] | kValues[1][at[1]] | kValues[2][at[2]] | kValues[3][at[3]];
+        seen |= group;
+        std::memcpy(to, &group, sizeof group);
+      }
+    all = seen;
+    return text.size() / 4 * 3 - padding;
+  });
   if (all == UINT32_MAX) return std::nullopt;
-  out.resize(out.size() - padding);
   return out;
 }
 

@@ -20,5 +20,17 @@ TEST(Base64, ReadsWhatOpenSslWritesAndRefusesEveryOtherByte) {
   for (const char* text : {"A", "AAA", "A===", "====", "AA==AAAA"}) EXPECT_FALSE(from_base64(text)) << text;
 }
 
+TEST(Base64, ALongTextIsCheckedAtEveryPlace) {
+  constexpr std::size_t kDigits = 136;  // three blocks for vector instructions, and a rest
+  for (int byte = 0; byte < 256; ++byte) {
+    const std::string group = {static_cast<char>(byte), 'A', 'A', 'A'};
+    for (std::size_t place = 0; place + 1 < kDigits; ++place) {
+      const std::string text = std::string(kDigits, 'A').replace(place, 1, 1, group.front());
+      EXPECT_EQ(from_base64(text).transform(to_base64),
+                from_base64(group) ? std::optional(text) : std::nullopt);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace kontiki::sasl
