@@ -12,6 +12,11 @@ include(KontikiBench)         # the load generator and the micro-benchmarks
 
 # One library per folder of src/, from the bottom up. What a module may include of the others, and so is linked to,
 # stands in tools/layers.txt; here are the external libraries only.
+# Each message of an HTTP producer passes these. They are optimised fully, unlike the rest of their modules.
+if(NOT KONTIKI_SANITIZE)
+  set(KONTIKI_HOT src/gateway/calls/json_spans.cc src/gateway/calls/names.cc src/gateway/messages/produce.cc src/remote/producer.cc)
+  set_source_files_properties(${KONTIKI_HOT} PROPERTIES COMPILE_OPTIONS -O2)
+endif()
 kontiki_module(base LIBS fmt isal)
 kontiki_module(model)
 kontiki_module(env)

@@ -18,13 +18,14 @@ std::string position_after(std::string_view text) {
   return fmt::format("line {}, column {}", lines + 1, text.size() - text.rfind('\n'));
 }
 
-Result<json::value, std::string> parse_as_written(std::string_view text) {
+Result<json::value, std::string> parse_as_written(std::string_view text, const json::storage_ptr& storage) {
   boost::system::error_code error;
   json::parse_options lenient;
   lenient.allow_invalid_utf8 = true;
   lenient.max_depth = 256;                // messages are JSON, too
   std::array<unsigned char, 4096> stack;  // a short text needs no other
   json::parser parser(json::storage_ptr(), lenient, stack.data(), stack.size());
+  parser.reset(storage);
   const std::size_t read = parser.write(text, error);
   if (!error) return parser.release();
   return unexpected(
@@ -33,10 +34,10 @@ Result<json::value, std::string> parse_as_written(std::string_view text) {
 
 }  // namespace
 
-Result<json::value, std::string> parse_json(std::string_view text) {
-  auto parsed = parse_as_written(text);
+Result<json::value, std::string> parse_json(std::string_view text, const json::storage_ptr& storage) {
+  auto parsed = parse_as_written(text, storage);
   if (parsed || !text.contains("\\u")) return parsed;
-  return parse_as_written(without_half_surrogates(text));
+  return parse_as_written(without_half_surrogates(text), storage);
 }
 
 json::value number_json(std::int64_t number) {

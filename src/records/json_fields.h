@@ -19,7 +19,7 @@ json::value number_json(std::int64_t number);
 
 // Strings need not be UTF-8, because names of headers and groups are written as they are. Half of a surrogate
 // pair becomes U+FFFD: RFC 8259 allows it, and JavaScript writes it for a text that was cut inside an emoji.
-Result<json::value, std::string> parse_json(std::string_view text);
+Result<json::value, std::string> parse_json(std::string_view text, const json::storage_ptr& storage = {});
 
 // Reads the fields of an object. A field that is missing or has the wrong type yields an empty value and sets `error`,
 // so the caller checks once at the end. `value` and `error` must outlive it.

@@ -9,6 +9,7 @@
 #include "remote/producer.h"
 #include "remote/settings.h"
 
+#include <boost/json/monotonic_resource.hpp>
 #include <fmt/format.h>
 
 #include <iterator>
@@ -90,7 +91,9 @@ class Screening {
 Outcome<> add_records(Call& call, const std::string& body, Embedded format,
                       std::optional<std::int64_t> partition, const Delay& delay, Outbox& outbox,
                       Screening& screening) {
-  const auto parsed = records::parse_json(body);
+  // One piece of memory usually holds all values, and none of them has to be freed.
+  json::monotonic_resource memory(body.size() + body.size() / 4);
+  const auto parsed = records::parse_json(body, &memory);
   if (!parsed) return check_body(parsed.error());
   std::string error;
   const json::array& all = fields_named(call, *parsed, kV2BodyNames, error).array("records");
