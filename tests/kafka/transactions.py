@@ -373,10 +373,10 @@ class Transactions(BesideTest):
                     self.assertEqual(without(kontiki, {"producerId"}), without(kafka, {"producerId"}))
 
     def test_producers_of_an_internal_topic(self):
-        """Kontiki has none there, and does not let anybody ask."""
+        """Kontiki has none there."""
         self.begin()  # makes the topic
         answers = self.both("DescribeProducers", 0, topics=[{"name": "__consumer_offsets", "partitionIndexes": [0]}])
-        self.assertEqual([codes(answer) for answer in answers], [{NONE}, {17}])
+        self.assertEqual([codes(answer) for answer in answers], [{NONE}, {NONE}])
 
     def test_transactions_that_take_too_long(self):
         begun = [self.begin(timeout_ms=TIMEOUT_MS) for _ in TOO_LATE]

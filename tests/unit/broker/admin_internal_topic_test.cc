@@ -52,8 +52,8 @@ TEST(InternalTopic, CanBeLookedAtAndNotChanged) {
             ErrorCode::kInvalidTopicException);
   kafka::DescribeProducersRequest producers;
   producers.topics.push_back({name, {0}});
-  EXPECT_EQ(client.call(producers, 0).topics.at(0).partitions.at(0).error_code,
-            ErrorCode::kInvalidTopicException);
+  EXPECT_EQ(client.call(producers, 0).topics.at(0).partitions.at(0).error_code, ErrorCode::kNone)
+      << "kafka-transactions.sh find-hanging gives up at an error";
   EXPECT_EQ(world.broker(0).shard(0).cluster().topic(name)->partitions.size(), partitions);
 
   kafka::DescribeTopicPartitionsRequest describe;

@@ -361,13 +361,14 @@ TEST_F(TransactionsTest, CanBeLookedAt) {
   EXPECT_THAT(described[0].topics[0].partitions, ElementsAre(2));
   EXPECT_NE(described[1].error_code, ErrorCode::kNone);
 
-  const auto listed = [&](Strings states, std::int64_t duration_ms) {
+  const auto listed = [&](Strings states, std::int64_t duration_ms, const std::string& pattern = "") {
     Strings ids;
     for (std::size_t i = 0; i < world.size(); ++i) {
       kafka::ListTransactionsRequest list;
       list.state_filters = states;
       list.duration_filter = duration_ms;
-      const auto response = world.client(i).call(list, 1);
+      list.transactional_id_pattern = pattern;
+      const auto response = world.client(i).call(list, 2);
       EXPECT_EQ(response.error_code, ErrorCode::kNone);
       EXPECT_EQ(response.unknown_state_filters.size(), std::ranges::count(states, "Odd"));
       for (const auto& one : response.transaction_states) ids.push_back(one.transactional_id);
@@ -378,6 +379,11 @@ TEST_F(TransactionsTest, CanBeLookedAt) {
   EXPECT_THAT(listed({"Ongoing", "Odd"}, -1), ElementsAre("a"));
   EXPECT_THAT(listed({"Empty"}, -1), IsEmpty());
   EXPECT_THAT(listed({}, 3'600'000), IsEmpty());
+  EXPECT_THAT(listed({}, -1, "[a-c].*"), ElementsAre("a"));
+  EXPECT_THAT(listed({}, -1, "b?"), IsEmpty()) << "the whole id has to match";
+  kafka::ListTransactionsRequest unclosed;
+  unclosed.transactional_id_pattern = "(a";
+  EXPECT_EQ(world.client(0).call(unclosed, 2).error_code, ErrorCode::kInvalidRegularExpression);
 
   kafka::DescribeProducersRequest producers;
   producers.topics.push_back({"t", {2}});

@@ -14,8 +14,9 @@
 
 namespace kontiki::broker {
 
-// What a client may do with a group, as bits by Kafka's numbers: read, delete, describe.
-inline constexpr std::int32_t kGroupOperations = 0b1'0100'1000;
+// What a client may do with a group, as bits by Kafka's numbers: read, delete, describe, and describe and alter
+// its settings.
+inline constexpr std::int32_t kGroupOperations = 0b1101'0100'1000;
 
 struct DescribeQuery {
   LogId coordinator;
