@@ -2,6 +2,7 @@
 
 #include "broker/api/records/answer_budget.h"
 #include "broker/api/run_table.h"
+#include "broker/cluster/gone_topics.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -233,7 +234,13 @@ void ShareRun::start(std::uint64_t id) {
     timer_ = shard_.deadlines().after(options_.wait_us, [&shard = shard_, id] {
       if (ShareRun* run = shard.share_runs().find(id)) run->expire();
     });
-  serve();
+  std::vector<TopicId> unknown;
+  for (const SharePlace& place : places_)
+    if (place.error == ErrorCode::kUnknownTopicId) unknown.push_back(place.partition.topic);
+  if (unknown.empty()) return serve();
+  shard_.gone_topics().check(std::move(unknown), [&shard = shard_, id] {
+    if (ShareRun* run = shard.share_runs().find(id)) run->serve();
+  });
 }
 
 void ShareRun::serve() {
@@ -376,6 +383,9 @@ void ShareRun::leave_purgatories() {
 }
 
 void ShareRun::finish() {
+  for (SharePlace& place : places_)
+    if (place.error == ErrorCode::kUnknownTopicId && !shard_.gone_topics().has(place.partition.topic))
+      place.error = ErrorCode::kNotLeaderOrFollower;
   done_(std::move(places_));
   shard_.share_runs().end(id_);
 }
