@@ -66,7 +66,8 @@ Authenticator::Answer Authenticator::take_request(const kafka::RequestHeader& he
     case kafka::ApiKey::kApiVersions: {
       const auto request = kafka::decode<kafka::ApiVersionsRequest>(body, header.api_version);
       if (!request) return malformed(header, request.error());
-      const auto response = api_versions(*request, header.api_version, shard_.cluster().level());
+      client_.told_level = shard_.cluster().level();
+      const auto response = api_versions(*request, header.api_version, *client_.told_level);
       shard_.count_error(response.error_code);
       return {encode(header, response), {}};
     }

@@ -26,6 +26,7 @@ struct ClientIdentity {
   // "host:port" of a client of some broker's HTTP port; that broker has checked its login. Else empty.
   std::string relayed_from = {};
   ClientTraffic traffic = {};
+  std::optional<std::uint32_t> told_level = {};  // the feature level of its answer to ApiVersions
 
   bool is_relayed() const { return !relayed_from.empty(); }
   bool has_password() const { return mechanism && mechanism != sasl::Mechanism::kOauthBearer; }

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "broker/api/brokers/api_versions.h"
 #include "broker/api/dispatch.h"
 #include "broker/api/queues/share_sessions.h"
 #include "broker/api/quotas/throttle.h"
@@ -306,6 +307,9 @@ void Connection::serve(const Request& request) {
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
   if (renews_login(header.api_key)) return renew_login(request, place);
+  const std::uint32_t level = shard_.cluster().level();
+  if (header.api_key == kafka::ApiKey::kApiVersions) client_.told_level = level;
+  if (needs_newer_versions(header, request.body, client_.told_level.value_or(level), level)) return close({});
   std::size_t work_shard = shard_.number();
   const RequestContext context{shard_, header,  remote_,   request.buffer_bytes, work_shard,
                                id_,    caller_, throttle_, client_.user};

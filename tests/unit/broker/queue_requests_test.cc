@@ -59,7 +59,9 @@ class QueueRequestsTest : public QueuesTest {
 TEST_F(QueueRequestsTest, OtherClientsSeeNoKeysOfOurOwn) {
   const auto answer = world.client(0).call(kafka::ApiVersionsRequest{"test", "1"}, 3);
   for (const auto& api : answer.api_keys) EXPECT_LT(api.api_key, kafka::kFirstOwnKey);
-  EXPECT_EQ(answer.finalized_features.back().name, kafka::kOwnApisFeature);
+  EXPECT_EQ(std::ranges::count(answer.finalized_features, kafka::kOwnApisFeature,
+                               &kafka::ApiVersionsResponse::FinalizedFeatureKey::name),
+            1);
 }
 
 TEST(QueueLevelTest, NothingIsCancelledOrSentBackWhileAnOlderBrokerRuns) {

@@ -60,6 +60,18 @@ std::int16_t newest_offered(const kafka::ApiInfo& api, std::uint32_t level) {
   return newest;
 }
 
+bool needs_newer_versions(const kafka::RequestHeader& header, const Slice& body, std::uint32_t told_level,
+                          std::uint32_t level) {
+  using enum kafka::ApiKey;
+  const kafka::ApiKey key = header.api_key;
+  if (told_level == level || (key != kProduce && key != kEndTxn && key != kTxnOffsetCommit)) return false;
+  const kafka::ApiInfo& api = *kafka::find_api(key);
+  // All three begin with the transactional id. A compact string that is null is one zero byte.
+  return header.api_version == newest_offered(api, told_level) &&
+         header.api_version < newest_offered(api, level) && !body.empty() &&
+         body.bytes().front() != std::byte{0};
+}
+
 kafka::ApiVersionsResponse api_versions(const kafka::ApiVersionsRequest& request, std::int16_t version,
                                         std::uint32_t level) {
   kafka::ApiVersionsResponse response;
@@ -74,6 +86,11 @@ kafka::ApiVersionsResponse api_versions(const kafka::ApiVersionsRequest& request
     response.supported_features.push_back({"share.version", 1, 2});
     response.finalized_features.push_back({"share.version", 2, 2});
     response.finalized_features_epoch = level;
+  }
+  if (level >=
+      metadata::kLevelOfTopicIds) {  // the groups of KIP-848 are older, but no released broker names them
+    response.supported_features.push_back({"group.version", 1, 1});
+    response.finalized_features.push_back({"group.version", 1, 1});
   }
   if (level >= metadata::kLevelOfRedrive) {
     response.supported_features.push_back({kafka::kOwnApisFeature, 1, 1});
