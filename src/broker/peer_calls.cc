@@ -1,5 +1,6 @@
 #include "broker/peer_calls.h"
 
+#include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
@@ -38,23 +39,15 @@ bool answer_if_it_is(ShardContext& first, const Slice& request, PeerReply& reply
 
 void answer_peer_call(ShardContext& first, const Slice& request, PeerReply reply) {
   static constexpr std::array kCalls{
-      &answer_if_it_is<ProposeCall>,
-      &answer_if_it_is<HandOverCall>,
-      &answer_if_it_is<QuorumCall>,
-      &answer_if_it_is<PresenceCall>,
-      &answer_if_it_is<AskAgeCall>,
-      &answer_if_it_is<TellAgeCall>,
-      &answer_if_it_is<TellParticipantsCall>,
-      &answer_if_it_is<TellRoomCall>,
-      &answer_if_it_is<LevelCall>,
-      &answer_if_it_is<FollowerOfferCall>,
-      &answer_if_it_is<SendCommitsCall>,
-      &answer_if_it_is<BacklogsCall>,
-      &answer_if_it_is<ReportCall>,
-      &answer_if_it_is<ShareOffsetsCall>,
-      &answer_if_it_is<LateAcknowledgement>,
-      &answer_if_it_is<MovedBatchCall>,
-      &answer_if_it_is<ReadRecordsCall>,
+      &answer_if_it_is<ProposeCall>,          &answer_if_it_is<HandOverCall>,
+      &answer_if_it_is<QuorumCall>,           &answer_if_it_is<PresenceCall>,
+      &answer_if_it_is<AskAgeCall>,           &answer_if_it_is<TellAgeCall>,
+      &answer_if_it_is<TellParticipantsCall>, &answer_if_it_is<JoinTransactionCall>,
+      &answer_if_it_is<TellRoomCall>,         &answer_if_it_is<LevelCall>,
+      &answer_if_it_is<FollowerOfferCall>,    &answer_if_it_is<SendCommitsCall>,
+      &answer_if_it_is<BacklogsCall>,         &answer_if_it_is<ReportCall>,
+      &answer_if_it_is<ShareOffsetsCall>,     &answer_if_it_is<LateAcknowledgement>,
+      &answer_if_it_is<MovedBatchCall>,       &answer_if_it_is<ReadRecordsCall>,
   };
   for (const auto answer : kCalls)
     if (answer(first, request, reply)) return;

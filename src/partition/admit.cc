@@ -212,20 +212,14 @@ Admission Partition::admit_moved(const RecordBatchView& batch, std::int64_t now_
 // A producer writes either in its transactions only, or never in one.
 std::optional<Admission> Partition::refused_by_transaction(const RecordBatchView& batch) const {
   const ProducerId id = batch.producer_id();
-  const Participation::Newest* newest = transactions_->known().find(id);
-  const bool is_open = newest != nullptr && newest->is_open;
-  // An end that is on its way fences already: to be told that there is no transaction instead would end a
-  // client that was only too slow.
-  const std::optional<std::int16_t> ending = ending_epoch(id);
-  const std::int16_t epoch =
-      std::max(newest == nullptr ? std::int16_t{0} : newest->epoch, ending.value_or(0));
+  const std::int16_t epoch = transaction_epoch(id);
   if (batch.producer_epoch() < epoch)
     return refused(AdmitError::kInvalidProducerEpoch,
                    fmt::format("epoch {} of producer {} is below {}, that of its newest transaction",
                                batch.producer_epoch(), id.value, epoch));
-  if (!batch.is_transactional() && !is_open) return std::nullopt;
-  const bool takes_more = is_open && !ending;
-  if (batch.is_transactional() && takes_more && batch.producer_epoch() == newest->epoch) return std::nullopt;
+  const auto newest = newest_transaction(id);
+  if (!batch.is_transactional() && !(newest && newest->is_open)) return std::nullopt;
+  if (batch.is_transactional() && open_transaction(id, batch.producer_epoch())) return std::nullopt;
   return refused(
       AdmitError::kInvalidTxnState,
       batch.is_transactional()

@@ -76,6 +76,13 @@ void Partition::appended(const UniqueJobs& jobs) {
   ahead_of(jobs.producer).producer.record(jobs.epoch, only_repeats(jobs, end));
 }
 
+void Partition::appended(const BeginTransaction& begin) {
+  CHECK(can_produce(), "only the leader appends");
+  const Offset end = log_end_offset();
+  pending_.push_back({begin.event.producer, end, end});
+  ahead_of(begin.event.producer).beginning = begin.event;
+}
+
 Partition::Ahead& Partition::ahead_of(ProducerId id) {
   const auto [it, is_new] = ahead_.try_emplace(id);
   if (is_new)
@@ -95,9 +102,39 @@ std::optional<std::int16_t> Partition::ending_epoch(ProducerId id) const {
   return it == ahead_.end() ? std::nullopt : it->second.ending_epoch;
 }
 
+const TransactionEvent* Partition::beginning(ProducerId id) const {
+  const auto it = ahead_.find(id);
+  if (it == ahead_.end()) return nullptr;
+  const std::optional<TransactionEvent>& pending = it->second.beginning;
+  return pending ? &*pending : nullptr;
+}
+
+std::optional<Participation::Newest> Partition::newest_transaction(ProducerId id) const {
+  if (const TransactionEvent* pending = beginning(id))
+    return Participation::Newest{.epoch = pending->epoch, .number = pending->number, .is_open = true};
+  const Participation::Newest* applied = transactions_->known().find(id);
+  return applied == nullptr ? std::nullopt : std::optional(*applied);
+}
+
+std::optional<std::uint64_t> Partition::open_transaction(ProducerId id, std::int16_t epoch) const {
+  const auto newest = newest_transaction(id);
+  if (!newest || !newest->is_open || newest->epoch != epoch || ending_epoch(id)) return std::nullopt;
+  return newest->number;
+}
+
+// An end that is on its way fences already: to be told that there is no transaction instead would end a
+// client that was only too slow.
+std::int16_t Partition::transaction_epoch(ProducerId id) const {
+  const auto newest = newest_transaction(id);
+  return std::max(newest ? newest->epoch : std::int16_t{0}, ending_epoch(id).value_or(0));
+}
+
 Participation::Verdict Partition::judge(const TransactionEvent& event) const {
   using Verdict = Participation::Verdict;
   if (ending_epoch(event.producer)) return Verdict::kNotYet;
+  // Records may stand behind a pending beginning, so only its own end may follow it.
+  if (const TransactionEvent* pending = beginning(event.producer))
+    return !event.is_begin() && event.number == pending->number ? Verdict::kNew : Verdict::kNotYet;
   const Verdict verdict = transactions_->known().judge(event);
   const bool is_full =
       transactions_->known().is_full() || transactions_->fates_bytes() >= limits::kFatesBytesMax;
@@ -195,6 +232,13 @@ void Partition::apply_unique(const UniqueJobs& jobs, const EntryHeader& header) 
   pop_pending(header);
 }
 
+void Partition::apply_beginning(const TransactionEvent& event, const EntryHeader& header) {
+  transactions_.edit().begin(event);
+  if (beginning(event.producer) == nullptr) return;
+  ahead_.at(event.producer).beginning.reset();
+  pop_pending(header);
+}
+
 // The first pending batch is the one that was just applied: this leader's log holds nothing else after its
 // term-start.
 void Partition::pop_pending(const EntryHeader& header) {
@@ -224,7 +268,7 @@ void Partition::apply_command(const Entry& entry) {
     if (Uniqueness* unique = uniqueness_.find()) unique->applied.forget_below(log_start_);
     forget_fates(log_start_, limits::kFatesBytesKept);
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
-    transactions_.edit().begin(opened->event);
+    apply_beginning(opened->event, entry.header);
   } else if (const auto* change = std::get_if<share::Change>(&*command)) {
     share_groups_.edit().apply(*change);
     if (share_groups_->is_empty()) share_groups_.reset();

@@ -124,6 +124,12 @@ class Partition {
                 const UniqueJobs* jobs = nullptr);
   // This command, which has no batch, was proposed. Requires can_produce().
   void appended(const UniqueJobs& jobs);
+  // A beginning that judge() calls new was proposed. The producer's batches may follow it at once.
+  void appended(const BeginTransaction& begin);
+  // The number of the transaction that takes batches of this epoch now, applied or pending; none if there is none.
+  std::optional<std::uint64_t> open_transaction(ProducerId id, std::int16_t epoch) const;
+  // The epoch of the producer's newest transaction, applied or pending; 0 if there is none.
+  std::int16_t transaction_epoch(ProducerId id) const;
   // What a coordinator says of a transaction: whether it belongs into the log now. Requires can_produce().
   Participation::Verdict judge(const TransactionEvent& event) const;
   // Admits the control batch of an event that judge() calls new.
@@ -188,17 +194,21 @@ class Partition {
   struct Ahead {
     Producer producer;          // applied and pending batches together; none if only an end is pending
     std::uint32_t pending = 0;  // of its batches in pending_
-    std::optional<std::int16_t> ending_epoch;  // the last of them is a control batch, of this epoch
+    std::optional<std::int16_t> ending_epoch;   // the last of them is a control batch, of this epoch
+    std::optional<TransactionEvent> beginning;  // that is pending, and counts as one of them
   };
 
   void forget_fates(Offset below, std::size_t bytes_kept);
   Admission judge_producer(const RecordBatchView& batch) const;
   std::optional<Admission> refused_by_transaction(const RecordBatchView& batch) const;
   std::optional<std::int16_t> ending_epoch(ProducerId id) const;  // of its control batch, if that is pending
-  const Producer* known(ProducerId id) const;                     // overlay first
-  Ahead& ahead_of(ProducerId id);                                 // with one more pending batch
+  const TransactionEvent* beginning(ProducerId id) const;         // null unless one is pending
+  std::optional<Participation::Newest> newest_transaction(ProducerId id) const;  // with a pending beginning
+  const Producer* known(ProducerId id) const;                                    // overlay first
+  Ahead& ahead_of(ProducerId id);  // with one more pending batch
   void apply_data(const Entry& entry, const std::optional<UniqueJobs>& jobs);
   void apply_unique(const UniqueJobs& jobs, const EntryHeader& header);
+  void apply_beginning(const TransactionEvent& event, const EntryHeader& header);
   void apply_command(const Entry& entry);
   void pop_pending(const EntryHeader& header);
   bool read_state(ByteReader& in, std::uint16_t version);

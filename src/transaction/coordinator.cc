@@ -4,14 +4,10 @@
 #include "base/limits.h"
 
 #include <algorithm>
-#include <iterator>
-#include <limits>
 
 namespace kontiki::transaction {
 namespace {
 
-// Producers get epochs below it, so that there is one more to fence each of them.
-constexpr std::int16_t kEpochMax = std::numeric_limits<std::int16_t>::max();
 constexpr std::int64_t kNextExpiriesMs = 1'000;  // when there are more, or no room is left
 constexpr std::int64_t kUnusedMsMin = 900'000;   // for so long a producer may ask whether it has committed
 
@@ -31,9 +27,7 @@ void Coordinator::start_serving(std::int64_t now_ms) {
   next_expiry_ms_ = now_ms + config_.expiry_interval_ms;
   for (const auto& [id, known] : transactions_.all()) {
     if (known.state != State::kOngoing && !is_decided(known.state)) continue;
-    Live& live = live_[id];
-    // Nobody is blamed for the time in which there was no coordinator.
-    if (known.state == State::kOngoing) live.abort_ms = now_ms + known.timeout_ms;
+    live_.try_emplace(id);
     go_on(id, now_ms);
   }
 }
@@ -68,39 +62,50 @@ void Coordinator::applied(const Entry& entry, std::int64_t now_ms) {
 
 // ---- one id ---------------------------------------------------------------------------------------------
 
-bool Coordinator::Live::is_ending() const {
-  return step == Step::kTelling && served && std::holds_alternative<EndRequest>(served->request);
-}
-
 bool Coordinator::Live::is_needed() const {
-  return step != Step::kIdle || !waiting.empty() || abort_ms != kNever;
+  return step != Step::kIdle || !waiting.empty() || is_ending || abort_ms != kNever || complete_ms != kNever;
 }
 
 // What is due while a step is under way has its turn after it.
 std::int64_t Coordinator::Live::deadline_ms() const {
-  std::int64_t first_ms = step == Step::kIdle ? abort_ms : kNever;
+  std::int64_t first_ms = step == Step::kIdle ? std::min(abort_ms, complete_ms) : kNever;
   for (const Waiting& one : waiting) first_ms = std::min(first_ms, one.deadline_ms);
-  return is_ending() ? std::min(first_ms, served->deadline_ms) : first_ms;
+  return first_ms;
 }
 
 void Coordinator::go_on(const std::string& id, std::int64_t now_ms) {
   const auto at = live_.find(id);
   Live& live = at->second;
-  while (live.step == Live::Step::kIdle) {
-    const Transaction* known = transactions_.find(id);
-    if (known != nullptr && is_decided(known->state)) {
-      tell_end(id, live, *known);
-    } else if (live.abort_ms <= now_ms) {
-      abort(id, live, false, now_ms);
-    } else if (!live.waiting.empty()) {
-      live.served = std::move(live.waiting.front());
-      live.waiting.pop_front();
-      std::visit([&](const auto& request) { serve(request, live, now_ms); }, live.served->request);
-    } else {
-      break;
-    }
+  if (const Transaction* known = transactions_.find(id); known != nullptr && live.step == Live::Step::kIdle)
+    carry_on(id, live, *known, now_ms);
+  while (live.step == Live::Step::kIdle && !live.waiting.empty()) {
+    live.served = std::move(live.waiting.front());
+    live.waiting.pop_front();
+    std::visit([&](const auto& request) { serve(request, live, now_ms); }, live.served->request);
+    if (live.step != Live::Step::kIdle || !live.served) continue;
+    serve_again(live);
+    break;
   }
   settle(at);
+}
+
+// Does what the state demands without a request. A transaction's time counts from when this leader can serve it.
+void Coordinator::carry_on(const std::string& id, Live& live, const Transaction& known, std::int64_t now_ms) {
+  if (auto ending = ending_of(known); ending && ending->event.number > live.ended_number) {
+    live.ended_number = ending->event.number;
+    live.is_ending = true;
+    ending->event.coordinator_epoch = leader_epoch_of(*leader_term_);
+    tellings_.push_back({.id = id, .event = ending->event, .participants = std::move(ending->participants)});
+  }
+  if (live.is_ending) return;
+  if (known.state == State::kOngoing) {
+    live.abort_ms = std::min(live.abort_ms, now_ms + known.timeout_ms);
+    // A producer of version 2 recovers: its EndTxn that aborts gets the new epoch.
+    if (live.abort_ms <= now_ms) abort(id, live, known.is_version2, now_ms);
+  } else if (is_decided(known.state)) {
+    live.complete_ms = std::min(live.complete_ms, now_ms + config_.completion_ms);
+    if (live.complete_ms <= now_ms) complete(id, live, now_ms);
+  }
 }
 
 void Coordinator::settle(AllLive::iterator at) {
@@ -121,6 +126,11 @@ void Coordinator::answer(Live& live, Error error, ProducerId producer, std::int1
                       .is_old_news = !live.served->has_written,
                       .producer = producer,
                       .epoch = epoch});
+  live.served.reset();
+}
+
+void Coordinator::serve_again(Live& live) {
+  if (live.served) live.waiting.push_front(std::move(*live.served));
   live.served.reset();
 }
 
@@ -146,7 +156,10 @@ void Coordinator::serve(const InitRequest& request, Live& live, std::int64_t now
   const Transaction* known = transactions_.find(request.id);
   if (known == nullptr)
     return put(request.id, live,
-               {.producer = request.fresh, .epoch = 0, .timeout_ms = request.timeout_ms, .participants = {}},
+               {.producer = request.fresh,
+                .epoch = request.first_epoch,
+                .timeout_ms = request.timeout_ms,
+                .participants = {}},
                now_ms);
   const bool names_itself = request.producer != kNoProducer;
   const bool is_current = request.producer == known->producer && request.epoch == known->epoch;
@@ -154,11 +167,11 @@ void Coordinator::serve(const InitRequest& request, Live& live, std::int64_t now
   const bool is_last = names_itself && request.producer == known->last_producer &&
                        request.epoch == known->last_epoch && known->state != State::kOngoing;
   if (names_itself && !is_current && !is_last) return answer(live, Error::kProducerFenced);
+  if (live.is_ending) return;
   if (known->state == State::kOngoing) {
     // Whoever began it is gone, or gives it up. The request is served after that.
     const std::string id = request.id;
-    live.waiting.push_front(std::move(*live.served));
-    live.served.reset();
+    serve_again(live);
     return abort(id, live, is_current, now_ms);
   }
   if (is_last && known->epoch < kEpochMax) return answer(live, Error::kNone, known->producer, known->epoch);
@@ -177,41 +190,7 @@ void Coordinator::serve(const InitRequest& request, Live& live, std::int64_t now
 Error Coordinator::check_producer(const std::string& id, ProducerId producer, std::int16_t epoch) const {
   const Transaction* known = transactions_.find(id);
   if (known == nullptr || known->producer != producer) return Error::kInvalidProducerIdMapping;
-  return known->epoch == epoch ? Error::kNone : Error::kProducerFenced;
-}
-
-void Coordinator::serve(const AddRequest& request, Live& live, std::int64_t now_ms) {
-  const Error error = check_producer(request.id, request.producer, request.epoch);
-  if (error != Error::kNone) return answer(live, error);
-  const Transaction& known = *transactions_.find(request.id);
-  Transaction next = known;
-  if (known.state != State::kOngoing) {
-    next.state = State::kOngoing;
-    ++next.number;
-    next.begin_ms = now_ms + wall_ahead_.dating_ms;
-  }
-  next.participants.insert(request.participants.begin(), request.participants.end());
-  if (next.participants.size() > limits::kTransactionParticipantsMax)
-    return answer(live, Error::kPolicyViolation);
-  if (next == known) return tell_beginning(request, live);
-  if (known.state != State::kOngoing) live.abort_ms = now_ms + next.timeout_ms;
-  put(request.id, live, std::move(next), now_ms);
-}
-
-void Coordinator::serve(const EndRequest& request, Live& live, std::int64_t now_ms) {
-  const Error error = check_producer(request.id, request.producer, request.epoch);
-  if (error != Error::kNone) return answer(live, error);
-  const Transaction& known = *transactions_.find(request.id);
-  if (known.state == State::kOngoing) {
-    Transaction next = known;
-    next.state = request.commits ? State::kPrepareCommit : State::kPrepareAbort;
-    return put(request.id, live, std::move(next), now_ms);
-  }
-  // Asked again. Or what should have begun the very first one was refused, and librdkafka gives it up all the
-  // same.
-  const State same = request.commits ? State::kCompleteCommit : State::kCompleteAbort;
-  const bool is_so = known.state == same || (known.state == State::kEmpty && !request.commits);
-  answer(live, is_so ? Error::kNone : Error::kInvalidTxnState);
+  return known->epoch == epoch && epoch < kEpochMax ? Error::kNone : Error::kProducerFenced;
 }
 
 // ---- commands -------------------------------------------------------------------------------------------
@@ -224,79 +203,41 @@ void Coordinator::write(const std::string& id, Live& live, const Command& comman
 
 void Coordinator::put(const std::string& id, Live& live, Transaction next, std::int64_t now_ms) {
   next.change_ms = now_ms + wall_ahead_.dating_ms;
+  if (next.earlier && next.earlier->event.number <= live.ended_number && !live.is_ending)
+    next.earlier.reset();
   write(id, live, Put{id, std::move(next)});
-}
-
-// The producer gets no further with its epoch: it would go on with what it takes for the same transaction,
-// and commit half of it. One that asks for it itself is told the new epoch.
-void Coordinator::abort(const std::string& id, Live& live, bool keeps_producer, std::int64_t now_ms) {
-  Transaction next = *transactions_.find(id);
-  next.state = State::kPrepareAbort;
-  next.last_producer = keeps_producer ? next.producer : kNoProducer;
-  next.last_epoch = keeps_producer ? next.epoch : std::int16_t{-1};
-  ++next.epoch;
-  put(id, live, std::move(next), now_ms);
 }
 
 void Coordinator::written(const std::string& id, Live& live) {
   live.step = Live::Step::kIdle;
   if (live.served) live.served->has_written = true;
+  live.complete_ms = kNever;
   const Transaction* known = transactions_.find(id);
   if (known == nullptr || known->state != State::kOngoing) {
     live.abort_ms = kNever;
     live.begun.clear();
   }
-  if (!live.served) return;
-  if (std::holds_alternative<InitRequest>(live.served->request))
+  // Other requests are now repeats of themselves.
+  if (live.served && std::holds_alternative<InitRequest>(live.served->request))
     answer(live, Error::kNone, known->producer, known->epoch);
-  else if (const auto* add = std::get_if<AddRequest>(&live.served->request))
-    tell_beginning(*add, live);
+  serve_again(live);
 }
 
 // ---- participants ---------------------------------------------------------------------------------------
 
-void Coordinator::tell_beginning(const AddRequest& request, Live& live) {
-  std::set<LogId> missing;
-  std::ranges::set_difference(request.participants, live.begun, std::inserter(missing, missing.end()));
-  if (missing.empty()) return answer(live, Error::kNone);
-  tell(request.id, live, TransactionEvent::Kind::kBegin, std::move(missing));
-}
-
-void Coordinator::tell_end(const std::string& id, Live& live, const Transaction& known) {
-  const bool commits = known.state == State::kPrepareCommit;
-  tell(id, live, commits ? TransactionEvent::Kind::kCommit : TransactionEvent::Kind::kAbort,
-       known.participants);
-}
-
-void Coordinator::tell(const std::string& id, Live& live, TransactionEvent::Kind kind,
-                       std::set<LogId> participants) {
-  const Transaction& known = *transactions_.find(id);
-  live.step = Live::Step::kTelling;
-  const TransactionEvent event{.kind = kind,
-                               .producer = known.producer,
-                               .epoch = known.epoch,
-                               .number = known.number,
-                               .coordinator_epoch = leader_epoch_of(*leader_term_)};
-  tellings_.push_back({.id = id,
-                       .event = event,
-                       .participants = std::move(participants),
-                       .patience_ms = event.is_begin() ? config_.patience_ms : kNever});
-}
-
 void Coordinator::told(const Telling& telling, bool all, std::int64_t now_ms) {
   const auto at = live_.find(telling.id);
-  if (at == live_.end() || at->second.step != Live::Step::kTelling) return;
+  if (at == live_.end() || telling.patience_ms == 0) return;
   Live& live = at->second;
-  live.step = Live::Step::kIdle;
-  if (telling.event.is_begin()) {
+  if (!telling.event.is_begin()) {
+    if (!live.is_ending || telling.event.number != live.ended_number) return;
+    if (!all) return tellings_.push_back(telling);
+    live.is_ending = false;
+  } else if (live.step == Live::Step::kTelling) {
+    live.step = Live::Step::kIdle;
     if (all) live.begun.insert(telling.participants.begin(), telling.participants.end());
-    answer(live, all ? Error::kNone : Error::kConcurrentTransactions);
-  } else if (all) {
-    answer(live, Error::kNone);
-    Transaction next = *transactions_.find(telling.id);
-    next.state = next.state == State::kPrepareCommit ? State::kCompleteCommit : State::kCompleteAbort;
-    next.participants.clear();
-    put(telling.id, live, std::move(next), now_ms);
+    if (!all) answer(live, Error::kConcurrentTransactions);
+    serve_again(live);
   }
   go_on(telling.id, now_ms);
 }
@@ -312,8 +253,6 @@ void Coordinator::tick(std::int64_t now_ms) {
   while (!timers_.empty() && timers_.begin()->first <= now_ms) {
     const std::string id = timers_.begin()->second;
     Live& live = live_.at(id);
-    // What is decided stays so, however long it takes until all participants know.
-    if (live.is_ending() && live.served->deadline_ms <= now_ms) answer(live, Error::kNone);
     std::erase_if(live.waiting, [&](const Waiting& waiting) {
       if (waiting.deadline_ms > now_ms) return false;
       answers_.push_back({.token = waiting.token, .error = Error::kConcurrentTransactions});

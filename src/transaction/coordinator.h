@@ -4,13 +4,16 @@
 // group; used only on its shard. The time that comes with each call is steady (from any start, never
 // back).
 //
-// Each transactional id has at most one thing under way: a command on its way into the log, or an event on
+// Each transactional id has at most one step under way: a command on its way into the log, or a beginning on
 // its way to the participants. Requests wait for their turn meanwhile, so each is judged by what is applied.
 // One that waits too long is told kConcurrentTransactions, upon which clients try again.
-//   a participant is added:  Put(Ongoing, with it) -> it is told of the beginning -> answer
-//   commit or abort:         Put(Prepare...) -> all are told of the end -> answer, Put(Complete...)
+//   a participant is added:  Put(Ongoing, with it) -> it gets the beginning (AddRequest::Way), answer
+//   commit or abort:         Put(Prepare...) -> answer; all are told of the end -> a pause -> Put(Complete...)
 // So a participant takes a producer's records only while the log here knows of it, and the next leader
 // carries out the decision.
+//
+// An end travels beside the steps, and the next Put(Ongoing) may be written meanwhile. No participant gets a
+// beginning before all have logged the end before it.
 //
 // The host's part, before any call set_wall_ahead(), and after it:
 //   for (Slice& command : take_proposals()) propose it, in order; not the leader any more: step_down()
@@ -38,12 +41,14 @@
 namespace kontiki::transaction {
 
 struct Config {
-  std::int64_t patience_ms = 2'000;             // that a request waits for those before it
+  std::int64_t patience_ms = 2'000;  // that a request waits for those before it
+  std::int64_t completion_ms = 10;   // before Put(Complete...); a transaction that begins sooner saves it
   std::int64_t id_expiration_ms = 604'800'000;  // transactional.id.expiration.ms; less as they get many
   std::int64_t expiry_interval_ms = 3'600'000;  // between two looks for such ids
 };
 
-// An event for participants. A beginning has so much time to reach them. An end is repeated until it does.
+// An event for participants. A beginning has so much time to reach them; with 0 it is sent once, and nobody
+// waits for it. An end is repeated until it reaches them.
 struct Telling {
   std::string id;
   TransactionEvent event;
@@ -93,13 +98,15 @@ class Coordinator {
   struct Live {
     enum class Step : std::uint8_t { kIdle, kWriting, kTelling };
     Step step = Step::kIdle;
-    std::optional<Waiting> served;   // whose request the step is for; none: nobody's, or it was answered
-    std::deque<Waiting> waiting;     // in the order of their coming
-    std::set<LogId> begun;           // participants that have heard of the beginning, in this lead
-    std::int64_t abort_ms = kNever;  // when the open transaction has lasted too long
-    std::int64_t wake_ms = kNever;   // where timers_ has it
+    std::optional<Waiting> served;      // whose request the step is for; none: nobody's, or it was answered
+    std::deque<Waiting> waiting;        // in the order of their coming
+    std::set<LogId> begun;              // participants that have heard of the beginning, in this lead
+    std::int64_t abort_ms = kNever;     // when the open transaction has lasted too long
+    std::int64_t complete_ms = kNever;  // when Put(Complete...) is due
+    std::int64_t wake_ms = kNever;      // where timers_ has it
+    std::uint64_t ended_number = 0;     // of the newest transaction whose end was sent, in this lead
+    bool is_ending = false;             // some participants have not logged that end yet
 
-    bool is_ending() const;  // the request is for an end that is decided
     bool is_needed() const;
     std::int64_t deadline_ms() const;
   };
@@ -110,21 +117,31 @@ class Coordinator {
   void go_on(const std::string& id, std::int64_t now_ms);
   void settle(AllLive::iterator at);
 
-  // One of these for each request that is served: it answers, or begins a step.
+  void carry_on(const std::string& id, Live& live, const Transaction& known, std::int64_t now_ms);
+
+  // One of these for each request that is served: it answers, or begins a step. If it does neither, the
+  // request waits until the participants have logged the last end.
   void serve(const InitRequest& request, Live& live, std::int64_t now_ms);
   void serve(const AddRequest& request, Live& live, std::int64_t now_ms);
   void serve(const EndRequest& request, Live& live, std::int64_t now_ms);
   // kNone, or why the producer may not speak for the id.
   Error check_producer(const std::string& id, ProducerId producer, std::int16_t epoch) const;
   void answer(Live& live, Error error, ProducerId producer = kNoProducer, std::int16_t epoch = -1);
+  static void serve_again(Live& live);  // the served request becomes the first that waits
+
+  // beginning.cc
+  void add(const AddRequest& request, Live& live, std::int64_t now_ms);
+  void tell_beginning(const AddRequest& request, Live& live);
+  // ending.cc
+  void end_in_version1(const EndRequest& request, Live& live, std::int64_t now_ms);
+  void end_in_version2(const EndRequest& request, Live& live, std::int64_t now_ms);
+  void repeat_end(const EndRequest& request, Live& live, std::int64_t now_ms);
+  void abort(const std::string& id, Live& live, bool keeps_producer, std::int64_t now_ms);
+  void complete(const std::string& id, Live& live, std::int64_t now_ms);
 
   void write(const std::string& id, Live& live, const Command& command);
   void put(const std::string& id, Live& live, Transaction next, std::int64_t now_ms);
-  void abort(const std::string& id, Live& live, bool keeps_producer, std::int64_t now_ms);
   void written(const std::string& id, Live& live);
-  void tell_beginning(const AddRequest& request, Live& live);
-  void tell_end(const std::string& id, Live& live, const Transaction& known);
-  void tell(const std::string& id, Live& live, TransactionEvent::Kind kind, std::set<LogId> participants);
   void expire_ids(std::int64_t now_ms);
 
   const Transactions& transactions_;

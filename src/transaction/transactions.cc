@@ -4,19 +4,38 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::transaction {
 namespace {
 
 constexpr std::uint8_t kCommandVersion = 1;
-enum class Kind : std::uint8_t { kPut = 1, kRemove = 2 };  // never renumber
+enum class Kind : std::uint8_t { kPut = 1, kRemove = 2, kLongPut = 3 };  // never renumber
 
 constexpr std::uint32_t kMagic = 0x5354504B;  // "KPTS"
 constexpr std::uint16_t kSnapshotVersion = 1;
+constexpr std::uint16_t kLongSnapshotVersion = 2;
 constexpr std::size_t kTransactionBytesMin = 8 + 2 + 8 + 2 + 4 + 1 + 8 + 4 + 8 + 8;
 
-void write(ByteWriter& out, const Transaction& transaction) {
+// Whether it has fields of level 5. Without them it is written in the short form, which older releases read.
+bool needs_long_form(const Transaction& transaction) {
+  return transaction.is_version2 || transaction.earlier;
+}
+
+void write(ByteWriter& out, const std::set<LogId>& participants) {
+  out.fixed(static_cast<std::uint32_t>(participants.size()));
+  for (const LogId log_id : participants) out.fixed(log_id.value);
+}
+
+bool read(ByteReader& in, std::set<LogId>& participants) {
+  const std::size_t count = in.count(8);
+  for (std::size_t i = 0; i < count; ++i)
+    if (!participants.insert(LogId(in.fixed<std::uint64_t>())).second) return false;
+  return true;
+}
+
+void write(ByteWriter& out, const Transaction& transaction, bool is_long) {
   out.fixed(transaction.producer.value);
   out.fixed(transaction.epoch);
   out.fixed(transaction.last_producer.value);
@@ -24,13 +43,25 @@ void write(ByteWriter& out, const Transaction& transaction) {
   out.fixed(transaction.timeout_ms);
   out.fixed(static_cast<std::uint8_t>(transaction.state));
   out.fixed(transaction.number);
-  out.fixed(static_cast<std::uint32_t>(transaction.participants.size()));
-  for (const LogId log_id : transaction.participants) out.fixed(log_id.value);
+  write(out, transaction.participants);
   out.fixed(transaction.begin_ms);
   out.fixed(transaction.change_ms);
+  if (!is_long) return;
+  out.fixed(static_cast<std::uint8_t>(transaction.is_version2));
+  out.fixed(static_cast<std::uint8_t>(transaction.earlier.has_value()));
+  if (!transaction.earlier) return;
+  write_event(out, transaction.earlier->event);
+  write(out, transaction.earlier->participants);
 }
 
-bool read(ByteReader& in, Transaction& transaction) {
+bool read_long_fields(ByteReader& in, Transaction& transaction) {
+  transaction.is_version2 = in.fixed<std::uint8_t>() != 0;
+  if (in.fixed<std::uint8_t>() == 0) return true;
+  Ending& earlier = transaction.earlier.emplace(Ending{});
+  return read_event(in, earlier.event) && !earlier.event.is_begin() && read(in, earlier.participants);
+}
+
+bool read(ByteReader& in, Transaction& transaction, bool is_long) {
   transaction.producer = ProducerId(in.fixed<std::int64_t>());
   transaction.epoch = in.fixed<std::int16_t>();
   transaction.last_producer = ProducerId(in.fixed<std::int64_t>());
@@ -39,19 +70,19 @@ bool read(ByteReader& in, Transaction& transaction) {
   const auto state = in.fixed<std::uint8_t>();
   transaction.state = static_cast<State>(state);
   transaction.number = in.fixed<std::uint64_t>();
-  const std::size_t participants = in.count(8);
-  for (std::size_t i = 0; i < participants; ++i)
-    if (!transaction.participants.insert(LogId(in.fixed<std::uint64_t>())).second) return false;
+  if (!read(in, transaction.participants)) return false;
   transaction.begin_ms = in.fixed<std::int64_t>();
   transaction.change_ms = in.fixed<std::int64_t>();
+  if (is_long && !read_long_fields(in, transaction)) return false;
   return in.ok() && transaction.change_ms >= 0 && state >= 1 &&
          state <= static_cast<std::uint8_t>(State::kCompleteAbort);
 }
 
 std::size_t bytes_of(const std::string& id, const Transaction& transaction) {
   constexpr std::size_t kNodeBytes = 40;  // of a set
+  const std::size_t earlier = transaction.earlier ? transaction.earlier->participants.size() : 0;
   return id.size() + sizeof(Transactions::Map::value_type) +
-         transaction.participants.size() * (kNodeBytes + sizeof(LogId));
+         (transaction.participants.size() + earlier) * (kNodeBytes + sizeof(LogId));
 }
 
 }  // namespace
@@ -60,9 +91,10 @@ Slice encode(const Command& command) {
   ByteWriter out;
   out.fixed(kCommandVersion);
   if (const auto* put = std::get_if<Put>(&command)) {
-    out.fixed(static_cast<std::uint8_t>(Kind::kPut));
+    const bool is_long = needs_long_form(put->transaction);
+    out.fixed(static_cast<std::uint8_t>(is_long ? Kind::kLongPut : Kind::kPut));
     out.text(put->id);
-    write(out, put->transaction);
+    write(out, put->transaction, is_long);
   } else {
     out.fixed(static_cast<std::uint8_t>(Kind::kRemove));
     out.text(std::get<Remove>(command).id);
@@ -74,10 +106,11 @@ std::optional<Command> decode(Bytes bytes) {
   ByteReader in(bytes);
   if (in.fixed<std::uint8_t>() != kCommandVersion) return std::nullopt;
   std::optional<Command> command;
-  switch (static_cast<Kind>(in.fixed<std::uint8_t>())) {
-    case Kind::kPut: {
+  switch (const auto kind = static_cast<Kind>(in.fixed<std::uint8_t>())) {
+    case Kind::kPut:
+    case Kind::kLongPut: {
       Put put{.id = in.text(), .transaction = {}};
-      if (read(in, put.transaction)) command = std::move(put);
+      if (read(in, put.transaction, kind == Kind::kLongPut)) command = std::move(put);
       break;
     }
     case Kind::kRemove:
@@ -125,34 +158,35 @@ const Transaction* Transactions::find(std::string_view id) const {
 }
 
 Slice Transactions::snapshot() const {
-  ByteWriter out = begin_saved_state(kMagic, kSnapshotVersion);
+  const bool is_long = std::ranges::any_of(all_, [](const auto& one) { return needs_long_form(one.second); });
+  ByteWriter out = begin_saved_state(kMagic, is_long ? kLongSnapshotVersion : kSnapshotVersion);
   out.fixed(applied_.value);
   out.fixed(started_term_.value);
   out.fixed(static_cast<std::uint32_t>(all_.size()));
   for (const auto& [id, transaction] : all_) {
     out.text(id);
-    write(out, transaction);
+    write(out, transaction, is_long);
   }
   return end_saved_state(std::move(out));
 }
 
 Result<void, RestoreError> Transactions::restore(Bytes snapshot) {
-  auto saved = open_saved_state(snapshot, kMagic, kSnapshotVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kLongSnapshotVersion);
   if (!saved) return unexpected(saved.error());
   Transactions restored;
-  if (!restored.read_state(saved->in)) return unexpected(RestoreError::kDamaged);
+  if (!restored.read_state(saved->in, saved->version)) return unexpected(RestoreError::kDamaged);
   *this = std::move(restored);
   return {};
 }
 
-bool Transactions::read_state(ByteReader& in) {
+bool Transactions::read_state(ByteReader& in, std::uint16_t version) {
   applied_ = Index(in.fixed<std::uint64_t>());
   started_term_ = Term(in.fixed<std::uint64_t>());
   const std::size_t count = in.count(4 + kTransactionBytesMin);
   for (std::size_t i = 0; i < count && in.ok(); ++i) {
     std::string id = in.text();
     Transaction transaction;
-    if (!read(in, transaction) || all_.contains(id)) return false;
+    if (!read(in, transaction, version >= kLongSnapshotVersion) || all_.contains(id)) return false;
     put(std::move(id), std::move(transaction));
   }
   return in.at_end();

@@ -3,7 +3,7 @@
 // leads (coordinator.h). Owned by the broker's host of the raft log; used only on its shard.
 //
 // Commands (EntryKind::kCommand), little-endian: u8 version (1), u8 kind, then 1 Put: id (text), transaction;
-// 2 Remove: id (text). docs/format/transactions.md.
+// 2 Remove: id (text); 3 Put with the fields of level 5. docs/format/transactions.md.
 //
 // References into it are valid until the next apply() or restore().
 #pragma once
@@ -58,7 +58,7 @@ class Transactions {
   friend bool operator==(const Transactions&, const Transactions&) = default;
 
  private:
-  bool read_state(ByteReader& in);
+  bool read_state(ByteReader& in, std::uint16_t version);
   void put(std::string id, Transaction transaction);
   void remove(const std::string& id);
 

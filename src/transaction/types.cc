@@ -20,6 +20,16 @@ const char* to_string(State state) {
   return "?";
 }
 
+std::optional<Ending> ending_of(const Transaction& transaction) {
+  if (transaction.earlier || !is_decided(transaction.state)) return transaction.earlier;
+  const bool commits = transaction.state == State::kPrepareCommit;
+  return Ending{.event = {.kind = commits ? TransactionEvent::Kind::kCommit : TransactionEvent::Kind::kAbort,
+                          .producer = transaction.producer,
+                          .epoch = transaction.epoch,
+                          .number = transaction.number},
+                .participants = transaction.participants};
+}
+
 const std::string& id_of(const Request& request) {
   return std::visit([](const auto& asked) -> const std::string& { return asked.id; }, request);
 }

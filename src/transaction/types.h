@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <set>
 #include <string>
 #include <variant>
@@ -15,6 +16,8 @@
 namespace kontiki::transaction {
 
 inline constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
+// Producers get epochs below it, so that there is one more to fence each of them.
+inline constexpr std::int16_t kEpochMax = std::numeric_limits<std::int16_t>::max();
 
 // Kafka's states, by Kafka's names (to_string). Values are part of logs and snapshots: never renumber.
 enum class State : std::uint8_t {
@@ -42,6 +45,13 @@ enum class Error : std::uint8_t {
   kPolicyViolation,
 };
 
+// A decided end of a transaction, and the participants that have to log it.
+struct Ending {
+  TransactionEvent event;  // without the coordinator's epoch
+  std::set<LogId> participants;
+  friend bool operator==(const Ending&, const Ending&) = default;
+};
+
 struct Transaction {
   ProducerId producer = kNoProducer;
   std::int16_t epoch = -1;
@@ -54,8 +64,14 @@ struct Transaction {
   std::set<LogId> participants;  // of it, until it is complete
   std::int64_t begin_ms = -1;    // of it, by the wall clock
   std::int64_t change_ms = 0;    // of all this, likewise
+  // Since level 5:
+  bool is_version2 = false;  // a request of version 2 (KIP-890) was part of the newest transaction
+  // An end that the fields above do not describe: the next transaction is open, or the producer id is new.
+  std::optional<Ending> earlier = {};
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
+// The end that some participants may lack; none if all are known to have the last one.
+std::optional<Ending> ending_of(const Transaction& transaction);
 
 // ---- requests; `id` is the transactional id ----
 
@@ -66,19 +82,32 @@ struct InitRequest {
   ProducerId producer = kNoProducer;  // that it has already, with the epoch; kNoProducer: none
   std::int16_t epoch = -1;
   ProducerId fresh = kNoProducer;  // that nobody ever had, in case one is needed
+  std::int16_t first_epoch = 0;    // for a transactional id that is new
 };
 // These take part in the producer's transaction, which begins with the first of them.
 struct AddRequest {
+  // How the participants get the beginning.
+  enum class Way : std::uint8_t {
+    kBeforeAnswer,  // the answer waits until they have logged it
+    // Since level 5:
+    kBesideAnswer,  // it is sent once; a partition that misses it asks with kCheck
+    kInAnswer,      // the participants ask themselves
+    kCheck,         // as kInAnswer, but adds nothing: kInvalidTxnState unless all take part already
+  };
   std::string id;
   ProducerId producer = kNoProducer;
   std::int16_t epoch = -1;
   std::set<LogId> participants;
+  Way way = Way::kBeforeAnswer;
+  bool is_version2 = false;
 };
 struct EndRequest {
   std::string id;
   ProducerId producer = kNoProducer;
   std::int16_t epoch = -1;
   bool commits = false;
+  bool is_version2 = false;        // the end raises the epoch
+  ProducerId fresh = kNoProducer;  // as in InitRequest; version 2 needs one with the last epoch
 };
 using Request = std::variant<InitRequest, AddRequest, EndRequest>;
 const std::string& id_of(const Request& request);
@@ -91,8 +120,9 @@ struct Answer {
   // It follows from what was known, and nothing was written for it: a coordinator that was replaced may know
   // less.
   bool is_old_news = false;
-  ProducerId producer = kNoProducer;  // to an InitRequest
+  ProducerId producer = kNoProducer;  // to an InitRequest or an EndRequest
   std::int16_t epoch = -1;
+  TransactionEvent beginning = {};  // to an AddRequest
 };
 
 }  // namespace kontiki::transaction

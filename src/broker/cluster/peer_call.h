@@ -41,6 +41,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   // Since level 2.
   kReadRecord = 17,
   // Since level 5.
+  kJoinTransaction = 21,
   kFollowerOffer = 24,
   kSendCommits = 25,
 };

@@ -50,11 +50,15 @@ void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {
     return drain_later();
   }
   if (event.is_begin()) {
-    propose(
-        partition::BeginTransaction{event}, shard_.clock().monotonic_us() + kBeginPatienceUs,
-        [done = std::move(done)](kafka::ErrorCode error) mutable { done(error == kafka::ErrorCode::kNone); });
+    const partition::BeginTransaction begin{event};
+    auto logged = [done = std::move(done)](kafka::ErrorCode error) mutable {
+      done(error == kafka::ErrorCode::kNone);
+    };
+    if (propose(begin, shard_.clock().monotonic_us() + kBeginPatienceUs, std::move(logged)))
+      partition_.appended(begin);
     return;
   }
+  if (Rare* rare = rare_.find()) rare->of_version2.erase(event.producer);
   const std::int64_t now_ms = shard_.dating_ms();
   ProduceDone produced = [done = std::move(done)](const ProduceResult& result) mutable {
     done(result.error == kafka::ErrorCode::kNone);

@@ -60,6 +60,19 @@ class PartitionHost final : public ReplicaHost {
   // of the calls. While the replica takes no more, they wait here, at most until `deadline_us` (monotonic).
   void produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done);
 
+  // As produce(), for a request with a transactional id. A batch whose transaction is not open here waits for
+  // its coordinator, and so do the batches behind it. If there is a result, the caller asks the coordinator and
+  // passes the answer to joined(). `is_version2`: the batch adds this partition to its transaction (KIP-890).
+  struct JoinTicket {
+    ProducerId producer = kNoProducer;
+    std::int16_t epoch = 0;
+    std::uint64_t number = 0;  // unique on the shard
+  };
+  std::optional<JoinTicket> produce_in_transaction(const Slice& batch, bool is_version2,
+                                                   std::int64_t deadline_us, ProduceDone done);
+  // The transaction's beginning, or the error for the batch; with kNone the partition judges the batch alone.
+  void joined(const JoinTicket& ticket, const Result<TransactionEvent, kafka::ErrorCode>& answer);
+
   // Fetch, ListOffsets and OffsetForLeaderEpoch, and the requests that wait for records.
   PartitionReader& reader() { return reader_; }
 
@@ -153,6 +166,12 @@ class PartitionHost final : public ReplicaHost {
     std::int64_t deadline_us;
     ProduceDone done;
     std::int64_t held_until_us = 0;  // monotonic, for an earlier one to come; 0: it never was
+    bool is_version2 = false;        // of transactions: the first sequence of an epoch must be 0
+  };
+  // The batches of one producer and epoch that wait for the coordinator.
+  struct Joining {
+    std::uint64_t ticket = 0;
+    std::vector<Queued> batches;
   };
 
   // Of a transaction, for which the replica has no room.
@@ -169,6 +188,13 @@ class PartitionHost final : public ReplicaHost {
   bool has_room() const { return !replica_->is_busy() && !replica_->is_disk_behind(); }
   // False if the replica has no room for it: nothing has happened, and it is untouched.
   bool try_produce(Queued& next);
+  void produce(Queued next);
+  // partition_join.cc
+  bool needs_coordinator(const BatchSequence& batch, bool is_version2) const;
+  void begin_joined(const JoinTicket& ticket, std::uint64_t transaction, bool is_logged);
+  std::vector<Queued> take_joining(const JoinTicket& ticket);  // empty if they are gone
+  void produce_joined(Queued next);
+  void refuse_joined(Queued next, kafka::ErrorCode error);
   void hold(Queued next);
   void try_held();
   void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
@@ -228,11 +254,15 @@ class PartitionHost final : public ReplicaHost {
     std::vector<Commanded> commands;  // Invariant: indexes rise; bounded by the shard's budget for requests
     std::deque<QueuedEvent> events;   // bounded by the calls of coordinators, which come again after a while
     std::vector<Queued> held;         // for a moment, until an earlier batch comes; bounded as the queue is
+    std::map<std::pair<ProducerId, std::int16_t>, Joining> joining;  // bounded as the queue is
+    // The open transactions, by number, whose coordinator knows that they are of version 2.
+    std::map<ProducerId, std::uint64_t> of_version2;
     metadata::QueueSettings queue;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
 
     bool is_empty() const {
-      return commands.empty() && events.empty() && held.empty() && queue == metadata::QueueSettings();
+      return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&
+             queue == metadata::QueueSettings();
     }
   };
   Lazy<Rare> rare_;

@@ -46,7 +46,10 @@ kafka::ErrorCode error_of(partition::AdmitError error) {
 }  // namespace
 
 void PartitionHost::produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done) {
-  Queued next{batch, deadline_us, std::move(done)};
+  produce(Queued{batch, deadline_us, std::move(done)});
+}
+
+void PartitionHost::produce(Queued next) {
   // What waits already goes first.
   if (!queue_.empty() || !try_produce(next)) enqueue(std::move(next));
 }
@@ -63,6 +66,12 @@ bool PartitionHost::try_produce(Queued& next) {
     return true;
   }
   partition::Admission admission = partition_.admit(batch, shard_.dating_ms());
+  if (next.is_version2 && admission.lacks_earlier &&
+      admission.verdict == partition::Admission::Verdict::kAppend) {
+    admission.verdict = partition::Admission::Verdict::kRefused;
+    admission.error = partition::AdmitError::kOutOfOrderSequence;
+    admission.message = "the first batch of a transaction must have sequence 0";
+  }
   const bool has_new_sequence = admission.verdict == partition::Admission::Verdict::kAppend ||
                                 admission.error == partition::AdmitError::kOutOfOrderSequence;
   if (has_new_sequence && !replica_->finds_room()) {
@@ -356,6 +365,9 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
     for (Commanded& c : std::exchange(rare->commands, {})) finish(std::move(c), error);
     for (QueuedEvent& n : event) n.done(false);
     for (Queued& held : std::exchange(rare->held, {})) queue.push_back(std::move(held));
+    for (auto& [producer, joining] : std::exchange(rare->joining, {}))
+      for (Queued& waiting : joining.batches) queue.push_back(std::move(waiting));
+    rare->of_version2.clear();
   }
   for (Pending& p : pending) {
     note_refused(p.sequence);

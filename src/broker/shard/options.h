@@ -46,6 +46,7 @@ struct BrokerLimits {
   std::int64_t producer_id_expiration_ms = 86'400'000;  // (producer.id.expiration.ms)
   // (transaction.max.timeout.ms) A producer that asks for more is refused.
   std::int32_t transaction_timeout_ms_max = limits::kTransactionTimeoutMsMax;
+  std::int16_t first_transaction_epoch = 0;  // of a new transactional id; tests begin near the overflow
   std::size_t produce_queue_bytes_max = 32u << 20;  // per partition, while the group takes no more
   std::size_t fetch_waiters_max = 10'000;           // per shard; a fetch beyond is answered at once
   // Of all fetches under way on a shard, about 620 bytes each; a fetch beyond is answered at once.

@@ -1,4 +1,5 @@
 // Brokers of different versions understand each other. The hand-written encoders of level 3 wrote the bytes here.
+#include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
@@ -82,6 +83,15 @@ TEST(PeerCallBytes, OfTheCluster) {
                     {{4, LogId(7), Offset(8), 5, 6}},
                     "010001000000040000000700000000000000080000000000000005000000000000000600000000000000");
   expect_peer_bytes(ReportCall{"why"}, "011403000000776879", "yes", "010003000000796573");
+}
+
+TEST(PeerCallBytes, OfTransactions) {
+  expect_peer_bytes(
+      JoinTransactionCall{
+          LogId(7), JoinTransactionCall::Purpose::kAddPartitions, "a", ProducerId(11), 2, {LogId(8)}},
+      "011507000000000000000201000000610b000000000000000200010000000800000000000000",
+      {ErrorCode::kNone, {TransactionEvent::Kind::kBegin, ProducerId(11), 2, 5, 6}},
+      "01000000010b000000000000000200050000000000000006000000");
 }
 
 TEST(PeerCallBytes, OfQueues) {

@@ -21,7 +21,9 @@ class TransactionsTest : public testing::Test {
   using Strings = std::vector<std::string>;
   static constexpr std::int8_t kGroup = 0, kTransaction = 1;
 
-  TransactionsTest() { world.create_topic("t", 3, 3); }
+  explicit TransactionsTest(const World::Options& options = kThree) : world(options) {
+    world.create_topic("t", 3, 3);
+  }
 
   // A client of the coordinator; again and again, as it may have died.
   TestClient coordinator(const std::string& key, std::int8_t type = kTransaction) {
@@ -34,7 +36,7 @@ class TransactionsTest : public testing::Test {
       TestClient client = world.client(asked);
       const auto found = client.call(request, 4).coordinators.at(0);
       for (std::size_t i = 0; i < world.size(); ++i)
-        if (found.error_code == ErrorCode::kNone && World::node_id(i).value == found.node_id)
+        if (found.error_code == ErrorCode::kNone && World::node_id(i).value == found.node_id && world.runs(i))
           return world.client(i);
       world.sim().run_for(100'000);
     }
@@ -50,7 +52,7 @@ class TransactionsTest : public testing::Test {
       error = call();
       if (error != ErrorCode::kConcurrentTransactions && error != ErrorCode::kNotCoordinator &&
           error != ErrorCode::kCoordinatorNotAvailable && error != ErrorCode::kCoordinatorLoadInProgress &&
-          error != ErrorCode::kNotLeaderOrFollower)
+          error != ErrorCode::kNotLeaderOrFollower && error != ErrorCode::kNotEnoughReplicas)
         return error;
       world.sim().run_for(100'000);
     }
@@ -88,24 +90,38 @@ class TransactionsTest : public testing::Test {
           .partition_error_code;
     });
   }
-  ErrorCode write(Producer& producer, std::int32_t partition, const std::string& value) {
+  static kafka::ProduceRequest request_of(Producer& producer, std::int32_t partition,
+                                          const std::string& value) {
     const RecordToBuild record{.key = {}, .value = value, .timestamp_ms = sim::SimClock::kWallStartMs};
-    const Slice batch =
+    auto request = produce_of(
+        "t", partition,
         build_batch({&record, 1}, {producer.producer, producer.epoch, producer.sequences[partition]},
-                    kTransactionalBatch);
+                    kTransactionalBatch));
+    request.transactional_id = producer.id;
+    return request;
+  }
+  ErrorCode write(Producer& producer, std::int32_t partition, const std::string& value,
+                  std::int16_t version = 9) {
+    const auto request = request_of(producer, partition, value);
     const ErrorCode error = persist([&] {
       if (!world.wait_leader("t", partition)) return ErrorCode::kLeaderNotAvailable;
       TestClient client = world.client(*world.leader("t", partition));
-      return only(client.call(produce_of("t", partition, batch), 9)).error_code;
+      return only(client.call(request, version)).error_code;
     });
     if (error == ErrorCode::kNone) ++producer.sequences[partition];
     return error;
   }
-  ErrorCode end(const Producer& producer, bool commits, std::int16_t version = 3) {
-    return persist([&] {
+  // Also waits for the participants, which log the end after the answer.
+  ErrorCode end(Producer& producer, bool commits, std::int16_t version = 3) {
+    const ErrorCode error = persist([&] {
       const kafka::EndTxnRequest request{producer.id, producer.producer.value, producer.epoch, commits};
-      return coordinator(producer.id).call(request, version).error_code;
+      const auto response = coordinator(producer.id).call(request, version);
+      if (response.producer_id >= 0)
+        producer = {producer.id, ProducerId(response.producer_id), response.producer_epoch};
+      return response.error_code;
     });
+    world.sim().run_for(kSecond / 2);
+    return error;
   }
 
   // What a consumer makes of a partition.
@@ -150,7 +166,7 @@ class TransactionsTest : public testing::Test {
     return world.client(*world.leader("t", 0)).call(request, 5).topics.at(0).partitions.at(0).offset;
   }
 
-  World world{kThree};
+  World world;
 };
 
 }  // namespace kontiki::broker

@@ -94,6 +94,7 @@ struct Replica {
     if (verdict != Participation::Verdict::kNew) return verdict;
     if (event.is_begin()) {
       propose(BeginTransaction{event});
+      partition.appended(BeginTransaction{event});
       return verdict;
     }
     const Admission admission = partition.admit_end(1000);

@@ -52,6 +52,7 @@ TEST_F(CoordinatorTest, ATransactionFromItsBeginningToItsEnd) {
   EXPECT_TRUE(is_open(kA, producer) && is_open(kB, producer) && !is_open(kC, producer));
   EXPECT_EQ(known().state, State::kOngoing);
   EXPECT_EQ(end(producer, true), Error::kNone);
+  world.wait(Config().completion_ms);
   EXPECT_EQ(known().state, State::kCompleteCommit);
   EXPECT_TRUE(known().participants.empty());
   EXPECT_FALSE(is_open(kA, producer) || is_open(kB, producer));
@@ -60,6 +61,7 @@ TEST_F(CoordinatorTest, ATransactionFromItsBeginningToItsEnd) {
   EXPECT_EQ(add(producer, {kC}), Error::kNone);
   EXPECT_EQ(known().number, 2u);
   EXPECT_EQ(end(producer, false), Error::kNone);
+  world.wait(Config().completion_ms);
   EXPECT_EQ(known().state, State::kCompleteAbort);
 }
 
@@ -141,12 +143,10 @@ TEST_F(CoordinatorTest, ADecisionStandsThoughNotAllHaveHeardOfIt) {
   const Answer producer = init();
   EXPECT_EQ(add(producer, {kA}), Error::kNone);
   world.deaf = true;
-  const RequestToken ended = world.ask(end_of(producer, true));
-  EXPECT_FALSE(world.answer_to(ended)) << "so that consumers see what was committed";
-  world.wait(3'000);
-  EXPECT_EQ(world.answer_to(ended).value().error, Error::kNone);
+  EXPECT_EQ(end(producer, true), Error::kNone);
   const RequestToken next = world.ask(add_of(producer, {kB}));
   EXPECT_FALSE(world.answer_to(next));
+  EXPECT_FALSE(known().earlier) << "a broker below level 5 could not read it";
   world.deaf = false;
   world.pump();
   EXPECT_EQ(world.answer_to(next).value().error, Error::kNone);
@@ -160,6 +160,7 @@ TEST_F(CoordinatorTest, ANewCoordinatorGoesOnWithWhatWasDecided) {
   world.ask(end_of(producer, true));
   world.deaf = false;
   world.new_leader();
+  world.wait(Config().completion_ms);
   EXPECT_EQ(known().state, State::kCompleteCommit);
   EXPECT_EQ((world.ends[{kB, producer.producer, 1}]), TransactionEvent::Kind::kCommit);
   EXPECT_EQ(end(producer, true), Error::kNone);

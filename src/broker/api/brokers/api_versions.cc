@@ -38,11 +38,10 @@ struct LaterVersions {
   std::int16_t first;
   std::uint32_t level;
 };
-constexpr std::uint32_t kLevelOfUnfinished = metadata::kLevelMax + 1;
 constexpr LaterVersions kLaterVersions[] = {
-    {kafka::ApiKey::kProduce, 12, kLevelOfUnfinished},
-    {kafka::ApiKey::kEndTxn, 5, kLevelOfUnfinished},
-    {kafka::ApiKey::kTxnOffsetCommit, 5, kLevelOfUnfinished},
+    {kafka::ApiKey::kProduce, 12, metadata::kLevelOfTransactionsV2},
+    {kafka::ApiKey::kEndTxn, 5, metadata::kLevelOfTransactionsV2},
+    {kafka::ApiKey::kTxnOffsetCommit, 5, metadata::kLevelOfTransactionsV2},
     {kafka::ApiKey::kFetch, kafka::kFetchByIdSince, metadata::kLevelOfTopicIds},
     {kafka::ApiKey::kOffsetCommit, kafka::kOffsetsByIdSince, metadata::kLevelOfTopicIds},
     {kafka::ApiKey::kOffsetFetch, kafka::kOffsetsByIdSince, metadata::kLevelOfTopicIds},
@@ -95,6 +94,10 @@ kafka::ApiVersionsResponse api_versions(const kafka::ApiVersionsRequest& request
   if (level >= metadata::kLevelOfRedrive) {
     response.supported_features.push_back({kafka::kOwnApisFeature, 1, 1});
     response.finalized_features.push_back({kafka::kOwnApisFeature, 1, 1});
+  }
+  if (level >= metadata::kLevelOfTransactionsV2) {
+    response.supported_features.push_back({"transaction.version", 1, 2});
+    response.finalized_features.push_back({"transaction.version", 2, 2});
   }
   for (const kafka::ApiInfo& api : kafka::apis())
     if (!api.is_own() && (shares || !is_of_share_groups(api.key)))

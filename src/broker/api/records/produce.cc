@@ -6,6 +6,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/records/produce_run.h"
+#include "broker/api/records/transactional_produce.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
@@ -15,6 +16,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 #include <utility>
 
@@ -65,9 +67,9 @@ void refuse_unknown_ids(ShardContext& shard, std::uint64_t run_id, PlacesById un
   });
 }
 
-// On the shard of the partitions.
+// On the shard of the partitions. `transactional`: null without a transactional id.
 void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::int64_t deadline_us,
-             std::vector<Delivery> deliveries) {
+             std::vector<Delivery> deliveries, TransactionalProduce* transactional) {
   for (Delivery& delivery : deliveries) {
     ProduceDone done = [&shard, home, run_id, place = delivery.place](ProduceResult result) {
       shard.to_shard(home, [run_id, place, result = std::move(result)](ShardContext& at) mutable {
@@ -76,7 +78,10 @@ void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::i
     };
     PartitionHost* host = shard.host(delivery.log_id);
     if (host != nullptr) {
-      host->produce(delivery.batch, deadline_us, std::move(done));
+      if (transactional != nullptr)
+        transactional->produce(*host, delivery.batch, deadline_us, std::move(done));
+      else
+        host->produce(delivery.batch, deadline_us, std::move(done));
       continue;
     }
     const ShardContext::Leader leader = shard.other_leader_of(delivery.log_id);
@@ -85,6 +90,13 @@ void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::i
     if (leader.node != kNoNode) result.leader_epoch = leader_epoch_of(leader.term);
     done(std::move(result));
   }
+  if (transactional != nullptr) transactional->ask_coordinator(shard);
+}
+
+std::unique_ptr<TransactionalProduce> transactional_of(const kafka::ProduceRequest& request,
+                                                       std::int16_t version) {
+  if (!request.transactional_id) return nullptr;
+  return std::make_unique<TransactionalProduce>(*request.transactional_id, version);
 }
 
 }  // namespace
@@ -97,6 +109,7 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
   auto made = std::make_unique<ProduceRun>(shard, request.acks, context.remote, std::move(respond));
   ProduceRun& run = *made;
   const std::uint64_t run_id = shard.new_run_id();
+  const std::int16_t version = context.version();
   shard.produces().add(run_id, std::move(made));
 
   std::map<std::size_t, std::vector<Delivery>> by_shard;
@@ -111,12 +124,12 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
       const std::size_t place =
           run.add(topic, std::exchange(new_topic, false), partition.index, partition.records);
       ++places;
-      if (topic.name.empty() && context.version() >= kafka::kProduceByIdSince) {
+      if (topic.name.empty() && version >= kafka::kProduceByIdSince) {
         unknown[topic.topic_id].push_back(place);
         continue;
       }
       const auto* info = shard.cluster().partition(topic.name, partition.index);
-      kafka::ErrorCode error = check_batch(partition.records, context.version());
+      kafka::ErrorCode error = check_batch(partition.records, version);
       if (info == nullptr) error = kafka::ErrorCode::kUnknownTopicOrPartition;
       if (metadata::is_internal_topic(topic.name)) error = kafka::ErrorCode::kInvalidTopicException;
       if (!acks_known) error = kafka::ErrorCode::kInvalidRequiredAcks;
@@ -144,9 +157,9 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
   if (!unknown.empty()) refuse_unknown_ids(shard, run_id, std::move(unknown));
   const std::int64_t deadline_us = shard.clock().monotonic_us() + wait_us;
   for (auto& [number, deliveries] : by_shard)
-    shard.to_shard(number, [home = shard.number(), run_id, deadline_us,
-                            batches = std::move(deliveries)](ShardContext& at) mutable {
-      deliver(at, home, run_id, deadline_us, std::move(batches));
+    shard.to_shard(number, [home = shard.number(), run_id, deadline_us, batches = std::move(deliveries),
+                            transactional = transactional_of(request, version)](ShardContext& at) mutable {
+      deliver(at, home, run_id, deadline_us, std::move(batches), transactional.get());
     });
 }
 

@@ -32,6 +32,8 @@ void handle(const RequestContext& context, kafka::AddPartitionsToTxnRequest requ
                               .producer = ProducerId(request.producer_id),
                               .epoch = request.producer_epoch,
                               .participants = {}};
+  if (shard.cluster().level() >= metadata::kLevelOfTransactionsV2)
+    add.way = transaction::AddRequest::Way::kBesideAnswer;
   kafka::AddPartitionsToTxnResponse response;
   bool is_allowed = true;
   bool is_known = true;

@@ -61,7 +61,8 @@ void ask_coordinator(ShardContext& shard, std::int16_t version, const kafka::Ini
                                .timeout_ms = request.transaction_timeout_ms,
                                .producer = has_one ? ProducerId(request.producer_id) : kNoProducer,
                                .epoch = has_one ? request.producer_epoch : std::int16_t{-1},
-                               .fresh = fresh},
+                               .fresh = fresh,
+                               .first_epoch = shard.options().limits.first_transaction_epoch},
       [&shard, version, respond = std::move(respond)](const transaction::Answer& answer) mutable {
         if (answer.error != transaction::Error::kNone)
           return refuse(shard, respond, code_of(answer.error, version >= kInitFencedSince));
