@@ -1,10 +1,10 @@
 #include "sim/clients/transactor.h"
 
 #include "kafka/messages/add_partitions_to_txn.h"
+#include "kafka/messages/api_versions.h"
 #include "kafka/messages/end_txn.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/init_producer_id.h"
-#include "kafka/messages/produce.h"
 #include "model/record_batch.h"
 
 #include <fmt/format.h>
@@ -102,6 +102,10 @@ void Transactor::again(ErrorCode error) {
 
 void Transactor::refused(ErrorCode error) {
   if (passes(error)) return again(error);
+  // After a timeout, a producer of version 2 aborts and goes on with the epoch that it gets for that.
+  const bool is_too_slow = (step_ == Step::kWrite && error == ErrorCode::kInvalidProducerEpoch) ||
+                           (step_ == Step::kEnd && commits_ && error == ErrorCode::kInvalidTxnState);
+  if (is_version2_ && is_too_slow) return give_up();
   const bool is_fenced = error == ErrorCode::kProducerFenced || error == ErrorCode::kInvalidProducerEpoch;
   if (is_fenced && step_ != Step::kInit) return fenced();
   watch_.judge("transactions", fmt::format("{}: told {}", state(), kafka::to_string(error)));
@@ -140,6 +144,17 @@ void Transactor::init() {
   });
 }
 
+void Transactor::look_for_version2() {
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = "sim";
+  request.client_software_version = "1";
+  client_.any_wire().call<kafka::ApiVersionsRequest>(request, 3, kAnswerTimeoutUs, [this](auto response) {
+    if (!response) return;
+    for (const auto& feature : response->finalized_features)
+      if (feature.name == "transaction.version") is_version2_offered_ = true;
+  });
+}
+
 void Transactor::choose() {
   if (finishing_) {
     step_ = Step::kDone;
@@ -147,6 +162,8 @@ void Transactor::choose() {
   }
   transaction_ = watch_.transactions.begin(who());
   commits_ = client_.prng().chance(2, 3);
+  if (!is_version2_offered_) look_for_version2();
+  is_version2_ = is_version2_offered_ && client_.prng().chance(2, 3);
   places_.clear();
   added_.clear();
   batch_ = Slice();
@@ -166,7 +183,7 @@ void Transactor::add() {
     return next();
   }
   const Place place = places_.back();
-  if (added_.contains(place)) {
+  if (is_version2_ || added_.contains(place)) {
     step_ = Step::kWrite;
     return next();
   }
@@ -201,28 +218,54 @@ void Transactor::write() {
   request.acks = -1;
   request.timeout_ms = kRequestTimeoutMs;
   request.topic_data.push_back({place.first, {{place.second, batch_}}});
-  wire->call<kafka::ProduceRequest>(request, 10, kAnswerTimeoutUs, [this, place, &sequence](auto response) {
-    if (!response) return lost();
-    const auto& partition = response->responses.at(0).partition_responses.at(0);
-    if (partition.error_code != ErrorCode::kNone) return refused(partition.error_code);
-    watch_.acknowledged({client_.topic(place.first)->id, place.second}, Offset(partition.base_offset),
-                        {facts_of(batch_.bytes())->records, 1, who()});
-    ++sequence;
-    batch_ = Slice();
-    places_.pop_back();
-    step_ = Step::kAdd;
-    next();
+  if (is_version2_ && client_.prng().chance(1, 12)) return delay(place, std::move(request));
+  wire->call<kafka::ProduceRequest>(
+      request, is_version2_ ? 12 : 10, kAnswerTimeoutUs, [this, place, &sequence](auto response) {
+        if (!response) return lost();
+        const auto& partition = response->responses.at(0).partition_responses.at(0);
+        if (partition.error_code != ErrorCode::kNone) return refused(partition.error_code);
+        watch_.acknowledged({client_.topic(place.first)->id, place.second}, Offset(partition.base_offset),
+                            {facts_of(batch_.bytes())->records, 1, who()});
+        ++sequence;
+        batch_ = Slice();
+        places_.pop_back();
+        step_ = Step::kAdd;
+        next();
+      });
+}
+
+// The history knows the batch as one of an aborted transaction, so no consumer may ever get it.
+void Transactor::delay(const Place& place, kafka::ProduceRequest request) {
+  watch_.note(who() + ": a batch is delayed");
+  const auto delay_us =
+      static_cast<std::int64_t>(client_.prng().below(static_cast<std::uint64_t>(20 * options_.pause_us) + 1));
+  client_.executor().schedule(delay_us, [this, place, late = std::move(request)] {
+    if (Wire* wire = client_.wire_to(client_.place(place.first, place.second).leader, 1))
+      wire->call<kafka::ProduceRequest>(late, 12, kAnswerTimeoutUs, [](const auto&) {});
   });
+  give_up();
+}
+
+void Transactor::give_up() {
+  commits_ = false;
+  step_ = Step::kEnd;
+  next();
 }
 
 void Transactor::end() {
   Wire* wire = coordinator();
   if (wire == nullptr) return;
   const kafka::EndTxnRequest request{who(), id_.value, epoch_, commits_};
-  wire->call<kafka::EndTxnRequest>(request, 3, kAnswerTimeoutUs, [this](auto response) {
+  wire->call<kafka::EndTxnRequest>(request, is_version2_ ? 5 : 3, kAnswerTimeoutUs, [this](auto response) {
     if (!response) return lost();
     if (response->error_code != ErrorCode::kNone) return refused(response->error_code);
     watch_.transactions.ended(transaction_, commits_ ? Fate::kCommitted : Fate::kAborted);
+    if (is_version2_) {
+      if (ProducerId(response->producer_id) != id_) watch_.note(who() + ": gets a new producer id");
+      id_ = ProducerId(response->producer_id);
+      epoch_ = response->producer_epoch;
+      sequences_.clear();
+    }
     step_ = Step::kChoose;
     next();
   });

@@ -2,9 +2,13 @@
 // partitions, which it commits or aborts. Now and then it dies in the middle, and comes back under its old
 // id. One request at a time; what does not get a clear answer is sent again. Reports what it was told. Owned
 // by the run; lives on a client node.
+//
+// Once the cluster offers it, each transaction is of version 1 or 2 (KIP-890) by chance. In version 2 a batch is
+// sometimes delayed: the transaction is aborted, and the batch arrives during one of the next.
 #pragma once
 
 #include "kafka/error.h"
+#include "kafka/messages/produce.h"
 #include "sim/check/watch.h"
 #include "sim/clients/kafka_client.h"
 
@@ -45,9 +49,12 @@ class Transactor {
   Wire* coordinator();
   void find();
   void init();
+  void look_for_version2();
   void choose();
   void add();
   void write();
+  void delay(const Place& place, kafka::ProduceRequest request);
+  void give_up();  // aborts a transaction of version 2
   void end();
   void die();
   // No answer, or one that passes: the same once more.
@@ -64,6 +71,7 @@ class Transactor {
   const Options options_;
   Step step_ = Step::kInit;
   bool finishing_ = false;
+  bool is_version2_offered_ = false;
   std::optional<std::int32_t> coordinator_;
   ProducerId id_ = kNoProducer;
   std::int16_t epoch_ = -1;
@@ -74,6 +82,7 @@ class Transactor {
   std::set<Place> added_;
   Slice batch_;  // for the last of them; empty: none was made
   bool commits_ = false;
+  bool is_version2_ = false;
   std::uint64_t made_ = 0;  // records
   kafka::ErrorCode last_error_ = kafka::ErrorCode::kNone;
 };

@@ -103,6 +103,7 @@ void draw_compaction(Plan& plan) {
 void draw_transactions(Plan& plan) {
   Prng prng(plan.seed ^ 0x7472616e73616374ull);
   if (prng.chance(1, 2)) plan.transactors = 1 + prng.below(3);
+  if (prng.chance(1, 2)) plan.first_transaction_epoch = static_cast<std::int16_t>(32'766 - prng.below(30));
 }
 
 // Likewise: topics with very many partitions for what a shard does at once.

@@ -97,6 +97,7 @@ struct Plan {
   std::size_t members = 0;                 // of each
   std::size_t deleters = 0;                // only with a topic that forgets
   std::size_t transactors = 0;
+  std::int16_t first_transaction_epoch = 0;
   std::size_t share_groups = 0;   // that read the topics that are not compacted
   std::size_t share_members = 0;  // of each
   bool moves = false;  // share groups have back-off and dead letters, and a producer delays records

@@ -33,6 +33,7 @@ broker::BrokerLimits limits_of(const Plan& plan) {
   constexpr std::size_t kBytesPerKey = 64;
   broker::BrokerLimits limits;
   limits.folder_age_us = 2 * kSecond;
+  limits.first_transaction_epoch = plan.first_transaction_epoch;
   if (plan.compaction_keys != 0)
     limits.compaction_bytes_max = plan.compaction_keys * plan.shards * kBytesPerKey;
   return limits;
