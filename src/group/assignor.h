@@ -14,6 +14,16 @@
 
 namespace kontiki::group {
 
+// The settings of one group that may change while its coordinator runs.
+struct Rules {
+  std::int32_t consumer_session_timeout_ms = 45'000;
+  std::int32_t share_session_timeout_ms = 45'000;
+  std::size_t share_size_max = 200;
+  // By group.consumer.migration.policy, once every replica can read the commands.
+  bool may_upgrade = false;
+  bool may_downgrade = false;
+};
+
 // What it must know of topics. The broker's; asked on the shard of the group.
 class TopicDirectory {
  public:
@@ -27,8 +37,7 @@ class TopicDirectory {
   virtual std::optional<Topic> find(std::string_view name) const = 0;
   // The names that match as a whole. None: this is not a regular expression.
   virtual std::optional<std::vector<std::string>> matching(const std::string& regex) const = 0;
-  // The share.session.timeout.ms of a group. None: that of consumers counts.
-  virtual std::optional<std::int64_t> share_session_ms(const std::string&) const { return std::nullopt; }
+  virtual Rules rules(const std::string& group) const = 0;
 };
 
 inline constexpr std::string_view kUniform =

@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint8_t kCommandVersion = 1;
 
 // The kind of a command is its place in the variant, from 1: never reorder, only append.
-static_assert(std::variant_size_v<Command> == 12);
+static_assert(std::variant_size_v<Command> == 14);
 constexpr std::uint8_t kKindMax = std::variant_size_v<Command>;
 
 void write(ByteWriter& out, const BeginGeneration& command) {
@@ -65,18 +65,24 @@ void write(ByteWriter& out, const StageOffsets& command) {
 void write(ByteWriter& out, const TellTransaction& command) {
   write_event(out, command.event);
 }
-void write(ByteWriter& out, const ChangeConsumers& command) {
+void write(ByteWriter& out, const ChangeConsumers& command, bool with_classic = false) {
   out.text(command.group);
   out.fixed(command.generation);
   out.fixed(command.time_ms);
   out.text(command.assignor);
   out.fixed(command.topics_version);
-  write_consumers(out, command.changed);
+  write_consumers(out, command.changed, with_classic);
   out.fixed(static_cast<std::uint32_t>(command.gone.size()));
   for (const std::string& id : command.gone) out.text(id);
 }
 void write(ByteWriter& out, const ChangeShareMembers& command) {
   write(out, command.change);
+}
+void write(ByteWriter& out, const ChangeMixedConsumers& command) {
+  write(out, command.change, true);
+}
+void write(ByteWriter& out, const BecomeClassic& command) {
+  write(out, command.generation);
 }
 
 bool read(ByteReader& in, BeginGeneration& command) {
@@ -139,13 +145,13 @@ bool read(ByteReader& in, StageOffsets& command) {
 bool read(ByteReader& in, TellTransaction& command) {
   return read_event(in, command.event);
 }
-bool read(ByteReader& in, ChangeConsumers& command) {
+bool read(ByteReader& in, ChangeConsumers& command, bool with_classic = false) {
   command.group = in.text();
   command.generation = in.fixed<std::int32_t>();
   command.time_ms = in.fixed<std::int64_t>();
   command.assignor = in.text();
   command.topics_version = in.fixed<std::uint64_t>();
-  if (!read_consumers(in, command.changed)) return false;
+  if (!read_consumers(in, command.changed, with_classic)) return false;
   const std::size_t gone = in.count(4);
   for (std::size_t i = 0; i < gone && in.ok(); ++i)
     if (!command.gone.insert(in.text()).second) return false;
@@ -153,6 +159,12 @@ bool read(ByteReader& in, ChangeConsumers& command) {
 }
 bool read(ByteReader& in, ChangeShareMembers& command) {
   return read(in, command.change);
+}
+bool read(ByteReader& in, ChangeMixedConsumers& command) {
+  return read(in, command.change, true);
+}
+bool read(ByteReader& in, BecomeClassic& command) {
+  return read(in, command.generation) && !command.generation.members.empty();
 }
 
 template <std::size_t kIndex = 0>

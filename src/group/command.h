@@ -121,9 +121,23 @@ struct ChangeShareMembers {
   friend bool operator==(const ChangeShareMembers&, const ChangeShareMembers&) = default;
 };
 
+// The same of consumers among which some use the classic protocol. It turns a classic group into one of
+// consumers, too.
+struct ChangeMixedConsumers {
+  ChangeConsumers change;
+  friend bool operator==(const ChangeMixedConsumers&, const ChangeMixedConsumers&) = default;
+};
+
+// A group of consumers is a classic one again. Each member has the partitions that it may still use as its
+// assignment. The group is PreparingRebalance: a new coordinator begins that rebalance again.
+struct BecomeClassic {
+  BeginGeneration generation;  // the present one; with members
+  friend bool operator==(const BecomeClassic&, const BecomeClassic&) = default;
+};
+
 using Command = std::variant<BeginGeneration, Assign, ReplaceMember, CommitOffsets, DeleteOffsets,
                              DeleteGroup, DeleteTopicOffsets, Expire, StageOffsets, TellTransaction,
-                             ChangeConsumers, ChangeShareMembers>;
+                             ChangeConsumers, ChangeShareMembers, ChangeMixedConsumers, BecomeClassic>;
 
 enum class DecodeError : std::uint8_t {
   kDamaged,  // cut, trailing or out of range

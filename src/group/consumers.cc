@@ -6,6 +6,7 @@
 #include "group/share_assignor.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::group {
 namespace {
@@ -42,6 +43,7 @@ Error check_sender(const Consumer& consumer, const ConsumerRequest& request) {
 void update(Consumer& consumer, const ConsumerRequest& request) {
   // Who joins says all, or means none: what a program before it asked for in its place is over.
   if (request.epoch == kJoinEpoch) consumer.rack_id = consumer.regex = consumer.assignor = "";
+  consumer.classic.reset();
   consumer.client_id = request.client_id;
   consumer.client_host = request.client_host;
   if (request.instance_id) consumer.instance_id = request.instance_id;
@@ -54,19 +56,6 @@ void update(Consumer& consumer, const ConsumerRequest& request) {
 
 bool subscribes_alike(const Consumer& a, const Consumer& b) {
   return a.topics == b.topics && a.regex == b.regex && a.assignor == b.assignor;
-}
-
-// What the others may use of a consumer's target, or have yet to give up.
-Partitions taken_from(const LiveGroup& group, const Consumer& consumer) {
-  const Partitions wanted = without(consumer.target, consumer.assigned);
-  Partitions taken;
-  if (wanted.empty()) return taken;
-  for (const auto& [id, live] : group.consumers) {
-    if (id == consumer.id) continue;
-    for (const Partitions* theirs : {&live.consumer.assigned, &live.consumer.revoking})
-      if (const Partitions both = common(wanted, *theirs); !both.empty()) taken = joined(taken, both);
-  }
-  return taken;
 }
 
 }  // namespace
@@ -83,28 +72,30 @@ void Coordinator::heartbeat(RequestToken token, const ConsumerRequest& request, 
   LiveGroup* group = joins ? find_or_create(name) : find(name);
   if (group == nullptr) return refuse(joins ? Error::kGroupMaxSizeReached : Error::kUnknownMemberId);
   if (group->state == State::kDead) return refuse(Error::kCoordinatorNotAvailable);
-  // They speak another protocol.
-  if (!group->members.empty() || group->is_share()) return refuse(Error::kGroupIdNotFound);
-  // Whoever led before has assigned by newer metadata than this broker has yet.
-  if (topics_.version() < group->topics_version) return refuse(Error::kCoordinatorLoadInProgress);
+  if (group->is_share()) return refuse(Error::kGroupIdNotFound);
+  if (!group->members.empty()) {
+    // The sender's session has ended, and the group has become a classic one since.
+    if (!joins) return refuse(Error::kUnknownMemberId);
+    if (auto refusal = upgrade(request, *group, now_ms)) return answer(name, token, std::move(*refusal));
+  }
+  if (lacks_topics(*group)) return refuse(Error::kCoordinatorLoadInProgress);
   const auto known = consumer_of(*group, request);
   if (!known) return refuse(known.error());
   if (request.epoch >= kJoinEpoch) {
     const Error error = advance(token, request, *group, *known, now_ms);
     return error == Error::kNone ? void() : refuse(error);
   }
-  std::vector<Answer> answers;
-  answers.push_back({token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch}});
   if (request.epoch == kLeaveEpoch) {
-    remove_consumers(name, *group, {*known}, std::move(answers), now_ms);
+    remove_consumers(name, *group, {*known}, now_ms);
   } else {
     // What it had is kept for whoever comes with its instance id, within its session.
     Consumer& consumer = group->consumers.find(*known)->second.consumer;
     consumer.epoch = kAwayEpoch;
     consumer.revoking.clear();
     group->consumers.find(*known)->second.revoke_by_ms = kNever;
-    propose_change(name, *group, {*known}, {}, std::move(answers), now_ms);
+    propose_change(name, *group, {.changed = {*known}}, now_ms);
   }
+  answer(name, token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch});
   settle(name);
 }
 
@@ -115,8 +106,9 @@ Result<std::string, Error> Coordinator::consumer_of(const LiveGroup& group, cons
     const auto holder = group.instances.find(*request.instance_id);
     if (holder != group.instances.end() && holder->second != request.member_id) {
       if (!joins) return unexpected(Error::kFencedInstanceId);
-      const bool is_away = group.consumers.find(holder->second)->second.consumer.epoch == kAwayEpoch;
-      if (!is_away) return unexpected(Error::kUnreleasedInstanceId);
+      // A classic static member ends without a request.
+      const Consumer& held = group.consumers.find(holder->second)->second.consumer;
+      if (held.epoch != kAwayEpoch && !held.classic) return unexpected(Error::kUnreleasedInstanceId);
       // One that is there under another name cannot be this one, too.
       if (group.consumers.contains(request.member_id)) return unexpected(Error::kInvalidRequest);
       return holder->second;
@@ -127,6 +119,7 @@ Result<std::string, Error> Coordinator::consumer_of(const LiveGroup& group, cons
     if (!joins) return unexpected(Error::kUnknownMemberId);
     return std::string();
   }
+  if (known->second.consumer.classic) return unexpected(Error::kUnknownMemberId);
   if (request.instance_id && request.instance_id != known->second.consumer.instance_id)
     return unexpected(Error::kInvalidRequest);
   if (const Error error = check_sender(known->second.consumer, request); error != Error::kNone)
@@ -144,39 +137,59 @@ Error Coordinator::advance(RequestToken token, const ConsumerRequest& request, L
   next.id = request.member_id.empty() ? Uuid::random(prng_).text() : request.member_id;
   if (!has_room(group, next.bytes(), is_new ? 0 : before.bytes())) return Error::kGroupMaxSizeReached;
 
-  std::set<std::string> changed, gone;
-  if (!is_new && next.id != known) {
-    group.consumers.erase(known);
-    gone.insert(known);
-  }
-  if (next.instance_id) group.instances[*next.instance_id] = next.id;
-  LiveConsumer& live = group.consumers[next.id];
-  live.consumer = std::move(next);
-  live.expires_ms = now_ms + config_.consumer_session_timeout_ms;
-  const bool subscribes_anew = is_new || !subscribes_alike(before, live.consumer);
-  if (subscribes_anew || group.topics_version != topics_.version())
-    changed = retarget(group, subscribes_anew);
-
-  Consumer& consumer = live.consumer;
-  if (!is_reconciled(consumer, group.generation))
-    reconcile(consumer, group.generation, request.owned, taken_from(group, consumer));
-  if (consumer.revoking != before.revoking)
+  const std::string id = next.id;
+  Changes changes = take_in(request.group, group, before, std::move(next), request.owned, now_ms);
+  LiveConsumer& live = group.consumers.at(id);
+  const Consumer& consumer = live.consumer;
+  if (consumer.revoking != before.revoking || before.classic)
     live.revoke_by_ms = consumer.revoking.empty() ? kNever : now_ms + consumer.rebalance_timeout_ms;
-  if (consumer != before) changed.insert(consumer.id);
-
   ConsumerAnswer body{.member_id = consumer.id, .epoch = consumer.epoch};
   const bool is_told = is_whole(request) || consumer.assigned != before.assigned;
   if (is_told) body.assignment = consumer.assigned;
-  if (changed.empty()) {
-    // Without settle(): deadlines only moved away, and the old ones find that out.
-    answer(request.group, token, std::move(body));
-  } else {
-    std::vector<Answer> answers;
-    answers.push_back({token, std::move(body)});
-    propose_change(request.group, group, changed, std::move(gone), std::move(answers), now_ms);
-    settle(request.group);
-  }
+  conclude(request.group, group, std::move(changes), {token, std::move(body)}, now_ms);
   return Error::kNone;
+}
+
+// Puts `next` in the place of `before`, which has no id for a newcomer, and moves it one step to its target.
+Coordinator::Changes Coordinator::take_in(const std::string& name, LiveGroup& group, const Consumer& before,
+                                          Consumer next, const std::optional<Partitions>& owned,
+                                          std::int64_t now_ms) {
+  const bool is_new = before.id.empty();
+  Changes changes;
+  if (!is_new && next.id != before.id) {
+    group.consumers.erase(before.id);
+    changes.gone.insert(before.id);
+  }
+  if (next.instance_id) group.instances[*next.instance_id] = next.id;
+  LiveConsumer& live = group.consumers[next.id];
+  Consumer& consumer = live.consumer = std::move(next);
+  const std::int64_t expires_ms = now_ms + session_ms(name, group, consumer);
+  const bool is_sooner = expires_ms < std::exchange(live.expires_ms, expires_ms);
+  const bool subscribes_anew = is_new || !subscribes_alike(before, consumer);
+  if (subscribes_anew || group.topics_version != topics_.version())
+    changes.changed = retarget(group, subscribes_anew);
+  if (!group.is_share()) {
+    if (!is_reconciled(consumer, group.generation))
+      reconcile(consumer, group.generation, owned, group.taken_from(consumer));
+  } else if (consumer.epoch != group.generation) {
+    consumer.previous_epoch = std::exchange(consumer.epoch, group.generation);
+    consumer.assigned = consumer.target;
+  }
+  if (consumer != before)
+    changes.changed.insert(consumer.id);
+  else if (is_sooner)
+    settle(name);  // the session timeout was shortened
+  return changes;
+}
+
+// Without changes there is no settle(): deadlines only moved away, and the old ones find that out.
+void Coordinator::conclude(const std::string& name, LiveGroup& group, Changes changes, Answer reply,
+                           std::int64_t now_ms) {
+  if (!changes.changed.empty()) {
+    propose_change(name, group, std::move(changes), now_ms);
+    settle(name);
+  }
+  answer(name, reply.token, std::move(reply.body));
 }
 
 bool Coordinator::has_room(const LiveGroup& group, std::size_t bytes, std::size_t before) const {
@@ -211,19 +224,18 @@ std::set<std::string> Coordinator::retarget(LiveGroup& group, bool has_others) {
 }
 
 void Coordinator::remove_consumers(const std::string& name, LiveGroup& group, std::set<std::string> gone,
-                                   std::vector<Answer> answers, std::int64_t now_ms) {
+                                   std::int64_t now_ms) {
   for (const std::string& id : gone) {
     const auto it = group.consumers.find(id);
     if (it->second.consumer.instance_id) group.instances.erase(*it->second.consumer.instance_id);
     group.consumers.erase(it);
   }
-  const std::set<std::string> changed = retarget(group, true);
-  propose_change(name, group, changed, std::move(gone), std::move(answers), now_ms);
+  if (!downgrade(name, group, now_ms))
+    propose_change(name, group, {retarget(group, true), std::move(gone)}, now_ms);
 }
 
-void Coordinator::propose_change(const std::string& name, LiveGroup& group,
-                                 const std::set<std::string>& changed, std::set<std::string> gone,
-                                 std::vector<Answer> answers, std::int64_t now_ms) {
+void Coordinator::propose_change(const std::string& name, LiveGroup& group, Changes changes,
+                                 std::int64_t now_ms) {
   const bool is_empty = group.consumers.empty();
   group.state = is_empty ? State::kEmpty : State::kStable;
   // Of a join phase whose last member has gone.
@@ -232,14 +244,16 @@ void Coordinator::propose_change(const std::string& name, LiveGroup& group,
   if (!group.is_share()) group.protocol_type = kConsumerProtocolType;
   if (is_empty) group.topics_version = 0;
   ChangeConsumers command{
-      name, group.generation, now_ms + wall_ahead_.dating_ms, group.protocol_name, group.topics_version,
-      {},   std::move(gone)};
-  for (const std::string& id : changed)
+      name, group.generation,       now_ms + wall_ahead_.dating_ms, group.protocol_name, group.topics_version,
+      {},   std::move(changes.gone)};
+  for (const std::string& id : changes.changed)
     command.changed.emplace(id, group.consumers.find(id)->second.consumer);
   if (group.is_share())
-    propose(name, ChangeShareMembers{std::move(command)}, std::move(answers));
+    propose(name, ChangeShareMembers{std::move(command)});
+  else if (has_classic(command.changed))
+    propose(name, ChangeMixedConsumers{std::move(command)});
   else
-    propose(name, command, std::move(answers));
+    propose(name, command);
 }
 
 Error Coordinator::check_epoch(std::string_view name, std::string_view member_id, std::int32_t epoch) const {

@@ -42,15 +42,22 @@ void Coordinator::start_serving(std::int64_t now_ms) {
       member.touch(now_ms);
       member.owes_sync = !is_assigned;
     }
-    const auto session_ms = live.is_share() ? topics_.share_session_ms(name) : std::nullopt;
     for (auto& [id, consumer] : live.consumers) {
-      consumer.expires_ms = now_ms + session_ms.value_or(config_.consumer_session_timeout_ms);
+      consumer.expires_ms = now_ms + session_ms(name, live, consumer.consumer);
       if (!consumer.consumer.revoking.empty())
         consumer.revoke_by_ms = now_ms + consumer.consumer.rebalance_timeout_ms;
     }
     if (!is_assigned) live.sync_deadline_ms = now_ms + live.rebalance_timeout_ms();
+    if (group.state == State::kPreparingRebalance) prepare_rebalance(name, live, now_ms);
     settle(name);
   }
+}
+
+std::int64_t Coordinator::session_ms(const std::string& name, const LiveGroup& group,
+                                     const Consumer& consumer) const {
+  if (consumer.classic) return consumer.classic->session_timeout_ms;
+  const Rules rules = topics_.rules(name);
+  return group.is_share() ? rules.share_session_timeout_ms : rules.consumer_session_timeout_ms;
 }
 
 void Coordinator::step_down() {
@@ -205,7 +212,7 @@ void Coordinator::tick(std::int64_t now_ms) {
 }
 
 void Coordinator::wake(const std::string& name, LiveGroup& group, std::int64_t now_ms) {
-  std::erase_if(group.promised, [&](const auto& promise) { return promise.second <= now_ms; });
+  std::erase_if(group.promised, [&](const auto& id) { return id.second <= now_ms; });
   const bool owing_are_late = group.sync_deadline_ms <= now_ms;
   if (owing_are_late) group.sync_deadline_ms = kNever;
   std::vector<std::string> lost;
@@ -214,7 +221,7 @@ void Coordinator::wake(const std::string& name, LiveGroup& group, std::int64_t n
   for (const std::string& id : lost) remove_member(name, group, id, Error::kUnknownMemberId);
   if (!lost.empty()) members_removed(name, group, now_ms);
   std::set<std::string> silent;
-  const bool refuses_all = topics_.version() < group.topics_version;  // see heartbeat()
+  const bool refuses_all = lacks_topics(group);  // see heartbeat()
   for (auto& [id, live] : group.consumers) {
     if (live.expires_ms > now_ms && live.revoke_by_ms > now_ms) continue;
     if (!refuses_all) {
@@ -222,9 +229,9 @@ void Coordinator::wake(const std::string& name, LiveGroup& group, std::int64_t n
       continue;
     }
     for (std::int64_t* deadline_ms : {&live.expires_ms, &live.revoke_by_ms})
-      if (*deadline_ms != kNever) *deadline_ms = now_ms + config_.consumer_session_timeout_ms;
+      if (*deadline_ms != kNever) *deadline_ms = now_ms + session_ms(name, group, live.consumer);
   }
-  if (!silent.empty()) remove_consumers(name, group, std::move(silent), {}, now_ms);
+  if (!silent.empty()) remove_consumers(name, group, std::move(silent), now_ms);
   if (group.state != State::kPreparingRebalance) return;
   if (group.join_deadline_ms <= now_ms)
     join_deadline_passed(name, group, now_ms);

@@ -49,9 +49,7 @@ struct Config {
   std::int32_t session_timeout_max_ms = 1'800'000;        // group.max.session.timeout.ms
   std::size_t group_size_max = limits::kGroupMembersMax;  // group.max.size
   std::int64_t initial_rebalance_delay_ms = 3'000;        // group.initial.rebalance.delay.ms
-  std::int64_t newcomer_timeout_ms = 300'000;         // that a new member may spend in its first join phase
-  std::int64_t consumer_session_timeout_ms = 45'000;  // group.consumer.session.timeout.ms
-  std::size_t share_group_size_max = 200;             // group.share.max.size
+  std::int64_t newcomer_timeout_ms = 300'000;  // that a new member may spend in its first join phase
   std::size_t offset_metadata_bytes_max = limits::kGroupOffsetMetadataBytesMax;  // offset.metadata.max.bytes
   std::int64_t offsets_retention_ms = 604'800'000;                               // offsets.retention.minutes
   std::int64_t retention_check_interval_ms = 600'000;  // offsets.retention.check.interval.ms
@@ -119,6 +117,10 @@ class Coordinator {
   using Live = std::map<std::string, LiveGroup, std::less<>>;
   using Body = decltype(Answer::body);
   using Ending = std::pair<ProducerId, std::int16_t>;  // with the epoch that ends it
+  struct Changes {                                     // to consumers, by their ids
+    std::set<std::string> changed = {};
+    std::set<std::string> gone = {};
+  };
   struct InFlight {
     std::optional<std::string> group;  // none: of all
     Slice payload;
@@ -134,6 +136,9 @@ class Coordinator {
   std::size_t room() const;
   std::size_t room_for_members() const;
   void start_serving(std::int64_t now_ms);
+  std::int64_t session_ms(const std::string& name, const LiveGroup& group, const Consumer& consumer) const;
+  // Whether an earlier leader has assigned by newer metadata than this broker has yet.
+  bool lacks_topics(const LiveGroup& group) const { return topics_.version() < group.topics_version; }
   LiveGroup* find(const std::string& group);
   LiveGroup* find_or_create(const std::string& group);  // null: there are too many
   void answer(const std::string& group, RequestToken token, Body body);
@@ -161,6 +166,9 @@ class Coordinator {
   void turn_away(RequestToken token, const JoinRequest& request, LiveGroup& group, std::int64_t now_ms);
   void join_as_newcomer(RequestToken token, const JoinRequest& request, LiveGroup& group,
                         std::int64_t now_ms);
+  std::string new_member_id(const JoinRequest& request);
+  void promise(RequestToken token, const JoinRequest& request, LiveGroup& group, const std::string& member_id,
+               std::int64_t now_ms);
   void join_again(RequestToken token, const JoinRequest& request, LiveGroup& group, std::int64_t now_ms);
   void join_in_place_of(RequestToken token, const JoinRequest& request, LiveGroup& group,
                         const std::string& member_id, std::int64_t now_ms);
@@ -171,18 +179,32 @@ class Coordinator {
 
   // ---- members.cc ----
   void assign(const std::string& name, LiveGroup& group, const SyncRequest& request, std::int64_t now_ms);
-  Error leave_one(LiveGroup& group, const std::string& name, const LeaveRequest::Leaver& leaver);
+  static Result<std::string, Error> leaver_of(LiveGroup& group, const LeaveRequest::Leaver& leaver);
 
   // ---- consumers.cc ----
   static Result<std::string, Error> consumer_of(const LiveGroup& group, const ConsumerRequest& request);
   Error advance(RequestToken token, const ConsumerRequest& request, LiveGroup& group,
                 const std::string& known, std::int64_t now_ms);
+  Changes take_in(const std::string& name, LiveGroup& group, const Consumer& before, Consumer next,
+                  const std::optional<Partitions>& owned, std::int64_t now_ms);
+  void conclude(const std::string& name, LiveGroup& group, Changes changes, Answer reply,
+                std::int64_t now_ms);
   bool has_room(const LiveGroup& group, std::size_t bytes, std::size_t before) const;
   std::set<std::string> retarget(LiveGroup& group, bool has_others);
   void remove_consumers(const std::string& name, LiveGroup& group, std::set<std::string> gone,
-                        std::vector<Answer> answers, std::int64_t now_ms);
-  void propose_change(const std::string& name, LiveGroup& group, const std::set<std::string>& changed,
-                      std::set<std::string> gone, std::vector<Answer> answers, std::int64_t now_ms);
+                        std::int64_t now_ms);
+  void propose_change(const std::string& name, LiveGroup& group, Changes changes, std::int64_t now_ms);
+
+  // ---- classic_consumers.cc: classic members in a group of consumers ----
+  Result<std::string, Error> classic_consumer_of(const LiveGroup& group, const JoinRequest& request) const;
+  Error join_consumers(RequestToken token, const JoinRequest& request, LiveGroup& group, std::int64_t now_ms);
+  SyncAnswer sync_consumer(const SyncRequest& request, LiveGroup& group, std::int64_t now_ms);
+  Error classic_heartbeat(const Caller& caller, LiveGroup& group, std::int64_t now_ms);
+
+  // ---- migration.cc: from one protocol to the other ----
+  std::optional<ConsumerAnswer> upgrade(const ConsumerRequest& request, LiveGroup& group,
+                                        std::int64_t now_ms);
+  bool downgrade(const std::string& name, LiveGroup& group, std::int64_t now_ms);
 
   // ---- share_members.cc ----
   Error advance(RequestToken token, const ShareRequest& request, LiveGroup& group, std::int64_t now_ms);

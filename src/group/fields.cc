@@ -43,6 +43,39 @@ bool read_partitions(ByteReader& in, Partitions& partitions) {
   return in.ok();
 }
 
+void write_protocols(ByteWriter& out, const std::vector<Protocol>& protocols) {
+  out.fixed(static_cast<std::uint32_t>(protocols.size()));
+  for (const Protocol& protocol : protocols) {
+    out.text(protocol.name);
+    write_bytes(out, protocol.metadata);
+  }
+}
+
+std::vector<Protocol> read_protocols(ByteReader& in) {
+  std::vector<Protocol> protocols;
+  const std::size_t count = in.count(kProtocolBytesMin);
+  for (std::size_t i = 0; i < count && in.ok(); ++i) {
+    Protocol& protocol = protocols.emplace_back();
+    protocol.name = in.text();
+    protocol.metadata = read_bytes(in);
+  }
+  return protocols;
+}
+
+void write_classic(ByteWriter& out, const std::optional<ClassicJoin>& classic) {
+  out.fixed(static_cast<std::uint8_t>(classic.has_value()));
+  if (!classic) return;
+  out.fixed(classic->session_timeout_ms);
+  write_protocols(out, classic->protocols);
+}
+
+bool read_classic(ByteReader& in, std::optional<ClassicJoin>& classic) {
+  if (in.fixed<std::uint8_t>() == 0) return in.ok();
+  const auto session_timeout_ms = in.fixed<std::int32_t>();
+  classic = ClassicJoin{session_timeout_ms, read_protocols(in)};
+  return in.ok() && !classic->protocols.empty();
+}
+
 void write_consumer(ByteWriter& out, const Consumer& consumer) {
   out.text(consumer.id);
   out.fixed(static_cast<std::uint8_t>(consumer.instance_id.has_value()));
@@ -108,11 +141,7 @@ void write_member(ByteWriter& out, const Member& member) {
   out.text(member.client_host);
   out.fixed(member.session_timeout_ms);
   out.fixed(member.rebalance_timeout_ms);
-  out.fixed(static_cast<std::uint32_t>(member.protocols.size()));
-  for (const Protocol& protocol : member.protocols) {
-    out.text(protocol.name);
-    write_bytes(out, protocol.metadata);
-  }
+  write_protocols(out, member.protocols);
   write_bytes(out, member.assignment);
 }
 
@@ -124,12 +153,7 @@ Member read_member(ByteReader& in) {
   member.client_host = in.text();
   member.session_timeout_ms = in.fixed<std::int32_t>();
   member.rebalance_timeout_ms = in.fixed<std::int32_t>();
-  const std::size_t protocols = in.count(kProtocolBytesMin);
-  for (std::size_t i = 0; i < protocols && in.ok(); ++i) {
-    Protocol& protocol = member.protocols.emplace_back();
-    protocol.name = in.text();
-    protocol.metadata = read_bytes(in);
-  }
+  member.protocols = read_protocols(in);
   member.assignment = read_bytes(in);
   return member;
 }
@@ -149,16 +173,19 @@ bool read_members(ByteReader& in, Members& members) {
   return in.ok();
 }
 
-void write_consumers(ByteWriter& out, const Consumers& consumers) {
+void write_consumers(ByteWriter& out, const Consumers& consumers, bool with_classic) {
   out.fixed(static_cast<std::uint32_t>(consumers.size()));
-  for (const auto& [id, consumer] : consumers) write_consumer(out, consumer);
+  for (const auto& [id, consumer] : consumers) {
+    write_consumer(out, consumer);
+    if (with_classic) write_classic(out, consumer.classic);
+  }
 }
 
-bool read_consumers(ByteReader& in, Consumers& consumers) {
+bool read_consumers(ByteReader& in, Consumers& consumers, bool with_classic) {
   const std::size_t count = in.count(kConsumerBytesMin);
   for (std::size_t i = 0; i < count && in.ok(); ++i) {
     Consumer consumer;
-    if (!read_consumer(in, consumer)) return false;
+    if (!read_consumer(in, consumer) || (with_classic && !read_classic(in, consumer.classic))) return false;
     std::string id = consumer.id;
     if (!consumers.emplace(std::move(id), std::move(consumer)).second) return false;
   }

@@ -22,8 +22,9 @@ Member read_member(ByteReader& in);
 void write_members(ByteWriter& out, const Members& members);
 bool read_members(ByteReader& in, Members& members);
 
-void write_consumers(ByteWriter& out, const Consumers& consumers);
-bool read_consumers(ByteReader& in, Consumers& consumers);
+// `with_classic`: with Consumer::classic, which releases before feature level 5 cannot read.
+void write_consumers(ByteWriter& out, const Consumers& consumers, bool with_classic);
+bool read_consumers(ByteReader& in, Consumers& consumers, bool with_classic);
 
 // `sent_after`: with Committed::sent, where it is above this; else 0. None: without.
 void write_offsets(ByteWriter& out, const Offsets& offsets, std::optional<Index> sent_after = {});

@@ -148,6 +148,13 @@ void Groups::execute(BeginGeneration&& command) {
   bytes_ += group.bytes_of_members();
 }
 
+void Groups::execute(BecomeClassic&& command) {
+  Group& group = find_or_create(command.generation.group);
+  execute(std::move(command.generation));
+  group.state = State::kPreparingRebalance;
+  group.topics_version = 0;
+}
+
 void Groups::execute(Assign&& command) {
   Group* group = find_for_change(command.group);
   if (group == nullptr || group->generation != command.generation || group->members.empty()) return;

@@ -72,6 +72,8 @@ class Groups {
   void execute(TellTransaction&& command);
   void execute(ChangeConsumers&& command) { change(std::move(command), kConsumerProtocolType); }
   void execute(ChangeShareMembers&& command) { change(std::move(command.change), kShareProtocolType); }
+  void execute(ChangeMixedConsumers&& command) { execute(std::move(command.change)); }
+  void execute(BecomeClassic&& command);
   void change(ChangeConsumers&& command, std::string_view protocol_type);
   Group* find_for_change(std::string_view name);
   Group& find_or_create(const std::string& name);

@@ -12,9 +12,7 @@ void update(Member& member, const JoinRequest& request) {
   member.client_host = request.client_host;
   member.session_timeout_ms = request.session_timeout_ms;
   member.rebalance_timeout_ms = std::max(request.rebalance_timeout_ms, 0);
-  member.protocols.clear();
-  for (const Protocol& protocol : request.protocols)
-    member.protocols.push_back({protocol.name, Slice::copy_of(protocol.metadata.bytes())});
+  member.protocols = copy_of(request.protocols);
 }
 
 std::size_t bytes_of(const JoinRequest& request) {
@@ -52,6 +50,11 @@ void Coordinator::join(RequestToken token, const JoinRequest& request, std::int6
   const bool is_newcomer = request.member_id.empty();
   LiveGroup* group = is_newcomer ? find_or_create(request.group) : find(request.group);
   if (group == nullptr) return refuse(is_newcomer ? Error::kGroupMaxSizeReached : Error::kUnknownMemberId);
+  if (group->has_consumers()) {
+    if (const Error error = join_consumers(token, request, *group, now_ms); error != Error::kNone)
+      refuse(error);
+    return settle(request.group);
+  }
   if (group->state == State::kDead)
     refuse(Error::kCoordinatorNotAvailable);
   else if (!has_room(*group, request))
@@ -117,11 +120,19 @@ void Coordinator::join_as_newcomer(RequestToken token, const JoinRequest& reques
       return join_in_place_of(token, request, group, member_id, now_ms);
     }
   }
-  const std::string member_id =
-      request.instance_id.value_or(request.client_id) + "-" + Uuid::random(prng_).text();
+  const std::string member_id = new_member_id(request);
   if (request.instance_id || !request.requires_known_member_id)
     return add_member(token, request, group, member_id, now_ms);
-  // The member's second call shows that it got the id: an answer that is lost leaves no member behind.
+  promise(token, request, group, member_id, now_ms);
+}
+
+std::string Coordinator::new_member_id(const JoinRequest& request) {
+  return request.instance_id.value_or(request.client_id) + "-" + Uuid::random(prng_).text();
+}
+
+// The member's second call shows that it got the id: an answer that is lost leaves no member behind.
+void Coordinator::promise(RequestToken token, const JoinRequest& request, LiveGroup& group,
+                          const std::string& member_id, std::int64_t now_ms) {
   group.promised[member_id] = now_ms + request.session_timeout_ms;
   answer(request.group, token, JoinAnswer{.error = Error::kMemberIdRequired, .member_id = member_id});
 }
@@ -179,7 +190,7 @@ void Coordinator::join_again(RequestToken token, const JoinRequest& request, Liv
 // member id is fenced. As long as it wants what it wanted before, nobody else has to know.
 void Coordinator::join_in_place_of(RequestToken token, const JoinRequest& request, LiveGroup& group,
                                    const std::string& old_id, std::int64_t now_ms) {
-  const std::string member_id = *request.instance_id + "-" + Uuid::random(prng_).text();
+  const std::string member_id = new_member_id(request);
   LiveMember live = std::move(group.members.find(old_id)->second);
   answer_waiting(request.group, live, Error::kFencedInstanceId);
   group.members.erase(old_id);

@@ -35,6 +35,18 @@ bool LiveGroup::is_reconciling() const {
   });
 }
 
+Partitions LiveGroup::taken_from(const Consumer& consumer) const {
+  const Partitions wanted = without(consumer.target, consumer.assigned);
+  Partitions taken;
+  if (wanted.empty()) return taken;
+  for (const auto& [id, live] : consumers) {
+    if (id == consumer.id) continue;
+    for (const Partitions* theirs : {&live.consumer.assigned, &live.consumer.revoking})
+      if (const Partitions both = common(wanted, *theirs); !both.empty()) taken = joined(taken, both);
+  }
+  return taken;
+}
+
 LiveMember* LiveGroup::find(std::string_view member_id) {
   const auto it = members.find(member_id);
   return it == members.end() ? nullptr : &it->second;
@@ -46,7 +58,15 @@ Error LiveGroup::check(std::string_view member_id, const std::optional<std::stri
     if (it == instances.end()) return Error::kUnknownMemberId;
     if (it->second != member_id) return Error::kFencedInstanceId;
   }
-  return members.contains(member_id) ? Error::kNone : Error::kUnknownMemberId;
+  if (members.contains(member_id)) return Error::kNone;
+  const auto known = consumers.find(member_id);
+  return known != consumers.end() && known->second.consumer.classic ? Error::kNone : Error::kUnknownMemberId;
+}
+
+Error LiveGroup::check_classic(const Caller& caller) const {
+  if (const Error error = check(caller.member_id, caller.instance_id); error != Error::kNone) return error;
+  const bool is_current = consumers.at(caller.member_id).consumer.epoch == caller.generation;
+  return is_current ? Error::kNone : Error::kIllegalGeneration;
 }
 
 bool LiveGroup::supports(std::string_view type, const std::vector<Protocol>& protocols) const {

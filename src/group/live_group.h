@@ -34,7 +34,9 @@ struct LiveMember {
 struct LiveConsumer {
   Consumer consumer;
   std::int64_t expires_ms = kNever;
-  std::int64_t revoke_by_ms = kNever;  // by which it must have given up what it was told to
+  // By then it must have given up what it was told to. A classic member must have sent the JoinGroup or the
+  // SyncGroup that is due.
+  std::int64_t revoke_by_ms = kNever;
 };
 
 struct LiveGroup {
@@ -65,11 +67,16 @@ struct LiveGroup {
 
   bool is_share() const { return protocol_type == kShareProtocolType; }
   bool is_empty() const { return members.empty() && consumers.empty(); }
+  bool has_consumers() const { return !consumers.empty() && !is_share(); }
   bool is_reconciling() const;
+  // The partitions of a consumer's target that the others may use, or have yet to give up.
+  Partitions taken_from(const Consumer& consumer) const;
   void begin_generation();  // the next number
   LiveMember* find(std::string_view member_id);
-  // kUnknownMemberId, kFencedInstanceId or kNone.
+  // Of a classic member, also among consumers: kUnknownMemberId, kFencedInstanceId or kNone.
   Error check(std::string_view member_id, const std::optional<std::string>& instance_id) const;
+  // The same of a classic member among consumers, or kIllegalGeneration: its generation is its own epoch.
+  Error check_classic(const Caller& caller) const;
   // Whether a member with these protocols could join: some protocol would be common to all.
   bool supports(std::string_view protocol_type, const std::vector<Protocol>& protocols) const;
   // By votes: each member's first choice of those that all support. Of equals the leader's preference.

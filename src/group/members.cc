@@ -39,6 +39,8 @@ void Coordinator::sync(RequestToken token, const SyncRequest& request, std::int6
     return refuse(error == Error::kCoordinatorLoadInProgress ? Error::kRebalanceInProgress : error);
   if (name.empty()) return refuse(Error::kInvalidGroupId);
   LiveGroup* group = find(name);
+  if (group != nullptr && group->has_consumers())
+    return answer(name, token, sync_consumer(request, *group, now_ms));
   if (const Error error = check_sync(group, request, room_for_members()); error != Error::kNone) {
     refuse(error);
     return settle(name);
@@ -80,6 +82,8 @@ void Coordinator::heartbeat(RequestToken token, const Caller& caller, std::int64
   if (error == Error::kNone && caller.group.empty()) error = Error::kInvalidGroupId;
   if (error == Error::kNone) {
     LiveGroup* group = find(caller.group);
+    if (group != nullptr && group->has_consumers())
+      return answer(caller.group, token, ErrorAnswer{classic_heartbeat(caller, *group, now_ms)});
     error = check_caller(group, caller);
     if (error == Error::kNone) {
       LiveMember& live = *group->find(caller.member_id);
@@ -92,17 +96,18 @@ void Coordinator::heartbeat(RequestToken token, const Caller& caller, std::int64
   if (error == Error::kUnknownMemberId) settle(caller.group);
 }
 
-Error Coordinator::leave_one(LiveGroup& group, const std::string& name, const LeaveRequest::Leaver& leaver) {
+// The member that leaves. Empty: it had only been promised its id.
+Result<std::string, Error> Coordinator::leaver_of(LiveGroup& group, const LeaveRequest::Leaver& leaver) {
   std::string member_id = leaver.member_id;
   if (member_id.empty() && leaver.instance_id) {  // an administrator knows only the instance id
     const auto it = group.instances.find(*leaver.instance_id);
-    if (it == group.instances.end()) return Error::kUnknownMemberId;
+    if (it == group.instances.end()) return unexpected(Error::kUnknownMemberId);
     member_id = it->second;
   }
-  if (!leaver.instance_id && group.promised.erase(member_id) > 0) return Error::kNone;
-  if (const Error error = group.check(member_id, leaver.instance_id); error != Error::kNone) return error;
-  remove_member(name, group, member_id, Error::kUnknownMemberId);
-  return Error::kNone;
+  if (!leaver.instance_id && group.promised.erase(member_id) > 0) return std::string();
+  if (const Error error = group.check(member_id, leaver.instance_id); error != Error::kNone)
+    return unexpected(error);
+  return member_id;
 }
 
 void Coordinator::leave(RequestToken token, const LeaveRequest& request, std::int64_t now_ms) {
@@ -115,14 +120,23 @@ void Coordinator::leave(RequestToken token, const LeaveRequest& request, std::in
     return answer(request.group, token, std::move(body));
   }
   if (group != nullptr && group->state == State::kDead) body.error = Error::kCoordinatorNotAvailable;
+  if (group != nullptr && lacks_topics(*group)) body.error = Error::kCoordinatorLoadInProgress;
   if (body.error != Error::kNone) {
     body.parts.assign(request.leavers.size(), body.error);
     return answer(request.group, token, std::move(body));
   }
-  const std::size_t before = group->members.size();
-  for (const LeaveRequest::Leaver& leaver : request.leavers)
-    body.parts.push_back(leave_one(*group, request.group, leaver));
-  if (group->members.size() != before)
+  const bool has_consumers = group->has_consumers();
+  std::set<std::string> gone;
+  for (const LeaveRequest::Leaver& leaver : request.leavers) {
+    const auto id = leaver_of(*group, leaver);
+    body.parts.push_back(id ? Error::kNone : id.error());
+    if (!id || id->empty()) continue;
+    gone.insert(*id);
+    if (!has_consumers) remove_member(request.group, *group, *id, Error::kUnknownMemberId);
+  }
+  if (!gone.empty() && has_consumers)
+    remove_consumers(request.group, *group, std::move(gone), now_ms);
+  else if (!gone.empty())
     members_removed(request.group, *group, now_ms);
   else
     maybe_complete_join(request.group, *group, now_ms);

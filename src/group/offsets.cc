@@ -26,6 +26,11 @@ const Committed* committed_at(const TopicPartition& partition, const Offsets& co
   return then == before->offsets.end() ? nullptr : &then->second;
 }
 
+bool has_classic_instance(const LiveGroup& group, const Caller& caller) {
+  const auto holder = caller.instance_id ? group.instances.find(*caller.instance_id) : group.instances.end();
+  return holder != group.instances.end() && group.consumers.at(holder->second).consumer.classic;
+}
+
 }  // namespace
 
 // In a transaction, clients of before version 3 do not say who they are, and what is committed while the
@@ -41,6 +46,10 @@ Error Coordinator::check_commit(const LiveGroup* group, const CommitRequest& req
     // A consumer without membership must not touch what members use.
     return is_in_transaction ? Error::kNone : Error::kUnknownMemberId;
   if (!group->consumers.empty()) {
+    const auto known = group->consumers.find(caller.member_id);
+    const bool is_classic = known == group->consumers.end() ? has_classic_instance(*group, caller)
+                                                            : known->second.consumer.classic.has_value();
+    if (is_classic) return group->check_classic(caller);
     const Error error = check_epoch(caller.group, caller.member_id, caller.generation);
     // Which TxnOffsetCommit does not know.
     return is_in_transaction && error == Error::kStaleMemberEpoch ? Error::kIllegalGeneration : error;

@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -105,7 +106,6 @@ struct ShareRequest {
   std::string client_id = {};
   std::string client_host = {};
   std::optional<Topics> topics = {};
-  std::int32_t session_timeout_ms = 45'000;  // of the group's settings
 };
 
 // ---- answers ----
@@ -144,6 +144,7 @@ struct ConsumerAnswer {
   std::string member_id = {};
   std::int32_t epoch = 0;
   std::optional<Partitions> assignment = {};  // none: as before
+  std::string_view reason = {};               // of some errors, for people; a constant
 };
 
 // To LeaveGroup, OffsetCommit and OffsetDelete.

@@ -1,7 +1,6 @@
 // Coordinator: ShareGroupHeartbeat. Members of a share group may read one partition side by side, so nobody has
 // to give anything up: each goes straight to what it shall have with its next heartbeat.
 #include "group/coordinator.h"
-#include "group/share_assignor.h"
 
 #include <algorithm>
 #include <utility>
@@ -42,15 +41,13 @@ void Coordinator::share_heartbeat(RequestToken token, const ShareRequest& reques
   if (group->state == State::kDead) return refuse(Error::kCoordinatorNotAvailable);
   if (is_others(*group, groups_.find(name)) || (!joins && !group->is_share()))
     return refuse(Error::kGroupIdNotFound);
-  // Whoever led before has assigned by newer metadata than this broker has yet.
-  if (topics_.version() < group->topics_version) return refuse(Error::kCoordinatorLoadInProgress);
+  if (lacks_topics(*group)) return refuse(Error::kCoordinatorLoadInProgress);
   const auto known = group->consumers.find(request.member_id);
   const bool is_new = known == group->consumers.end();
   if (is_new && !joins) return refuse(Error::kUnknownMemberId);
   if (request.epoch == kLeaveEpoch) {
-    std::vector<Answer> answers;
-    answers.push_back({token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch}});
-    remove_consumers(name, *group, {request.member_id}, std::move(answers), now_ms);
+    remove_consumers(name, *group, {request.member_id}, now_ms);
+    answer(name, token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch});
     return settle(name);
   }
   // The epoch before is good, too: the answer with the new one may have been lost.
@@ -78,9 +75,8 @@ void Coordinator::free_share_group(RequestToken token, const std::string& name, 
   if (group->is_share()) return refuse(Error::kNone);
   group->protocol_type = kShareProtocolType;
   group->begin_generation();
-  std::vector<Answer> answers;
-  answers.push_back({token, ErrorAnswer{}});
-  propose_change(name, *group, {}, {}, std::move(answers), now_ms);
+  propose_change(name, *group, {}, now_ms);
+  answer(name, token, ErrorAnswer{});
   settle(name);
 }
 
@@ -96,36 +92,18 @@ Error Coordinator::advance(RequestToken token, const ShareRequest& request, Live
   if (request.rack_id) next.rack_id = *request.rack_id;
   if (request.topics) next.topics = *request.topics;
   const bool is_new = known == group.consumers.end();
-  if (is_new && group.consumers.size() >= config_.share_group_size_max) return Error::kGroupMaxSizeReached;
+  if (is_new && group.consumers.size() >= topics_.rules(request.group).share_size_max)
+    return Error::kGroupMaxSizeReached;
   if (!has_room(group, next.bytes(), is_new ? 0 : before.bytes())) return Error::kGroupMaxSizeReached;
 
   group.protocol_type = kShareProtocolType;
-  LiveConsumer& live = group.consumers[next.id];
-  live.consumer = std::move(next);
-  live.expires_ms = now_ms + request.session_timeout_ms;
-  std::set<std::string> changed;
-  const bool subscribes_anew = is_new || before.topics != live.consumer.topics;
-  if (subscribes_anew || group.topics_version != topics_.version())
-    changed = retarget(group, subscribes_anew);
-
-  Consumer& consumer = live.consumer;
-  if (consumer.epoch != group.generation) {
-    consumer.previous_epoch = std::exchange(consumer.epoch, group.generation);
-    consumer.assigned = consumer.target;
-  }
-  if (consumer != before) changed.insert(consumer.id);
+  Changes changes = take_in(request.group, group, before, std::move(next), {}, now_ms);
+  const Consumer& consumer = group.consumers.at(request.member_id).consumer;
   ConsumerAnswer body{.member_id = consumer.id, .epoch = consumer.epoch};
   const bool missed_one = request.epoch != before.epoch;
   if (missed_one || request.topics || consumer.assigned != before.assigned)
     body.assignment = consumer.assigned;
-  if (changed.empty()) {
-    answer(request.group, token, std::move(body));
-    return Error::kNone;
-  }
-  std::vector<Answer> answers;
-  answers.push_back({token, std::move(body)});
-  propose_change(request.group, group, changed, {}, std::move(answers), now_ms);
-  settle(request.group);
+  conclude(request.group, group, std::move(changes), {token, std::move(body)}, now_ms);
   return Error::kNone;
 }
 

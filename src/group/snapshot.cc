@@ -12,10 +12,11 @@ constexpr std::uint32_t kMagic = 0x5347504B;  // "KPGS"
 // releases read it.
 constexpr std::uint16_t kPlainVersion = 1;
 constexpr std::uint16_t kTransactionsVersion = 2;
-constexpr std::uint16_t kSnapshotVersion = 3;  // consumers, and when staged offsets were sent
+constexpr std::uint16_t kConsumersVersion = 3;  // consumers, and when staged offsets were sent
+constexpr std::uint16_t kMigrationVersion = 4;  // groups that change their protocol
 constexpr std::size_t kGroupBytesMin = 4 + 1 + 4 + 4 + 4 + 4 + 8 + 4 + 4;
 
-void write_group(ByteWriter& out, const std::string& name, const Group& group,
+void write_group(ByteWriter& out, const std::string& name, const Group& group, std::uint16_t version,
                  std::optional<Index> sent_after) {
   out.text(name);
   out.fixed(static_cast<std::uint8_t>(group.state));
@@ -25,8 +26,8 @@ void write_group(ByteWriter& out, const std::string& name, const Group& group,
   out.text(group.leader);
   out.fixed(group.empty_ms);
   write_members(out, group.members);
-  if (sent_after) {
-    write_consumers(out, group.consumers);
+  if (version >= kConsumersVersion) {
+    write_consumers(out, group.consumers, version >= kMigrationVersion);
     out.fixed(group.topics_version);
   }
   write_offsets(out, group.offsets, sent_after);
@@ -39,11 +40,16 @@ bool is_sound(const Group& group) {
     case State::kStable:
       if (!group.consumers.empty()) return group.members.empty();
       [[fallthrough]];
+    case State::kPreparingRebalance:
     case State::kCompletingRebalance:
       return group.members.contains(group.leader) && group.consumers.empty();
     default:
       return false;
   }
+}
+
+bool is_migrating(const Group& group) {
+  return group.state == State::kPreparingRebalance || has_classic(group.consumers);
 }
 
 bool read_group(ByteReader& in, std::string& name, Group& group, std::uint16_t version) {
@@ -55,39 +61,42 @@ bool read_group(ByteReader& in, std::string& name, Group& group, std::uint16_t v
   group.leader = in.text();
   group.empty_ms = in.fixed<std::int64_t>();
   if (!read_members(in, group.members)) return false;
-  if (version >= kSnapshotVersion) {
-    if (!read_consumers(in, group.consumers)) return false;
+  if (version >= kConsumersVersion) {
+    if (!read_consumers(in, group.consumers, version >= kMigrationVersion)) return false;
     group.topics_version = in.fixed<std::uint64_t>();
   }
-  return read_offsets(in, group.offsets, version >= kSnapshotVersion) && is_sound(group);
+  if (version < kMigrationVersion && is_migrating(group)) return false;
+  return read_offsets(in, group.offsets, version >= kConsumersVersion) && is_sound(group);
 }
 
 }  // namespace
 
 Slice Groups::snapshot() const {
-  const bool has_consumers =
-      std::ranges::any_of(groups_, [](const auto& group) { return !group.second.consumers.empty(); });
-  const std::uint16_t version = has_consumers || !staged_.empty() ? kSnapshotVersion
-                                : transactions_.is_empty()        ? kPlainVersion
-                                                                  : kTransactionsVersion;
+  std::uint16_t version = !staged_.empty()           ? kConsumersVersion
+                          : transactions_.is_empty() ? kPlainVersion
+                                                     : kTransactionsVersion;
+  for (const auto& [name, group] : groups_) {
+    if (!group.consumers.empty()) version = std::max(version, kConsumersVersion);
+    if (is_migrating(group)) version = kMigrationVersion;
+  }
   ByteWriter out = begin_saved_state(kMagic, version);
   out.fixed(applied_.value);
   out.fixed(started_term_.value);
   out.fixed(static_cast<std::uint32_t>(groups_.size()));
   // When an offset was sent matters to what was staged before.
   std::optional<Index> oldest_staged;
-  if (version >= kSnapshotVersion) oldest_staged = applied_;
+  if (version >= kConsumersVersion) oldest_staged = applied_;
   for (const auto& [producer, groups] : staged_)
     for (const auto& [name, offsets] : groups)
       for (const auto& [partition, committed] : offsets)
         oldest_staged = std::min(*oldest_staged, committed.sent);
-  for (const auto& [name, group] : groups_) write_group(out, name, group, oldest_staged);
+  for (const auto& [name, group] : groups_) write_group(out, name, group, version, oldest_staged);
   if (version >= kTransactionsVersion) write_transactions(out, version);
   return end_saved_state(std::move(out));
 }
 
 Result<void, RestoreError> Groups::restore(Bytes snapshot) {
-  auto saved = open_saved_state(snapshot, kMagic, kSnapshotVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kMigrationVersion);
   if (!saved) return unexpected(saved.error());
   Groups restored;
   if (!restored.read_state(saved->in, saved->version)) return unexpected(RestoreError::kDamaged);
@@ -103,7 +112,7 @@ void Groups::write_transactions(ByteWriter& out, std::uint16_t version) const {
     out.fixed(static_cast<std::uint32_t>(staged.size()));
     for (const auto& [name, offsets] : staged) {
       out.text(name);
-      write_offsets(out, offsets, version >= kSnapshotVersion ? std::optional(Index(0)) : std::nullopt);
+      write_offsets(out, offsets, version >= kConsumersVersion ? std::optional(Index(0)) : std::nullopt);
     }
   }
 }
@@ -119,7 +128,7 @@ bool Groups::read_transactions(ByteReader& in, std::uint16_t version) {
     for (std::size_t g = 0; g < groups && in.ok(); ++g) {
       std::string group = in.text();
       Offsets offsets;
-      if (!read_offsets(in, offsets, version >= kSnapshotVersion)) return false;
+      if (!read_offsets(in, offsets, version >= kConsumersVersion)) return false;
       bytes_ += group.size() + sizeof(std::pair<std::string, Offsets>);
       for (const auto& [partition, committed] : offsets) bytes_ += bytes_of(partition, committed);
       if (!staged_[producer].emplace(std::move(group), std::move(offsets)).second) return false;

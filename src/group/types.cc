@@ -12,6 +12,13 @@ std::size_t bytes_of(const Partitions& partitions) {
   return bytes;
 }
 
+std::size_t bytes_of(const std::vector<Protocol>& protocols) {
+  std::size_t bytes = 0;
+  for (const Protocol& protocol : protocols)
+    bytes += sizeof(Protocol) + protocol.name.size() + protocol.metadata.size();
+  return bytes;
+}
+
 }  // namespace
 
 const char* to_string(State state) {
@@ -92,24 +99,35 @@ const char* to_string(Error error) {
   return "?";
 }
 
-const Protocol* Member::protocol(std::string_view name) const {
-  const auto it = std::find_if(protocols.begin(), protocols.end(),
-                               [&](const Protocol& protocol) { return protocol.name == name; });
+const Protocol* find_protocol(const std::vector<Protocol>& protocols, std::string_view name) {
+  const auto it = std::ranges::find(protocols, name, &Protocol::name);
   return it == protocols.end() ? nullptr : &*it;
 }
 
+std::vector<Protocol> copy_of(const std::vector<Protocol>& protocols) {
+  std::vector<Protocol> copies = protocols;
+  for (Protocol& protocol : copies) protocol.metadata = Slice::copy_of(protocol.metadata.bytes());
+  return copies;
+}
+
+const Protocol* Member::protocol(std::string_view name) const {
+  return find_protocol(protocols, name);
+}
+
 std::size_t Member::bytes() const {
-  std::size_t bytes = sizeof(Member) + id.size() + client_id.size() + client_host.size() +
-                      (instance_id ? instance_id->size() : 0);
-  for (const Protocol& protocol : protocols)
-    bytes += sizeof(Protocol) + protocol.name.size() + protocol.metadata.size();
-  return bytes;
+  return sizeof(Member) + id.size() + client_id.size() + client_host.size() +
+         (instance_id ? instance_id->size() : 0) + bytes_of(protocols);
+}
+
+bool has_classic(const Consumers& consumers) {
+  return std::ranges::any_of(consumers, [](const auto& one) { return one.second.classic.has_value(); });
 }
 
 std::size_t Consumer::bytes() const {
   std::size_t bytes = sizeof(Consumer) + id.size() + (instance_id ? instance_id->size() : 0) +
                       rack_id.size() + client_id.size() + client_host.size() + regex.size() + assignor.size();
   for (const std::string& topic : topics) bytes += sizeof(topic) + topic.size();
+  if (classic) bytes += bytes_of(classic->protocols);
   return bytes + bytes_of(target) + bytes_of(assigned) + bytes_of(revoking);
 }
 

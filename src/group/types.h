@@ -5,6 +5,7 @@
 #include "base/slice.h"
 #include "model/ids.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -19,8 +20,8 @@ namespace kontiki::group {
 inline constexpr std::int32_t kNoGeneration = -1;  // of a commit from outside of any membership
 inline constexpr std::int64_t kNoTime = -1;
 
-// Kafka's states, by Kafka's names (to_string). PreparingRebalance and Dead are never replicated. Values are
-// part of snapshots: never renumber.
+// Kafka's states, by Kafka's names (to_string). Dead is never replicated, and PreparingRebalance only after
+// BecomeClassic. Values are part of snapshots: never renumber.
 enum class State : std::uint8_t {
   kEmpty = 1,                // no members; offsets may be there
   kPreparingRebalance = 2,   // members are asked to join anew
@@ -68,6 +69,8 @@ struct Protocol {
   Slice metadata;  // opaque, but for subscription.h
   friend bool operator==(const Protocol&, const Protocol&) = default;
 };
+const Protocol* find_protocol(const std::vector<Protocol>& protocols, std::string_view name);  // or null
+std::vector<Protocol> copy_of(const std::vector<Protocol>& protocols);  // that outlives a request's frame
 
 struct Member {
   std::string id;
@@ -88,6 +91,22 @@ using Members = std::map<std::string, Member, std::less<>>;  // by id
 using Topics = std::set<std::string, std::less<>>;
 // By topic; the numbers of each are sorted, and none is without any.
 using Partitions = std::map<TopicId, std::vector<std::int32_t>>;
+// Brings the partitions that a client named into that form.
+template <class Topic>
+void tidy(std::map<Topic, std::vector<std::int32_t>>& partitions) {
+  for (auto& [topic, numbers] : partitions) {
+    std::ranges::sort(numbers);
+    numbers.erase(std::ranges::unique(numbers).begin(), numbers.end());
+  }
+  std::erase_if(partitions, [](const auto& topic) { return topic.second.empty(); });
+}
+
+// The JoinGroup of a consumer that uses the classic protocol in a group whose coordinator assigns.
+struct ClassicJoin {
+  std::int32_t session_timeout_ms = 0;
+  std::vector<Protocol> protocols = {};  // Invariant: there is one at least.
+  friend bool operator==(const ClassicJoin&, const ClassicJoin&) = default;
+};
 
 // A member to which the coordinator itself assigns partitions (Kafka's ConsumerGroupHeartbeat, KIP-848). How
 // it comes from what it has to what it shall have is in reconcile.h.
@@ -108,11 +127,13 @@ struct Consumer {
   Partitions target;                            // what it shall have
   Partitions assigned;                          // what it may use
   Partitions revoking;                          // what nobody may use until it says that it has given it up
+  std::optional<ClassicJoin> classic = {};      // none: it sends ConsumerGroupHeartbeat
 
   std::size_t bytes() const;  // about what it takes in memory
   friend bool operator==(const Consumer&, const Consumer&) = default;
 };
 using Consumers = std::map<std::string, Consumer, std::less<>>;  // by id
+bool has_classic(const Consumers& consumers);
 // Epochs of a heartbeat that say something else; the last one is a Consumer's, too.
 inline constexpr std::int32_t kJoinEpoch = 0;
 inline constexpr std::int32_t kLeaveEpoch = -1;

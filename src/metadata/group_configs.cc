@@ -14,9 +14,26 @@ namespace {
 
 constexpr std::string_view kBackoff = "share.release.backoff.ms";
 constexpr std::string_view kByDuration = "by_duration:";
+constexpr std::string_view kConsumerSession = "consumer.session.timeout.ms";
+constexpr std::string_view kConsumerHeartbeat = "consumer.heartbeat.interval.ms";
+constexpr std::string_view kShareSession = "share.session.timeout.ms";
+constexpr std::string_view kShareHeartbeat = "share.heartbeat.interval.ms";
+
+// The broker's settings narrow the bounds of these two.
+TopicConfig session_row(std::string_view name, std::string_view documentation) {
+  return {name, ConfigType::kInt, "45000", documentation, 1'000, 3'600'000};
+}
+TopicConfig heartbeat_row(std::string_view name, std::string_view documentation) {
+  return {name, ConfigType::kInt, "5000", documentation, 100, 600'000};
+}
 
 const std::vector<TopicConfig>& group_table() {
   static const std::vector<TopicConfig> kTable = {
+      heartbeat_row(kConsumerHeartbeat,
+                    "The time between two heartbeats of a member with group.protocol=consumer. If it is not "
+                    "below the session timeout, a third of that counts."),
+      session_row(kConsumerSession,
+                  "A member with group.protocol=consumer that sends no heartbeat for this long is removed."),
       {.name = "errors.deadletterqueue.copy.record.enable",
        .type = ConfigType::kBoolean,
        .default_value = "false",
@@ -42,12 +59,9 @@ const std::vector<TopicConfig>& group_table() {
        .documentation = "The most deliveries of a record.",
        .min = 2,
        .max = 10},
-      {.name = "share.heartbeat.interval.ms",
-       .type = ConfigType::kInt,
-       .default_value = "5000",
-       .documentation = "The time between two heartbeats of a member.",
-       .min = 1'000,
-       .max = 15'000},
+      heartbeat_row(kShareHeartbeat,
+                    "The time between two heartbeats of a member. If it is not below the session timeout, a "
+                    "third of that counts."),
       {.name = "share.isolation.level",
        .type = ConfigType::kString,
        .default_value = "read_uncommitted",
@@ -93,12 +107,7 @@ const std::vector<TopicConfig>& group_table() {
        .type = ConfigType::kBoolean,
        .default_value = "true",
        .documentation = "Whether a member may extend the lock of a record."},
-      {.name = "share.session.timeout.ms",
-       .type = ConfigType::kInt,
-       .default_value = "45000",
-       .documentation = "A member that sends no heartbeat for this long is removed from the group.",
-       .min = 6'000,
-       .max = 60'000},
+      session_row(kShareSession, "A member that sends no heartbeat for this long is removed from the group."),
   };
   return kTable;
 }
@@ -151,6 +160,12 @@ std::int32_t number_in(std::string_view checked) {
   return number;
 }
 
+// Null if the group has none that this program can read.
+const std::string* own_value(const Configs& configs, std::string_view name) {
+  const auto set = configs.find(std::string(name));
+  return set != configs.end() && !check_group_config(name, set->second) ? &set->second : nullptr;
+}
+
 }  // namespace
 
 std::span<const TopicConfig> group_configs() {
@@ -164,7 +179,7 @@ const TopicConfig* find_group_config(std::string_view name) {
 
 std::optional<std::string> check_group_config(std::string_view name, std::string_view value) {
   const TopicConfig* config = find_group_config(name);
-  if (config == nullptr) return fmt::format("there is no setting \"{}\" of share groups", name);
+  if (config == nullptr) return fmt::format("there is no setting \"{}\" of groups", name);
   if (name == "share.auto.offset.reset" && !start_of(value))
     return fmt::format(
         "{} must be latest, earliest, or by_duration: and a duration such as PT1H or P7D, not \"{}\"", name,
@@ -183,6 +198,21 @@ std::optional<std::string> check_broker_rules(std::string_view name, std::string
     return fmt::format("{} must be at most {}, not {}. The brokers' {} sets this bound", name, bound, value,
                        of_broker);
   };
+  // The bounds of "share.session.timeout.ms" are "group.share.min.session.timeout.ms" and "...max...".
+  const auto within = [&](std::int32_t least, std::int32_t most) -> std::optional<std::string> {
+    if (number_in(value) >= least && number_in(value) <= most) return std::nullopt;
+    const std::size_t dot = name.find('.');
+    return fmt::format(
+        "{0} must be between {1} and {2}, not {3}. The brokers' group.{4}.min{5} and group.{4}.max{5} set these "
+        "bounds",
+        name, least, most, value, name.substr(0, dot), name.substr(dot));
+  };
+  const SessionDefaults& sessions =
+      name.starts_with("share.") ? defaults.share_sessions : defaults.consumer_sessions;
+  if (name == kConsumerSession || name == kShareSession)
+    return within(sessions.timeout_min_ms, sessions.timeout_max_ms);
+  if (name == kConsumerHeartbeat || name == kShareHeartbeat)
+    return within(sessions.heartbeat_interval_min_ms, sessions.heartbeat_interval_max_ms);
   if (name == kRecordLockDuration)
     return at_most(defaults.record_lock_duration_max_ms, kRecordLockDurationMax);
   if (name == kBackoff || name == kBackoffMax) return at_most(defaults.backoff_max_ms, kBackoffMaxOfBroker);
@@ -193,10 +223,7 @@ std::optional<std::string> check_broker_rules(std::string_view name, std::string
 }
 
 GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaults) {
-  const auto own = [&](std::string_view name) -> const std::string* {
-    const auto set = configs.find(std::string(name));
-    return set != configs.end() && !check_group_config(name, set->second) ? &set->second : nullptr;
-  };
+  const auto own = [&](std::string_view name) { return own_value(configs, name); };
   const auto value = [&](std::string_view name) {
     const std::string* text = own(name);
     return text != nullptr ? std::string_view(*text) : find_group_config(name)->default_value;
@@ -209,8 +236,6 @@ GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaul
   const auto [start, before_ms] = *start_of(value("share.auto.offset.reset"));
   const std::string_view backoff = value("share.release.backoff.mode");
   return {
-      .session_timeout_ms = number_or("share.session.timeout.ms", defaults.session_timeout_ms),
-      .heartbeat_interval_ms = number_or("share.heartbeat.interval.ms", defaults.heartbeat_interval_ms),
       .record_lock_duration_ms = std::min(number_or(kRecordLockDuration, defaults.record_lock_duration_ms),
                                           defaults.record_lock_duration_max_ms),
       .delivery_count_limit = number_or("share.delivery.count.limit", defaults.delivery_count_limit),
@@ -228,6 +253,20 @@ GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaul
       .dead_letter_topic = std::string(value(kDeadLetterTopic)),
       .copies_dead_letters = value("errors.deadletterqueue.copy.record.enable") == "true",
       .is_ordered = value(kShareOrdered) == "true"};
+}
+
+SessionTimes session_times(const Configs& configs, SessionKind kind, const GroupDefaults& defaults) {
+  const bool is_share = kind == SessionKind::kShare;
+  const SessionDefaults& broker = is_share ? defaults.share_sessions : defaults.consumer_sessions;
+  SessionTimes times{broker.timeout_ms, broker.heartbeat_interval_ms};
+  // The bounds may have changed since the group set a value, and they may cross.
+  if (const std::string* own = own_value(configs, is_share ? kShareSession : kConsumerSession))
+    times.timeout_ms = std::max(broker.timeout_min_ms, std::min(number_in(*own), broker.timeout_max_ms));
+  if (const std::string* own = own_value(configs, is_share ? kShareHeartbeat : kConsumerHeartbeat))
+    times.heartbeat_interval_ms = std::max(broker.heartbeat_interval_min_ms,
+                                           std::min(number_in(*own), broker.heartbeat_interval_max_ms));
+  if (times.heartbeat_interval_ms >= times.timeout_ms) times.heartbeat_interval_ms = times.timeout_ms / 3;
+  return times;
 }
 
 GroupSettings in_topic(GroupSettings settings, const QueueSettings& topic) {

@@ -1,5 +1,5 @@
-// The settings of share groups, in a table like that of topics. They are kept for a name, whether there is such
-// a group or not. Checked by the proposer, never in Cluster::apply.
+// The settings of share groups and consumer groups, in a table like that of topics. They are kept for a name,
+// whether there is such a group or not. Checked by the proposer, never in Cluster::apply.
 #pragma once
 
 #include "metadata/topic_configs.h"
@@ -32,8 +32,6 @@ enum class GroupStart : std::uint8_t { kLatest, kEarliest, kByDuration };
 
 // The settings as numbers.
 struct GroupSettings {
-  std::int32_t session_timeout_ms = 0;
-  std::int32_t heartbeat_interval_ms = 0;
   std::int32_t record_lock_duration_ms = 0;
   std::int32_t delivery_count_limit = 0;  // or kUnlimitedTries
   std::int32_t partition_max_record_locks = 0;
@@ -52,10 +50,33 @@ struct GroupSettings {
   friend bool operator==(const GroupSettings&, const GroupSettings&) = default;
 };
 
+// The kinds of groups whose sessions the broker times. Members of a classic group name their own timeout.
+enum class SessionKind : std::uint8_t { kConsumer, kShare };
+struct SessionTimes {
+  std::int32_t timeout_ms = 0;
+  std::int32_t heartbeat_interval_ms = 0;  // Invariant: below the timeout.
+  friend bool operator==(const SessionTimes&, const SessionTimes&) = default;
+};
+// The broker's values for groups that set none, and its bounds for the values that groups set.
+struct SessionDefaults {
+  std::int32_t timeout_ms = 45'000;
+  std::int32_t timeout_min_ms = 6'000;
+  std::int32_t timeout_max_ms = 60'000;
+  std::int32_t heartbeat_interval_ms = 5'000;
+  std::int32_t heartbeat_interval_min_ms = 1'000;
+  std::int32_t heartbeat_interval_max_ms = 15'000;
+};
+
+// The ways in which a group with members may change its protocol. An upgrade leads from classic to consumer.
+enum class MigrationPolicy : std::uint8_t { kBidirectional, kUpgrade, kDowngrade, kDisabled };
+
 // The broker's part of the settings: values for groups that set none, and rules for all groups.
 struct GroupDefaults {
-  std::int32_t session_timeout_ms = 45'000;
-  std::int32_t heartbeat_interval_ms = 5'000;
+  SessionDefaults consumer_sessions = {};
+  SessionDefaults share_sessions = {};
+  MigrationPolicy migration_policy = MigrationPolicy::kBidirectional;
+  std::int32_t share_size_max = 200;
+
   std::int32_t record_lock_duration_ms = 30'000;
   std::int32_t delivery_count_limit = 5;
   std::int32_t partition_max_record_locks = 2'000;
@@ -71,6 +92,7 @@ std::optional<std::string> check_broker_rules(std::string_view name, std::string
                                               const GroupDefaults& defaults);
 // A value that this program cannot read (set by a newer one) counts as the default.
 GroupSettings group_settings(const Configs& configs, const GroupDefaults& defaults);
+SessionTimes session_times(const Configs& configs, SessionKind kind, const GroupDefaults& defaults);
 // The settings of a group in a topic. The rules of a queue come before the group's own settings.
 GroupSettings in_topic(GroupSettings settings, const QueueSettings& topic);
 

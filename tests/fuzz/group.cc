@@ -20,6 +20,9 @@ namespace {
 
 class NoTopics final : public group::TopicDirectory {
  public:
+  group::Rules rules(const std::string&) const override {
+    return {.may_upgrade = true, .may_downgrade = true};
+  }
   std::uint64_t version() const override { return 1; }
   std::optional<Topic> find(std::string_view) const override { return std::nullopt; }
   std::optional<std::vector<std::string>> matching(const std::string&) const override { return std::nullopt; }

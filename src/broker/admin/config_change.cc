@@ -189,6 +189,10 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
     if (change.name == metadata::kShareOrdered && cluster.level() < metadata::kLevelOfQueues)
       return refused(ErrorCode::kInvalidConfig,
                      "share.ordered can be set once all brokers of the cluster run a version that has it.");
+    if (change.name.starts_with("consumer.") && cluster.level() < metadata::kLevelOfGroupMigration)
+      return refused(ErrorCode::kInvalidConfig,
+                     fmt::format("{} can be set once all brokers of the cluster run a version that has it.",
+                                 change.name));
     if (auto message = metadata::check_broker_rules(change.name, value, own.group_defaults))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (change.name == metadata::kDeadLetterTopic && !value.empty() &&

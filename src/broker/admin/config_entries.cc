@@ -25,8 +25,10 @@ bool is_asked(const ConfigQuery& query, std::string_view name) {
 // The broker's setting that is the default of a topic's or group's setting, by Kafka's names; tools look for
 // them.
 std::string_view broker_name_of(std::string_view setting) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 28> kNames{{
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 30> kNames{{
       {"cleanup.policy", "log.cleanup.policy"},
+      {"consumer.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms"},
+      {"consumer.session.timeout.ms", "group.consumer.session.timeout.ms"},
       {"delete.retention.ms", "log.cleaner.delete.retention.ms"},
       {"file.delete.delay.ms", "log.segment.delete.delay.ms"},
       {"flush.messages", "log.flush.interval.messages"},

@@ -27,8 +27,19 @@ std::optional<std::vector<std::string>> ClusterTopics::matching(const std::strin
   return found;
 }
 
-std::optional<std::int64_t> ClusterTopics::share_session_ms(const std::string& group) const {
-  return group_settings(cluster_, group, options_).session_timeout_ms;
+group::Rules ClusterTopics::rules(const std::string& group) const {
+  using enum metadata::MigrationPolicy;
+  using metadata::SessionKind;
+  const metadata::GroupDefaults& defaults = options_.group_defaults;
+  const auto policy =
+      cluster_.level() >= metadata::kLevelOfGroupMigration ? defaults.migration_policy : kDisabled;
+  return {
+      .consumer_session_timeout_ms =
+          session_times(cluster_, group, SessionKind::kConsumer, options_).timeout_ms,
+      .share_session_timeout_ms = session_times(cluster_, group, SessionKind::kShare, options_).timeout_ms,
+      .share_size_max = static_cast<std::size_t>(defaults.share_size_max),
+      .may_upgrade = policy == kBidirectional || policy == kUpgrade,
+      .may_downgrade = policy == kBidirectional || policy == kDowngrade};
 }
 
 std::optional<std::vector<std::string>> ClusterTopics::look_for(const std::string& regex) const {

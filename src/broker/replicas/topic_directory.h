@@ -24,7 +24,7 @@ class ClusterTopics final : public group::TopicDirectory {
   std::optional<Topic> find(std::string_view name) const override;
   // By the rules of RE2, as in Kafka; without internal topics.
   std::optional<std::vector<std::string>> matching(const std::string& regex) const override;
-  std::optional<std::int64_t> share_session_ms(const std::string& group) const override;
+  group::Rules rules(const std::string& group) const override;
 
  private:
   std::optional<std::vector<std::string>> look_for(const std::string& regex) const;

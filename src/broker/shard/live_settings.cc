@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <limits>
 #include <vector>
 
@@ -40,6 +41,60 @@ LiveSetting topic_default(std::string_view name, std::string_view of_topic, std:
 metadata::TopicConfig like_group(std::string_view name, std::string_view of_group, std::string_view effect) {
   const metadata::TopicConfig& config = *metadata::find_group_config(of_group);
   return ranged(name, config.min, config.max, effect);
+}
+
+std::vector<LiveSetting> membership_settings() {
+  return {
+      {{"group.consumer.migration.policy",
+        metadata::ConfigType::kString,
+        "",
+        "The ways in which a group with members may change its protocol: bidirectional, upgrade (from classic "
+        "to consumer), downgrade or disabled.",
+        0,
+        0,
+        {"bidirectional", "upgrade", "downgrade", "disabled"}},
+       KONTIKI_FIELD(group_defaults.migration_policy)},
+      {like_group(
+           "group.consumer.session.timeout.ms", "consumer.session.timeout.ms",
+           "The session timeout of groups with group.protocol=consumer that do not set consumer.session.timeout.ms."),
+       KONTIKI_FIELD(group_defaults.consumer_sessions.timeout_ms)},
+      {like_group("group.consumer.min.session.timeout.ms", "consumer.session.timeout.ms",
+                  "The lowest consumer.session.timeout.ms of any group."),
+       KONTIKI_FIELD(group_defaults.consumer_sessions.timeout_min_ms)},
+      {like_group("group.consumer.max.session.timeout.ms", "consumer.session.timeout.ms",
+                  "The highest consumer.session.timeout.ms of any group."),
+       KONTIKI_FIELD(group_defaults.consumer_sessions.timeout_max_ms)},
+      {like_group(
+           "group.consumer.heartbeat.interval.ms", "consumer.heartbeat.interval.ms",
+           "The heartbeat interval of groups with group.protocol=consumer that do not set consumer.heartbeat.interval.ms."),
+       KONTIKI_FIELD(group_defaults.consumer_sessions.heartbeat_interval_ms)},
+      {like_group("group.consumer.min.heartbeat.interval.ms", "consumer.heartbeat.interval.ms",
+                  "The lowest consumer.heartbeat.interval.ms of any group."),
+       KONTIKI_FIELD(group_defaults.consumer_sessions.heartbeat_interval_min_ms)},
+      {like_group("group.consumer.max.heartbeat.interval.ms", "consumer.heartbeat.interval.ms",
+                  "The highest consumer.heartbeat.interval.ms of any group."),
+       KONTIKI_FIELD(group_defaults.consumer_sessions.heartbeat_interval_max_ms)},
+      {like_group("group.share.session.timeout.ms", "share.session.timeout.ms",
+                  "The session timeout of share groups that do not set share.session.timeout.ms."),
+       KONTIKI_FIELD(group_defaults.share_sessions.timeout_ms)},
+      {like_group("group.share.min.session.timeout.ms", "share.session.timeout.ms",
+                  "The lowest share.session.timeout.ms of any group."),
+       KONTIKI_FIELD(group_defaults.share_sessions.timeout_min_ms)},
+      {like_group("group.share.max.session.timeout.ms", "share.session.timeout.ms",
+                  "The highest share.session.timeout.ms of any group."),
+       KONTIKI_FIELD(group_defaults.share_sessions.timeout_max_ms)},
+      {like_group("group.share.heartbeat.interval.ms", "share.heartbeat.interval.ms",
+                  "The heartbeat interval of share groups that do not set share.heartbeat.interval.ms."),
+       KONTIKI_FIELD(group_defaults.share_sessions.heartbeat_interval_ms)},
+      {like_group("group.share.min.heartbeat.interval.ms", "share.heartbeat.interval.ms",
+                  "The lowest share.heartbeat.interval.ms of any group."),
+       KONTIKI_FIELD(group_defaults.share_sessions.heartbeat_interval_min_ms)},
+      {like_group("group.share.max.heartbeat.interval.ms", "share.heartbeat.interval.ms",
+                  "The highest share.heartbeat.interval.ms of any group."),
+       KONTIKI_FIELD(group_defaults.share_sessions.heartbeat_interval_max_ms)},
+      {ranged("group.share.max.size", 1, limits::kGroupMembersMax, "The most members of one share group."),
+       KONTIKI_FIELD(group_defaults.share_size_max)},
+  };
 }
 
 std::vector<LiveSetting> make_live_settings() {
@@ -89,12 +144,6 @@ std::vector<LiveSetting> make_live_settings() {
       {ranged("transaction.max.timeout.ms", 1, kSettingIntMax,
               "The longest transaction timeout that a producer may ask for."),
        KONTIKI_FIELD(limits.transaction_timeout_ms_max)},
-      {like_group("group.share.session.timeout.ms", "share.session.timeout.ms",
-                  "The session timeout of share groups that do not set share.session.timeout.ms."),
-       KONTIKI_FIELD(group_defaults.session_timeout_ms)},
-      {like_group("group.share.heartbeat.interval.ms", "share.heartbeat.interval.ms",
-                  "The heartbeat interval of share groups that do not set share.heartbeat.interval.ms."),
-       KONTIKI_FIELD(group_defaults.heartbeat_interval_ms)},
       {like_group(
            "group.share.delivery.count.limit", "share.delivery.count.limit",
            "The most deliveries of a record in share groups that do not set share.delivery.count.limit."),
@@ -154,7 +203,11 @@ bool LiveSetting::set_text(BrokerOptions& options, std::string_view value) const
 }
 
 std::span<const LiveSetting> live_settings() {
-  static const std::vector<LiveSetting> kTable = make_live_settings();
+  static const std::vector<LiveSetting> kTable = [] {
+    std::vector<LiveSetting> table = make_live_settings();
+    std::ranges::move(membership_settings(), std::back_inserter(table));
+    return table;
+  }();
   return kTable;
 }
 
@@ -198,6 +251,11 @@ metadata::TopicSettings topic_settings(metadata::Configs configs, const BrokerOp
 metadata::GroupSettings group_settings(const metadata::Cluster& cluster, const std::string& group,
                                        const BrokerOptions& options) {
   return metadata::group_settings(cluster.configs_of_group(group), options.group_defaults);
+}
+
+metadata::SessionTimes session_times(const metadata::Cluster& cluster, const std::string& group,
+                                     metadata::SessionKind kind, const BrokerOptions& options) {
+  return metadata::session_times(cluster.configs_of_group(group), kind, options.group_defaults);
 }
 
 }  // namespace kontiki::broker

@@ -40,5 +40,7 @@ metadata::TopicSettings topic_settings(metadata::Configs configs, const BrokerOp
 // The settings of a share group get this broker's defaults and bounds.
 metadata::GroupSettings group_settings(const metadata::Cluster& cluster, const std::string& group,
                                        const BrokerOptions& options);
+metadata::SessionTimes session_times(const metadata::Cluster& cluster, const std::string& group,
+                                     metadata::SessionKind kind, const BrokerOptions& options);
 
 }  // namespace kontiki::broker

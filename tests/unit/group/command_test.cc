@@ -38,6 +38,9 @@ std::vector<Command> samples() {
                           .target = {{id, {0, 1, 2}}},
                           .assigned = {{id, {0}}},
                           .revoking = {{id, {5}}}};
+  Consumer classic = consumer;
+  classic.id = "e";
+  classic.classic = ClassicJoin{10'000, member.protocols};
   return {BeginGeneration{"g", 7, 1, "consumer", "range", "m", {{"m", member}, {"n", other}}},
           Assign{"g", 7, {{"m", Slice::copy_of("p")}, {"n", {}}}},
           ReplaceMember{"g", "m", other},
@@ -49,7 +52,9 @@ std::vector<Command> samples() {
           StageOffsets{"g", ProducerId(5), offsets},
           TellTransaction{{.kind = TransactionEvent::Kind::kAbort, .producer = ProducerId(5), .number = 6}},
           ChangeConsumers{"g", 10, 11, "range", 12, {{"c", consumer}}, {"d"}},
-          ChangeShareMembers{{"g", 10, 11, "simple", 12, {{"c", consumer}}, {"d"}}}};
+          ChangeShareMembers{{"g", 10, 11, "simple", 12, {{"c", consumer}}, {"d"}}},
+          ChangeMixedConsumers{{"g", 10, 11, "range", 12, {{"c", consumer}, {"e", classic}}, {"d"}}},
+          BecomeClassic{{"g", 7, 1, "consumer", "range", "m", {{"m", member}, {"n", other}}}}};
 }
 
 Entry entry_of(const Slice& payload, std::uint64_t index) {

@@ -246,8 +246,8 @@ TEST(GroupPropertyTest, TheReplayedStateEqualsTheLiveOneAtEveryPrefixAlsoThrough
     }
     ASSERT_EQ(replayed, storm.world().groups);
   }
-  // But for the last one, ChangeShareMembers: share_members_test.cc.
-  for (std::size_t i = 0; i + 1 < std::variant_size_v<Command>; ++i)
+  // share_members_test.cc and migration_property_test.cc have the commands from this one on.
+  for (std::size_t i = 0; i < Command(ChangeShareMembers()).index(); ++i)
     EXPECT_GT(kinds[i], 0u) << "command " << i + 1 << " is exercised";
 }
 
@@ -308,7 +308,7 @@ TEST(GroupSnapshotTest, FlippedBytesUnderARightCrcNeverCrashAndWhatIsAcceptedIsS
 TEST(GroupSnapshotTest, ANewerVersionIsToldFromDamage) {
   const Slice good = Groups().snapshot();
   std::vector<std::byte> body(good.bytes().begin(), good.bytes().end() - 4);
-  body[4] = std::byte{4};
+  body[4] = std::byte{5};
   const Slice newer = with_crc(body);
   EXPECT_EQ(Groups().restore(newer.bytes()).error(), RestoreError::kNewer);
 }

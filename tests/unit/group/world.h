@@ -31,7 +31,7 @@ inline Slice subscription(const std::vector<std::string>& topics) {
 class FakeTopics final : public TopicDirectory {
  public:
   std::uint64_t version() const override { return version_; }
-  std::optional<std::int64_t> share_session_ms(const std::string&) const override { return 6'000; }
+  Rules rules(const std::string&) const override { return settings; }
   std::optional<Topic> find(std::string_view name) const override {
     const auto it = topics.find(name);
     return it == topics.end() ? std::nullopt : std::optional(it->second);
@@ -56,6 +56,7 @@ class FakeTopics final : public TopicDirectory {
   void back_to_version(std::uint64_t version) { version_ = version; }
 
   std::map<std::string, Topic, std::less<>> topics;
+  Rules settings{.share_session_timeout_ms = 6'000};
 
  private:
   std::uint64_t version_ = 1;
