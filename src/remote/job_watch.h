@@ -41,6 +41,7 @@ class JobWatch {
   static Task<Woken> wait(const ClientRef& client, const std::vector<std::shared_ptr<JobWatch>>& watches,
                           std::int64_t deadline_us);
   bool is_running() const { return is_running_; }
+  bool has_waiters() const { return !waiters_.empty(); }
   // Takes wait here, and for a while no leader has had a job or failed.
   bool is_idle(std::int64_t now_us) const;
   std::int32_t lock_ms() const { return lock_ms_; }  // of the queue; requires is_idle()

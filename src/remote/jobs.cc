@@ -1,5 +1,6 @@
 // Takers of jobs.h. A take asks the leaders of its queues one after the other, so that it never gets too much. If none has a
-// job, it waits at the queues' watches, and asks only the leader to which one of them sends it.
+// job, it waits at the queues' watches, and asks only the leader to which one of them sends it. A take that has only one
+// leader to ask first waits there for a moment, where it gets a job in the job's own commit.
 
 #include "remote/jobs.h"
 
@@ -17,6 +18,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 #include <utility>
 
 namespace kontiki::remote {
@@ -27,6 +29,8 @@ constexpr std::int64_t kBacklogUs =
 constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
 constexpr std::int64_t kSessionTurnMs = 50;       // below level 4, a take waits at one leader at a time
 constexpr std::int64_t kJoiningWaitMsMin = 1000;  // a shorter wait could end before a watch has told of a job
+constexpr std::int64_t kAtLeaderMs =
+    50;  // short, because the leader checks the rights only when a take comes
 constexpr std::size_t kTurnsMax = 10'000;
 
 Outcome<> check_wanted(const Wanted& wanted) {
@@ -117,7 +121,7 @@ class Takers::State {
     }
     if (!is_served_) co_return co_await take_in_sessions(*client, wanted, deadline_us);
 
-    auto round = [&] { return take_from_any(*client, wanted, 0); };
+    auto round = [&] { return take_first(*client, wanted, deadline_us); };
     const std::optional<std::int32_t> idle_lock_ms = lock_while_idle(*client, wanted);
     Taken taken(idle_lock_ms.value_or(0));
     if (!idle_lock_ms) taken = co_await client->insist(round);
@@ -135,6 +139,35 @@ class Takers::State {
   }
 
  private:
+  using WatchKey = std::pair<const Client*, QueueName>;
+
+  // One take of a client and queue waits at the leader, and only if it passes no take that came before it.
+  Task<Taken> take_first(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
+    const WatchKey key(&client, wanted.queues.front().name);
+    const TopicRef topic = co_await client.topic(key.second.topic);
+    const std::int64_t wait_ms = std::min((deadline_us - loop_.now_us()) / kMillisecondUs, kAtLeaderMs);
+    const auto watch = watches_.find(key);
+    const bool waits = wait_ms > 0 && wanted.queues.size() == 1 && leaders_in_turn(*topic, 0).size() == 1 &&
+                       (watch == watches_.end() || !watch->second->has_waiters()) &&
+                       !at_leader_.contains(key);
+    std::optional<AtLeader> place;
+    if (waits) place.emplace(at_leader_, key);
+    const Task<Taken> taking = take_from_any(client, wanted, waits ? wait_ms : 0);
+    co_return co_await taking;
+  }
+
+  class AtLeader {
+   public:
+    AtLeader(std::set<WatchKey>& all, const WatchKey& key) : all_(all), at_(all.insert(key).first) {}
+    ~AtLeader() { all_.erase(at_); }
+    AtLeader(const AtLeader&) = delete;
+    AtLeader& operator=(const AtLeader&) = delete;
+
+   private:
+    std::set<WatchKey>& all_;
+    const std::set<WatchKey>::iterator at_;
+  };
+
   // The lock time of the take, if other takes wait at all its queues. Then it joins them without asking the leaders.
   std::optional<std::int32_t> lock_while_idle(const Client& client, const Wanted& wanted) const {
     if (wanted.wait_ms < kJoiningWaitMsMin) return std::nullopt;
@@ -150,7 +183,7 @@ class Takers::State {
   std::vector<std::shared_ptr<JobWatch>> watches_of(const Client& client, const Wanted& wanted) {
     std::vector<std::shared_ptr<JobWatch>> all;
     for (const Wanted::Queue& queue : wanted.queues) {
-      const std::pair key(&client, queue.name);
+      const WatchKey key(&client, queue.name);
       if (!watches_.contains(key)) {
         std::erase_if(watches_, [](const auto& one) {
           return !one.second->is_running() && one.second.use_count() == 1;
@@ -228,8 +261,8 @@ class Takers::State {
       request.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
                                  name.group, request.topic_id);
       const Receipt take{.member = request.member_id, .is_of_session = !is_served_};
-      const auto asking =
-          is_served_ ? client.call(leader, request) : take_by_session(client, leader, request);
+      const auto asking = is_served_ ? client.call(leader, request, Wait(request.max_wait_ms))
+                                     : take_by_session(client, leader, request);
       const kafka::TakeJobsResponse response = co_await asking;
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
         co_await prepare_group(client, name);
@@ -252,7 +285,8 @@ class Takers::State {
   bool is_served_ = false;                  // a cluster's level never falls
   std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
-  std::map<std::pair<const Client*, QueueName>, std::shared_ptr<JobWatch>> watches_;
+  std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
+  std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
 };
 
 Takers::Takers(const Loop& loop) : state_(std::make_unique<State>(loop)) {}

@@ -29,7 +29,8 @@ bool ShareHost::hand_out(Waiting& waiting) {
   const Offset end = host_.partition().log_end_offset();
   if (uncommitted_.empty() || window == nullptr || window->end() >= end) return false;
   const auto session = sessions_.find({request.group, request.member});
-  if (session == sessions_.end() || session->second != request.session) return true;  // its member is gone
+  const bool is_gone = session == sessions_.end() || session->second != request.session;
+  if (is_gone && request.session != ShareRequest::kNoSession) return true;
   const share::JobIndex* index = leader_.index(request.group);
   if (!may_decide() || (index != nullptr && index->end() >= end && index->ready() == 0)) return false;
   const metadata::GroupSettings settings = settings_of(request.group);

@@ -184,6 +184,41 @@ TEST_F(JobsTest, AWatchAcquiresNothingAndEndsWhenAJobIsReady) {
   EXPECT_EQ(take().at(0).delivery_count, 2);
 }
 
+TEST_F(JobsTest, ATakeThatWaitsGetsItsJobInTheJobsOwnCommit) {
+  auto request = take_of(1, 2'000);
+  request.max_wait_ms = 20'000;
+  TestClient client = world.client(leader());
+  const std::int32_t asked = client.send(request, 0);
+  run(1);
+  const Index before = host().partition().applied();
+  host().produce(batch_of({"x", "y"}), INT64_MAX, [](const ProduceResult&) {});
+  EXPECT_EQ(host().replica()->core().last_index(), before + 2) << "the batch and its acquisition";
+  const auto answer = client.receive<kafka::TakeJobsRequest>(asked, 0);
+  EXPECT_EQ(host().partition().applied(), before + 2) << "the answer waits for the commit";
+  EXPECT_THAT(answer.partitions.at(0).acquired_records,
+              testing::ElementsAre(kafka::ShareFetchResponse::AcquiredRecords{0, 0, 1}));
+  EXPECT_THAT(take(2), testing::ElementsAre(testing::Field(&Receipt::offset, 1)));
+  run(3);
+  EXPECT_EQ(take().at(0).delivery_count, 2) << "the lock has lasted as long as the take said";
+}
+
+TEST_F(JobsTest, ATakeWhoseClientHasLeftWhileItWaitedCostsNoTry) {
+  for (int round = 0; round < 4; ++round) {  // the connections lie on all shards
+    auto request = take_of();
+    request.max_wait_ms = 20'000;
+    TestClient client = world.client(leader());
+    client.send(request, 0);
+    run(1);
+    client.close();
+    run(1);
+    produce(1);
+    run(1);
+    const auto job = take();
+    EXPECT_THAT(job, testing::ElementsAre(testing::Field(&Receipt::delivery_count, 1))) << round;
+    say(Kind::kAccept, job);
+  }
+}
+
 TEST_F(JobsTest, OnlyATetherEndsLocksWithItsConnection) {
   produce(2);
   EXPECT_THAT(take(), testing::SizeIs(1));

@@ -2,6 +2,8 @@
 #include "gateway/gateway.h"
 
 #include "broker/broker.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
 #include "gateway/admin/history.h"
 #include "http/server.h"
 #include "sasl/crypto.h"
@@ -12,8 +14,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 #include <string>
 
 namespace kontiki::gateway {
@@ -190,6 +194,39 @@ TEST_F(GatewayTest, AWorkerThatLeavesWhileItWaitsTakesNoMessage) {
   ask("POST /topics/t", to_all_partitions(0));
   for (int i = 0; i < 3; ++i) EXPECT_THAT(ask("POST /queues/t/w/take"), HasSubstr(R"("delivery_count":1)"));
   EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
+}
+
+TEST_F(GatewayTest, ARoundOfPutTakeAndAcceptCostsTwoCommitsAtAnyBroker) {
+  start();
+  for (const std::string queue : {"a", "b", "c"}) {  // they have different leaders
+    ASSERT_THAT(ask("POST /api/queues", fmt::format(R"({{"name":"{}","partitions":1}})", queue)),
+                HasSubstr("200 OK"));
+    const std::string jobs = fmt::format("POST /queues/{0}/{0}/", queue);
+    ASSERT_THAT(ask(jobs + "take?wait=1s"), HasSubstr("200 OK"));
+    const LogId id = brokers_[0]->shard(0).cluster().topic(queue)->partitions.at(0).log_id;
+    const auto leads = [&](const auto& one) { return one->shard(0).host(id)->leads(); };
+    const partition::Partition& at_leader =
+        (*std::ranges::find_if(brokers_, leads))->shard(0).host(id)->partition();
+    std::set<Index> commits{at_leader.applied()};
+    const auto count_commits_of = [&](const Asked& asked) {
+      const auto is_done = [&] {
+        commits.insert(at_leader.applied());
+        return asked.is_done;
+      };
+      EXPECT_TRUE(world_.run_until(is_done, sim::kSecond));
+    };
+    const auto taking = begin(jobs + "take?wait=1s");
+    world_.run_for(sim::kSecond / 50);
+    const auto putting = begin("POST /topics/" + queue, R"({"records":[{"value":"job"}]})");
+    count_commits_of(*taking);
+    const std::string receipt(
+        records::parse_json(taking->body())->at_pointer("/messages/0/receipt").as_string());
+    const auto accepting = begin(jobs + "accept?receipt=" + receipt);
+    count_commits_of(*accepting);
+    EXPECT_THAT(finish(*putting), HasSubstr("200 OK"));
+    EXPECT_THAT(accepting->answer, HasSubstr("200 OK"));
+    EXPECT_EQ(commits.size() - 1, 2u) << "one for the job with its lock, and one for the verdict";
+  }
 }
 
 TEST_F(GatewayTest, WorkersGoOnThroughTheUpgradeToTakesWithoutASession) {

@@ -256,7 +256,12 @@ void ShareRun::serve() {
 
 // A member whose connection has ended must get no records: they would be locked until their time is up.
 void ShareRun::serve_again() {
-  is_wanted_() ? serve() : shard_.share_runs().end(id_);
+  is_wanted_() ? serve() : abandon();
+}
+
+// A partition may have claimed the run. Then `done_` must get the records, so that it can give them back.
+void ShareRun::abandon() {
+  claim_ == nullptr ? shard_.share_runs().end(id_) : send(SharePass::Kind::kWithdraw);
 }
 
 void ShareRun::serve_in(std::int64_t delay_us) {
@@ -273,8 +278,7 @@ void ShareRun::send(SharePass::Kind kind) {
   pass->request = options_.request;
   pass->bytes_min = has_time() ? options_.bytes_min : 0;
   // A partition may then serve it with the first batch that comes.
-  const bool may_be_claimed =
-      !options_.is_behind && options_.bytes_min <= 1 && options_.request.session != ShareRequest::kNoSession;
+  const bool may_be_claimed = !options_.is_behind && options_.bytes_min <= 1 && !options_.request.only_looks;
   if (kind == SharePass::Kind::kServe) {
     pass->request.bytes_max = std::min(pass->request.bytes_max, granted_);
     if (granted_ == 0) pass->request.records_max = 0;
@@ -334,7 +338,7 @@ void ShareRun::returned(std::unique_ptr<SharePass> pass) {
   open_ = 0;
   if (pass->is_claimed && !is_handed_) return;  // handed() comes
   if (is_handed_ || pass->kind == SharePass::Kind::kWithdraw) return finish();
-  if (!is_wanted_()) return shard_.share_runs().end(id_);
+  if (!is_wanted_()) return abandon();
   const bool has_news = pass->kind == SharePass::Kind::kLoad || pass->changes || is_woken_ || is_expired_;
   if (has_news) return serve_again();
   is_waiting_ = true;

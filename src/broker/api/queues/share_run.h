@@ -109,6 +109,7 @@ class ShareRun {
   void look_up();
   void serve();
   void serve_again();
+  void abandon();
   void serve_in(std::int64_t delay_us);
   void send(SharePass::Kind kind);
   void look_at_answers();
