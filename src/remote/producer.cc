@@ -1,6 +1,7 @@
 #include "remote/producer.h"
 
 #include "base/limits.h"
+#include "kafka/compression.h"
 #include "kafka/messages/init_producer_id.h"
 #include "kafka/messages/produce.h"
 
@@ -137,11 +138,12 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
   std::size_t count_max = part.records.size();
   for (std::size_t first = 0; first < part.records.size();) {
     const auto rest = std::span(part.records).subspan(first);
-    const std::size_t count = count_that_fits(rest, count_max);
-    const Slice batch = batch_from(rest.first(count), {ProducerId(producer.id), producer.epoch, sequence});
+    std::size_t count = count_that_fits(rest, count_max);
+    const Slice batch = kafka::compressed(
+        batch_from(rest.first(count), {ProducerId(producer.id), producer.epoch, sequence}), options_.codec);
     bool may_be_written = false;
     auto step = [&] { return send_batch(client, partition, batch, may_be_written); };
-    const Task<Produced> sending = client.insist(step);
+    const Task<Produced> sending = client.insist(step, options_.patience_us);
     const Outcome<Produced> written = co_await attempt(sending);
     if (!written && may_be_written) {
       for (; first < part.records.size(); ++first)
@@ -152,6 +154,7 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
       count_max = count / 2;
       continue;
     }
+    if (!written && options_.leaves_no_gap) count = rest.size();
     for (std::size_t i = 0; i < count; ++i) {
       Outcome<Written>& outcome = outcomes_[part.places[first + i]];
       if (written)

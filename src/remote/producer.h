@@ -23,8 +23,15 @@ class Outbox {
     bool is_repeat = false;  // a queue has not stored it, because of its id. `offset` is the original's
   };
 
+  struct Options {
+    Codec codec = Codec::kNone;
+    std::optional<std::int64_t> patience_us = {};  // for each batch; none: the client's
+    bool leaves_no_gap = false;                    // a refused record fails the later ones of its partition
+  };
+
   // Records without a key and a partition all go to one partition; `turn` chooses it.
   Outbox(TopicRef topic, std::size_t turn);
+  void set_options(const Options& options) { options_ = options; }
 
   // A key chooses the partition by the topic's key.partitioner. The record stays valid until the next call.
   Outcome<NewRecord*> add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
@@ -51,6 +58,7 @@ class Outbox {
                                                      const Slice& batch, bool& may_be_written);
 
   const TopicRef topic_;
+  Options options_ = {};
   std::int32_t unkeyed_partition_ = 0;
   std::vector<Added> added_;  // until send() divides them into parts
   bool lacks_partition_ = false;

@@ -5,7 +5,7 @@ import time
 import unittest
 
 from _cluster import HANG_SECONDS, wait_until
-from _commands import NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, CommandTest
+from _commands import NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, CommandTest, hours_ago
 
 LOADING = ("--set retention.ms=-1 --set retention.bytes=-1 --set max.message.bytes=104857600 "
            "--set message.timestamp.after.max.ms=9223372036854775807")
@@ -229,6 +229,19 @@ class Restores(BackupTest):
         self.assertIn("interrupted; the restore is incomplete", err)
         self.fails(f"restore {self.saved}", 0, "an interrupted restore is continued")
         self.assertEqual((sorted(self.values("big")), self.settings("big")), (values, {"cleanup.policy": "compact"}))
+
+    def test_a_refused_message_leaves_no_gap(self):
+        self.start(1)
+        self.do("topic create t -p 1")
+        values = [letter * 600_000 for letter in "abc"]  # each makes a batch
+        self.send("t", {"value": values[0]}, {"value": values[1], "timestamp_ms": hours_ago(2)}, {"value": values[2]})
+        self.move()
+        self.do(f"topic create t -p 1 {LOADING} --set message.timestamp.before.max.ms=3600000")
+        self.fails(f"restore {self.saved}", NOT_DELIVERED, "INVALID_TIMESTAMP")
+        self.assertEqual([value[0] for value in self.values("t")], ["a"])
+        self.do("topic alter t --set message.timestamp.before.max.ms=86400000")
+        self.do(f"restore {self.saved}")
+        self.assertTrue(self.values("t") == values)
 
     def test_a_restore_continues_only_what_the_backup_has(self):
         self.start(1)

@@ -3,7 +3,7 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/restore_plan.h"
 #include "client/commands/topic_command.h"
-#include "client/records/sender.h"
+#include "client/records/record_loader.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "metadata/topic_configs.h"
@@ -84,26 +84,24 @@ class Restore {
     const auto cluster = session_.cluster();
     if (!cluster) return unexpected(cluster.error());
     const TopicIds ids = topic_ids_of(*cluster);
-    const auto sender =
-        Sender::connect("", {{"compression.type", "lz4"}, {"message.timeout.ms", "300000"}}, io_.err);
-    if (!sender) return unexpected(sender.error());
     for (const SavedTopic& topic : manifest_.topics)
-      if (auto loaded = load_records(**sender, topic, ids); !loaded) return loaded;
+      if (auto loaded = load_records(topic, ids); !loaded) return loaded;
     return {};
   }
 
-  Outcome<void> load_records(Sender& sender, const SavedTopic& topic, const TopicIds& ids) {
+  Outcome<void> load_records(const SavedTopic& topic, const TopicIds& ids) {
     if (topic.records.count == 0) return {};
-    if (const auto known = sender.client().topic(topic.name); !known) return unexpected(known.error());
+    RecordLoader loader(session_, topic.name, io_.err);
     OffsetRanges present = plan_.begun[topic.name];
     std::size_t lost_letters = 0;
-    auto read = read_saved_records(options_.folder, topic, [&](RecordView record) {
+    auto read = read_saved_records(options_.folder, topic, [&](RecordView record) -> Outcome<bool> {
       if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
-      if (present[record.partition].end-- <= 0) sender.send(record);
-      return sender.failures() == 0;
+      if (present[record.partition].end-- > 0) return true;
+      if (const auto added = loader.add(record); !added) return unexpected(added.error());
+      return true;
     });
-    if (auto flushed = sender.flush(); !flushed) return flushed;
     if (!read) return read;
+    if (auto flushed = loader.flush(); !flushed) return flushed;
     if (lost_letters > 0)
       fmt::print(
           io_.err,

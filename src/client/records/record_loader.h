@@ -1,0 +1,42 @@
+// RecordLoader: writes saved records to their partitions of one topic, compressed and in order. After a failure each
+// partition has a first part of its records, so a later run can go on. Owned by one command, whose thread it blocks.
+#pragma once
+
+#include "client/connection/session.h"
+#include "client/records/record_format.h"
+#include "client/terminal/progress.h"
+#include "remote/producer.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace kontiki::client {
+
+class RecordLoader {
+ public:
+  // `err` shows the progress.
+  RecordLoader(Session& session, std::string topic, std::FILE* err)
+      : session_(session), topic_(std::move(topic)), progress_(err, "restored") {}
+
+  // Copies the record, and flushes when some megabytes wait. A record without a timestamp gets the current time.
+  Outcome<void> add(const RecordView& record);
+  // kNotDelivered if a record was not acknowledged. The loader must not be used after a failure.
+  Outcome<void> flush();
+
+ private:
+  Outcome<void> open_outbox();
+  unexpected<Failure> not_loaded(const tasks::Problem& problem);
+
+  Session& session_;
+  const std::string topic_;
+  Progress progress_;
+  std::optional<remote::Outbox> outbox_;
+  std::size_t outbox_bytes_ = 0;
+  std::uint64_t loaded_ = 0;
+};
+
+}  // namespace kontiki::client
