@@ -4,8 +4,11 @@
 // covers all partitions of such a topic. A partition without a position counts from the start of its log.
 #pragma once
 
+#include "base/slice.h"
+
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 namespace kontiki {
 
@@ -24,6 +27,11 @@ constexpr std::int64_t lag_of(const Unread& unread) {
   const std::int64_t offsets = std::max<std::int64_t>(unread.end - unread.first, 0);
   return unread.unfinished < 0 ? offsets : std::min(offsets, unread.unfinished);
 }
+
+// The age of an unread message. A delayed message counts from its due time, once that has come. `delivery_time` is the
+// value of its last header kDeliveryTimeHeader.
+std::int64_t unread_age_ms(std::int64_t timestamp_ms, std::optional<Bytes> delivery_time,
+                           std::int64_t now_ms);
 
 // The lag in several partitions.
 class LagSum {

@@ -12,15 +12,11 @@
 namespace kontiki::remote {
 namespace {
 
-// A delayed message counts from its due time, once that has come.
 std::int64_t age_ms_of(const records::RecordView& record, std::int64_t now_ms) {
-  std::int64_t since_ms = record.timestamp_ms;
-  for (const auto& [name, value] : record.headers) {
-    const auto due_ms =
-        name == kDeliveryTimeHeader && value ? read_milliseconds(as_bytes(*value)) : std::nullopt;
-    if (due_ms && *due_ms <= now_ms) since_ms = std::max(since_ms, *due_ms);
-  }
-  return since_ms < 0 ? 0 : std::max<std::int64_t>(now_ms - since_ms, 0);
+  std::optional<Bytes> delivery_time;
+  for (const auto& [name, value] : record.headers)
+    if (name == kDeliveryTimeHeader) delivery_time = value.transform(as_bytes);
+  return unread_age_ms(record.timestamp_ms, delivery_time, now_ms);
 }
 
 // Sets first_unread and age_ms from the first record that is not aborted.

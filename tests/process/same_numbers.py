@@ -1,7 +1,7 @@
 """The commands, the console and /metrics give the same numbers. See docs/monitoring.md."""
 import unittest
 
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import Consumer, Producer, TopicPartition
 
 from _cluster import wait_until
 from _commands import CommandTest, hours_ago
@@ -46,6 +46,18 @@ class SameNumbers(CommandTest):
         stuck.subscribe(["t"])
         wait_until("it has a message, and commits none", lambda: stuck.poll(0.1))
         self.expect_lag("stuck", 31)
+
+    def test_a_delayed_message_is_as_old_as_its_due_time(self):
+        self.start()
+        self.do("topic create t -p 1")
+        producer = Producer({"bootstrap.servers": self.at[1]})
+        producer.produce("t", b"v", timestamp=hours_ago(3), headers={"x-opt-delivery-time": str(hours_ago(1))})
+        self.assertEqual(producer.flush(30), 0)
+        self.consumer("late").commit(offsets=[TopicPartition("t", 0, 0)], asynchronous=False)
+        self.expect_lag("late", 1)
+        ages = [self.ask("group lag late")[0]["seconds"], self.http.get("/api/group?name=late")["lag_ms"] / 1000,
+                series(self.brokers, "kontiki_consumer_lag_seconds")['group="late",topic="t"']]
+        self.assertEqual([round(age / 3600) for age in ages], [1, 1, 1])
 
     def test_lag_of_a_share_group_is_found_at_other_brokers_and_after_a_restart(self):
         brokers = self.use(*self.cluster(1, 2, 3))

@@ -4,6 +4,8 @@
 #include "broker/shard/gather.h"
 #include "broker/shard/gathered_list.h"
 #include "broker/shard/shard_context.h"
+#include "model/lag.h"
+#include "model/time_headers.h"
 
 #include <algorithm>
 #include <map>
@@ -19,16 +21,21 @@ constexpr std::size_t kBacklogsPerCall = 10'000;
 constexpr unsigned kBacklogLoadsMax =
     4;  // index, place and payload are three; after that the shard waits for the disk
 
-// A compressed batch is not unpacked: its first record stands for the others.
-std::int64_t timestamp_at(const RecordBatchView& batch, std::int64_t offset_delta) {
-  if (batch.is_log_append_time()) return batch.max_timestamp();
-  std::int64_t timestamp = batch.base_timestamp();
+// A compressed batch is not unpacked. Its first timestamp stands for all its records, or its arrival if it was moved here.
+std::int64_t age_ms_at(const Entry& entry, const RecordBatchView& batch, Offset offset, std::int64_t now_ms) {
+  std::int64_t timestamp =
+      partition::move_number(batch) ? entry.header.max_timestamp : batch.base_timestamp();
+  std::optional<Bytes> delivery_time;
   if (batch.codec() == Codec::kNone)
     batch.for_each([&](const RecordBatchView::Record& record) {
+      if (entry.header.base_offset + record.offset_delta < offset) return true;
       timestamp = record.timestamp;
-      return record.offset_delta < offset_delta;
+      for_each_header(record, [&](const RecordHeader& header) {
+        if (header.name == kDeliveryTimeHeader) delivery_time = header.value;
+      });
+      return false;
     });
-  return timestamp;
+  return unread_age_ms(batch.is_log_append_time() ? batch.max_timestamp() : timestamp, delivery_time, now_ms);
 }
 
 // Answers the questions for one shard, a few reads at a time.
@@ -83,12 +90,8 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
         backlog.offset = entry.header.next_offset();
         continue;
       }
-      // A moved record counts from its arrival, as for retention.
-      const std::int64_t timestamp = partition::move_number(*batch)
-                                         ? entry.header.max_timestamp
-                                         : timestamp_at(*batch, backlog.offset.value - base.value);
       backlog.messages = host.partition().high_watermark().value - std::max(backlog.offset, base).value;
-      backlog.age_ms = timestamp < 0 ? 0 : std::max<std::int64_t>(shard_.clock().wall_ms() - timestamp, 0);
+      backlog.age_ms = age_ms_at(entry, *batch, backlog.offset, shard_.clock().wall_ms());
       return true;
     }
     return false;
