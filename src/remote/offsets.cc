@@ -55,6 +55,24 @@ Task<> delete_records_once(Client& client, const Offsets& ends, std::string_view
 
 using OffsetsByGroup = std::map<std::string, Outcome<GroupOffsets>>;
 
+// An error of one partition fails its group. `read` adds a partition's answer to the offsets.
+OffsetsByGroup offsets_by_group(const auto& groups, const auto& read) {
+  OffsetsByGroup all;
+  for (const auto& group : groups) {
+    GroupOffsets offsets;
+    ErrorCode error = group.error_code;
+    for (const auto& topic : group.topics)
+      for (const auto& one : topic.partitions) {
+        if (one.error_code != ErrorCode::kNone) error = one.error_code;
+        read(topic, one, offsets);
+      }
+    all[group.group_id] = std::move(offsets);
+    if (const auto checked = check(error, "read the offsets of the group"); !checked)
+      all[group.group_id] = unexpected(checked.error());
+  }
+  return all;
+}
+
 Task<OffsetsByGroup> fetch_committed(Client& client, std::int32_t coordinator,
                                      const std::vector<std::string>& groups) {
   kafka::OffsetFetchRequest request;
@@ -65,21 +83,11 @@ Task<OffsetsByGroup> fetch_committed(Client& client, std::int32_t coordinator,
   auto response = co_await client.call(coordinator, request);
   if (response.groups.empty())
     response.groups.push_back({groups.front(), response.topics, response.error_code});
-  OffsetsByGroup all;
-  for (const auto& group : response.groups) {
-    GroupOffsets offsets;
-    ErrorCode error = group.error_code;
-    for (const auto& topic : group.topics)
-      for (const auto& one : topic.partitions) {
-        if (one.error_code != ErrorCode::kNone) error = one.error_code;
-        if (one.committed_offset >= 0)
-          offsets[{topic.name, one.partition_index}] = {one.committed_offset, one.metadata.value_or("")};
-      }
-    all[group.group_id] = std::move(offsets);
-    if (const auto checked = check(error, "read the offsets of the group"); !checked)
-      all[group.group_id] = unexpected(checked.error());
-  }
-  co_return all;
+  const auto read = [](const auto& topic, const auto& one, GroupOffsets& into) {
+    if (one.committed_offset >= 0)
+      into[{topic.name, one.partition_index}] = {one.committed_offset, one.metadata.value_or("")};
+  };
+  co_return offsets_by_group(response.groups, read);
 }
 
 Task<OffsetsByGroup> fetch_share_starts(Client& client, std::int32_t coordinator,
@@ -87,21 +95,11 @@ Task<OffsetsByGroup> fetch_share_starts(Client& client, std::int32_t coordinator
   kafka::DescribeShareGroupOffsetsRequest request;
   for (const std::string& group : groups) request.groups.push_back({group, std::nullopt});
   const auto response = co_await client.call(coordinator, request);
-  OffsetsByGroup all;
-  for (const auto& group : response.groups) {
-    GroupOffsets offsets;
-    ErrorCode error = group.error_code;
-    for (const auto& topic : group.topics)
-      for (const auto& one : topic.partitions) {
-        if (one.error_code != ErrorCode::kNone) error = one.error_code;
-        if (one.start_offset >= 0)
-          offsets[{topic.topic_name, one.partition_index}] = {one.start_offset, "", one.lag};
-      }
-    all[group.group_id] = std::move(offsets);
-    if (const auto checked = check(error, "read the offsets of the group"); !checked)
-      all[group.group_id] = unexpected(checked.error());
-  }
-  co_return all;
+  const auto read = [](const auto& topic, const auto& one, GroupOffsets& into) {
+    if (one.start_offset >= 0)
+      into[{topic.topic_name, one.partition_index}] = {one.start_offset, "", one.lag};
+  };
+  co_return offsets_by_group(response.groups, read);
 }
 
 Task<OffsetsByGroup> fetch_offsets(Client& client, std::int32_t coordinator,

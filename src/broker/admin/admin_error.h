@@ -24,6 +24,12 @@ inline unexpected<AdminError> refused(kafka::ErrorCode code, std::string message
   return unexpected<AdminError>(AdminError{code, std::move(message)});
 }
 
+// `answer` is a part of a response.
+void fail(auto& answer, const AdminError& error) {
+  answer.error_code = error.code;
+  answer.error_message = error.message;
+}
+
 // What the metadata says of a command.
 AdminError explain(metadata::Error error);
 // Why clients may not do something to a topic that is the brokers' own.

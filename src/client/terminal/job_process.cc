@@ -1,6 +1,7 @@
 #include "client/terminal/job_process.h"
 
 #include "client/terminal/files.h"
+#include "client/terminal/shell_command.h"
 
 #include <fmt/format.h>
 
@@ -67,18 +68,6 @@ class LastLine {
   std::string open_;
   std::string last_;
 };
-
-std::vector<char*> environment_with(std::vector<std::string>& variables) {
-  std::vector<char*> environment;
-  for (char** one = environ; *one != nullptr; ++one) {
-    const std::string_view inherited = *one, name = inherited.substr(0, inherited.find('=') + 1);
-    if (std::ranges::none_of(variables, [&](const std::string& own) { return own.starts_with(name); }))
-      environment.push_back(*one);
-  }
-  for (std::string& variable : variables) environment.push_back(variable.data());
-  environment.push_back(nullptr);
-  return environment;
-}
 
 // Runs between fork() and exec(), so it makes only system calls.
 //

@@ -23,14 +23,7 @@ unexpected<Failure> shell_failed(int error) {
 }
 
 Outcome<pid_t> spawn_shell(std::string& command, int input, std::vector<std::string>& variables) {
-  std::vector<char*> environment;
-  for (char** one = environ; *one != nullptr; ++one) {
-    const std::string_view inherited = *one, name = inherited.substr(0, inherited.find('=') + 1);
-    if (std::ranges::none_of(variables, [&](const std::string& own) { return own.starts_with(name); }))
-      environment.push_back(*one);
-  }
-  for (std::string& variable : variables) environment.push_back(variable.data());
-  environment.push_back(nullptr);
+  const std::vector<char*> environment = environment_with(variables);
   char shell[] = "/bin/sh", flag[] = "-c";
   char* const words[] = {shell, flag, command.data(), nullptr};
 
@@ -54,6 +47,18 @@ Outcome<pid_t> spawn_shell(std::string& command, int input, std::vector<std::str
 }
 
 }  // namespace
+
+std::vector<char*> environment_with(std::vector<std::string>& variables) {
+  std::vector<char*> environment;
+  for (char** one = environ; *one != nullptr; ++one) {
+    const std::string_view inherited = *one, name = inherited.substr(0, inherited.find('=') + 1);
+    if (std::ranges::none_of(variables, [&](const std::string& own) { return own.starts_with(name); }))
+      environment.push_back(*one);
+  }
+  for (std::string& variable : variables) environment.push_back(variable.data());
+  environment.push_back(nullptr);
+  return environment;
+}
 
 Outcome<int> run_shell_command(std::string command, std::string_view input,
                                std::vector<std::string> variables, const std::function<void()>& meanwhile) {

@@ -5,25 +5,11 @@
 #include "remote/producer.h"
 #include "remote/reader.h"
 #include "remote/settings.h"
+#include "tasks/names.h"
 
 namespace kontiki::gateway {
 
-using tasks::Budget;
-using tasks::check;
-using tasks::Code;
-using tasks::Counted;
-using tasks::Future;
-using tasks::kMillisecondUs;
-using tasks::kMinuteUs;
-using tasks::kSecondUs;
-using tasks::Loop;
-using tasks::Outcome;
-using tasks::Problem;
-using tasks::refuse;
-using tasks::Setter;
-using tasks::Signal;
-using tasks::Task;
-using tasks::wait_for;
+KONTIKI_USE_TASK_NAMES;
 
 using remote::Committed;
 using remote::Dialer;

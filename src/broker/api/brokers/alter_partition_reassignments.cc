@@ -28,11 +28,6 @@ using Answered = kafka::AlterPartitionReassignmentsResponse::Partition;
 
 using PendingReassignments = PendingResponse<kafka::AlterPartitionReassignmentsResponse>::Shared;
 
-void fail(Answered& answered, const AdminError& error) {
-  answered.error_code = error.code;
-  answered.error_message = error.message;
-}
-
 // In Kafka's words; kInvalidReplicaAssignment covers all that a list can be wrong in.
 AdminError explain_assignment(metadata::Error error) {
   if (error == metadata::Error::kInvalidAssignment)

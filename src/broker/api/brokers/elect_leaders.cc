@@ -47,11 +47,6 @@ struct ElectRun {
   std::vector<Election> open;
 };
 
-void fail(ElectLeadersResponse::Partition& partition, const AdminError& error) {
-  partition.error_code = error.code;
-  partition.error_message = error.message;
-}
-
 // Why there is nothing to elect, or kNone.
 AdminError judge(const ClusterView& view, const metadata::PartitionInfo& info, std::int8_t type) {
   const bool is_led = view.is_led(info.log_id);

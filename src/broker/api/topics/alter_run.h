@@ -23,9 +23,7 @@ inline constexpr std::int64_t kAlterTimeoutUs = 30'000'000;  // the requests nam
 
 template <class Response>
 void fail(Response& response, std::size_t place, const AdminError& error) {
-  if (error.code == kafka::ErrorCode::kNone) return;
-  response.responses[place].error_code = error.code;
-  response.responses[place].error_message = error.message;
+  if (error.code != kafka::ErrorCode::kNone) fail(response.responses[place], error);
 }
 
 using PlanTopic = AdminResult<metadata::SetTopicConfigs> (*)(const metadata::Topic&,

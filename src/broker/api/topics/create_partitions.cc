@@ -23,11 +23,6 @@ using Grown = kafka::CreatePartitionsResponse::Topic;
 
 using PendingPartitions = PendingResponse<kafka::CreatePartitionsResponse>::Shared;
 
-void fail(Grown& grown, const AdminError& error) {
-  grown.error_code = error.code;
-  grown.error_message = error.message;
-}
-
 void wait_for_leaders(const PendingPartitions& run, std::int64_t deadline_us) {
   std::vector<LogId> log_ids;
   for (const auto& grown : run->response.results)

@@ -28,11 +28,6 @@ using Made = kafka::CreateTopicsResponse::Topic;
 
 using PendingTopics = PendingResponse<kafka::CreateTopicsResponse>::Shared;
 
-void fail(Made& made, const AdminError& error) {
-  made.error_code = error.code;
-  made.error_message = error.message;
-}
-
 void succeed(Made& made, const metadata::CreateTopic& command, const BrokerOptions& options) {
   made.error_code = ErrorCode::kNone;
   made.num_partitions = static_cast<std::int32_t>(command.partitions.size());
