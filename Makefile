@@ -112,7 +112,8 @@ explore: setup-build setup-test
 	@build/release/kontiki_explore --states $(STATES) $(ARGS)
 
 mutants: setup-build setup-test
-	@python3 -B tests/mutations/run.py --report build/mutants.md $(if $(ONLY),--only $(ONLY))
+	@$(call build,release,kontiki_tests)
+	@flock build/release.lock python3 -B tests/mutations/run.py --jobs $(JOBS) --report build/mutants.md $(if $(ONLY),--only $(ONLY))
 
 released: setup-build setup-test
 	@$(call build,release,kontiki kontiki_verifier)

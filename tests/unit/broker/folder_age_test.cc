@@ -118,8 +118,9 @@ TEST_F(OldCopy, IsRefusedByWhoComesAfterItsStart) {
 // The others must not hear of what its folder does not say yet.
 TEST_F(OldCopy, IsNoFolderWhoseAgeCouldNotBeWritten) {
   write_for(30);
-  world.node(1).disk().fail_nth(sim::DiskOp::kSync, 1, env::DiskError::kIo, "/data/age");
-  write_for(60);
+  for (std::uint64_t nth = 1; nth <= 20; ++nth)
+    world.node(1).disk().fail_nth(sim::DiskOp::kSync, nth, env::DiskError::kIo, "/data/age");
+  write_for(80);
   world.node(1).disk().clear_faults();
   world.crash(1);
   world.start(1);
