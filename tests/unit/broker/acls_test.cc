@@ -14,6 +14,7 @@
 #include "kafka/messages/delete_topics.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_client_quotas.h"
+#include "kafka/messages/describe_clients.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/describe_log_dirs.h"
@@ -331,6 +332,7 @@ TEST_F(AclTest, NoApiIsForgotten) {
   refuses<kafka::DescribeQuorumRequest>(nothing);
   refuses<kafka::UnregisterBrokerRequest>(nothing);
   refuses<kafka::DescribeClientQuotasRequest>(nothing);
+  refuses<kafka::DescribeClientsRequest>(nothing);
   refuses<kafka::AlterClientQuotasRequest>([](auto& r) { r.entries.resize(1); });
   refuses<kafka::DescribeUserScramCredentialsRequest>(nothing);
   refuses<kafka::AlterUserScramCredentialsRequest>([](auto& r) { r.deletions.push_back({"admin", 1}); });

@@ -37,7 +37,7 @@ void QuotaBudget::change(double rate, double amount, std::int64_t now_us) {
   spent_ += amount;
 }
 
-std::shared_ptr<QuotaBudget> QuotaBudgets::open(QuotaBudget::Key key, double rate) {
+std::shared_ptr<QuotaBudget> QuotaBudgets::open(QuotaBudget::Key key, double rate, Index as_of) {
   const std::int64_t now_us = shard_.clock().monotonic_us();
   if (!budgets_.contains(key)) {
     forget_idle();
@@ -45,7 +45,8 @@ std::shared_ptr<QuotaBudget> QuotaBudgets::open(QuotaBudget::Key key, double rat
   }
   std::shared_ptr<QuotaBudget>& budget = budgets_[key];
   if (budget == nullptr) budget = std::make_shared<QuotaBudget>(std::move(key), rate, now_us);
-  budget->change(rate, 0, now_us);
+  budget->change(as_of >= budget->rate_as_of_ ? rate : budget->rate_, 0, now_us);
+  budget->rate_as_of_ = std::max(budget->rate_as_of_, as_of);
   return budget;
 }
 
@@ -56,9 +57,9 @@ void QuotaBudgets::spend(QuotaBudget& budget, double amount) {
   const double untold = std::exchange(budget.untold_, 0);
   for (std::size_t other = 0; other < shard_.shard_count(); ++other) {
     if (other == shard_.number()) continue;
-    shard_.post_to_shard(other, [key = budget.key_, rate = budget.rate_, untold](ShardContext& at) {
-      at.quota_budgets().open(key, rate)->spent_ += untold;
-    });
+    shard_.post_to_shard(
+        other, [key = budget.key_, rate = budget.rate_, as_of = budget.rate_as_of_,
+                untold](ShardContext& at) { at.quota_budgets().open(key, rate, as_of)->spent_ += untold; });
   }
 }
 

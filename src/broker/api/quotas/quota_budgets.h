@@ -6,6 +6,7 @@
 #pragma once
 
 #include "metadata/quotas.h"
+#include "model/ids.h"
 
 #include <compare>
 #include <cstddef>
@@ -43,6 +44,7 @@ class QuotaBudget {
 
   const Key key_;
   double rate_;
+  Index rate_as_of_;  // in the metadata log
   double spent_ = 0;
   double earned_;  // until since_us_
   std::int64_t since_us_;
@@ -55,8 +57,8 @@ class QuotaBudgets {
 
   explicit QuotaBudgets(ShardContext& shard) : shard_(shard) {}
 
-  // The budget earns `rate` from now on.
-  std::shared_ptr<QuotaBudget> open(QuotaBudget::Key key, double rate);
+  // The budget earns `rate` from now on, unless it has a rate from newer metadata than `as_of`.
+  std::shared_ptr<QuotaBudget> open(QuotaBudget::Key key, double rate, Index as_of);
   void spend(QuotaBudget& budget, double amount);
   std::size_t size() const { return budgets_.size(); }
 

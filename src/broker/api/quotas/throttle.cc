@@ -110,7 +110,8 @@ void Throttle::follow_quotas() {
       if (quota->first.user) key.sharers.user = user_;
       if (quota->first.client_id) key.sharers.client_id = client_id_.substr(0, kSharerBytesMax);
       const double unit = kind == metadata::kRequestTime ? kMicrosPerPercent : 1;
-      budget = shard_.quota_budgets().open(std::move(key), quota->second[kind].value_or(0) * unit);
+      budget = shard_.quota_budgets().open(std::move(key), quota->second[kind].value_or(0) * unit,
+                                           cluster.applied());
     }
     if (budget != accounts_[kind].budget) accounts_[kind] = {std::move(budget)};
   }
