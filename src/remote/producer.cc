@@ -20,6 +20,7 @@ constexpr std::size_t kRecordFramingBytes = 12;  // about; a batch that is too l
 constexpr std::size_t kPartsAtOnce = 16;
 constexpr std::size_t kSequencesMax = 10'000;  // a producer that has written to more partitions is replaced
 constexpr std::int32_t kProduceMs = 5000;
+constexpr std::int64_t kDeniedPauseUs = 500 * kMillisecondUs;
 
 Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse::Topic& topic) {
   auto& idle = client.idle_producers();
@@ -110,6 +111,24 @@ Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, co
   co_return std::move(*outbox);
 }
 
+// A broker denies the gateway's batches while their client is far above its quota. A caller would repeat all records after a
+// refusal, so the Outbox gives up only if none of them can have been written.
+Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader,
+                                         const kafka::ProduceRequest& request) {
+  while (!is_over_quota_) {
+    ++batches_not_denied_;
+    const auto response = co_await client.call(leader, request, Wait(kProduceMs));
+    const auto* of_topic = co_await only_entry(response.responses);
+    const Produced& answer = *co_await only_entry(of_topic->partition_responses);
+    if (answer.error_code != kafka::ErrorCode::kThrottlingQuotaExceeded) co_return answer;
+    is_over_quota_ = --batches_not_denied_ == 0;
+    if (!is_over_quota_) co_await client.loop().pause(kDeniedPauseUs);
+  }
+  Produced denied;
+  denied.error_code = kafka::ErrorCode::kThrottlingQuotaExceeded;
+  co_return denied;
+}
+
 Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, const Slice& batch,
                                   bool& may_be_written) {
   const TopicPartition to{*topic_->name, partition};
@@ -119,10 +138,14 @@ Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, const 
   request.topic_data.push_back({to.topic, {{partition, batch}}});
   const std::int32_t leader = co_await client.leader_of(to);
   const bool was_open = std::exchange(may_be_written, true);
-  const auto response = co_await client.call(leader, request, Wait(kProduceMs));
-  const auto* of_topic = co_await only_entry(response.responses);
-  const auto& answer = *co_await only_entry(of_topic->partition_responses);
+  const Produced answer = co_await call_within_quota(client, leader, request);
   if (answer.error_code == kafka::ErrorCode::kNone) co_return answer;
+  if (is_over_quota_) {
+    may_be_written = false;
+    co_await refuse(Code::kTooMany,
+                    "This client is above its quota (producer_byte_rate), and nothing is written. "
+                    "Send the messages again later.");
+  }
   auto refusal =
       check(answer.error_code, fmt::format("write to partition {} of the topic '{}'", partition, to.topic),
             answer.error_message);

@@ -56,6 +56,8 @@ class Outbox {
   Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, const Part& part);
   Task<kafka::ProduceResponse::Partition> send_batch(Client& client, std::int32_t partition,
                                                      const Slice& batch, bool& may_be_written);
+  Task<kafka::ProduceResponse::Partition> call_within_quota(Client& client, std::int32_t leader,
+                                                            const kafka::ProduceRequest& request);
 
   const TopicRef topic_;
   Options options_ = {};
@@ -64,6 +66,8 @@ class Outbox {
   bool lacks_partition_ = false;
   std::map<std::int32_t, Part> parts_;
   std::vector<Outcome<Written>> outcomes_;
+  std::size_t batches_not_denied_ = 0;  // under way, or answered otherwise
+  bool is_over_quota_ = false;          // no batch is written, and none will be
 };
 
 }  // namespace kontiki::remote

@@ -28,6 +28,11 @@ kafka::FetchRequest fetch_request(const std::vector<std::pair<TopicPartition, st
   return request;
 }
 
+// The client's turn for its quota has not come. The broker has waited before this answer.
+bool is_denied(const kafka::FetchResponse& response) {
+  return response.throttle_time_ms > 0 && response.responses.empty();
+}
+
 std::string reading(const TopicPartition& from) {
   return fmt::format("read partition {} of the topic '{}'", from.partition, from.topic);
 }
@@ -77,7 +82,8 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
   const std::vector<TopicPartition> partitions{from};
   auto step = [&]() -> Task<records::FetchedRecords> {
     const std::int32_t leader = co_await client.leader_of(from);
-    const auto response = co_await client.call(leader, request);
+    auto response = co_await client.call(leader, request);
+    while (is_denied(response)) response = co_await client.call(leader, request);
     co_await check(response.error_code, reading(from));
     const auto* of_topic = co_await only_entry(response.responses);
     const auto& answer = *co_await only_entry(of_topic->partitions);
@@ -156,6 +162,7 @@ Task<> Reader::start_fetches() {
 Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
   const auto response = co_await fetch.answer;
   co_await check(response.error_code, "read messages");
+  is_throttled_ = response.throttle_time_ms > 0;
   std::vector<TopicPartition> outside;
   for (const auto& topic : response.responses)
     for (const auto& answer : topic.partitions)
@@ -219,6 +226,7 @@ Task<records::FetchedRecords> Reader::read(std::int64_t wait_us) {
       if (trouble_) client_->forget_topics();
       if (has_moved.value_or(false)) break;
     }
+    if (trouble_) is_throttled_ = false;
     if (trouble_ && !trouble_->passes()) co_await unexpected(*trouble_);
     // The second lets a read notice positions that the owner has changed meanwhile.
     const std::int64_t until_us = std::min(deadline_us, loop.now_us() + (trouble_ ? kTroubleUs : kSecondUs));

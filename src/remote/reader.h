@@ -38,6 +38,7 @@ class Reader {
   Task<records::FetchedRecords> read(std::int64_t wait_us);
   // The reason why the last read may have missed records.
   const std::optional<Problem>& trouble() const { return trouble_; }
+  bool is_throttled() const { return is_throttled_; }  // by a quota, as the latest answer said
 
  private:
   struct Fetch {
@@ -56,6 +57,7 @@ class Reader {
   std::map<std::string, Uuid>
       topic_ids_;  // of the positions; a fetch has only names, so no broker checks them
   std::optional<Problem> trouble_;
+  bool is_throttled_ = false;
   Signal answered_;
   std::map<std::int32_t, Fetch> fetches_;  // by leader
   std::size_t turn_ = 0;

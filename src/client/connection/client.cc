@@ -52,8 +52,12 @@ constexpr std::string_view kBatchRefused = "encountered error: Broker: ";
 struct Client::Log {
   std::mutex mutex;
   std::string last_error;
-  std::string last_refusal;  // of a batch; librdkafka logs it with debug=msg
+  std::string last_refusal;    // of a batch; librdkafka logs it with debug=msg
+  bool was_throttled = false;  // only the thread that polls uses it
 
+  static void throttled(rd_kafka_t*, const char*, std::int32_t, int ms, void* log) {
+    if (ms > 0) static_cast<Log*>(log)->was_throttled = true;
+  }
   std::string latest() {
     const std::lock_guard lock(mutex);
     return last_error;
@@ -127,7 +131,10 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
   }
   rd_kafka_conf_set_opaque(conf.get(), client->log_.get());
   rd_kafka_conf_set_log_cb(conf.get(), &Log::write);
-  if (delivered != nullptr) rd_kafka_conf_set_dr_msg_cb(conf.get(), delivered);
+  if (delivered != nullptr) {
+    rd_kafka_conf_set_dr_msg_cb(conf.get(), delivered);
+    rd_kafka_conf_set_throttle_cb(conf.get(), &Log::throttled);
+  }
   client->handle_.reset(rd_kafka_new(type, conf.get(), error, sizeof error));
   if (!client->handle_) return unexpected(Failure{ExitCode::kUsage, error});
   static_cast<void>(conf.release());  // taken over by rd_kafka_new
@@ -137,6 +144,10 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
   }
   if (auto reached = client->reach(); !reached) return unexpected(reached.error());
   return client;
+}
+
+bool Client::was_throttled() const {
+  return log_->was_throttled;
 }
 
 Outcome<void> Client::reach() {

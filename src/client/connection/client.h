@@ -53,6 +53,7 @@ class Client {
   std::string refused_login() const;
   // The latest error with which a broker has refused a batch; empty: none. It needs the setting debug=msg.
   std::string last_refusal() const;
+  bool was_throttled() const;  // a broker has told this producer of a quota
 
  private:
   struct Log;

@@ -67,7 +67,7 @@ Outcome<void> read_ranges(Session& session, const std::string& topic, const Offs
       if (!goes_on) return unexpected(goes_on.error());
       if (!*goes_on) return {};
     }
-    if (positions != before) {
+    if (positions != before || reader.is_throttled()) {
       heard_at = SteadyClock::now();
     } else if (const auto exists = session.topic(topic);
                !exists && exists.error().code == ExitCode::kNotFound) {

@@ -65,6 +65,7 @@ void Sender::on_report(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
   Sender& sender = *static_cast<Sender*>(message->_private);
   if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
     ++sender.delivered_;
+    sender.delivered_bytes_ += message->key_len + message->len;
     return;
   }
   sender.count_failure(message->err);
@@ -77,7 +78,23 @@ void Sender::count_failure(rd_kafka_resp_err_t error) {
   ++failures_[is_given_up && is_broken() ? rd_kafka_fatal_error(client_->handle(), nullptr, 0) : error];
 }
 
+// A message's timeout also runs in the queue, so the queue must stay short under a quota. Until the first answers have shown
+// whether there is one, it grows with the deliveries.
+void Sender::wait_for_window() {
+  constexpr std::size_t kWindowBytes = 1u << 20;
+  constexpr std::chrono::seconds kProbing(1);
+  if (queued_bytes_ == 0) first_sent_at_ = std::chrono::steady_clock::now();
+  const auto is_full = [&] {
+    const std::size_t waiting_bytes = queued_bytes_ - delivered_bytes_;
+    if (waiting_bytes <= kWindowBytes || !failures_.empty()) return false;
+    return client_->was_throttled() || (waiting_bytes > kWindowBytes + delivered_bytes_ &&
+                                        std::chrono::steady_clock::now() - first_sent_at_ < kProbing);
+  };
+  while (is_full()) rd_kafka_poll(client_->handle(), kSenderPollMs);
+}
+
 void Sender::send(const RecordView& record) {
+  wait_for_window();
   topic_ = record.topic;
   for (const auto& [name, value] : record.headers)
     if (!mistaken_time_ &&
@@ -98,6 +115,7 @@ void Sender::send(const RecordView& record) {
     rd_kafka_poll(client_->handle(), kSenderPollMs);
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
     static_cast<void>(headers.release());  // the message owns them now
+    queued_bytes_ += record.key.value_or("").size() + record.value.value_or("").size();
   } else {
     count_failure(error);
     failed_topic_ = topic_;

@@ -6,6 +6,7 @@
 #include "client/terminal/progress.h"
 #include "client/terminal/shared.h"
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -34,12 +35,16 @@ class Sender {
  private:
   explicit Sender(std::FILE* err) : err_(err) {}
   static void on_report(rd_kafka_t*, const rd_kafka_message_t* message, void*);
+  void wait_for_window();
   void count_failure(rd_kafka_resp_err_t error);
   Failure not_delivered() const;
 
   std::FILE* err_;
   std::optional<Progress> progress_;
   std::uint64_t delivered_ = 0;
+  std::size_t queued_bytes_ = 0;  // of all keys and values so far
+  std::size_t delivered_bytes_ = 0;
+  std::chrono::steady_clock::time_point first_sent_at_;
   std::map<rd_kafka_resp_err_t, std::uint64_t> failures_;
   std::optional<std::string> mistaken_time_;  // the first header that a topic with delays would refuse
   std::string failed_topic_;                  // of the latest failure

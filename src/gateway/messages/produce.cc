@@ -147,7 +147,7 @@ Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
       continue;
     }
     const Code code = one.error().code;
-    const int number = code == Code::kUnavailable
+    const int number = code == Code::kUnavailable || code == Code::kTooMany
                            ? kMayRetry
                            : static_cast<int>(code == Code::kForbidden ? code : Code::kKafka);
     fmt::format_to(std::back_inserter(text),
