@@ -20,6 +20,7 @@ const SECTIONS = new Map([
     { title: "Dead letters", list: () => import("./topic-kinds.js"), item: () => import("./dead-letters.js") },
   ],
   ["waiting", { title: "Delayed", list: () => import("./topic-kinds.js"), item: () => import("./waiting.js") }],
+  ["clients", { title: "Clients", list: () => import("./clients.js") }],
   ["access", { title: "Access", list: () => import("./access.js") }],
   ["connect", { title: "Connect", list: () => import("./connect.js") }],
 ]);

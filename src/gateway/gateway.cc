@@ -78,6 +78,7 @@ class Gateway::Parts {
     add_group_routes(routes_, history_);
     add_queue_history_route(routes_, history_);
     add_security_routes(routes_);
+    add_client_routes(routes_);
     add_queue_admin_routes(routes_);
     add_named_queue_routes(routes_);
     services_.logins.when_ended([this] { services_.loop.executor.post([this] { end_without_login(); }); });

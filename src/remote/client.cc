@@ -5,6 +5,7 @@
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/find_coordinator.h"
 #include "metadata/key_partitioner.h"
+#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -97,9 +98,14 @@ Task<bool> Client::serves(kafka::ApiKey key) {
 }
 
 Task<bool> Client::has_own_apis() {
+  return has_level(metadata::kLevelOfRedrive);
+}
+
+Task<bool> Client::has_level(std::uint32_t level) {
   const auto features = co_await ask_features();
-  co_return std::ranges::count(features.finalized_features, kafka::kOwnApisFeature,
-                               &kafka::ApiVersionsResponse::FinalizedFeatureKey::name) > 0;
+  co_return features.finalized_features_epoch >=
+      level&& std::ranges::count(features.finalized_features, kafka::kOwnApisFeature,
+                                 &kafka::ApiVersionsResponse::FinalizedFeatureKey::name) > 0;
 }
 
 // ---- topics and leaders ---------------------------------------------------------------------------------

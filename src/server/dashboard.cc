@@ -50,6 +50,7 @@ constexpr Panel kPanels[] = {
     {"Topic size, all replicas", "bytes", kByTopic, "topk(10, sum by (topic) (kontiki_topic_size_bytes{0}))"},
     {"Free disk space", "bytes", kByBroker, "kontiki_disk_free_bytes{0}"},
     {"Client connections", "none", kByBroker, "kontiki_connections{0}"},
+    {"Throttled connections", "none", kByBroker, "kontiki_connections_throttled{0}"},
     {"Processor cores used", "none", kByBroker, "rate(process_cpu_seconds_total{1})"},
     {"Memory", "bytes", kByBroker, "process_resident_memory_bytes{0}"},
     {"File descriptors used", "percentunit", kByBroker, "process_open_fds{0} / process_max_fds{0}"},

@@ -164,6 +164,7 @@ class OpenApi(ConsoleTest):
         worker = self.spawn("consume jobs --share readers -f %o\\n")
         self.assertEqual(worker.stdout.readline(), "0\n")
         self.assertTrue(self.filled("members", "GET /api/group", name="readers", skip=0, limit=1)[0]["partitions"])
+        self.filled("clients", "GET /api/clients", filter="kontiki", sort="-connections", skip=0, limit=5)
         self.end_process(worker)
         self.filled("groups", "GET /api/groups", filter="work", skip=0, limit=1)
         last = self.filled("groups", "GET /api/groups", topic="jobs", without_members=True, sort="-name", limit=1)

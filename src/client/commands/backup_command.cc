@@ -14,6 +14,7 @@
 #include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
+#include "remote/quotas.h"
 
 #include <fmt/format.h>
 
@@ -95,6 +96,24 @@ Outcome<void> save_access(Session& session, Manifest& manifest) {
   return {};
 }
 
+// A backup does not need the right that quotas take, nor a Kafka that lists them.
+Outcome<void> save_quotas(Io& io, Session& session, Manifest& manifest) {
+  auto listed = session.wait(remote::list_quotas(session.client()), "list the quotas");
+  if (!listed) {
+    const Failure failure = session.failure(listed.error(), "list the quotas");
+    if (listed.error().code != tasks::Code::kForbidden &&
+        listed.error().error != kafka::ErrorCode::kUnsupportedVersion)
+      return unexpected(failure);
+    fmt::print(io.err, "kontiki: the backup has no quotas: {}\n", failure.message);
+    return {};
+  }
+  manifest.quotas = std::move(listed->quotas);
+  if (listed->others > 0)
+    fmt::print(io.err, "kontiki: the backup leaves out {} that only Kafka has\n",
+               count_of(listed->others, "quota"));
+  return {};
+}
+
 // Records behind an open transaction are acknowledged, but no consumer can read them yet.
 void warn_of_open_transactions(Io& io, const std::string& topic, const OffsetRanges& written,
                                const OffsetRanges& readable) {
@@ -162,8 +181,10 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
     return failed(ExitCode::kUsage, fmt::format("{} is not an empty folder; name a new one", options.folder));
   Manifest manifest;
   if (auto saved = save_topics(session, options, manifest); !saved) return saved;
-  if (options.topics.empty())
+  if (options.topics.empty()) {
     if (auto saved = save_access(session, manifest); !saved) return saved;
+    if (auto saved = save_quotas(io, session, manifest); !saved) return saved;
+  }
   // Offsets are saved before records. A restored group may then read a record again, but it never skips one.
   if (auto saved = save_groups(io, session, manifest); !saved) return saved;
   if (!options.topics.empty()) manifest.keep_only(options.topics);
@@ -176,13 +197,15 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
                         {"messages", manifest.messages()},
                         {"groups", manifest.groups.size()},
                         {"rules", manifest.rules.size()},
-                        {"users", manifest.users.size()}});
+                        {"users", manifest.users.size()},
+                        {"quotas", manifest.quotas.size()}});
     return {};
   }
   fmt::print(io.out, "saved {}, {}, {}, {} and {} in {}\n", count_of(manifest.topics.size(), "topic"),
              count_of(manifest.messages(), "message"), count_of(manifest.groups.size(), "group"),
              count_of(manifest.rules.size(), "rule"), count_of(manifest.users.size(), "user name"),
              options.folder);
+  if (!manifest.quotas.empty()) fmt::print(io.out, "saved {}\n", count_of(manifest.quotas.size(), "quota"));
   if (!options.with_records) fmt::print(io.out, "add --records to save the messages, too\n");
   return {};
 }
@@ -190,14 +213,14 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
 }  // namespace
 
 void add_backup_command(Syntax kontiki) {
-  const Syntax command =
-      kontiki.command("backup", "Save topics, settings, offsets, rules, user names and optionally messages",
-                      "kontiki backup monday --records\nkontiki backup orders-only --records --topic orders");
+  const Syntax command = kontiki.command(
+      "backup", "Save topics, settings, offsets, rules, quotas, user names and optionally messages",
+      "kontiki backup monday --records\nkontiki backup orders-only --records --topic orders");
   auto& options = runs_connected(command, run_backup);
   command.path("FOLDER", options.folder, "a new or empty folder").required();
   command.boolean("--records", options.with_records, "also save the messages");
   command.texts("-t,--topic TOPIC", options.topics,
-                "save only this topic and its offsets, without rules and users; may be repeated");
+                "save only this topic and its offsets, without rules, quotas and users; may be repeated");
   command.json(options.json);
 }
 

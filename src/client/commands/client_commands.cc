@@ -12,6 +12,8 @@ void add_client_commands(Syntax kontiki) {
   add_transaction_commands(kontiki);
   add_user_commands(kontiki);
   add_acl_commands(kontiki);
+  add_quota_commands(kontiki);
+  add_client_list_command(kontiki);
   add_cluster_command(kontiki);
   add_backup_command(kontiki);
   add_restore_command(kontiki);

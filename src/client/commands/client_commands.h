@@ -26,6 +26,8 @@ void add_transaction_commands(Syntax kontiki);
 void add_user_commands(Syntax kontiki);
 void add_user_key_commands(Syntax user);
 void add_acl_commands(Syntax kontiki);
+void add_quota_commands(Syntax kontiki);
+void add_client_list_command(Syntax kontiki);
 void add_cluster_command(Syntax kontiki);
 void add_health_commands(Syntax cluster);
 void add_backup_command(Syntax kontiki);

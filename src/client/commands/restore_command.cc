@@ -8,6 +8,7 @@
 #include "client/terminal/table.h"
 #include "metadata/topic_configs.h"
 #include "remote/groups.h"
+#include "remote/quotas.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -49,6 +50,11 @@ class Restore {
         succeeded(session_.run(remote::create_rules(session_.client(), manifest_.rules), "add the rule",
                                "`kontiki acl list` shows which rules were added")))
       rules_ = manifest_.rules.size();
+    // Quotas come last, since they would slow the restore down.
+    if (!manifest_.quotas.empty() &&
+        succeeded(session_.run(remote::change_quotas(session_.client(), manifest_.quotas), "set the quotas",
+                               "`kontiki quota list` shows which quotas were set")))
+      quotas_ = manifest_.quotas.size();
     print_result(users_without_password());
     if (problems_.empty()) return {};
     return failed(ExitCode::kRefused,
@@ -245,11 +251,13 @@ class Restore {
                                   {"messages", manifest_.messages()},
                                   {"groups", groups},
                                   {"rules", rules_},
+                                  {"quotas", quotas_},
                                   {"users_without_password", json::array(users.begin(), users.end())},
                                   {"problems", json::array(problems_.begin(), problems_.end())}});
     fmt::print(io_.out, "restored {}, {}, {} and {}\n", count_of(manifest_.topics.size(), "topic"),
                count_of(manifest_.messages(), "message"), count_of(groups, "group"),
                count_of(rules_, "rule"));
+    if (quotas_ > 0) fmt::print(io_.out, "restored {}\n", count_of(quotas_, "quota"));
     if (!users.empty())
       fmt::print(io_.out, "these users need a password; set it with `kontiki user add USER`:\n");
     for (const std::string& user : users) fmt::print(io_.out, "  {}\n", printable(user));
@@ -263,6 +271,7 @@ class Restore {
   std::set<std::string> failed_groups_;
   std::set<std::string> finishing_;  // topics whose settings are applied, or about to be
   std::size_t rules_ = 0;            // that are restored
+  std::size_t quotas_ = 0;           // that are restored
   std::optional<Failure> stop_;      // why no further step is taken
   std::vector<std::string> problems_;
 };
@@ -288,7 +297,7 @@ void add_restore_command(Syntax kontiki) {
   auto& options = runs_on_cluster(command, run_restore);
   command.path("FOLDER", options.folder, "a folder that `kontiki backup` wrote").required();
   command.texts("-t,--topic TOPIC", options.topics,
-                "restore only this topic and its groups, without rules and users; may be repeated");
+                "restore only this topic and its groups, without rules, quotas and users; may be repeated");
   command.number("-r,--replication-factor N", options.replication_factor, 1, limits::kReplicasMax,
                  "replicas of each partition (default: as saved)");
   command.boolean("--keep-expired", options.keeps_expired,

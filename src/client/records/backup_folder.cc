@@ -8,6 +8,7 @@
 #include "metadata/group_configs.h"
 #include "metadata/names.h"
 #include "records/json_record.h"
+#include "remote/quotas.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
@@ -94,6 +95,7 @@ void Manifest::keep_only(const std::vector<std::string>& names) {
   });
   rules.clear();
   users.clear();
+  quotas.clear();
 }
 
 Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest) {
@@ -133,7 +135,8 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                         {"topics", topics},
                         {"groups", groups},
                         {"rules", rules},
-                        {"users", users}};
+                        {"users", users},
+                        {"quotas", remote::quotas_json(manifest.quotas)}};
   return write_file(folder + kManifestFile, json::serialize(all) + "\n");
 }
 
@@ -157,6 +160,7 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
   for (const json::value& one : fields.array("rules")) manifest.rules.push_back(saved_rule({one, error}));
   for (const json::value& one : fields.array("users"))
     manifest.users.emplace_back(JsonFields(one, error).text("user"));
+  if (fields.has("quotas")) manifest.quotas = remote::quotas_in(fields.array("quotas"), error);
   if (!error.empty()) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, error));
   return manifest;
 }

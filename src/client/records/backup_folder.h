@@ -4,6 +4,7 @@
 #include "base/uuid.h"
 #include "client/records/range_reader.h"
 #include "client/terminal/shared.h"
+#include "metadata/quotas.h"
 #include "remote/access.h"
 #include "remote/offsets.h"
 #include "remote/settings.h"
@@ -50,9 +51,10 @@ struct Manifest {
   std::vector<SavedGroup> groups;
   std::vector<remote::AccessRule> rules;
   std::vector<std::string> users;
+  metadata::Quotas quotas = {};
 
   std::size_t messages() const;
-  // Keeps these topics, and the groups that have offsets or their dead letters in them. Drops rules and users.
+  // Keeps these topics, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.
   void keep_only(const std::vector<std::string>& names);
 };
 

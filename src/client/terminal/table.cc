@@ -1,6 +1,7 @@
 #include "client/terminal/table.h"
 
 #include "cli/colour.h"
+#include "cli/units.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -44,6 +45,10 @@ std::string printable(std::string text) {
   for (char& c : text)
     if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = '?';
   return text;
+}
+
+std::string byte_rate_text(double bytes_per_second) {
+  return cli::size_text(static_cast<std::int64_t>(std::min(bytes_per_second, 0x1p62))) + "/s";
 }
 
 std::string or_dash(const std::string& text) {

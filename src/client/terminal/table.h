@@ -27,7 +27,8 @@ std::string count_of(std::size_t n, const std::string& noun);
 
 // "-" for a negative number, which means "not known".
 std::string number_text(std::int64_t number);
-std::string or_dash(const std::string& text);  // "-" for the empty text
+std::string byte_rate_text(double bytes_per_second);  // "1.5 MiB/s"
+std::string or_dash(const std::string& text);         // "-" for the empty text
 
 // Replaces control characters with '?'. Names and headers come from other clients and must not steer the terminal.
 std::string printable(std::string text);

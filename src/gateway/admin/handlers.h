@@ -16,6 +16,7 @@ void add_topic_routes(Routes& routes);
 void add_group_routes(Routes& routes, History& history);
 void add_queue_history_route(Routes& routes, History& history);
 void add_security_routes(Routes& routes);
+void add_client_routes(Routes& routes);
 void add_queue_admin_routes(Routes& routes);
 void add_letter_routes(Routes& routes);
 void add_named_queue_routes(Routes& routes);

@@ -24,6 +24,7 @@ const PAGES = [
   ["dead-letters/dlq.jobs", "letter-0"],
   ["waiting", "jobs-later"],
   ["waiting/jobs-later", "second"],
+  ["clients", "kontiki-http"],
   ["access", "--users"],
   ["access/rules", "no effect"],
   ["connect", "bootstrap.servers"],
