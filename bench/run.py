@@ -20,7 +20,7 @@ import machine
 import plots
 import rig
 import table
-from scenarios import builds, cluster, jobs, nearest, over_http, peers, producing, queues, reading
+from scenarios import builds, cluster, jobs, nearest, over_http, peers, producing, queues, quotas, reading
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             producing.transactions, producing.tls, reading.catch_up, reading.cold,
@@ -28,7 +28,7 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
                                             jobs.ordered, jobs.backlog, jobs.http_rounds, jobs.idle_worker, jobs.sqs,
                                             over_http.http_produce, over_http.listeners, peers.peers, peers.in_turn,
-                                            builds.other_build)}
+                                            quotas.quota, builds.other_build)}
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
 TINY_TRIES = 3  # the machine may stand still for longer than such a run takes; what is broken fails each time
