@@ -8,11 +8,20 @@ import sys
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "process"))
+for folder in ("process", "clients"):
+    sys.path.insert(0, str(Path(__file__).resolve().parent.parent / folder))
 
-from _cluster import KONTIKI, ProcessTest  # noqa: E402  (its folder has to be known first)
+from _cluster import KONTIKI, ProcessTest, wait_until  # noqa: E402  (its folder has to be known first)
+from _page import ask_versions  # noqa: E402
 
 RELEASED = os.environ.get("RELEASED", "build/released/b2995b6/kontiki")
+FETCH_BY_ID = (1, 4, 18)  # API key, lowest and highest version
+# Metadata, FindCoordinator, WriteTxnMarkers, ListConfigResources: 1b495fe has added to these without a level.
+WITHOUT_LEVEL = {3, 10, 27, 74}
+
+
+def offer(broker):
+    return [one for one in ask_versions(broker.kafka) if one[0] not in WITHOUT_LEVEL]
 
 
 class Upgrade(ProcessTest):
@@ -34,11 +43,13 @@ class Upgrade(ProcessTest):
     def replace_all(self, binary):
         """Each broker stops, and starts with the binary when the others can do without it."""
         for broker in self.all:
+            self.assertEqual([offer(one) for one in self.all], [offer(broker)] * 3, "a released broker is among them")
             broker.stop()
             broker.binary = binary
             broker.start()
             broker.wait_ready()
             self.wait_in_step(self.all, "t", 3, seconds=60)
+        wait_until("all offer the new versions", lambda: all(FETCH_BY_ID in offer(one) for one in self.all))
 
     def test_nothing_is_lost(self):
         verifier = self.start_producing(self.all, "t", "--per-second", "2000")

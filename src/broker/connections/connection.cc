@@ -183,8 +183,9 @@ std::string Connection::why_refused(const Incoming& incoming) const {
     return fmt::format("{} of {} bytes is too large for the memory of this broker",
                        kafka::to_string(incoming.key), incoming.bytes);
   const kafka::ApiInfo* api = kafka::find_api(incoming.key);
-  const bool served =
-      api != nullptr && find_handler(incoming.key) != nullptr && api->serves(incoming.version);
+  const bool served = api != nullptr && find_handler(incoming.key) != nullptr &&
+                      api->serves(incoming.version) &&
+                      incoming.version <= newest_offered(*api, shard_.cluster().level());
   // Of that one the answer to an unknown version says which ones are known.
   if (served || incoming.key == kafka::ApiKey::kApiVersions) return {};
   return fmt::format("{} version {} is not supported", kafka::to_string(incoming.key), incoming.version);
