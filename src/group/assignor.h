@@ -35,6 +35,7 @@ class TopicDirectory {
   // Another one whenever an answer below may have changed.
   virtual std::uint64_t version() const = 0;
   virtual std::optional<Topic> find(std::string_view name) const = 0;
+  virtual bool has(const TopicId& id) const = 0;
   // The names that match as a whole. None: this is not a regular expression.
   virtual std::optional<std::vector<std::string>> matching(const std::string& regex) const = 0;
   virtual Rules rules(const std::string& group) const = 0;

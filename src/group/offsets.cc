@@ -31,6 +31,22 @@ bool has_classic_instance(const LiveGroup& group, const Caller& caller) {
   return holder != group.instances.end() && group.consumers.at(holder->second).consumer.classic;
 }
 
+// Null unless the member still has partitions of a deleted topic. It may then mean that topic by the name of a new one.
+const Consumer* holder_of_deleted_topic(const LiveGroup& group, const Caller& caller,
+                                        const TopicDirectory& topics) {
+  const auto known = group.consumers.find(caller.member_id);
+  if (known == group.consumers.end() || known->second.consumer.classic) return nullptr;
+  const Consumer& consumer = known->second.consumer;
+  const auto is_deleted = [&](const auto& held) { return !topics.has(held.first); };
+  const bool holds_one = std::ranges::any_of(consumer.assigned, is_deleted) ||
+                         std::ranges::any_of(consumer.revoking, is_deleted);
+  return holds_one ? &consumer : nullptr;
+}
+
+bool has_part_of(const Consumer& consumer, const TopicId& topic) {
+  return consumer.assigned.contains(topic) || consumer.revoking.contains(topic);
+}
+
 }  // namespace
 
 // In a transaction, clients of before version 3 do not say who they are, and what is committed while the
@@ -109,6 +125,7 @@ void Coordinator::commit_offsets(RequestToken token, const CommitRequest& reques
   const Group* replicated = groups_.find(name);
   const std::size_t before =
       group->uncommitted_offsets + (replicated == nullptr ? 0 : replicated->offsets.size());
+  const Consumer* outdated = holder_of_deleted_topic(*group, request.caller, topics_);
   Offsets offsets;
   ListAnswer body;
   std::size_t added = 0;
@@ -120,7 +137,9 @@ void Coordinator::commit_offsets(RequestToken token, const CommitRequest& reques
     const std::size_t bytes_before = known == nullptr ? 0 : bytes_of(partition.partition, *known);
     const std::size_t bytes = bytes_of(partition.partition, committed);
     const std::size_t more = bytes - std::min(bytes, bytes_before);
-    if (partition.metadata.size() > config_.offset_metadata_bytes_max)
+    if (outdated != nullptr && !has_part_of(*outdated, partition.topic_id))
+      error = Error::kUnknownTopicOrPartition;
+    else if (partition.metadata.size() > config_.offset_metadata_bytes_max)
       error = Error::kOffsetMetadataTooLarge;
     else if (known == nullptr && before + added >= limits::kGroupOffsetsMax)
       error = Error::kInvalidCommitOffsetSize;

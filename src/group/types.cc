@@ -95,6 +95,8 @@ const char* to_string(Error error) {
       return "STALE_MEMBER_EPOCH";
     case Error::kInvalidRegularExpression:
       return "INVALID_REGULAR_EXPRESSION";
+    case Error::kUnknownTopicOrPartition:
+      return "UNKNOWN_TOPIC_OR_PARTITION";
   }
   return "?";
 }

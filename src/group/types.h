@@ -61,6 +61,7 @@ enum class Error : std::uint8_t {
   kUnsupportedAssignor,
   kStaleMemberEpoch,
   kInvalidRegularExpression,
+  kUnknownTopicOrPartition,
 };
 const char* to_string(Error error);  // Kafka's name
 

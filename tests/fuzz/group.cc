@@ -25,6 +25,7 @@ class NoTopics final : public group::TopicDirectory {
   }
   std::uint64_t version() const override { return 1; }
   std::optional<Topic> find(std::string_view) const override { return std::nullopt; }
+  bool has(const TopicId&) const override { return false; }
   std::optional<std::vector<std::string>> matching(const std::string&) const override { return std::nullopt; }
 };
 

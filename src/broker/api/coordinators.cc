@@ -80,6 +80,8 @@ kafka::ErrorCode code_of(group::Error error) {
       return ErrorCode::kStaleMemberEpoch;
     case Error::kInvalidRegularExpression:
       return ErrorCode::kInvalidRegularExpression;
+    case Error::kUnknownTopicOrPartition:
+      return ErrorCode::kUnknownTopicOrPartition;
   }
   return ErrorCode::kUnknownServerError;
 }

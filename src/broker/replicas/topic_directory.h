@@ -22,6 +22,7 @@ class ClusterTopics final : public group::TopicDirectory {
 
   std::uint64_t version() const override { return cluster_.applied().value; }
   std::optional<Topic> find(std::string_view name) const override;
+  bool has(const TopicId& id) const override { return cluster_.topic(id) != nullptr; }
   // By the rules of RE2, as in Kafka; without internal topics.
   std::optional<std::vector<std::string>> matching(const std::string& regex) const override;
   group::Rules rules(const std::string& group) const override;

@@ -36,6 +36,9 @@ class FakeTopics final : public TopicDirectory {
     const auto it = topics.find(name);
     return it == topics.end() ? std::nullopt : std::optional(it->second);
   }
+  bool has(const TopicId& id) const override {
+    return std::ranges::any_of(topics, [&](const auto& one) { return one.second.id == id; });
+  }
   std::optional<std::vector<std::string>> matching(const std::string& regex) const override {
     if (regex == "(") return std::nullopt;
     const std::string_view start = std::string_view(regex).substr(0, regex.find(".*"));
