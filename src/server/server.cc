@@ -102,8 +102,15 @@ std::size_t default_shards() {
 std::size_t shard_count(env::Disk& disk, const ServerConfig& config) {
   if (config.shards != 0) return config.shards;
   const auto identity = broker::read_identity(disk, config.data_dir);
-  if (identity && *identity) return (*identity)->shards;
-  return default_shards();
+  const std::size_t possible = default_shards();
+  if (!identity || !*identity) return possible;
+  const std::size_t shards = (*identity)->shards;
+  if (shards < possible)
+    log(LogLevel::kInfo,
+        "the data folder keeps its number of shards, {}, and this machine has room for {}. \"Move to a larger "
+        "machine\" in docs/operating.md says how to use them",
+        shards, possible);
+  return shards;
 }
 
 broker::BrokerOptions broker_options(const ServerConfig& config, std::size_t shards) {

@@ -166,8 +166,9 @@ Result<Identity, IdentityProblem> claim_folder(env::Disk& disk, const std::strin
                     dir, identity.node_id.value, wanted.node_id.value, identity.node_id.value));
   if (identity.shards != wanted.shards)
     return mismatch(fmt::format(
-        "The data folder {} was made with {} shards, not with {}. Start this broker with --shards {}.", dir,
-        identity.shards, wanted.shards, identity.shards));
+        "The data folder {} was made with {} shards, not with {}. Start this broker with --shards {}. "
+        "Another number needs an empty folder: see \"Move to a larger machine\" in docs/operating.md.",
+        dir, identity.shards, wanted.shards, identity.shards));
   if (identity.seeds == 0 && wanted.seeds == kJoined) {
     identity.seeds = kJoined;
     if (const auto written = write_identity(disk, dir, identity); !written)
