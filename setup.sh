@@ -49,17 +49,18 @@ test_packages=(
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     kcat python3-kafka python3-lz4 python3-snappy python3-zstandard python3-confluent-kafka python3-boto3
     curl ca-certificates iproute2
+    valgrind  # of the benchmark that counts instructions
     chromium python3-jsonschema  # of tests/console
 )
 command -v node >/dev/null || test_packages+=(nodejs)
 command -v npm >/dev/null || test_packages+=(npm)
 bench_packages=(
     python3-matplotlib
-    nats-server libnats-dev redis-server libhiredis-dev rabbitmq-server librabbitmq-dev  # the peers
+    redis-server libhiredis-dev rabbitmq-server librabbitmq-dev  # the peers
 )
 command -v java >/dev/null || bench_packages+=(default-jre-headless)  # of Kafka, which tools/kafka.py fetches
 # What some of them start by themselves; the benchmarks start their own.
-unwanted_services=(prometheus nats-server redis-server rabbitmq-server)
+unwanted_services=(prometheus redis-server rabbitmq-server)
 client_packages=(
     libcurl4-openssl-dev  # of the librdkafka that npm's clients bring
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev

@@ -1,50 +1,69 @@
 #!/usr/bin/env python3
-"""Prints the table of current figures from the results of `make bench`.
+"""Writes results of `make bench` into bench/figures.md. The sections of other scenarios stay as they are.
 
-Usage: bench/figures.py build/bench/results.json [build/compare/results.json...] > bench/figures.md
+Usage: bench/figures.py build/bench/results.json [build/compare/results.json...]
 """
 import json
+import re
+import shutil
 import sys
 from pathlib import Path
 from typing import Any, Iterator
 
+import comparison
 from table import lines, number, target
 
+PAGE = Path(__file__).with_name("figures.md")
 
-def part(report: dict[str, Any]) -> Iterator[str]:
-    machine = report["machine"]
-    yield f"\n## {', '.join(report['scenarios'])}\n"
+
+def rows(result: dict[str, Any]) -> Iterator[str]:
+    yield "| what | result | share of the limit | target |"
+    yield "|---|---|---|---|"
+    for row in result["rows"]:
+        share = "" if row["share"] is None else f"{row['share']:.2f} of {number(row['limit'])}"
+        share += f" ({row['limit_is']})" if share and row["limit_is"] else ""
+        met = {None: "", True: ", met", False: ", **not met**"}[row["is_met"]]
+        yield f"| {row['what'].strip()} | {number(row['value'])} {row['unit']} | {share} | {target(row)}{met} |"
+
+
+def section(report: dict[str, Any], name: str, has_plot: bool) -> Iterator[str]:
+    machine, result = report["machine"], report["scenarios"][name]
+    yield f"## {name}\n"
     yield f"Brokers and client share one machine: {machine['cores']} cores of {machine['processor']}, " \
         f"{machine['memory_bytes'] / 2**30:.0f} GiB.\n"
     yield f"    {report['command']}\n"
-    yield "| scenario | what | result | share of the limit | target |"
-    yield "|---|---|---|---|---|"
+    if has_plot:
+        yield f"![Messages per second of each contender]({name}.svg)\n"
+    yield from comparison.markdown(result) if result.get("comparison") else rows(result)
+    for line in lines(name, result, machine["cores"]):
+        if line.startswith("  noise: "):
+            yield f"\n**The machine was not quiet:** {line.split(': ', 1)[1]}."
+
+
+def update(page: Path, report: dict[str, Any], folder: Path) -> None:
+    """Replaces the sections of the report's scenarios. Plots come from `folder`. A new comparison goes to the top."""
+    failed = [name for name, result in report["scenarios"].items() if "error" in result]
+    if failed or report["tiny"]:
+        why = f"these scenarios failed: {', '.join(failed)}" if failed else "the run had --tiny"
+        sys.exit(f"{page} stays as it is, because {why}.")
+    head, *old = re.split(r"^(?=## )", page.read_text(), flags=re.MULTILINE)
+    sections = {text.split("\n", 1)[0].removeprefix("## "): text for text in old}
     for name, result in report["scenarios"].items():
-        for row in result["rows"]:
-            share = "" if row["share"] is None else f"{row['share']:.2f} of {number(row['limit'])}"
-            share += f" ({row['limit_is']})" if share and row["limit_is"] else ""
-            met = {None: "", True: ", met", False: ", **not met**"}[row["is_met"]]
-            value = f"{number(row['value'])} {row['unit']}"
-            yield f"| `{name}` | {row['what'].strip()} | {value} | {share} | {target(row)}{met} |"
-    noise = [f"- `{name}`: {line.split(': ', 1)[1]}" for name, result in report["scenarios"].items()
-             for line in lines(name, result, machine["cores"]) if line.startswith("  noise: ")]
-    if noise:
-        yield "\n**The machine was not quiet in this run:**"
-        yield from noise
+        plot = folder / f"{name}.svg"
+        if plot.exists():
+            shutil.copyfile(plot, page.with_name(plot.name))
+        if result.get("comparison") and name not in sections:
+            sections = {name: "", **sections}
+        sections[name] = "\n".join(section(report, name, plot.exists()))
+    page.write_text("\n\n".join(text.strip() for text in (head, *sections.values())) + "\n")
 
 
 def main() -> None:
-    paths = sys.argv[1:]
-    if not paths or not all(Path(path).is_file() for path in paths):
+    paths = [Path(word) for word in sys.argv[1:]]
+    if not paths or not all(path.is_file() for path in paths):
         sys.exit(__doc__)
-    reports = [json.loads(Path(path).read_text()) for path in paths]
-    failed = [name for report in reports for name, result in report["scenarios"].items() if "error" in result]
-    if failed:
-        sys.exit(f"these scenarios failed: {', '.join(failed)}. Run them again.")
-    print("# Current figures\n\nThe [README](README.md) explains the limits. This command writes the page:\n")
-    print(f"    bench/figures.py {' '.join(paths)} > bench/figures.md")
-    for report in reports:
-        print("\n".join(part(report)))
+    for path in paths:
+        update(PAGE, json.loads(path.read_text()), path.parent)
 
 
 if __name__ == "__main__":

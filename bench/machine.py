@@ -1,4 +1,5 @@
 """On what the numbers were measured."""
+import contextlib
 import os
 import platform
 import subprocess
@@ -26,6 +27,22 @@ def stolen_share(since):
     """Of the CPU time since cpu_ticks() gave `since`, what the hypervisor gave to others."""
     stolen, everything = cpu_ticks()
     return (stolen - since[0]) / max(1, everything - since[1])
+
+
+def cpu_seconds(pids):
+    """What these processes have used since they started."""
+    stats = [Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split() for pid in pids]
+    return sum(int(fields[11]) + int(fields[12]) for fields in stats) / os.sysconf("SC_CLK_TCK")
+
+
+def disk_bytes(folder):
+    """The space that the files below a folder take; they may come and go meanwhile."""
+    blocks = 0
+    for parent, _, names in os.walk(folder):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                blocks += os.lstat(os.path.join(parent, name)).st_blocks
+    return blocks * 512
 
 
 def file_system(folder):

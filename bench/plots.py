@@ -3,6 +3,8 @@ it nothing is drawn, and a line says so."""
 import math
 import sys
 
+import comparison
+
 NINES = (0, 0.9, 0.99, 0.999, 0.9999, 0.99999)
 
 
@@ -17,6 +19,12 @@ def draw(report, out):
     from matplotlib import pyplot
     drawn = []
     for name, result in report["scenarios"].items():
+        if result.get("comparison"):
+            figure = comparison.plot(pyplot, result["comparison"])
+            drawn.append(out / f"{name}.svg")
+            with pyplot.rc_context({"svg.fonttype": "none"}):  # text stays text, and the file small
+                figure.savefig(drawn[-1], metadata={"Date": None, "Creator": None})
+            pyplot.close(figure)
         flows = {(run, kind): load[kind] for run, load in result["runs"].items() for kind in ("produced", "consumed")
                  if kind in load}
         for what, plot in (("latency", latency_by_percentile), ("time", over_time)):

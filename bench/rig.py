@@ -74,6 +74,12 @@ class Servers:
         result["counters"] = {name: after[name] - before.get(name, 0) for name in after}
         return result
 
+    def light(self, **options):
+        """One run of the light client against it; options as in `kontiki_bench light --help`."""
+        options = {"driver": self.driver, "servers": self.addresses, "replicas": self.replicas, "watch": self.pids,
+                   "set": self.settings, **options}
+        return call("light", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS)
+
     def counters(self):
         return {}
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Kontiki on this machine and writes what came out: a table, one JSON file, plots. See README.md.
 
-Usage: run.py [--scenario NAME]... [--seconds N] [--tiny] [--out FOLDER] [--folder FOLDER] [--list]
+Usage: run.py [--scenario NAME]... [--seconds N] [--tiny] [--figures] [--out FOLDER] [--folder FOLDER] [--list]
 """
 import argparse
 import datetime
@@ -16,19 +16,21 @@ import time
 import traceback
 from pathlib import Path
 
+import figures
 import machine
 import plots
 import rig
 import table
-from scenarios import builds, cluster, jobs, nearest, over_http, peers, producing, queues, quotas, reading
+from scenarios import builds, cluster, in_turn, jobs, nearest, over_http, peers, producing, queues, quotas, reading, shards, steady
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             producing.transactions, producing.tls, reading.catch_up, reading.cold,
                                             reading.compaction, nearest.nearest, cluster.idle, cluster.failover, cluster.clean_stop,
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
                                             jobs.ordered, jobs.backlog, jobs.http_rounds, jobs.idle_worker, jobs.sqs,
-                                            over_http.http_produce, over_http.listeners, peers.peers, peers.in_turn,
-                                            quotas.quota, builds.other_build)}
+                                            over_http.http_produce, over_http.listeners, peers.peers, in_turn.in_turn,
+                                            steady.retention, steady.returning, shards.shards, quotas.quota, builds.other_build)}
+NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
 TINY_TRIES = 3  # the machine may stand still for longer than such a run takes; what is broken fails each time
@@ -39,6 +41,7 @@ class Bench:
 
     def __init__(self, options):
         self.seconds = options.seconds
+        self.minutes = options.minutes
         self.tiny = options.tiny
         self.peers = options.peer or [""]  # parts of their names
         self.cores = len(os.sched_getaffinity(0))
@@ -63,8 +66,10 @@ class Bench:
 
 def parse():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--scenario", action="append", choices=list(SCENARIOS), help="only this one; may be given again")
+    parser.add_argument("--scenario", action="append", choices=list(NAMED), help="only this one; may be given again")
     parser.add_argument("--seconds", type=float, default=10, help="of each measurement (default 10)")
+    parser.add_argument("--minutes", type=float, default=11, help="of the scenario peers, with its warm-up (default 11)")
+    parser.add_argument("--figures", action="store_true", help="write the results into bench/figures.md")
     parser.add_argument("--limit-seconds", type=float, default=0.5, help="of each measurement of the machine's limits")
     parser.add_argument("--peer", action="append", metavar="NAME", help="only those with this in their name; may be given again")
     parser.add_argument("--tiny", action="store_true", help="small counts: only to see that everything runs")
@@ -90,7 +95,7 @@ def measure(bench, name):
     begin = time.monotonic()
     for _ in range(TINY_TRIES if bench.tiny else 1):
         try:
-            result = SCENARIOS[name](bench).as_json()
+            result = NAMED[name](bench).as_json()
             if bench.tiny:
                 check_complete(result)
             break
@@ -104,8 +109,8 @@ def measure(bench, name):
 def main():
     options = parse()
     if options.list:
-        for name, scenario in SCENARIOS.items():
-            print(f"{name:12} {scenario.__doc__.splitlines()[0]}")
+        for name, scenario in NAMED.items():
+            print(f"{name:14} {scenario.__doc__.splitlines()[0]}")
         return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))  # by way of everything that cleans up
     out = Path(options.out)
@@ -132,11 +137,16 @@ def run_all(options, out, scratch):
         (out / "results.json").write_text(json.dumps(report, indent=1) + "\n")
     if options.tiny:
         print("\ntiny counts: these numbers show that everything runs, and nothing else")
+    for name in report["scenarios"]:
+        (out / f"{name}.svg").unlink(missing_ok=True)  # figures.py must not take the plot of an earlier run
     drawn = plots.draw(report, out) if options.plots else []
     print(f"\n{out / 'results.json'}" + "".join(f"\n{path}" for path in drawn))
     failed = [name for name, result in report["scenarios"].items() if "error" in result]
     if failed:
         print(f"failed: {', '.join(failed)}", file=sys.stderr)
+    if options.figures:
+        figures.update(figures.PAGE, report, out)
+        print(figures.PAGE)
     return 1 if failed else 0
 
 

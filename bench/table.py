@@ -46,6 +46,8 @@ def lines(name, result, cores):
     shares = [share for run in result["runs"].values() if (share := others_share(run, cores)) is not None]
     if max(shares, default=0) > OTHERS_SHARE_MAX:
         yield f"  noise: other processes took up to {max(shares) * 100:.0f} % of the CPU; repeat this on a quiet machine"
+    if result.get("comparison"):  # it repeats the turns that the hypervisor disturbed, and marks the cells that stay so
+        return
     stolen = max((run["machine"]["stolen_seconds"] / (cores * run["seconds"]) for run in result["runs"].values()), default=0)
     if stolen > STOLEN_SHARE_MAX:
         yield f"  noise: the hypervisor gave up to {stolen * 100:.0f} % of the CPU to others; repeat this at a quiet time"

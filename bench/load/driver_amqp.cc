@@ -1,8 +1,6 @@
 // Driver "amqp": RabbitMQ by its C client, librabbitmq, with publisher confirms. A partition is a durable
 // queue of its own, TOPIC-n, led by the server through which it was declared: messages go there, as clients
 // of Kafka send them, which spares RabbitMQ a hop. Messages are persistent (delivery mode 2).
-//
-// --set queue=quorum (the default) or stream.
 #include "servers.h"
 
 #include <amqp.h>
@@ -46,13 +44,13 @@ class Connection {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  void declare_queue(const std::string& queue, const std::string& type, std::int32_t replicas) {
+  void declare_queue(const std::string& queue, std::int32_t replicas) {
     std::array<amqp_table_entry_t, 2> entries{};
     entries[0].key = bytes_of("x-queue-type");
     entries[0].value.kind = AMQP_FIELD_KIND_UTF8;
-    entries[0].value.value.bytes = bytes_of(type);
+    entries[0].value.value.bytes = bytes_of("quorum");
     // So many of the cluster's nodes have a copy.
-    entries[1].key = bytes_of(type == "stream" ? "x-initial-cluster-size" : "x-quorum-initial-group-size");
+    entries[1].key = bytes_of("x-quorum-initial-group-size");
     entries[1].value.kind = AMQP_FIELD_KIND_I32;
     entries[1].value.value.i32 = replicas;
     const amqp_table_t arguments{.num_entries = 2, .entries = entries.data()};
@@ -222,17 +220,14 @@ class AmqpWorker : public Consumer {
 
 class AmqpDriver : public Driver {
  public:
-  explicit AmqpDriver(const DriverOptions& options)
-      : servers_(parse_servers(options.servers)), queue_type_(setting(options, "queue", "quorum")) {
-    if (queue_type_ != "quorum" && queue_type_ != "stream") fail("--set queue: quorum or stream");
-  }
+  explicit AmqpDriver(const DriverOptions& options) : servers_(parse_servers(options.servers)) {}
 
   void create_topic(const std::string& topic, std::int32_t partitions, std::int32_t replicas) override {
     partitions_ = partitions;
     std::vector<std::unique_ptr<Connection>> connections;
     for (const Server& server : servers_) connections.push_back(std::make_unique<Connection>(server));
     for (std::int32_t i = 0; i < partitions; ++i)
-      connections[server_of(i, servers_.size())]->declare_queue(queue_of(topic, i), queue_type_, replicas);
+      connections[server_of(i, servers_.size())]->declare_queue(queue_of(topic, i), replicas);
   }
   std::unique_ptr<Producer> make_producer(const std::string& topic, OnAcked on_acked) override {
     if (partitions_ == 0)
@@ -251,7 +246,6 @@ class AmqpDriver : public Driver {
 
  private:
   const std::vector<Server> servers_;
-  const std::string queue_type_;
   std::int32_t partitions_ = 0;
 };
 

@@ -63,7 +63,7 @@ class LightRun {
     LoadResult result;
     schedule_.end_ns = std::min(now_ns(), schedule_.end_ns);
     result.seconds = static_cast<double>(schedule_.end_ns - schedule_.begin_ns) / 1e9;
-    if (result.seconds <= 0) fail("all --messages were sent within --warmup");
+    if (result.seconds <= 0) fail("the run was over within --warmup; give --warmup 0");
     result.ended_at =
         std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
     result.machine = machine_use() - machine;
@@ -79,8 +79,8 @@ class LightRun {
   }
 
  private:
-  // A producer sends its next request with an answer, so only --messages leaves none under way.
-  bool has_sent_all() const { return options_.producers > 0 && unanswered_ == 0; }
+  // A connection sends its next request with an answer, so only --messages and --once leave none under way.
+  bool has_sent_all() const { return options_.producers > 0 ? unanswered_ == 0 : fetches_ == 0; }
 
   void watch(Line& line, int operation) const {
     epoll_event event{};
@@ -100,7 +100,7 @@ class LightRun {
   }
 
   bool may_ask(const Line& line) const {
-    if (is_draining_) return false;
+    if (is_draining_ || !line.connection.conversation->has_request()) return false;
     if (line.connection.is_consumer) return line.sent_ns.empty();
     return line.sent_ns.size() < options_.queue.window &&
            (options_.messages == 0 || line.messages_sent < options_.messages);
@@ -112,7 +112,7 @@ class LightRun {
         line.unsent = line.connection.conversation->request();
         line.sent_ns.push_back(now_ns());
         line.messages_sent += options_.batch_messages;
-        if (!line.connection.is_consumer) ++unanswered_;
+        ++(line.connection.is_consumer ? fetches_ : unanswered_);
       }
       const ssize_t sent =
           ::send(line.connection.fd, line.unsent.data(), line.unsent.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -137,7 +137,11 @@ class LightRun {
           line.connection.conversation->answer(Slice(line.input, used, line.input_bytes - used));
       if (!answer) break;
       used += answer->bytes;
-      count(line, answer->messages);
+      if (answer->follow_up.empty()) {
+        count(line, answer->messages);
+      } else {
+        line.unsent = answer->follow_up;
+      }
     }
     if (used == 0) return;
     line.input_bytes -= used;
@@ -157,7 +161,7 @@ class LightRun {
     const std::int64_t now = now_ns();
     const std::int64_t took = now - line.sent_ns.front();
     line.sent_ns.pop_front();
-    if (!line.connection.is_consumer) --unanswered_;
+    --(line.connection.is_consumer ? fetches_ : unanswered_);
     Tally& tally = line.connection.is_consumer ? *consumed_ : *produced_;
     tally.total += messages;
     if (now < schedule_.begin_ns) return;
@@ -178,6 +182,7 @@ class LightRun {
   Schedule schedule_;
   bool is_draining_ = false;
   std::uint64_t unanswered_ = 0;  // requests of all producers
+  std::uint64_t fetches_ = 0;     // under way, of all consumers
   std::unique_ptr<Tally> produced_ = std::make_unique<Tally>();
   std::unique_ptr<Tally> consumed_ = std::make_unique<Tally>();
 };

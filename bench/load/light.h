@@ -21,11 +21,13 @@ namespace kontiki::bench {
 class Conversation {
  public:
   struct Answer {
-    std::size_t bytes = 0;       // its length on the wire
-    std::uint64_t messages = 0;  // acknowledged or delivered
+    std::size_t bytes = 0;            // its length on the wire
+    std::uint64_t messages = 0;       // acknowledged or delivered
+    std::string_view follow_up = {};  // the request goes on with these bytes, and has another answer
   };
 
   virtual ~Conversation() = default;
+  virtual bool has_request() const { return true; }
   // Valid until its answer has come.
   virtual std::string_view request() = 0;
   // The answer at the start of `received`, if all of it is there.

@@ -158,7 +158,10 @@ class LightProduce : public Conversation {
 class LightFetch : public Conversation {
  public:
   LightFetch(const LoadOptions& options, std::int32_t partition, std::int64_t end)
-      : first_(std::max<std::int64_t>(0, end - options.behind)), next_(first_), end_(end) {
+      : reads_once_(options.reads_once),
+        first_(std::max<std::int64_t>(0, end - options.behind)),
+        next_(first_),
+        end_(end) {
     request_.max_wait_ms = 500;
     request_.min_bytes = 1;
     request_.max_bytes = 50 << 20;
@@ -166,6 +169,8 @@ class LightFetch : public Conversation {
     topic.topic = options.topic;
     topic.partitions.push_back({.partition = partition, .partition_max_bytes = 1 << 20});
   }
+
+  bool has_request() const override { return !reads_once_ || next_ < end_; }
 
   std::string_view request() override {
     if (first_ < end_ && next_ >= end_) next_ = first_;
@@ -191,6 +196,7 @@ class LightFetch : public Conversation {
   }
 
  private:
+  const bool reads_once_;
   const std::int64_t first_;
   std::int64_t next_;
   const std::int64_t end_;

@@ -46,6 +46,7 @@ struct LoadOptions {
   // Only the light client (light.h) has these.
   std::uint64_t batch_messages = 1;  // of each request
   std::int64_t behind = 0;  // consumers read the last so many messages of their partition, again and again
+  bool reads_once = false;  // the run ends when they have read these messages once
 };
 
 // When things happen, in nanoseconds of clock.h. Shared by all threads, constant once they run (but for

@@ -42,6 +42,8 @@ struct LoadCommand {
     app.add_option("--consumers", options.consumers, "each reads one partition, from its end");
     app.add_option("--behind", options.behind,
                    "a consumer reads the last so many messages of its partition instead, again and again");
+    app.add_flag("--once", options.reads_once, "or once, and the run ends with the last consumer")
+        ->needs("--behind");
   }
 
   void define_topic(CLI::App& app) {

@@ -1,85 +1,61 @@
-"""Who is measured: Kontiki, and each peer in its durable and in its default setting. README.md says what each promises."""
-import os
-import shutil
+"""The queues that are measured: Kontiki and its peers. README.md says what each of them promises."""
 import tempfile
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import Callable
+from typing import Any, Callable, ContextManager, Iterator
 
 import rig
 
-from . import NODES
+from . import NODES, programs
 from .kafka import Kafka, why_no_kafka
 from .nats import Nats
 from .rabbitmq import RabbitMq
 from .redis import Redis
 
-PARTITIONS = 12  # where it is not one
+Start = Callable[[], ContextManager[Any]]  # gives rig.Servers
 
 
-def peer_servers(make, replicas):
+def peer_servers(make: Callable[[str], Any]) -> Start:
     @contextmanager
-    def running():
-        folder = tempfile.mkdtemp(prefix="peer-")
-        try:
-            with make(f"{folder}/servers") as peer:
-                yield rig.Servers(peer.servers, peer.pids, peer.driver, replicas)
-        finally:
-            shutil.rmtree(folder, ignore_errors=True)
+    def running() -> Iterator[rig.Servers]:
+        with tempfile.TemporaryDirectory(prefix="peer-") as folder, make(f"{folder}/servers") as peer:
+            yield rig.Servers(peer.servers, peer.pids, peer.driver, NODES)
     return running
 
 
-@dataclass
+@dataclass(eq=False)
 class Contender:
-    """A queue in one of its settings."""
+    """A queue of three servers in one of its settings."""
 
     name: str
     driver: str
-    program: str
-    servers: Callable  # a context manager that gives rig.Servers
-    is_replicated: bool = True
-    is_durable: bool = False  # what it acknowledged survives the power loss of all its servers at once
-    set: list = field(default_factory=list)  # settings of its driver
-    set_many: list = field(default_factory=list)  # more of them where there are many partitions
-    is_compiled_late: bool = False  # by a Java machine, once it has run for a while
-    lacks: Callable = lambda: ""  # what its servers lack here although the program is there; empty if nothing
+    servers: Start  # contenders with the same one share their servers
+    program: str = ""  # empty: it is built here
+    set: list[str] = field(default_factory=list)  # settings of the client
+    topic_settings: list[str] = field(default_factory=list)
 
-    def missing(self, drivers):
-        """Why it cannot be measured here, or None."""
-        if self.driver not in drivers:
-            return f"kontiki_bench was built without the driver '{self.driver}' (./setup.sh bench)"
-        if not shutil.which(self.program):
-            return f"{self.program} is not installed (./setup.sh bench)"
-        return self.lacks() or None
+    @property
+    def is_java(self) -> bool:
+        return self.program == "java"
+
+    def why_missing(self, is_tiny: bool) -> str:
+        """Empty if it can be measured here. A tiny run installs nothing, and starts nothing that takes 20 s."""
+        if is_tiny and (self.is_java or self.driver == "amqp"):
+            return "it takes too long to start for a tiny run"
+        return why_no_kafka() if self.is_java else programs.why_missing(self.program, may_install=not is_tiny)
 
 
-KONTIKI = Contender("Kontiki x3", "kafka", os.environ["KONTIKI"], lambda: rig.kontiki(NODES), is_durable=True)
-# Not a queue: what any that is used through Kontiki's client can at best reach.
-BARE_KAFKA = Contender("The bare program, with librdkafka", "kafka", rig.program(), rig.bare_kafka, is_durable=True)
-MANY = [f"connections={PARTITIONS}"]
-SLOW_TO_START = ("amqp", "kafka")  # the drivers of RabbitMQ and Kafka
-DURABLE_KAFKA = {"log_flush_interval_messages": 1, "min_insync_replicas": 2}
-PEERS = [
-    Contender("Kafka x3, flush.messages 1", "kafka", "java",
-              peer_servers(lambda folder: Kafka(folder, **DURABLE_KAFKA), NODES), is_durable=True, is_compiled_late=True,
-              lacks=why_no_kafka),
-    Contender("Kafka x3", "kafka", "java", peer_servers(Kafka, NODES), is_compiled_late=True, lacks=why_no_kafka),
-    Contender("RabbitMQ x3, quorum queue", "amqp", "rabbitmq-server", peer_servers(RabbitMq, NODES), is_durable=True,
-              set=["queue=quorum"]),
-    Contender("Redis x3, always, WAIT 1", "redis", "redis-server",
-              peer_servers(lambda folder: Redis(folder, "always", NODES), NODES), is_durable=True, set=["wait=1"], set_many=MANY),
-    Contender("RabbitMQ x3, stream", "amqp", "rabbitmq-server", peer_servers(RabbitMq, NODES), set=["queue=stream"]),
-    Contender("NATS JetStream x3, R3", "nats", os.environ.get("NATS_SERVER", "nats-server"), peer_servers(Nats, NODES)),
-    Contender("Redis x3, everysec, WAIT 1", "redis", "redis-server",
-              peer_servers(lambda folder: Redis(folder, "everysec", NODES), NODES), set=["wait=1"], set_many=MANY),
-    Contender("Redis x1, always", "redis", "redis-server", peer_servers(lambda folder: Redis(folder, "always"), 1),
-              is_replicated=False, is_durable=True, set_many=MANY),
-    Contender("Redis x1, everysec", "redis", "redis-server", peer_servers(lambda folder: Redis(folder, "everysec"), 1),
-              is_replicated=False, set_many=MANY),
-]
+KONTIKI = Contender("Kontiki", "kafka", lambda: rig.kontiki(NODES))
+# It is no queue. It shows the best that a queue with librdkafka as its client can reach.
+BARE_KAFKA = Contender("The bare program, with librdkafka", "kafka", rig.bare_kafka)
 
-
-def one_of_each():
-    """The first setting of each driver, which is enough to see that it works; without those that take 20 s to start."""
-    quick = [contender for contender in reversed(PEERS) if contender.driver not in SLOW_TO_START]
-    return list({contender.driver: contender for contender in quick}.values())
+# Kafka keeps the files of a deleted topic for a minute by default, which would fill the disk.
+KAFKA_SERVERS = peer_servers(lambda folder: Kafka(folder, log_segment_delete_delay_ms=100))
+KAFKA = Contender("Kafka", "kafka", KAFKA_SERVERS, "java")
+FLUSHING_KAFKA = Contender("Kafka that flushes", "kafka", KAFKA_SERVERS, "java",
+                           topic_settings=["flush.messages=1", "min.insync.replicas=2"])
+REDIS = Contender("Redis that flushes", "redis", peer_servers(Redis), "redis-server", ["wait=1"])
+VALKEY = Contender("Valkey with WAITAOF", "redis", peer_servers(lambda folder: Redis(folder, "valkey-server")),
+                   "valkey-server", ["waitaof=1"])
+NATS = Contender("NATS that flushes", "nats", peer_servers(Nats), "nats-server")
+RABBITMQ = Contender("RabbitMQ's quorum queue", "amqp", peer_servers(RabbitMq), "rabbitmq-server")

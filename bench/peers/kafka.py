@@ -21,6 +21,10 @@ def why_no_kafka():
     return ""
 
 
+def kafka_version():
+    return next(Path(class_path()).parent.glob("kafka-clients-*.jar")).stem.removeprefix("kafka-clients-")
+
+
 class Kafka(Peer):
     """Settings as for prepare_servers(); what is not given has Kafka's default."""
 

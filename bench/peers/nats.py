@@ -1,16 +1,16 @@
 """NATS JetStream: three servers, each a process of nats-server."""
 import http.client
 import json
-import os
 
+from . import programs
 from ._process import NODES, Peer, free_ports
 
 CONFIG = """\
-# A server is named by its address: so the driver finds the one that leads a stream.
+# A server is named by its address: so the client finds the one that leads a stream.
 server_name: "{client}"
 listen: "{client}"
 http: "{http}"
-jetstream {{ store_dir: "{store}" }}
+jetstream {{ store_dir: "{store}", sync_interval: always }}
 cluster {{
   name: bench
   listen: "{route}"
@@ -20,7 +20,7 @@ cluster {{
 
 
 class Nats(Peer):
-    """Streams stand in files, with as many replicas as the driver is told; settings are the defaults."""
+    """Streams stand in files, with as many replicas as the client asks for. Each write is flushed."""
 
     driver = "nats"
 
@@ -33,7 +33,7 @@ class Nats(Peer):
             config.write_text(CONFIG.format(
                 client=f"127.0.0.1:{clients[i]}", http=f"127.0.0.1:{self.http[i]}", route=f"127.0.0.1:{routes[i]}",
                 store=self.folder / f"nats-{i}", routes=", ".join(f'"nats://127.0.0.1:{port}"' for port in routes)))
-            self.run(f"nats-{i}", [os.environ.get("NATS_SERVER", "nats-server"), "-c", config])
+            self.run(f"nats-{i}", [programs.path("nats-server"), "-c", config])
 
     def wait_ready(self):
         for port in self.http:

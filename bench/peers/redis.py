@@ -1,28 +1,27 @@
-"""Redis Streams: one server, or a master with two replicas, each a process of redis-server."""
+"""The streams of Redis or Valkey: a master with two replicas."""
 import socket
 
+from . import programs
 from ._process import NODES, Peer, free_ports
 
 
 class Redis(Peer):
-    """`appendfsync`: always, everysec or no. The append-only file is not rewritten meanwhile, and no snapshots are taken."""
+    """Each flushes before it answers. The append-only file is not rewritten meanwhile, and no snapshots are taken."""
 
     driver = "redis"
 
-    def __init__(self, folder, appendfsync, nodes=1):
+    def __init__(self, folder, program="redis-server"):
         super().__init__(folder)
-        assert nodes in (1, NODES)
-        self.appendfsync = appendfsync
-        self.nodes = nodes
+        self.program = program
 
     def start(self):
-        self.ports = free_ports(self.nodes)
+        self.ports = free_ports(NODES)
         self.servers = ",".join(f"127.0.0.1:{port}" for port in self.ports)
         for i, port in enumerate(self.ports):
             data = self.folder / f"redis-{i}"
             data.mkdir()
-            command = ["redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", data, "--daemonize", "no",
-                       "--appendonly", "yes", "--appendfsync", self.appendfsync, "--save", "",
+            command = [programs.path(self.program), "--bind", "127.0.0.1", "--port", port, "--dir", data, "--daemonize", "no",
+                       "--appendonly", "yes", "--appendfsync", "always", "--save", "",
                        "--auto-aof-rewrite-percentage", "0", "--repl-diskless-sync-delay", "0"]
             if i > 0:
                 command += ["--replicaof", "127.0.0.1", self.ports[0]]
@@ -38,4 +37,4 @@ class Redis(Peer):
                 answer = master.recv(1 << 16).decode()
         except OSError:
             return False
-        return "role:master" in answer and answer.count("state=online") == self.nodes - 1
+        return "role:master" in answer and answer.count("state=online") == NODES - 1

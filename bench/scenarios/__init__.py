@@ -3,6 +3,7 @@
 A scenario is known by the name of its file's function in SCENARIOS below; `make bench ARGS="--scenario name"`.
 """
 import statistics
+import sys
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -45,9 +46,25 @@ class Result:
     runs: dict = field(default_factory=dict)  # name -> what the load generator printed
     notes: dict = field(default_factory=dict)
     plotted: dict = field(default_factory=dict)  # plot ("latency", "time") -> names of the runs in it; not there: all
+    comparison: dict = field(default_factory=dict)  # load -> contender -> its figures; see comparison.py
+
+    def leave_out(self, name, why):
+        print(f"without {name}: {why}", file=sys.stderr)
+        self.notes[name] = f"left out: {why}"
 
     def as_json(self):
-        return {"rows": [row.as_json() for row in self.rows], "runs": self.runs, "notes": self.notes, "plotted": self.plotted}
+        return {**vars(self), "rows": [row.as_json() for row in self.rows]}
+
+
+def available(bench, result, peers):
+    """Those of the peers that --peer names and that can be measured here; of the others the result says why not."""
+    for peer in peers:
+        if not any(name in peer.name for name in bench.peers):
+            continue
+        if why := peer.why_missing(bench.tiny):
+            result.leave_out(peer.name, why)
+        else:
+            yield peer
 
 
 def checked(run):

@@ -6,9 +6,10 @@ import time
 from contextlib import ExitStack
 from typing import Any, Callable
 
+from peers.contenders import RABBITMQ
 from rig import Kontiki, Servers, kontiki, kontiki_with_login, wait_until
 from scenarios import Result, Row, Run, checked
-from scenarios.peers import TURN_SECONDS, installed, warm_servers
+from scenarios.in_turn import TURN_SECONDS, installed, warm_servers
 from scenarios.queues import BATCH, WORK_MS, WORKERS
 from scenarios.reading import KIB
 
@@ -48,8 +49,7 @@ def fill(servers: Kontiki, queue: str, count: int, size: int, **options: Any) ->
 
 
 def quorum_queues(bench: Any, result: Result, running: ExitStack) -> list[tuple[Any, Servers]]:
-    return [(one, running.enter_context(warm_servers(bench, one))) for one in installed(bench, result, ("amqp",))
-            if one.is_replicated and one.is_durable]
+    return [(one, running.enter_context(warm_servers(bench, one))) for one in installed(bench, result, [RABBITMQ])]
 
 
 def ordered(bench: Any) -> Result:

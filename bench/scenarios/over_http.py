@@ -28,7 +28,9 @@ def http_produce(bench: Any) -> Result:
         result.rows += [Row(f"{name}, messages", http["produced"]["messages_per_second"], "1/s",
                             kafka["produced"]["messages_per_second"], "librdkafka", at_least=0.5),
                         Row(f"{name}, CPU of brokers", cpu_us_per_message(http, brokers_of(http)), "us/message",
-                            cpu_us_per_message(kafka, brokers_of(kafka)), "librdkafka")]
+                            cpu_us_per_message(kafka, brokers_of(kafka)), "librdkafka", at_most=2),
+                        Row(f"{name}, cores that the brokers use",
+                            sum(one["cpu_seconds"] for one in http["processes"][1:]) / http["seconds"], "cores")]
         result.runs.update({f"{name}, librdkafka": kafka, f"{name}, HTTP": http})
     return result
 

@@ -95,7 +95,8 @@ def transactions(bench):
                 "1,000 messages": checked(servers.load(topic="many", **many)),
                 "1,000 messages, a transaction": checked(servers.load(topic="many", transaction=bench.count(1000), **many))}
     rate = {name: run["produced"]["messages_per_second"] for name, run in runs.items()}
-    return Result([Row("of 1 message", 1e6 / rate["1 message, a transaction"], "us", 1e6 / rate["1 message"], "the message alone"),
+    return Result([Row("of 1 message", 1e6 / rate["1 message, a transaction"], "us", 1e6 / rate["1 message"], "the message alone",
+                       at_most=4),
                    Row("of 1,000 messages, messages", rate["1,000 messages, a transaction"], "1/s", rate["1,000 messages"],
                        "as many under way, without transactions")], runs)
 
@@ -116,8 +117,8 @@ def tls(bench):
     without = "without TLS"
     result.rows += [
         Row("one at a time, median", latency_us["TLS, one at a time"], "us", latency_us["plain, one at a time"], without),
-        Row("many, messages", rate["TLS, many"], "1/s", rate["plain, many"], without),
-        Row("many, CPU of brokers", cost["TLS, many"], "us/message", cost["plain, many"], without)]
+        Row("many, messages", rate["TLS, many"], "1/s", rate["plain, many"], without, at_least=0.8),
+        Row("many, CPU of brokers", cost["TLS, many"], "us/message", cost["plain, many"], without, at_most=1.4)]
     return result
 
 

@@ -7,14 +7,13 @@ from typing import Any
 from peers.contenders import KONTIKI
 from rig import Kontiki, kontiki, wait_until
 from scenarios import Result, Row, Run, brokers_of, checked, median_p99_us
-from scenarios.peers import TURN_SECONDS, installed, warm_servers
+from scenarios.in_turn import TURN_SECONDS, installed, warm_servers
 from scenarios.reading import KIB, produce
 
 WORKERS = 100
 WORK_MS = 5
 BATCH = 500  # records; also the default of max.poll.records
 ROUND_TURNS = 7
-HAVE_WORKERS = ("amqp", "redis")  # drivers of peers
 WAITING = 1_000_000
 WAITING_BYTES = 100
 FILL_SECONDS = 15  # to write the records before they are due; a new broker delivers none for 10 s
@@ -43,7 +42,7 @@ def workers(bench: Any) -> Result:
 def rounds(bench: Any) -> Result:
     """Put in, take, acknowledge, one at a time, 1 KiB: beside RabbitMQ's quorum queue and Redis Streams, in turns."""
     result = Result()
-    others = [one for one in installed(bench, result, HAVE_WORKERS) if one.is_replicated and one.is_durable]
+    others = list(installed(bench, result))
     runs: dict[str, list[Run]] = {one.name: [] for one in (KONTIKI, *others)}
     with ExitStack() as running:
         servers = [(one, running.enter_context(warm_servers(bench, one))) for one in (KONTIKI, *others)]

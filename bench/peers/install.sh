@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# Puts a peer that Debian 12 lacks into build/peers/bin. Needs no root, and changes nothing else.
+#   bench/peers/install.sh nats-server      from Debian 13's package
+#   bench/peers/install.sh valkey-server    from conda-forge, by micromamba
+set -euo pipefail
+folder=$(realpath -m "$(dirname "$0")/../../build/peers")
+mkdir -p "$folder/bin"
+
+fail() {
+    echo "install.sh: $*" >&2
+    exit 1
+}
+
+# apt gets lists of its own, from the archive that this system uses.
+install_nats() {
+    local archive options
+    # shellcheck disable=SC2016  # apt expands it
+    archive=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+    [[ -n $archive ]] || fail "apt knows no archive of Debian. Run apt-get update, or put nats-server 2.10 on the PATH"
+    scratch=$(mktemp -d)
+    trap 'rm -rf "$scratch"' EXIT
+    cd "$scratch"
+    mkdir -p lists/partial
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $archive trixie main" >sources.list
+    options=(-qq -o "Dir::Etc::SourceList=$scratch/sources.list" -o Dir::Etc::SourceParts=-
+        -o "Dir::State::Lists=$scratch/lists" -o "Dir::Cache=$scratch" -o Acquire::Languages=none)
+    apt-get "${options[@]}" update
+    apt-get "${options[@]}" download nats-server/trixie
+    dpkg-deb -x nats-server_*.deb unpacked
+    install unpacked/usr/sbin/nats-server "$folder/bin"
+}
+
+install_valkey() {
+    command -v micromamba >/dev/null || fail "install micromamba, or put valkey-server on the PATH"
+    micromamba create -q -y -p "$folder/valkey" --override-channels -c conda-forge valkey-server
+    ln -sf ../valkey/bin/valkey-server "$folder/bin"
+}
+
+case ${1:-} in
+    nats-server) install_nats ;;
+    valkey-server) install_valkey ;;
+    *) fail "say which program to install: nats-server or valkey-server" ;;
+esac

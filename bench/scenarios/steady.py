@@ -1,0 +1,94 @@
+"""A log that stays full: retention removes as much as comes in, and a broker that was away has to be filled."""
+import statistics
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import machine
+from bounds import disk_bytes_per_second
+from rig import Kontiki, kontiki, series
+from scenarios import Result, Row, Run, checked, median_p99_us
+from scenarios.reading import KIB, MIB, PARTITIONS
+
+RETAINED_BYTES = 256 * MIB  # of each partition; three brokers then need about 15 GB
+MINUTES = 10
+BATCH = 250
+FILL_SECONDS_MAX = 300
+PROBE_SECONDS = 1
+PROBES_AFTER = 5
+
+
+def create_full_log(servers: Kontiki, bench: Any) -> int:
+    """Returns the bytes that a partition retains."""
+    retained = 2 * MIB if bench.tiny else RETAINED_BYTES
+    servers.create_topic("full", PARTITIONS, retention_bytes=retained, segment_bytes=retained // 2)
+    return retained
+
+
+def full_speed(servers: Kontiki, **options: Any) -> Run:
+    return dict(checked(servers.light(topic="full", no_create=True, partitions=PARTITIONS, producers=2 * PARTITIONS,
+                                      size=KIB, batch=BATCH, warmup=0, **options)))
+
+
+def retention(bench: Any) -> Result:
+    """Ten minutes at full speed into three brokers, while retention removes as much as comes in."""
+    result = Result(plotted={"latency": []})
+    used = []
+    with kontiki(3) as servers:
+        create_full_log(servers, bench)
+        for minute in range(1, 1 + (2 if bench.tiny else MINUTES)):
+            run = result.runs[f"minute {minute}"] = full_speed(servers, seconds=1 if bench.tiny else 6 * bench.seconds)
+            used.append(machine.disk_bytes(tempfile.gettempdir()) / 1e9)
+            print(f"  minute {minute}: {run['produced']['messages_per_second']:,.0f}/s, {used[-1]:.1f} GB", flush=True)
+    first, *later = (run["produced"]["messages_per_second"] for run in result.runs.values())
+    seconds = [second["messages"] for run in result.runs.values() for second in run["produced"]["per_second"]]
+    result.rows += [Row("the slowest later minute", min(later), "1/s", first, "the first minute", at_least=0.9),
+                    Row("the slowest second", min(seconds), "1/s", statistics.median(seconds), "the median second",
+                        at_least=0.5),
+                    Row("space of three brokers, at most", max(used), "GB")]
+    return result
+
+
+def probe(servers: Kontiki, bench: Any) -> Run:
+    """With librdkafka, which follows the leaders as they return."""
+    return dict(checked(servers.load(topic="probe", no_create=True, partitions=PARTITIONS, size=KIB, rate=1000,
+                                     window=10_000, warmup=0.2, seconds=min(PROBE_SECONDS, bench.seconds))))
+
+
+def wait_until_filled(servers: Kontiki) -> float:
+    """Returns the time at which all replicas were in step."""
+    servers.brokers[-1].wait_ready(FILL_SECONDS_MAX)
+    servers.host.wait_in_step(servers.brokers, "full", servers.replicas, FILL_SECONDS_MAX)
+    return time.monotonic()
+
+
+def returning(bench: Any) -> Result:
+    """A broker returns after retention has replaced the whole log: how fast is it filled, and do producers notice?"""
+    with kontiki(3) as servers:
+        retained = create_full_log(servers, bench)
+        servers.create_topic("probe", PARTITIONS)
+        away = servers.brokers[-1]
+        away.stop()
+        others = Kontiki(servers.host, servers.brokers[:-1])
+        # Each of a partition's two producers sends as much as the partition retains.
+        full_speed(others, messages=retained // KIB, seconds=FILL_SECONDS_MAX)
+        bench.settle()
+        away.start()
+        begin = time.monotonic()
+        servers = Kontiki(servers.host, servers.brokers)
+        with ThreadPoolExecutor(1) as pool:
+            filled = pool.submit(wait_until_filled, servers)
+            during = [probe(others, bench)]
+            while not filled.done():
+                during.append(probe(others, bench))
+            took = filled.result() - begin
+        received = sum(series([away], "kontiki_wal_flushed_bytes_total").values())
+        bench.settle()
+        after = [probe(servers, bench) for _ in range(bench.repeats(PROBES_AFTER))]
+    runs = {f"{name} {i}": run for name, some in (("during", during), ("after", after))
+            for i, run in enumerate(some, 1)}
+    return Result([Row(f"filling with {received / 1e9:.1f} GB", received / took / 1e6, "MB/s",
+                       disk_bytes_per_second(bench.limits) / 1e6, "the disk, appending", at_least=0.8),
+                   Row("producers' p99 (1,000/s) meanwhile", median_p99_us(during), "us", median_p99_us(after),
+                       "afterwards; medians of seconds", at_most=1.5)], runs)
