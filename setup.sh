@@ -19,13 +19,13 @@ build_packages=(
     cmake ninja-build ccache g++ mold pkg-config git
     "libboost1.81-dev|libboost1.83-dev" libssl-dev libfmt-dev libspdlog-dev libcli11-dev libyaml-cpp-dev
     libisal-dev libjemalloc-dev libxxhash-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libre2-dev
-    librdkafka-dev prometheus-cpp-dev libpugixml-dev
+    librdkafka-dev prometheus-cpp-dev libpugixml-dev libcurl4-openssl-dev
 )
 package_packages=(
     dpkg-dev python3 xz-utils
 )
 image_packages=(
-    buildah "busybox|busybox-static"
+    buildah "busybox|busybox-static" ca-certificates
 )
 chroot_packages=(
     debootstrap git
@@ -62,7 +62,6 @@ command -v java >/dev/null || bench_packages+=(default-jre-headless)  # of Kafka
 # What some of them start by themselves; the benchmarks start their own.
 unwanted_services=(prometheus redis-server rabbitmq-server)
 client_packages=(
-    libcurl4-openssl-dev  # of the librdkafka that npm's clients bring
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev
     awscli python3-celery python3-pycurl  # clients of SQS
 )

@@ -30,6 +30,10 @@ install -m 644 /usr/share/doc/busybox*/copyright "$root/opt/kontiki/licenses/bus
 for library in $(ldd "$busybox" 2>/dev/null | grep -o '/[^ ]*'); do install -D "$library" "$root$library"; done
 for applet in $(busybox --list | grep -vx busybox); do ln -s busybox "$root/bin/$applet"; done
 
+# For the HTTPS of an identity provider.
+install -D -m 644 /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/ca-certificates.crt"
+install -m 644 /usr/share/doc/ca-certificates/copyright "$root/opt/kontiki/licenses/ca-certificates"
+
 echo "kontiki:x:$user:$user::/var/lib/kontiki:/bin/sh" >"$root/etc/passwd"
 echo "kontiki:x:$user:" >"$root/etc/group"
 printf '%s\n' 'kafka: 0.0.0.0:9092' 'advertised: localhost:9092' 'http: 0.0.0.0:9094' >"$root/etc/kontiki/kontiki.yaml"

@@ -1,0 +1,31 @@
+// One HTTP request to an identity provider, by libcurl. It blocks the calling thread for ten seconds at most.
+#pragma once
+
+#include "base/result.h"
+
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kontiki::posix {
+
+struct WebRequest {
+  std::string url = {};
+  std::string authorities = {};                                // a PEM file; empty: those of the system
+  std::vector<std::pair<std::string, std::string>> form = {};  // empty: GET
+  std::string user = {};                                       // empty: no login
+  std::string password = {};
+};
+
+struct WebAnswer {
+  long status = 0;
+  std::string body = {};  // of 1 MiB at most
+};
+
+// Accepts HTTPS, and HTTP to the loopback. An error begins with "must".
+Result<void, std::string> check_url(const std::string& url);
+// Obeys https_proxy and no_proxy, and follows no redirect. An error is a sentence that names the URL.
+Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::stop_token stop = {});
+
+}  // namespace kontiki::posix
