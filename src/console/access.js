@@ -59,7 +59,7 @@ function addRule(done) {
     title: "Add a rule",
     fields: [
       fieldRow(
-        field("User", input("user", { required: true, placeholder: "* for all" })),
+        field("User", input("user", { required: true, placeholder: "* for all, or Group:NAME" })),
         field("From host", input("host", { required: true, value: "*" })),
       ),
       fieldRow(

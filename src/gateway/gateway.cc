@@ -9,6 +9,7 @@
 #include "gateway/console_files.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/sqs/front.h"
+#include "sasl/bearer.h"
 
 #include <fmt/format.h>
 
@@ -25,7 +26,11 @@ Answer answer_to(const Call& call, const Problem& problem) {
   if (sqs::is_request(call.request)) return sqs::refusal(call, problem);
   Answer answer(problem_json(problem), static_cast<http::Status>(problem.status()));
   // The console has its own form, and the browser must not show its dialog.
-  if (problem.code == Code::kNotLoggedIn && !call.request.field("x-kontiki-token"))
+  if (problem.code == Code::kNotLoggedIn && call.services.options.check_token &&
+      sasl::bearer_token(call.request.field("authorization").value_or("")))
+    answer.response.fields.emplace_back("WWW-Authenticate",
+                                        R"(Bearer realm="Kontiki", error="invalid_token")");
+  else if (problem.code == Code::kNotLoggedIn && !call.request.field("x-kontiki-token"))
     answer.response.fields.emplace_back("WWW-Authenticate", R"(Basic realm="Kontiki", charset="UTF-8")");
   if (problem.code == Code::kUnavailable || problem.code == Code::kTooMany)
     answer.response.fields.emplace_back("Retry-After", "1");

@@ -18,7 +18,9 @@
 #include "posix/posix_disk.h"
 #include "posix/signal_wait.h"
 #include "posix/spare_memory.h"
+#include "server/audit_log.h"
 #include "server/local_clients.h"
+#include "server/provider_keys.h"
 #include "server/reload.h"
 #include "server/server_networks.h"
 #include "server/service_watch.h"
@@ -29,6 +31,7 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -204,19 +207,22 @@ class Server {
 
   [[noreturn]] void run() {
     started_us_ = clock_.monotonic_us();
+    open_access();
     start_http();
     std::vector<env::Executor*> executors;
     for (auto& executor : executors_) executors.push_back(executor.get());
-    auto broker = broker::Broker::start(clock_, disk_, networks_.peers(), executors,
-                                        broker_options(config_, executors.size()),
+    broker::BrokerOptions options = broker_options(config_, executors.size());
+    options.access = access_;
+    auto broker = broker::Broker::start(clock_, disk_, networks_.peers(), executors, std::move(options),
                                         {&networks_.clients(), &networks_.external_clients()});
     if (!broker) fatal(broker.error().reason, broker.error().message);
     broker_ = std::move(*broker);
+    if (provider_) provider_->start();
     show_pages();
     gateway_->open(*broker_);
     reload_.emplace(config_, networks_, *broker_);
     signals_ = std::make_unique<posix::SignalWait>(
-        *executors_[0], [this](int number) { number == SIGHUP ? reload_->begin() : stop(); });
+        *executors_[0], [this](int number) { number == SIGHUP ? reload() : stop(); });
     executors_[0]->post([this] { service_->look(); });
     executors_[0]->schedule(kSecondUs, [this] { look_after_memory(); });
     executors_[0]->post([this] { look_after_disk(); });
@@ -231,6 +237,7 @@ class Server {
     http_.reset();
     gateway_.reset();
     broker_.reset();
+    audit_.reset();
     log(LogLevel::kInfo, "stopped");
     // Destructors would wait for a name service that may be silent, and removals of large files.
     std::_Exit(0);
@@ -249,12 +256,30 @@ class Server {
     return config_.shards != 0 ? config_.shards : default_shards();
   }
 
+  void open_access() {
+    if (config_.oauth.is_on()) {
+      provider_.emplace(config_, disk_);
+      access_.check_token = std::bind_front(&ProviderKeys::check, &*provider_);
+    }
+    if (config_.audit_file.empty()) return;
+    audit_.emplace(config_.audit_file, config_.node_id, clock_);
+    access_.audit = std::bind_front(&AuditLog::add, &*audit_);
+  }
+
+  void reload() {
+    if (provider_) provider_->read_again();
+    if (audit_) audit_->open_again();
+    reload_->begin();
+  }
+
   // On a thread of its own, and before the logs are read: who asks whether the process lives must not wait for a disk.
   void start_http() {
     const Descriptors files = descriptors(executors_.size());
     const std::size_t spare_files =
         files.all - files.own - std::min(files.all - files.own, config_.limits.connections_max);
-    const gateway::Options options = gateway_options(config_, spare_files);
+    gateway::Options options = gateway_options(config_, spare_files);
+    options.check_token = access_.check_token;
+    options.audit = access_.audit;
     gateway_.emplace(http_executor_, clock_, networks_.peers(), options, pages_.handler());
     auto server = http::Server::start(networks_.http(), http_executor_,
                                       {.listen = config_.http,
@@ -352,6 +377,9 @@ class Server {
   // The first one runs on the main thread. They outlive the disk, whose threads post to them.
   std::vector<std::unique_ptr<posix::AsioExecutor>> executors_;
   posix::PosixDisk disk_;
+  std::optional<ProviderKeys> provider_;
+  std::optional<AuditLog> audit_;
+  broker::AccessOptions access_ = config_.access;  // with the functions of these two
   std::unique_ptr<broker::Broker> broker_;
   std::optional<ServiceWatch> service_;
   std::optional<Reload> reload_;

@@ -69,6 +69,7 @@ ConfigResult finish(ServerConfig& config) {
     return wrong("--open-inside needs --users or --tls-certificate: without them --external is open, too");
   if (config.acls && config.users_file.empty())
     return wrong("--acls needs --users FILE, because rules apply only to clients that log in");
+  if (auto checked = check_access(config); !checked) return checked;
   const posix::TlsFiles& clients = config.client_tls;
   if (clients.certificate.empty() != clients.key.empty() ||
       (clients.certificate.empty() && !clients.authorities.empty()))
@@ -124,6 +125,9 @@ std::vector<std::string> warnings_of(const ServerConfig& config) {
     warnings.emplace_back(
         "Security: clients log in without TLS. Anyone on the network can read messages and PLAIN passwords. "
         "Set --tls-certificate and --tls-key.");
+  if (config.oauth.is_on() && !config.acls)
+    warnings.emplace_back(
+        "Security: everybody with a token for this audience may do everything. Set --acls true.");
   if (config.http_open && config.users_file.empty() && !env::is_loopback(config.http.host))
     warnings.push_back(fmt::format(
         "Security: --http-open lets everybody who reaches {} read{} all data. Set --users to require a login.",

@@ -7,6 +7,7 @@
 #include "env/network.h"
 #include "posix/tls_context.h"
 #include "server/log_output.h"
+#include "server/oauth_config.h"
 
 #include <cstddef>
 #include <map>
@@ -41,9 +42,11 @@ struct ServerConfig : broker::BrokerOptions {
   posix::TlsFiles peer_tls;        // likewise for the other brokers
   bool peer_tls_optional = false;  // also without, as long as not all of them have it
   std::string users_file;          // empty: clients need not log in
-  bool share_groups = true;        // false: the older way to say --feature-level 0
-  std::size_t shards = 0;          // 0: as the data folder has, else one per processor
-  bool joins = false;              // `seeds` are others
+  OauthConfig oauth;
+  std::string audit_file;    // empty: there is no audit log
+  bool share_groups = true;  // false: the older way to say --feature-level 0
+  std::size_t shards = 0;    // 0: as the data folder has, else one per processor
+  bool joins = false;        // `seeds` are others
   LogFormat log_format = LogFormat::kAuto;
 
   // The inputs of make_server_config(), and the values that won, by ServerKey::name.

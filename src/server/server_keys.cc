@@ -104,6 +104,10 @@ std::vector<ServerKey> security_keys() {
       text_key({{"tls-client-ca"}}, "FILE", "none",
                "Requires from each client a certificate signed by one of these authorities (PEM).",
                KONTIKI_TEXT(set_file, client_tls.authorities)),
+      choice_key(
+          {{"tls-client-user"}}, "WORD", {"none", "common-name", "subject"},
+          KONTIKI_FIELD(access.certificate_user),
+          "Logs in a Kafka client without SASL by this part of its certificate: none, common-name or subject."),
       text_key({{"peer-tls-certificate"}}, "FILE", "none",
                "Requires TLS between brokers. The file holds this broker's certificate chain (PEM).",
                KONTIKI_TEXT(set_file, peer_tls.certificate)),
@@ -123,6 +127,15 @@ std::vector<ServerKey> security_keys() {
       bool_key({{"acls"}}, KONTIKI_FIELD(acls),
                "Enforces the rules of `kontiki acl`. The users of --users may still do everything."),
       bool_key(
+          {{"allow.everyone.if.no.acl.found"}}, KONTIKI_FIELD(access.allows_without_rule),
+          "Allows every user everything on a resource that no rule is about. That includes the cluster, and so the rules."),
+      number_key(
+          {{"connections.max.reauth.ms"}}, {kDuration, 0, 365 * kDayMs}, KONTIKI_FIELD(access.login_ms_max),
+          "A SASL client must log in again after this time, or is disconnected. With 0 only a token ends a login."),
+      text_key({{"audit-log"}}, "FILE", "none",
+               "Appends a line of JSON for each login, refusal and change. SIGHUP opens the file again.",
+               KONTIKI_TEXT(set_file, audit_file)),
+      bool_key(
           {{"http-open"}}, KONTIKI_FIELD(http_open),
           "Serves the console and the HTTP API beyond localhost without a login. With --users a login is always required."),
       text_key(
@@ -135,6 +148,37 @@ std::vector<ServerKey> security_keys() {
           "Refuses every change through the console and the HTTP API, and also producers, consumers and workers."),
       bool_key({{"open-inside"}}, KONTIKI_FIELD(only_external_log_in),
                "Requires TLS and logins on --external only, and not on --kafka."),
+  };
+}
+
+std::vector<ServerKey> oauth_keys() {
+  return {
+      text_key(
+          {{"oauth-issuer"}, {"sasl.oauthbearer.expected.issuer"}}, "URL", "none",
+          "Takes the tokens of this identity provider, by OAUTHBEARER and over HTTP. It must equal their claim iss.",
+          KONTIKI_TEXT(set_oauth_text, oauth.rules.issuer)),
+      text_key({{"oauth-audience"}, {"sasl.oauthbearer.expected.audience"}}, "NAME,...", "none",
+               "The claim aud of a token must have one of these. Required with --oauth-issuer.",
+               KONTIKI_TEXT(set_oauth_audiences, oauth)),
+      text_key({{"oauth-keys"}, {"sasl.oauthbearer.jwks.endpoint.url"}}, "URL",
+               "the jwks_uri that the issuer publishes",
+               "The address or the file of the provider's keys (JWKS).", KONTIKI_TEXT(set_oauth_keys, oauth)),
+      number_key(
+          {{"oauth-keys-refresh", Spelling::kNeedsUnit}, {"sasl.oauthbearer.jwks.endpoint.refresh.ms"}},
+          {kDuration, 1000, 7 * kDayMs}, KONTIKI_FIELD(oauth.refresh_ms),
+          "Fetches the keys this often, and also for a token with an unknown key. A file is read every ten seconds."),
+      text_key({{"oauth-ca"}}, "FILE", "those of the system",
+               "The authorities for the provider's HTTPS (PEM).", KONTIKI_TEXT(set_file, oauth.authorities)),
+      text_key({{"oauth-user-claim"}, {"sasl.oauthbearer.sub.claim.name"}}, "NAME", "sub",
+               "The claim that names the user. Its owner must not be able to choose it.",
+               KONTIKI_TEXT(set_oauth_text, oauth.rules.user_claim)),
+      text_key(
+          {{"oauth-groups-claim"}}, "NAME", "groups",
+          "The claim that lists the user's groups, such as scope or realm_access.roles. Rules name them as Group:NAME.",
+          KONTIKI_TEXT(set_oauth_text, oauth.rules.groups_claim)),
+      number_key({{"oauth-clock-skew", Spelling::kNeedsUnit}, {"sasl.oauthbearer.clock.skew.seconds", 1000}},
+                 {kDuration, 0, kHourMs}, KONTIKI_FIELD(oauth.rules.skew_ms),
+                 "Takes a token for so long before its start and after its end."),
   };
 }
 
@@ -237,9 +281,9 @@ std::vector<ServerKey> monitoring_keys() {
 
 std::span<const KeySection> key_sections() {
   static const std::vector<KeySection> kSections = {
-      {"Cluster", cluster_keys()},           {"Addresses", address_keys()}, {"Topics", topic_keys()},
-      {"Security", security_keys()},         {"Limits", limit_keys()},      {"Groups", group_keys()},
-      {"Log and metrics", monitoring_keys()}};
+      {"Cluster", cluster_keys()},   {"Addresses", address_keys()},         {"Topics", topic_keys()},
+      {"Security", security_keys()}, {"Single sign-on", oauth_keys()},      {"Limits", limit_keys()},
+      {"Groups", group_keys()},      {"Log and metrics", monitoring_keys()}};
   return kSections;
 }
 

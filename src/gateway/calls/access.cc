@@ -4,6 +4,8 @@
 #include "base/printable.h"
 #include "broker/shard/remote_host.h"
 #include "env/loopback.h"
+#include "gateway/calls/bearer.h"
+#include "sasl/bearer.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -105,7 +107,7 @@ Task<> Access::check_token(const Call& call, const Login& login) {
   bool is_right = true;
   if (login.session) {
     is_right = sasl::are_equal(token, login.token);
-  } else if (is_from_browser(call.request)) {
+  } else if (!login.bearer && is_from_browser(call.request)) {  // a browser adds no bearer token by itself
     is_right = co_await sessions_.is_common_token(token);
   }
   if (!is_right) co_await refuse(Code::kForbidden, std::string(kLacksToken));
@@ -141,7 +143,12 @@ Task<> Access::give_client(Call& call, Effect effect, const Login& login) {
                       "This port only reads, because the broker runs with --http-read-only true.");
     co_await check_token(call, login);
   }
-  call.client = services_.clients.of({login.user, broker::host_of(call.request.remote) + ":http"});
+  Identity identity{login.user, broker::host_of(call.request.remote) + ":http"};
+  identity.has_token = login.bearer.has_value();
+  if (login.bearer) identity.groups = login.bearer->groups;
+  // Each request logs in. The audit log gets the first one after a pause.
+  if (!services_.clients.has(identity)) audit_login(call, login);
+  call.client = services_.clients.of(identity);
 }
 
 // ---- users ----------------------------------------------------------------------------------------------
@@ -158,6 +165,7 @@ Task<Login> Access::check_password(const Call& call, std::string user, std::stri
                     "Too many wrong passwords for this user have come from this address. Wait a second.");
   log(LogLevel::kWarning, "Refused the HTTP login of {}: a wrong user or password (user \"{}\").",
       call.request.remote, printable(user.substr(0, 100)));
+  audit_refused_login(call, "Basic", user, "a wrong user or password");
   // Late, so that guessing is slow and the time does not tell whether the user exists.
   co_await services_.loop.pause(
       std::max<std::int64_t>(0, now_us + 100 * kMillisecondUs - services_.loop.now_us()));
@@ -169,12 +177,18 @@ Task<std::optional<Login>> Access::identify(const Call& call) {
   if (!services_.options.needs_login) co_return Login();
   const auto field = call.request.field("authorization");
   if (!field) co_return co_await sessions_.find(call.request);
+  if (const auto token = sasl::bearer_token(*field); token && services_.options.check_token) {
+    const Task<Login> checking_token = check_bearer(call, std::string(*token));
+    Login bearer = co_await checking_token;
+    co_return bearer;
+  }
   const bool is_basic = field->starts_with("Basic ") || field->starts_with("basic ");
   const std::string pair = is_basic ? sasl::from_base64(field->substr(6)).value_or("") : "";
   const std::size_t colon = pair.find(':');
   if (colon == pair.npos)
-    co_await refuse(Code::kNotLoggedIn,
-                    "The Authorization header must be Basic, with USER:PASSWORD in base64.");
+    co_await refuse(
+        Code::kNotLoggedIn,
+        "The Authorization header must be Basic, with USER:PASSWORD in base64. A broker with --oauth-issuer also takes Bearer.");
   const Task<Login> checking = check_password(call, pair.substr(0, colon), pair.substr(colon + 1));
   Login login = co_await checking;
   co_return login;
@@ -215,6 +229,7 @@ Task<Answer> Access::log_in(Call& call) {
   const Task<Login> checking = check_password(call, user, password);
   Login login = co_await checking;
   const std::string cookie = sessions_.open(login, call.is_https());
+  audit_login(call, login);
   Answer answer = describe(login);
   answer.response.fields.emplace_back("Set-Cookie", cookie);
   co_return answer;

@@ -22,11 +22,12 @@ const metadata::AccessKey* usable_key(broker::Broker& broker, const std::string&
 Problem login_ended() {
   return {
       Code::kNotLoggedIn,
-      "The login has ended: the user or its key is deleted, or the user has a new password or has logged out. Log in again."};
+      "The login has ended: the user or its key is deleted, or the user has a new password or has logged out, or the token has expired. Log in again."};
 }
 
 LoginRef Logins::add(Login login) {
-  std::weak_ptr<Login>& known = all_[{login.user, login.password, login.access_key, login.session}];
+  const std::int64_t until_ms = login.bearer ? login.bearer->accepted_until_ms : 0;
+  std::weak_ptr<Login>& known = all_[{login.user, login.password, login.access_key, login.session, until_ms}];
   if (LoginRef shared = known.lock(); shared != nullptr && !shared->is_ended) return shared;
   auto made = std::make_shared<Login>(std::move(login));
   known = made;
@@ -47,13 +48,14 @@ void Logins::end(Login& login) {
 
 // The same password has new credentials when it is set again, and whenever the broker reads --users.
 void Logins::compare(Login& login, const ScramCredentials& credentials) {
-  if (login.is_ended || !login.access_key.empty() || credentials == login.credentials) return;
+  if (login.is_ended || login.bearer || !login.access_key.empty() || credentials == login.credentials) return;
   if (login.session || !sasl::Passwords().is_right(login.user, credentials, login.password))
     return end(login);
   login.credentials = credentials;
 }
 
 Task<> Logins::confirm(Login& login) {
+  if (login.bearer && loop_.clock.wall_ms() >= login.bearer->accepted_until_ms) end(login);
   const ScramCredentials credentials = co_await broker_.credentials_of(login.user);
   compare(login, credentials);
   if (login.is_ended) co_await unexpected(login_ended());
@@ -84,6 +86,28 @@ Task<std::set<std::string>> Logins::deleted_keys(std::set<std::string> ids) {
   });
 }
 
+Task<std::set<std::string>> Logins::given_users(std::set<std::string> names) {
+  using Names = std::set<std::string>;
+  return broker_.ask<Names>(
+      [left = std::move(names)](broker::Broker& broker, const Setter<Names>& set) mutable {
+        std::erase_if(left,
+                      [&](const std::string& name) { return !broker.shard(0).given_users().contains(name); });
+        set(std::move(left));
+      });
+}
+
+// A name that is added to --users must not give its rights to a token.
+Task<> Logins::refresh_bearers(std::vector<LoginRef> logins) {
+  std::erase_if(logins, [](const LoginRef& login) { return !login->bearer; });
+  if (logins.empty()) co_return;
+  std::set<std::string> names;
+  for (const LoginRef& login : logins) names.insert(login->user);
+  const Task<std::set<std::string>> asking = given_users(std::move(names));
+  const std::set<std::string> given = co_await asking;
+  for (const LoginRef& login : logins)
+    if (given.contains(login->user) || loop_.clock.wall_ms() >= login->bearer->accepted_until_ms) end(*login);
+}
+
 Task<> Logins::refresh() {
   const std::vector<LoginRef> logins = all();
   if (logins.empty()) co_return;
@@ -92,6 +116,8 @@ Task<> Logins::refresh() {
   const Task<Users> reading = read_users(std::move(wanted));
   const Users users = co_await reading;
   for (const LoginRef& login : logins) compare(*login, users.at(login->user));
+  const Task<> of_bearers = refresh_bearers(logins);
+  co_await of_bearers;
   std::set<std::string> keys;
   for (const LoginRef& login : logins)
     if (!login->access_key.empty()) keys.insert(login->access_key);

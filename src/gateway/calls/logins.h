@@ -1,11 +1,12 @@
 // Logins: the logins on which running requests depend. A login ends when its user is deleted, its password is not right
-// any more, its access key is deleted, or its session is over. Owned by the Gateway's Services.
+// any more, its access key is deleted, its bearer token has expired, or its session is over. Owned by the Gateway's Services.
 //
 // Bounded by the requests under way. Requests with the same password or session share a Login.
 #pragma once
 
 #include "gateway/cluster/local_broker.h"
 #include "metadata/types.h"
+#include "sasl/token.h"
 
 #include <cstdint>
 #include <functional>
@@ -29,9 +30,10 @@ struct Login {
   std::string user = {};   // empty: the port needs no login
   std::string token = {};  // for X-Kontiki-Token; of a session only
   std::optional<SessionName> session = {};
-  std::string password = {};          // without a session
-  std::string access_key = {};        // its id, in place of a password
-  ScramCredentials credentials = {};  // the user's, when they were last compared
+  std::string password = {};               // without a session
+  std::string access_key = {};             // its id, in place of a password
+  ScramCredentials credentials = {};       // the user's, when they were last compared
+  std::optional<sasl::Token> bearer = {};  // in place of a password
   bool is_ended = false;
 };
 using LoginRef = std::shared_ptr<Login>;
@@ -57,13 +59,15 @@ class Logins {
   Task<std::optional<metadata::AccessKey>> access_key(const std::string& id);
 
  private:
-  // User, password, access key and session.
-  using Key = std::tuple<std::string, std::string, std::string, std::optional<SessionName>>;
+  // User, password, access key, session, and the end of a bearer token.
+  using Key = std::tuple<std::string, std::string, std::string, std::optional<SessionName>, std::int64_t>;
   using Users = std::map<std::string, ScramCredentials>;
 
   Task<> watch();
   Task<Users> read_users(Users wanted);
   Task<std::set<std::string>> deleted_keys(std::set<std::string> ids);
+  Task<std::set<std::string>> given_users(std::set<std::string> names);  // those of them that are in --users
+  Task<> refresh_bearers(std::vector<LoginRef> logins);
   void compare(Login& login, const ScramCredentials& credentials);
 
   const Loop& loop_;

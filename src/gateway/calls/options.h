@@ -1,6 +1,9 @@
 // Options: the settings of the console and the HTTP API. The composition root builds them.
 #pragma once
 
+#include "broker/shard/audit.h"
+#include "sasl/token.h"
+
 #include <cstddef>
 #include <string>
 #include <vector>
@@ -13,6 +16,8 @@ struct Options {
   // Clients that count as the broker's machine: IP addresses, and "localhost" for all of the loopback.
   std::vector<std::string> local_clients = {"localhost"};
   bool needs_login = false;
+  sasl::CheckToken check_token = {};  // empty: no identity provider is set
+  broker::Audit audit = {};           // empty: there is no audit log
   bool needs_tls = false;
   bool is_read_only = false;
   std::size_t requests_max = 4000;        // under way, streams included; fewer than the port's connections

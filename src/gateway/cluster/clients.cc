@@ -53,7 +53,7 @@ Client::Client(Clients& clients, const Identity& identity)
       identity_(identity) {}
 
 Task<bool> Client::is_user_deleted() {
-  if (identity_.user.empty()) co_return false;
+  if (identity_.user.empty() || identity_.has_token) co_return false;
   const ScramCredentials credentials = co_await broker_.credentials_of(identity_.user);
   co_return credentials.empty();
 }

@@ -40,6 +40,7 @@ class Clients {
   ~Clients() { loop_.executor.cancel(timer_); }
 
   ClientRef of(const Identity& identity);
+  bool has(const Identity& identity) const { return all_.contains(identity); }
 
  private:
   friend class Client;

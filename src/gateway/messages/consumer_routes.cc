@@ -178,7 +178,7 @@ class Consumers {
     Consumer::Settings settings = co_await consumer_settings(call, body);
     if (is_stopped_) co_await refuse(Code::kUnavailable, "This broker is stopping. Use another broker.");
     const std::string name = consumer_name(body);
-    const Key key{call.client->identity().user, call.arguments[0], name};
+    const Key key = key_of(call, name);
     if (all_.contains(key))
       co_await refuse(Code::kConsumerExists, fmt::format("The consumer '{}' exists.", name));
     if (all_.size() >= kConsumersMax)
@@ -194,7 +194,7 @@ class Consumers {
   }
 
   Task<Answer> serve(Call& call, Handler handler, bool deletes) {
-    const Key key{call.client->identity().user, call.arguments[0], call.arguments[1]};
+    const Key key = key_of(call, call.arguments[1]);
     const auto found = all_.find(key);
     if (found == all_.end())
       co_await refuse(
@@ -224,7 +224,11 @@ class Consumers {
   }
 
  private:
-  using Key = std::tuple<std::string, std::string, std::string>;  // user, group, name
+  // The user, the groups of its token, the consumer group and the name. A consumer keeps the rights with which it was made.
+  using Key = std::tuple<std::string, std::vector<std::string>, std::string, std::string>;
+  static Key key_of(const Call& call, const std::string& name) {
+    return {call.client->identity().user, call.client->identity().groups, call.arguments[0], name};
+  }
 
   Services& services_;
   std::map<Key, std::shared_ptr<Consumer>> all_;

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/printable.h"
+#include "gateway/calls/bearer.h"
 #include "gateway/sqs/message.h"
 #include "gateway/sqs/xml.h"
 #include "sasl/crypto.h"
@@ -112,9 +113,11 @@ Answer refusal(const Call& call, const Problem& problem) {
 Task<> Front::refuse_login(const Call& call, const Signature& signature, const Problem& problem) {
   // A key that is unknown may be a secret in the wrong place.
   const bool is_known = fault_of(problem) == Fault::kSignatureDoesNotMatch;
-  log(LogLevel::kWarning, "Refused an SQS request of {}: {}.", call.request.remote,
+  const std::string reason =
       is_known ? fmt::format("a wrong signature for the access key {}", printable(signature.key_id))
-               : "an unknown access key");
+               : "an unknown access key";
+  log(LogLevel::kWarning, "Refused an SQS request of {}: {}.", call.request.remote, reason);
+  audit_refused_login(call, "SQS", "", reason);
   co_await services_.loop.pause(100 * kMillisecondUs);
   co_await unexpected(problem);
 }

@@ -1,0 +1,77 @@
+#include "gateway/calls/bearer.h"
+
+#include "base/log.h"
+#include "base/utf8.h"
+#include "broker/broker.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kontiki::gateway {
+namespace {
+
+constexpr std::size_t kAuditUserBytesMax = 100;
+
+// The reason for which the broker does not take a right token; empty if it does.
+Task<std::string> objection_to(LocalBroker& local, const sasl::Token& token) {
+  return local.ask<std::string>([user = token.user, has_groups = !token.groups.empty()](
+                                    broker::Broker& broker, const Setter<std::string>& set) {
+    if (broker.shard(0).given_users().contains(user)) return set(broker::reserved_user_reason(user));
+    // Older brokers close a relayed connection that has groups.
+    if (has_groups && broker.shard(0).cluster().level() < metadata::kLevelOfGroupPrincipals)
+      return set(fmt::format("a token with groups needs feature level {} over HTTP",
+                             metadata::kLevelOfGroupPrincipals));
+    set(std::string());
+  });
+}
+
+}  // namespace
+
+Task<Login> check_bearer(const Call& call, std::string token) {
+  Services& services = call.services;
+  auto checked = services.options.check_token(token, services.loop.clock.wall_ms());
+  while (!checked && checked.error().kind == sasl::TokenError::Kind::kAwaitingKeys) {
+    co_await services.loop.pause(sasl::kTokenRetryUs);
+    checked = services.options.check_token(token, services.loop.clock.wall_ms());
+  }
+  Login login;
+  std::string reason;
+  if (checked) {
+    login.user = checked->user;
+    login.bearer = *checked;
+    reason = co_await objection_to(services.broker, *checked);
+  } else {
+    reason = checked.error().reason;
+  }
+  if (reason.empty()) co_return login;
+  log(LogLevel::kWarning, "Refused the HTTP login of {}: {}.", call.request.remote, reason);
+  audit_refused_login(call, "Bearer", login.user, reason);
+  co_await services.loop.pause(100 * kMillisecondUs);
+  co_await refuse(Code::kNotLoggedIn, fmt::format("The login was refused: {}.", reason));
+  co_return login;
+}
+
+void audit_login(const Call& call, const Login& login) {
+  if (!call.services.options.audit || login.user.empty()) return;
+  call.services.options.audit({.kind = broker::AuditEvent::Kind::kLogin,
+                               .user = login.user,
+                               .remote = call.request.remote,
+                               .mechanism = login.bearer               ? "Bearer"
+                                            : login.session            ? "session"
+                                            : login.access_key.empty() ? "Basic"
+                                                                       : "SQS",
+                               .groups = login.bearer.value_or(sasl::Token()).groups});
+}
+
+void audit_refused_login(const Call& call, std::string_view mechanism, std::string_view user,
+                         std::string_view reason) {
+  if (!call.services.options.audit) return;
+  call.services.options.audit({.kind = broker::AuditEvent::Kind::kLoginRefused,
+                               .user = short_text(user, kAuditUserBytesMax),
+                               .remote = call.request.remote,
+                               .mechanism = std::string(mechanism),
+                               .reason = std::string(reason)});
+}
+
+}  // namespace kontiki::gateway
