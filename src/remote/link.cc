@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::remote {
@@ -45,6 +46,18 @@ Outcome<std::int16_t> Link::version_of(kafka::ApiKey key) const {
   if (const auto version = version_for(key, served_)) return *version;
   const std::string reason = fmt::format("this cluster does not offer the request {}", kafka::to_string(key));
   return unexpected(check(kafka::ErrorCode::kUnsupportedVersion, "send the request", reason).error());
+}
+
+void Link::renew_login_within(std::int64_t lifetime_ms, std::function<Task<>(Link&)> log_in) {
+  constexpr std::int64_t kLifetimeMsMax = 86'400'000;
+  renewal_us_ = loop_.now_us() + std::min(lifetime_ms, kLifetimeMsMax) * kMillisecondUs * 4 / 5;
+  renewal_ = std::move(log_in);
+}
+
+Task<> Link::renew_login() {
+  const auto renewal = std::exchange(renewal_, nullptr);
+  const Task<> renewing = renewal(*this);
+  co_await renewing;
 }
 
 Task<Link::Read> Link::read(std::size_t bytes) {

@@ -8,6 +8,7 @@
 #include "remote/versions.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -55,28 +56,37 @@ class Link {
   template <class Request>
   Task<ResponseTo<Request>> call(const Request& request, Wait wait = Wait()) {
     const auto version = version_of(kafka::MessageOf<Request>::kKey);
-    if (version) connection_->send(kafka::encode_request(0, client_id_, request, *version));
-    return answer<ResponseTo<Request>>(version, wait);
+    std::vector<Slice> frame;
+    if (version) frame = kafka::encode_request(0, client_id_, request, *version);
+    return answer<ResponseTo<Request>>(version, std::move(frame), wait);
   }
+
+  // The broker has said that the login ends. A call near that end, or after it, runs `log_in` first.
+  void renew_login_within(std::int64_t lifetime_ms, std::function<Task<>(Link&)> log_in);
 
  private:
   using Read = std::optional<Slice>;  // none: closed or late
 
   template <class Response>
-  Task<Response> answer(Outcome<std::int16_t> chosen, Wait wait) {
+  Task<Response> answer(Outcome<std::int16_t> chosen, std::vector<Slice> frame, Wait wait) {
     const std::int16_t version = co_await std::move(chosen);
+    if (renewal_ != nullptr && loop_.now_us() >= renewal_us_) co_await renew_login();
+    connection_->send(std::move(frame));
     const Slice body = co_await read_answer(kafka::MessageOf<Response>::kKey, version, wait);
     auto response = kafka::decode<Response>(body, version);
     if (!response) co_await unanswered(node_);
     co_return std::move(*response);
   }
   Task<Slice> read_answer(kafka::ApiKey key, std::int16_t version, Wait wait);
+  Task<> renew_login();
   Task<Read> read(std::size_t bytes);
 
   const Loop& loop_;
   const std::int32_t node_;
   const char* const client_id_;
   std::optional<ServedVersions> served_;
+  std::function<Task<>(Link&)> renewal_;  // null: the login does not end
+  std::int64_t renewal_us_ = 0;
   bool has_timed_out_ = false;
   const Counted counted_;
   const std::unique_ptr<env::Connection> connection_;

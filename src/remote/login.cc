@@ -18,7 +18,8 @@ Task<> log_in(Link& link, const Credentials& credentials) {
                                 ? "the broker takes no logins at this address"
                                 : fmt::format("the broker offers {}", fmt::join(offered.mechanisms, ", "));
   co_await check(offered.error_code, fmt::format("log in with {}", handshake.mechanism), offer);
-  sasl::LoginClient login(credentials.mechanism, credentials.user, credentials.password);
+  sasl::LoginClient login(credentials.mechanism, credentials.user,
+                          credentials.token ? credentials.token() : credentials.password);
   std::optional<std::string> message = login.first();
   while (message) {
     const kafka::SaslAuthenticateRequest request{Slice::copy_of(*message)};
@@ -28,6 +29,9 @@ Task<> log_in(Link& link, const Credentials& credentials) {
     auto next = login.next(answer.auth_bytes.text());
     if (!next) co_await refuse(Code::kNotLoggedIn, next.error());
     message = std::move(*next);
+    if (!message && answer.session_lifetime_ms > 0)
+      link.renew_login_within(answer.session_lifetime_ms,
+                              [credentials](Link& later) { return log_in(later, credentials); });
   }
 }
 

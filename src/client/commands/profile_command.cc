@@ -50,8 +50,11 @@ Outcome<void> list_profiles(Io& io, const ProfileOptions& options) {
   for (const std::string& name : *names) {
     const auto config = read_profile(name);
     if (!config) return unexpected(config.error());
-    table.add(
-        {name, config->brokers, config->logs_in ? config->login.user : "-", name == *usual ? "default" : ""});
+    table.add({name, config->brokers,
+               config->needs_token() ? "(token)"
+               : config->logs_in     ? config->login.user
+                                     : "-",
+               name == *usual ? "default" : ""});
     all.push_back({{"profile", name},
                    {"brokers", config->brokers},
                    {"user", config->login.user},

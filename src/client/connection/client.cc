@@ -1,6 +1,7 @@
 #include "client/connection/client.h"
 
 #include "client/connection/client_config.h"
+#include "client/connection/token_source.h"
 #include "client/terminal/times.h"
 #include "env/network.h"
 
@@ -52,8 +53,9 @@ constexpr std::string_view kBatchRefused = "encountered error: Broker: ";
 struct Client::Log {
   std::mutex mutex;
   std::string last_error;
-  std::string last_refusal;    // of a batch; librdkafka logs it with debug=msg
-  bool was_throttled = false;  // only the thread that polls uses it
+  std::string last_refusal;             // of a batch; librdkafka logs it with debug=msg
+  bool was_throttled = false;           // only the thread that polls uses it
+  std::shared_ptr<TokenSource> tokens;  // of OAUTHBEARER
 
   static void throttled(rd_kafka_t*, const char*, std::int32_t, int ms, void* log) {
     if (ms > 0) static_cast<Log*>(log)->was_throttled = true;
@@ -61,6 +63,9 @@ struct Client::Log {
   std::string latest() {
     const std::lock_guard lock(mutex);
     return last_error;
+  }
+  static void renew_token(rd_kafka_t* handle, const char*, void* log) {
+    static_cast<Log*>(log)->tokens->hand_to(handle);
   }
   static void write(const rd_kafka_t* handle, int level, const char*, const char* text) {
     constexpr int kError = 3;  // syslog's
@@ -135,9 +140,20 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
     rd_kafka_conf_set_dr_msg_cb(conf.get(), delivered);
     rd_kafka_conf_set_throttle_cb(conf.get(), &Log::throttled);
   }
+  if (client_config().needs_token()) {
+    auto tokens = TokenSource::open(client_config().token);
+    if (!tokens) return unexpected(tokens.error());
+    client->log_->tokens = std::move(*tokens);
+    rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf.get(), &Log::renew_token);
+    rd_kafka_conf_enable_sasl_queue(conf.get(), 1);
+  }
   client->handle_.reset(rd_kafka_new(type, conf.get(), error, sizeof error));
   if (!client->handle_) return unexpected(Failure{ExitCode::kUsage, error});
   static_cast<void>(conf.release());  // taken over by rd_kafka_new
+  // Else tokens would be renewed only while the command polls.
+  const Owned<rd_kafka_error_t, rd_kafka_error_destroy> refused(
+      client_config().needs_token() ? rd_kafka_sasl_background_callbacks_enable(client->handle()) : nullptr);
+  if (refused) return failed(ExitCode::kUsage, rd_kafka_error_string(refused.get()));
   if (rd_kafka_brokers_add(client->handle(), brokers.c_str()) == 0) {
     return unexpected(
         Failure{ExitCode::kUsage, fmt::format("--brokers must be HOST:PORT,..., not '{}'", brokers)});

@@ -39,7 +39,8 @@ Set set_mechanism(ClientConfig& config, std::string& value) {
   for (char& c : value) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   const auto mechanism = sasl::find_mechanism(value);
   if (!mechanism)
-    return unexpected(fmt::format("must be SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN, not '{}'", value));
+    return unexpected(
+        fmt::format("must be SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER, not '{}'", value));
   config.login.mechanism = *mechanism;
   config.names_mechanism = true;
   return {};
@@ -58,6 +59,7 @@ constexpr std::string_view kBrokers[] = {"bootstrap.servers", "metadata.broker.l
 
 // Those that our own connections need, too. What librdkafka gets stays in `value`.
 Set apply(ClientConfig& config, const std::string& key, std::string& value) {
+  if (is_token_key(key)) return set_token_key(config.token, key, value);
   if (key.starts_with("ssl.") && key.ends_with(".location")) {
     auto path = cli::path_of(value);
     if (!path) return unexpected(path.error());
@@ -125,6 +127,7 @@ Result<LibrarySettings, std::string> library_settings(const ClientConfig& config
     if (!translated) return unexpected(fmt::format("in the client file, {} {}", key, translated.error()));
     all.insert(all.end(), translated->begin(), translated->end());
   }
+  std::erase_if(all, [](const auto& one) { return is_token_key(one.first); });
   const Conf trial(rd_kafka_conf_new());
   for (const auto& [key, value] : all) {
     char error[512];

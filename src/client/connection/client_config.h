@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "client/connection/java_properties.h"
+#include "client/connection/token_settings.h"
 #include "posix/tls_client.h"
 #include "remote/login.h"
 
@@ -26,6 +27,9 @@ struct ClientConfig {
   bool logs_in = false;
   bool names_mechanism = false;
   remote::Credentials login;
+  TokenSettings token;
+
+  bool needs_token() const { return logs_in && login.mechanism == sasl::Mechanism::kOauthBearer; }
 };
 
 // Lines "key=value"; blank ones and those that begin with # or ! are not read. An error is one sentence.

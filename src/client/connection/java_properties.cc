@@ -30,6 +30,20 @@ std::optional<std::string> without_file_escapes(std::string_view value) {
   return plain;
 }
 
+struct JaasOption {
+  std::string_view module;
+  std::string_view name;
+  std::string_view key;  // of librdkafka
+};
+constexpr JaasOption kJaasOptions[] = {
+    {"PlainLoginModule", "username", "sasl.username"},
+    {"PlainLoginModule", "password", "sasl.password"},
+    {"ScramLoginModule", "username", "sasl.username"},
+    {"ScramLoginModule", "password", "sasl.password"},
+    {"OAuthBearerLoginModule", "clientId", "sasl.oauthbearer.client.id"},
+    {"OAuthBearerLoginModule", "clientSecret", "sasl.oauthbearer.client.secret"},
+    {"OAuthBearerLoginModule", "scope", "sasl.oauthbearer.scope"}};
+
 // MODULE required username="..." password="...";
 std::optional<LibrarySettings> jaas_login(const std::string& value) {
   std::string text = without_file_escapes(value).value_or("");
@@ -37,21 +51,25 @@ std::optional<LibrarySettings> jaas_login(const std::string& value) {
   std::istringstream words(text);
   std::string module, flag;
   words >> module >> flag;
-  if (!module.ends_with(".PlainLoginModule") && !module.ends_with(".ScramLoginModule")) return std::nullopt;
-  std::optional<std::string> user, password;
+  module.erase(0, module.rfind('.') + 1);
+  LibrarySettings login;
   for (std::string name, option; std::getline(words >> std::ws, name, '=');) {
     name.erase(name.find_last_not_of(" \t") + 1);
     const char quote = (words >> std::ws).peek() == '\'' ? '\'' : '"';
     if (!(words >> std::quoted(option, quote))) return std::nullopt;
-    if (name == "username")
-      user = option;
-    else if (name == "password")
-      password = option;
+    const auto* known = std::ranges::find_if(
+        kJaasOptions, [&](const JaasOption& one) { return one.module == module && one.name == name; });
+    if (known != std::end(kJaasOptions))
+      login.emplace_back(known->key, option);
     else if (name != "serviceName")
       return std::nullopt;
   }
-  if (!user || !password) return std::nullopt;
-  return LibrarySettings{{"sasl.username", *user}, {"sasl.password", *password}};
+  const auto has = [&](std::string_view key) {
+    return std::ranges::count(login, key, &LibrarySettings::value_type::first) > 0;
+  };
+  if (module != "OAuthBearerLoginModule" && !(has("sasl.username") && has("sasl.password")))
+    return std::nullopt;
+  return login;
 }
 
 }  // namespace
@@ -62,8 +80,11 @@ Result<LibrarySettings, std::string> from_java(const std::string& key, const std
   if (key == kJaasKey) {
     if (auto login = jaas_login(value)) return std::move(*login);
     return unexpected<std::string>(
-        "must name PlainLoginModule or ScramLoginModule with a username and a password; or set sasl.username and sasl.password instead");
+        "must name PlainLoginModule or ScramLoginModule with a username and a password, or OAuthBearerLoginModule with clientId, clientSecret and scope; or set sasl.username and sasl.password instead");
   }
+  if (key == "sasl.login.callback.handler.class" && value.starts_with("org.apache.kafka.") &&
+      value.ends_with(".OAuthBearerLoginCallbackHandler"))
+    return LibrarySettings{};
   if (key == "ssl.truststore.location") {
     if (cli::read_text(value, "certificates").value_or("").contains("-----BEGIN CERTIFICATE-----"))
       return LibrarySettings{{"ssl.ca.location", value}};

@@ -2,6 +2,7 @@
 
 #include "cli/suggestion.h"
 #include "client/connection/client_config.h"
+#include "client/connection/token_source.h"
 #include "client/terminal/progress.h"
 
 #include <fmt/format.h>
@@ -36,6 +37,22 @@ Outcome<std::vector<env::Address>> parse_brokers(const std::string& brokers) {
   return failed(ExitCode::kUsage, fmt::format("--brokers must be HOST:PORT,..., not '{}'", brokers));
 }
 
+// None if the client does not log in.
+Outcome<std::optional<remote::Credentials>> login_of(const ClientConfig& config) {
+  if (!config.logs_in) return std::nullopt;
+  remote::Credentials login = config.login;
+  if (config.needs_token()) {
+    const auto source = TokenSource::open(config.token);
+    if (!source) return unexpected(source.error());
+    login.token = [tokens = *source] { return tokens->token(); };
+  } else if (!config.names_mechanism || login.user.empty() || login.password.empty()) {
+    return failed(
+        ExitCode::kUsage,
+        "for a login, sasl.mechanism, sasl.username and sasl.password must be set in the client file");
+  }
+  return login;
+}
+
 tasks::Task<> show_waiting(const tasks::Loop& loop, std::FILE* err, std::string_view what) {
   Progress progress(err, "waiting to");
   while (!what.empty()) {
@@ -61,14 +78,10 @@ Outcome<std::unique_ptr<Session>> Session::open(const std::string& named, std::F
     if (!opened) return failed(ExitCode::kUsage, opened.error() + "; correct the client file");
     tls = std::move(*opened);
   }
-  if (config.logs_in &&
-      (!config.names_mechanism || config.login.user.empty() || config.login.password.empty()))
-    return failed(
-        ExitCode::kUsage,
-        "for a login, sasl.mechanism, sasl.username and sasl.password must be set in the client file");
-  auto dialer =
-      std::make_unique<NetworkDialer>(session->loop_, session->network_, std::move(*first), std::move(tls),
-                                      config.logs_in ? std::optional(config.login) : std::nullopt);
+  auto login = login_of(config);
+  if (!login) return unexpected(login.error());
+  auto dialer = std::make_unique<NetworkDialer>(session->loop_, session->network_, std::move(*first),
+                                                std::move(tls), std::move(*login));
   session->dialer_ = dialer.get();
   session->client_ = std::make_shared<remote::Client>(session->loop_, std::move(dialer), session->answers_,
                                                       kSessionPatienceUs);
