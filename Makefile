@@ -137,6 +137,7 @@ clients: setup-build setup-test setup-clients
 	@for test in $(if $(ONLY)$(ARGS),,share_workers recipes); do \
 	  KONTIKI=build/release/kontiki python3 -B tests/clients/$$test.py || exit; done
 	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/clients/_sqs_clients.py)
+	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki python3 -B tests/clients/_single_sign_on.py)
 
 kafka-support: setup-build
 	@$(call build,release,kontiki)

@@ -34,16 +34,15 @@ def why_missing(module):
     return ""
 
 
-def is_installed():
-    return all((FOLDER / name).exists() and (FOLDER / name).read_bytes() == (HERE / name).read_bytes() for name in PACKAGES)
+def is_installed(source=HERE, folder=FOLDER):
+    return all((folder / name).exists() and (folder / name).read_bytes() == (source / name).read_bytes() for name in PACKAGES)
 
 
 def is_built(module):
     return (MODULES / module / "kontiki-built").exists()
 
 
-def run(words, folder, seconds, **environment):
-    log = FOLDER / "npm.log"
+def run(words, folder, log, seconds, **environment):
     with open(log, "ab") as output:
         done = subprocess.run(words, cwd=folder, stdout=output, stderr=output, timeout=seconds, check=False,
                               env={**os.environ, **environment})
@@ -52,22 +51,22 @@ def run(words, folder, seconds, **environment):
         raise NpmFailed(f"{' '.join(map(str, words))} ended with code {done.returncode}; {log} ends with:\n{end}")
 
 
-def install():
+def install(source=HERE, folder=FOLDER):
     """The packages as they come, without their own scripts, some of which download what is not npm's."""
-    if is_installed():
+    if is_installed(source, folder):
         return
     for name in ("node", "npm"):
         if shutil.which(name) is None:
             raise NpmFailed(f"{name} is not installed (./setup.sh test)")
-    shutil.rmtree(MODULES, ignore_errors=True)
-    FOLDER.mkdir(parents=True, exist_ok=True)
-    (FOLDER / "npm.log").unlink(missing_ok=True)
+    shutil.rmtree(folder / "node_modules", ignore_errors=True)
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "npm.log").unlink(missing_ok=True)
     for name in PACKAGES:
-        shutil.copyfile(HERE / name, FOLDER / f"{name}")
+        shutil.copyfile(source / name, folder / name)
     try:
-        run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], FOLDER, INSTALL_SECONDS)
+        run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], folder, folder / "npm.log", INSTALL_SECONDS)
     except (NpmFailed, subprocess.TimeoutExpired) as error:
-        (FOLDER / PACKAGES[0]).unlink()
+        (folder / PACKAGES[0]).unlink()
         raise NpmFailed(f"npm's packages could not be installed. Is the npm registry within reach?\n{error}") from None
 
 
@@ -84,7 +83,7 @@ def build(module):
     root = subprocess.run(["npm", "root", "-g"], capture_output=True, text=True, check=True).stdout.strip()
     headers = ["--nodedir=/usr"] if Path("/usr/include/node/node.h").exists() else []
     run(["nice", "-n", "10", NODE, f"{root}/npm/node_modules/node-gyp/bin/node-gyp.js", "rebuild", *headers], folder,
-        BUILD_SECONDS, **NATIVE[module])
+        FOLDER / "npm.log", BUILD_SECONDS, **NATIVE[module])
     (folder / "kontiki-built").touch()
 
 
