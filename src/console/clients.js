@@ -8,7 +8,10 @@ import { badge, heading, muted, named, notice, table } from "./widgets.js";
 /** @import {Clients, ConnectedClient} from "#api" */
 
 /** @param {number} rate @param {number | null} quota */
-const rateAndQuota = (rate, quota) => [`${bytes(rate)}/s`, quota !== null && h("div", {}, muted(`of ${bytes(quota)}/s`))];
+const rateAndQuota = (rate, quota) => [
+  `${bytes(rate)}/s`,
+  quota !== null && h("div", {}, muted(`of ${bytes(quota)}/s`)),
+];
 
 /** @param {ConnectedClient} client */
 function throttling({ is_throttled, throttled_ms }) {
