@@ -20,6 +20,7 @@ constexpr std::size_t kRecordFramingBytes = 12;  // about; a batch that is too l
 constexpr std::size_t kPartsAtOnce = 16;
 constexpr std::size_t kSequencesMax = 10'000;  // a producer that has written to more partitions is replaced
 constexpr std::int32_t kProduceMs = 5000;
+constexpr std::int32_t kThrottleMsMax = 3'600'000;
 constexpr std::int64_t kDeniedPauseUs = 500 * kMillisecondUs;
 
 Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse::Topic& topic) {
@@ -117,7 +118,11 @@ Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader,
                                          const kafka::ProduceRequest& request) {
   while (!is_over_quota_) {
     ++batches_not_denied_;
-    const auto response = co_await client.call(leader, request, Wait(kProduceMs));
+    std::int32_t* const throttle_ms = options_.throttle_ms;
+    const Wait wait(kProduceMs + (throttle_ms == nullptr ? 0 : 2 * *throttle_ms));
+    const auto response = co_await client.call(leader, request, wait);
+    if (throttle_ms != nullptr)
+      *throttle_ms = std::max(*throttle_ms, std::min(response.throttle_time_ms, kThrottleMsMax));
     const auto* of_topic = co_await only_entry(response.responses);
     const Produced& answer = *co_await only_entry(of_topic->partition_responses);
     if (answer.error_code != kafka::ErrorCode::kThrottlingQuotaExceeded) co_return answer;

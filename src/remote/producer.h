@@ -27,6 +27,9 @@ class Outbox {
     Codec codec = Codec::kNone;
     std::optional<std::int64_t> patience_us = {};  // for each batch; none: the client's
     bool leaves_no_gap = false;                    // a refused record fails the later ones of its partition
+    // If set, it keeps the longest throttle time of the answers. A broker holds a command's batches back for its quota
+    // instead of denying them, so later batches wait that much longer for their answers.
+    std::int32_t* throttle_ms = nullptr;
   };
 
   // Records without a key and a partition all go to one partition; `turn` chooses it.

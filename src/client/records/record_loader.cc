@@ -41,7 +41,10 @@ Outcome<void> RecordLoader::open_outbox() {
   const auto topic = session_.wait(session_.client().insist(find, kLoaderPatienceUs), "find the topic");
   if (!topic) return not_loaded(topic.error());
   outbox_.emplace(*topic, 0);
-  outbox_->set_options({.codec = Codec::kLz4, .patience_us = kLoaderPatienceUs, .leaves_no_gap = true});
+  outbox_->set_options({.codec = Codec::kLz4,
+                        .patience_us = kLoaderPatienceUs,
+                        .leaves_no_gap = true,
+                        .throttle_ms = &throttle_ms_});
   return {};
 }
 

@@ -37,6 +37,7 @@ class RecordLoader {
   std::optional<remote::Outbox> outbox_;
   std::size_t outbox_bytes_ = 0;
   std::uint64_t loaded_ = 0;
+  std::int32_t throttle_ms_ = 0;
 };
 
 }  // namespace kontiki::client
