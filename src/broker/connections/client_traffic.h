@@ -30,6 +30,7 @@ class ClientTraffic {
   void received_before_login(const Slice& frame, std::int64_t now_us);
 
   bool has_begun() const { return has_begun_; }
+  const std::string& client_id() const { return client_id_; }
   void show(ConnectedClient& into, std::int64_t now_us) const;
 
  private:

@@ -191,9 +191,13 @@ std::string Connection::why_refused(const Incoming& incoming) const {
   return fmt::format("{} version {} is not supported", kafka::to_string(incoming.key), incoming.version);
 }
 
+bool Connection::meets_quotas() const {
+  return throttle_ != nullptr || !shard_.cluster().quotas().empty();
+}
+
 void Connection::read_rest() {
   if (!incoming_->is_reserved) {
-    if (throttle_ != nullptr && waits_before_reading()) return;
+    if (meets_quotas() && waits_before_reading()) return;
     if (!shard_.connections().reserve(incoming_->charge, shared_from_this())) {
       starved_ = true;
       return;
@@ -262,8 +266,7 @@ void Connection::rest_read(const Slice& rest) {
   }
   client_.traffic.received(*header, body, kStartBytes + rest.size(), active_us_);
   Request request{std::move(*header), std::move(body), rest.size(), incoming.charge};
-  if (throttle_ == nullptr && shard_.cluster().quotas().empty()) return admit(std::move(request));
-  admit_within_quota(std::move(request));
+  meets_quotas() ? admit_within_quota(std::move(request)) : admit(std::move(request));
 }
 
 // ---- serving --------------------------------------------------------------------------------------------

@@ -119,7 +119,9 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::uint64_t begin_service(kafka::ApiKey key, std::size_t charge);  // returns the place of the answer
   // What is wrong with a request that claims to be this; empty if nothing is.
   std::string why_refused(const Incoming& incoming) const;
-  // These four run only while the cluster has quotas, or had some at the last request.
+  // The next five run only if this is true.
+  bool meets_quotas() const;
+  void use_throttle(const std::string& client_id);
   bool waits_before_reading();  // the rest of incoming_
   void admit_within_quota(Request request);
   void look_at_quota();

@@ -11,7 +11,15 @@
 
 namespace kontiki::broker {
 
+void Connection::use_throttle(const std::string& client_id) {
+  if (throttle_ == nullptr)
+    throttle_ = std::make_shared<Throttle>(shard_, client_.user, client_.is_relayed());
+  throttle_->set_client_id(client_id);
+}
+
 bool Connection::waits_before_reading() {
+  if (!client_.traffic.has_begun()) return false;
+  if (throttle_ == nullptr) use_throttle(client_.traffic.client_id());
   if (held_ && may_be_urgent(incoming_->key)) {
     throttle_->hurry();
     look_at_quota_in(0);
@@ -30,9 +38,7 @@ void Connection::admit_within_quota(Request request) {
     throttle_.reset();
     return admit(std::move(request));
   }
-  if (throttle_ == nullptr)
-    throttle_ = std::make_shared<Throttle>(shard_, client_.user, client_.is_relayed());
-  throttle_->set_client_id(request.header.client_id.value_or(""));
+  use_throttle(request.header.client_id.value_or(""));
   if (!throttle_->is_lined_up()) throttle_->line_up(request.header, request.body);
   held_ = std::move(request);
   look_at_quota();

@@ -90,8 +90,9 @@ TEST_F(ThrottleTest, AWaitEndsWhenTheQuotaIsRaisedOrRemoved) {
 
 TEST_F(ThrottleTest, WaitingBatchesTakeNoMemoryAndOutlastTheirProducer) {
   limit(metadata::kProducerBytes, kRate);
+  fill(1, 3 * kRate);
   TestClient client = world.client(0);
-  write(client, 3 * kRate);
+  client.call(heartbeat(), 3);
   client.send(bytes_of(1000, 0), kProduceVersion);
   world.sim().run_for(kSecond);
   for (const std::size_t shard : {0U, 1U})
@@ -176,6 +177,41 @@ TEST_F(ThrottleTest, ATakeInDebtGetsNoJobAndLearnsThatThereAreSome) {
   EXPECT_TRUE(denied.has_jobs);
   take.max_wait_ms = 4000;
   EXPECT_EQ(world.client(0).call(take, 0).partitions.size(), 1U);
+}
+
+TEST_F(ThrottleTest, MixedRequestsAreAnsweredInOrderWhileQuotasChange) {
+  Prng prng(1);
+  std::deque<TestClient> clients;
+  std::vector<std::size_t> sent(4);
+  for (std::size_t i = 0; i < sent.size(); ++i) clients.emplace_back(world.sim(), World::name(0), 9092);
+  for (int step = 0; step < 400; ++step) {
+    const std::size_t one = prng.below(sent.size());
+    const std::uint64_t lot = prng.below(4);
+    if (lot == 0) clients[one].send(bytes_of(prng.below(3000)), kProduceVersion);
+    if (lot == 1) clients[one].send(fetch_of("t", 0, 0, 200), kFetchVersion);
+    if (lot == 2) clients[one].send(kafka::MetadataRequest(), 9);
+    if (lot == 3) clients[one].send(heartbeat(), 3);
+    ++sent[one];
+    world.sim().run_for(static_cast<std::int64_t>(prng.below(kSecond / 10)));
+    const metadata::QuotaKind kind = metadata::kQuotaKinds[prng.below(3)];
+    if (step % 10 == 0) limit(kind, prng.below(2) == 0 ? 0 : kind == metadata::kRequestTime ? 0.01 : 2000);
+    if (step % 50 == 0) {
+      TestClient leaving = world.client(0);
+      leaving.send(fetch_of("t", 0, 0, 200), kFetchVersion);
+      world.sim().run_for(kSecond / 100);
+    }
+  }
+  for (std::size_t i = 0; i < sent.size(); ++i) {
+    ASSERT_TRUE(clients[i].wait([&] { return clients[i].answers() == sent[i]; }, 300 * kSecond));
+    for (std::size_t answer = 0; answer < sent[i]; ++answer) {
+      Slice body;
+      EXPECT_EQ(
+          kafka::parse_response_header(clients[i].frame(answer), kafka::ApiKey::kHeartbeat, 0, body).value(),
+          static_cast<std::int32_t>(answer + 1));
+    }
+  }
+  for (const std::size_t shard : {0U, 1U})
+    EXPECT_EQ(world.broker(0).shard(shard).collect().request_bytes_in_service, 0U);
 }
 
 // The simulator's clock stands still during a request, so each costs only the 20 microseconds for its socket.
