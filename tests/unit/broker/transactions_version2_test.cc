@@ -22,7 +22,8 @@ class TransactionsVersion2Test : public TransactionsTest {
  protected:
   static constexpr std::int16_t kAdding = 12, kRaising = 5;  // versions of Produce and EndTxn
   explicit TransactionsVersion2Test(const World::Options& options = kThree) : TransactionsTest(options) {
-    EXPECT_TRUE(world.wait([this] { return shard().cluster().level() == metadata::kLevelMax; }));
+    const std::uint32_t level = options.old_brokers == 0 ? metadata::kLevelMax : 0;
+    EXPECT_TRUE(world.wait([&] { return shard().cluster().level() == level; }));
     world.sim().run_for(kSecond);
   }
 
@@ -244,6 +245,17 @@ TEST_F(TransactionsVersion2Test, TheFeatureIsOfferedFromItsLevelOn) {
     EXPECT_EQ(is_named, level == metadata::kLevelOfTransactionsV2);
     EXPECT_EQ(newest_offered(*kafka::find_api(kafka::ApiKey::kEndTxn), level), is_named ? 5 : 4);
   }
+}
+
+class TransactionsOldLevelTest : public TransactionsVersion2Test {
+ protected:
+  TransactionsOldLevelTest() : TransactionsVersion2Test({.nodes = 3, .shards = 2, .old_brokers = 1}) {}
+};
+
+// AddPartitionsToTxn waits for the last end, then for its command, and then for the partition's beginning.
+TEST_F(TransactionsOldLevelTest, ATransactionWaitsForFiveCommitsInARow) {
+  Producer producer = begin("a");
+  EXPECT_NEAR(commits_in_a_row(producer, 0, false), 5, 0.3);
 }
 
 class TransactionsOverflowTest : public TransactionsVersion2Test {
