@@ -57,20 +57,16 @@ void Coordinator::tell_beginning(const AddRequest& request, Live& live) {
                                    .number = known.number,
                                    .coordinator_epoch = leader_epoch_of(*leader_term_)};
   std::set<LogId> missing;
-  for (const LogId log_id : request.participants)
-    if (!live.begun.contains(log_id)) missing.insert(log_id);
-  const bool waits = request.way == AddRequest::Way::kBeforeAnswer && !missing.empty();
-  if (waits || (request.way == AddRequest::Way::kBesideAnswer && !missing.empty()))
-    tellings_.push_back({.id = request.id,
-                         .event = beginning,
-                         .participants = std::move(missing),
-                         .patience_ms = waits ? config_.patience_ms : 0});
-  if (waits) {
-    live.step = Live::Step::kTelling;
+  if (request.way == AddRequest::Way::kBeforeAnswer)
+    for (const LogId log_id : request.participants)
+      if (!live.begun.contains(log_id)) missing.insert(log_id);
+  if (missing.empty()) {
+    answer(live, Error::kNone);
+    answers_.back().beginning = beginning;
     return;
   }
-  answer(live, Error::kNone);
-  answers_.back().beginning = beginning;
+  live.step = Live::Step::kTelling;
+  tellings_.push_back({request.id, beginning, std::move(missing), config_.patience_ms});
 }
 
 }  // namespace kontiki::transaction

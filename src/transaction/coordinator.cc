@@ -227,7 +227,7 @@ void Coordinator::written(const std::string& id, Live& live) {
 
 void Coordinator::told(const Telling& telling, bool all, std::int64_t now_ms) {
   const auto at = live_.find(telling.id);
-  if (at == live_.end() || telling.patience_ms == 0) return;
+  if (at == live_.end()) return;
   Live& live = at->second;
   if (!telling.event.is_begin()) {
     if (!live.is_ending || telling.event.number != live.ended_number) return;

@@ -47,8 +47,7 @@ struct Config {
   std::int64_t expiry_interval_ms = 3'600'000;  // between two looks for such ids
 };
 
-// An event for participants. A beginning has so much time to reach them; with 0 it is sent once, and nobody
-// waits for it. An end is repeated until it reaches them.
+// An event for participants. A beginning has so much time to reach them. An end is repeated until it does.
 struct Telling {
   std::string id;
   TransactionEvent event;

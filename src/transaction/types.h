@@ -90,9 +90,8 @@ struct AddRequest {
   enum class Way : std::uint8_t {
     kBeforeAnswer,  // the answer waits until they have logged it
     // Since level 5:
-    kBesideAnswer,  // it is sent once; a partition that misses it asks with kCheck
-    kInAnswer,      // the participants ask themselves
-    kCheck,         // as kInAnswer, but adds nothing: kInvalidTxnState unless all take part already
+    kInAnswer,  // each asks for it at its first batch, so that one flush serves both
+    kCheck,     // as kInAnswer, but adds nothing: kInvalidTxnState unless all take part already
   };
   std::string id;
   ProducerId producer = kNoProducer;

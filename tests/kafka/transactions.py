@@ -282,8 +282,7 @@ SCENARIOS = {
         do.stage(1), do.stage(1, version=4).but(ABORTABLE, INVALID_STATE, "clients add the group first")],
     "without a transaction": [
         do.init(), do.send_plain(0), do.send_plain(1), do.add(0), do.send(2), do.send_plain(3), do.send(3), do.end(True),
-        do.send_plain(4), do.add(1), do.seen(), do.send_plain(0, partition=1).but(
-            (NONE, 0), (INVALID_STATE, -1), "a transactional producer sends nothing else while it has begun")],
+        do.send_plain(4), do.add(1), do.seen(), do.send_plain(0, partition=1)],
     "offsets": [
         do.init(), do.stage(1), do.add_group(), do.stage(5), do.committed(), do.end(True), do.committed(),
         do.add_group(), do.stage(7), do.end(False), do.committed()],

@@ -34,10 +34,13 @@ class TransactionsTest : public testing::Test {
       request.key_type = type;
       request.coordinator_keys = {key};
       TestClient client = world.client(asked);
-      const auto found = client.call(request, 4).coordinators.at(0);
-      for (std::size_t i = 0; i < world.size(); ++i)
+      // A broker that reaches no majority yet closes the connection.
+      const auto response = client.try_receive<kafka::FindCoordinatorRequest>(client.send(request, 4), 4);
+      for (std::size_t i = 0; response && i < world.size(); ++i) {
+        const auto& found = response->coordinators.at(0);
         if (found.error_code == ErrorCode::kNone && World::node_id(i).value == found.node_id && world.runs(i))
           return world.client(i);
+      }
       world.sim().run_for(100'000);
     }
     ADD_FAILURE() << "nobody coordinates " << key;

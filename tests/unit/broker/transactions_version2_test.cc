@@ -43,7 +43,7 @@ class TransactionsVersion2Test : public TransactionsTest {
   std::int32_t remote_partition(const Producer& producer) {
     return world.leader("t", 0) == coordinator_node(producer.id) ? 1 : 0;
   }
-  // The client's next request then reaches the partition before the coordinator's notice does.
+  // The client's next request reaches the partition before the coordinator's notice does.
   void delay_notices(std::size_t coordinating, std::int32_t partition) {
     world.sim().network().set_link(World::name(coordinating),
                                    World::name(world.leader("t", partition).value_or(0)),
@@ -206,17 +206,6 @@ TEST_F(TransactionsVersion2Test, TheFirstBatchOfVersion2StaysOutOfADecidedTransa
             ErrorCode::kNone);
   EXPECT_EQ(end(producer, false, kRaising), ErrorCode::kNone);
   EXPECT_THAT(read(partition), ElementsAre("committed"));
-}
-
-TEST_F(TransactionsVersion2Test, APartitionThatLacksTheBeginningOfVersion1AsksForIt) {
-  Producer producer = begin("a");
-  const std::int32_t partition = remote_partition(producer);
-  TestClient to_leader = leader_client(partition);
-  delay_notices(coordinator_node("a"), partition);
-  EXPECT_EQ(add(producer, partition), ErrorCode::kNone);
-  EXPECT_EQ(only(to_leader.call(request_of(producer, partition, "v"), 9)).error_code, ErrorCode::kNone);
-  EXPECT_EQ(end(producer, true), ErrorCode::kNone);
-  EXPECT_THAT(read(partition), ElementsAre("v"));
 }
 
 // The coordinator adds the partition; the partition logs the beginning with the batch; the coordinator decides. The

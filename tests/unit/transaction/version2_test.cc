@@ -213,8 +213,8 @@ TEST_F(Version2Test, PartitionsThatWaitTogetherShareACommand) {
 TEST_F(Version2Test, ACheckAddsNothing) {
   const Answer has = start();
   EXPECT_EQ(world.call(join_of(has, kOne, Way::kCheck)).error, Error::kInvalidTxnState);
-  world.deaf = true;
-  EXPECT_EQ(world.call(join_of(has, kOne, Way::kBesideAnswer)).error, Error::kNone);
+  EXPECT_EQ(world.call(AddRequest{"id", has.producer, has.epoch, {kOne}, Way::kInAnswer}).error,
+            Error::kNone);
   EXPECT_EQ(world.call(join_of(has, kOne, Way::kCheck)).beginning.number, 1u);
   EXPECT_EQ(world.call(join_of(has, kTwo, Way::kCheck)).error, Error::kInvalidTxnState);
   EXPECT_EQ(known().participants, std::set{kOne});

@@ -33,7 +33,7 @@ void handle(const RequestContext& context, kafka::AddPartitionsToTxnRequest requ
                               .epoch = request.producer_epoch,
                               .participants = {}};
   if (shard.cluster().level() >= metadata::kLevelOfTransactionsV2)
-    add.way = transaction::AddRequest::Way::kBesideAnswer;
+    add.way = transaction::AddRequest::Way::kInAnswer;
   kafka::AddPartitionsToTxnResponse response;
   bool is_allowed = true;
   bool is_known = true;
