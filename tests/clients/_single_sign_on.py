@@ -107,9 +107,8 @@ class SingleSignOn(CommandTest):
         if _java.why_missing():
             self.skipTest(_java.why_missing())
         tool = ["java", *_java.OPTIONS, f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={self.url}",
-                "-cp", _java.kafka.class_path(), "org.apache.kafka.tools.consumer.ConsoleConsumer"]
-        self.check(lambda client: [*tool, "--bootstrap-server", self.broker.kafka, "--topic", "t", "--group", "g",
-                                   "--from-beginning", "--consumer.config", self.java_settings_of(client)])
+                "-cp", _java.kafka.class_path(), HERE / "provider" / "JavaReader.java"]
+        self.check(lambda client: [*tool, self.broker.kafka, self.java_settings_of(client)])
 
     def test_newest_librdkafka(self):
         if _npm.why_missing(_npm.NEWEST_LIBRDKAFKA):
