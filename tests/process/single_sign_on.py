@@ -123,7 +123,21 @@ class SingleSignOn(CommandTest):
         self.fails("topic list", REFUSED, 'audience ["mail"]')
         self.use_token(token(groups=["ops", *(f"group of the directory number {i}" for i in range(500))]))
         self.do("produce t", stdin="x\n")
+        self.provider.keys.append(Key(self.folder, "next", "ES256"))
+        (self.home / "keys").write_text(json.dumps(self.provider.key_set()))
+        self.assertEqual(self.verdict(broker, token()), "billing")
         self.assertEqual(self.provider.paths, [])
+
+    def test_passwords_work_without_the_provider_and_without_room_for_the_audit_log(self):
+        self.start_provider()
+        self.provider.stop()
+        self.audit.symlink_to("/dev/full")
+        broker, = self.start()
+        self.assertIn("has not got the provider's keys", self.verdict(broker, self.provider.token()))
+        wait_until("the broker warns", lambda: "Events are lost" in broker.log_text())
+        self.audit.unlink()
+        broker.process.send_signal(signal.SIGHUP)
+        self.assertGreater(self.logged(event="lost")["count"], 2)
 
     def test_a_worker_and_a_consumer_outlive_their_tokens(self):
         self.start_provider()

@@ -43,7 +43,7 @@ TEST(AclRules, WithoutEffectAreRefused) {
   EXPECT_THAT(error_of(options), HasSubstr("no topic can have the name '*-orders'"));
   options.topics = {"orders"};
   EXPECT_EQ(error_of(options), "none");
-  for (const char* host : {"web1.example", "10.0.0.0/8", "10.0.0", ""}) {
+  for (const char* host : {"web1.example", "10.0.0.1/8", "10.0.0", ""}) {
     options.host = host;
     EXPECT_THAT(error_of(options), HasSubstr("must be one IP address")) << host;
   }
