@@ -70,13 +70,14 @@ void RecordMover::schedule_jobs() {
     must_note_ = true;
   }
   partition::ScheduleRecords command{.end = read_end_, .records = {}};
-  if (read_on(command)) wake();
+  const bool has_read = read_on(command);
   if (must_note_ || !command.records.empty()) {
-    if (!propose(command)) return;
+    if (!propose(command)) return;  // the next try waits, as the refusal may last
     scheduled_end_ = command.end;
     must_note_ = false;
   }
   read_end_ = command.end;
+  if (has_read) wake();
 }
 
 // A batch that cannot be unpacked has no delays, as for the index.
