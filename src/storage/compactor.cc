@@ -39,7 +39,7 @@ void Compactor::Copy::add(LogId log_id, const EntryHeader& header, const Slice& 
   encode_segment_entry(log_id, header, payload, head.data());
   pieces.emplace_back(head);
   if (!payload.empty()) pieces.push_back(payload);
-  indexer.add(header, payload.size());
+  indexer.add(header, payload.size(), kSegmentEntryBytes + payload.size());
 }
 
 Index Compactor::end_of(const Log& log, const CompactionReach& reach) {

@@ -143,18 +143,19 @@ class Dump {
       const Slice rest = file.sub(at);
       const auto entry = decode_segment_entry(rest.bytes());
       if (!entry) return bad(at, "the header of an entry is not valid");
-      if (entry->payload_bytes > rest.size() - kSegmentEntryBytes)
-        return bad(at, "an entry goes beyond the file's end");
-      const std::size_t bytes = kSegmentEntryBytes + entry->payload_bytes;
-      const Slice payload = rest.sub(kSegmentEntryBytes, entry->payload_bytes);
+      std::size_t bytes = entry->stored_bytes(header->version);
+      if (bytes > rest.size()) return bad(at, "an entry goes beyond the file's end");
+      const Slice payload = rest.sub(kSegmentEntryBytes, bytes - kSegmentEntryBytes);
       if (!entry->is_kept && !is_intact(header->log_id, rest.bytes(), payload))
         return bad(at, "an entry does not match its checksum");
       if (entry->header.index != expected)
         return bad(at, fmt::format("entry {} belongs here", expected.value));
       line_(fmt::format("byte {}: {}", at, text_of(entry->header, entry->payload_bytes)));
       if (entry->is_kept) {
-        const auto place = decode_kept_place(payload.bytes());
+        const auto place = decode_kept_place(payload.bytes(), header->version, entry->payload_bytes);
         if (!place) return bad(at, "a place does not match its checksum");
+        bytes += place->hole_bytes;
+        if (bytes > rest.size()) return bad(at, "an entry goes beyond the file's end");
         line_(fmt::format("  its payload is kept in write-ahead log file {} at byte {} (not checked here)",
                           place->file, place->at));
       }

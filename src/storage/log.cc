@@ -46,7 +46,7 @@ void Log::drop_terms(Index to) {
 Index Log::whole_to() const {
   Index to = start.index;
   for (const auto& segment : segments) {
-    if (segment.version == kSegmentVersion) break;
+    if (has_kept_places(segment.version)) break;
     to = segment.last;
   }
   return to;

@@ -3,6 +3,7 @@
 #include "storage/codec.h"
 
 #include <algorithm>
+#include <unordered_map>
 
 namespace kontiki::storage {
 namespace {
@@ -13,6 +14,8 @@ constexpr std::int64_t kMovedPerFreshByte = 2;
 constexpr std::int64_t kCreditMax = 32 << 20;
 constexpr std::size_t kStepLogs = 1024;  // looked at in one step
 constexpr std::size_t kStepFiles = 16;   // waiting for a sync at once, which are also descriptors
+constexpr std::size_t kDenseLogsMax =
+    16;  // a log is dense in a file if its payloads fill one part in so many
 
 }  // namespace
 
@@ -71,7 +74,7 @@ void Mover::begin() {
 bool Mover::keep_if_worth(const WalFile& file) {
   if (file.is_kept) return kept_.keep(file_, file.large);
   std::vector<WalPayload> wanted;
-  std::uint64_t bytes = 0;
+  std::unordered_map<LogId, std::uint64_t> bytes_of_logs;
   for (const auto& payload : file.large) {
     const auto it = logs_.find(payload.log_id);
     if (it == logs_.end() || it->second->damage || it->second->cleaning) continue;
@@ -79,8 +82,14 @@ bool Mover::keep_if_worth(const WalFile& file) {
     if (payload.index > log.committed || !log.tail.has(payload.index)) continue;
     if (log.tail.at(payload.index).file != file_) continue;
     wanted.push_back(payload);
-    bytes += payload.bytes;
+    bytes_of_logs[payload.log_id] += payload.bytes;
   }
+  // A reader of old records would fetch each of these from the disk by itself.
+  std::erase_if(wanted, [&](const WalPayload& payload) {
+    return payload.bytes < alone_bytes_min_ && bytes_of_logs.at(payload.log_id) * kDenseLogsMax < file.bytes;
+  });
+  std::uint64_t bytes = 0;
+  for (const auto& payload : wanted) bytes += payload.bytes;
   if (2 * bytes < file.bytes) return true;
   if (!kept_.keep(file_, std::move(wanted))) return false;
   wal_.keep(file_);

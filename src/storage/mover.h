@@ -27,12 +27,14 @@ class Mover {
     std::function<void(Log&)> stage_state;
     std::function<void()> flush;  // what was staged, now or after the flush that is on its way
   };
-  Mover(env::Executor& executor, LogTable& logs, Wal& wal, Segments& segments, KeptFiles& kept, Hooks hooks)
+  Mover(env::Executor& executor, LogTable& logs, Wal& wal, Segments& segments, KeptFiles& kept,
+        const Options& options, Hooks hooks)
       : executor_(executor),
         logs_(logs),
         wal_(wal),
         segments_(segments),
         kept_(kept),
+        alone_bytes_min_(options.kept_alone_bytes_min()),
         hooks_(std::move(hooks)) {}
 
   // Begins to empty the oldest file if the WAL has outgrown `bytes_max` and enough was appended since the
@@ -84,6 +86,7 @@ class Mover {
   Wal& wal_;
   Segments& segments_;
   KeptFiles& kept_;
+  const std::size_t alone_bytes_min_;
   Hooks hooks_;
 
   std::uint64_t file_ = 0;   // being emptied; 0 = none

@@ -43,8 +43,9 @@ void encode_entry(std::uint32_t crc, const EntryHead& head, std::byte* out) {
 void encode_kept_place(const KeptPlace& place, std::byte* out) {
   std::memcpy(out, &place.file, 8);
   std::memcpy(out + 8, &place.at, 8);
-  const std::uint32_t crc = crc32c(Bytes(out, 16));
-  std::memcpy(out + 16, &crc, 4);
+  std::memcpy(out + 16, &place.hole_bytes, 4);
+  const std::uint32_t crc = crc32c(Bytes(out, 20));
+  std::memcpy(out + 20, &crc, 4);
 }
 
 }  // namespace
@@ -81,13 +82,16 @@ std::optional<SegmentHeader> decode_segment_header(Bytes bytes) {
   return header;
 }
 
-std::optional<KeptPlace> decode_kept_place(Bytes bytes) {
-  if (bytes.size() < kKeptPlaceBytes) return std::nullopt;
+std::optional<KeptPlace> decode_kept_place(Bytes bytes, std::uint32_t version, std::size_t payload_bytes) {
+  const std::size_t place_bytes = kept_place_bytes(version);
+  if (bytes.size() < place_bytes || payload_bytes < place_bytes) return std::nullopt;
   ByteReader in(bytes);
   KeptPlace place;
   place.file = in.fixed<std::uint64_t>();
   place.at = in.fixed<std::uint64_t>();
-  if (in.fixed<std::uint32_t>() != crc32c(bytes.first(16))) return std::nullopt;
+  place.hole_bytes = version == kFirstKeptVersion ? static_cast<std::uint32_t>(payload_bytes - place_bytes)
+                                                  : in.fixed<std::uint32_t>();
+  if (in.fixed<std::uint32_t>() != crc32c(bytes.first(place_bytes - 4))) return std::nullopt;
   return place;
 }
 
@@ -116,7 +120,6 @@ std::optional<SegmentEntry> decode_segment_entry(Bytes bytes) {
   entry.payload_bytes = length & ~kIsKept;
   const auto header = decode_entry_header(in);
   if (!header || entry.payload_bytes > kPayloadBytesMax) return std::nullopt;
-  if (entry.is_kept && entry.payload_bytes < kKeptPlaceBytes) return std::nullopt;
   entry.header = *header;
   return entry;
 }

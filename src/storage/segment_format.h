@@ -14,9 +14,10 @@ namespace kontiki::storage {
 
 inline constexpr std::size_t kSegmentHeaderBytes = 64;
 inline constexpr std::size_t kSegmentEntryBytes = 48;  // before the payload
-inline constexpr std::size_t kKeptPlaceBytes = 20;     // what stands instead of a payload in a kept WAL file
-inline constexpr std::uint32_t kSegmentVersion = 3;    // version 2 has no such places
+inline constexpr std::size_t kKeptPlaceBytes = 24;     // what stands instead of a payload in a kept WAL file
+inline constexpr std::uint32_t kFirstKeptVersion = 3;  // version 2 has no such places
 inline constexpr std::uint32_t kCompactedVersion = 4;  // nor has this one, and it takes no more entries
+inline constexpr std::uint32_t kSegmentVersion = 5;    // several places may share one hole
 inline constexpr std::size_t kIndexHeaderBytes = 32;
 inline constexpr std::size_t kIndexEntryBytes = 48;
 
@@ -27,7 +28,13 @@ struct SegmentHeader {
   std::int64_t compacted_ms = 0;  // wall clock; see Segment
 };
 inline bool is_known_segment(std::uint32_t version) {
-  return version >= 2 && version <= kCompactedVersion;
+  return version >= 2 && version <= kSegmentVersion;
+}
+inline bool has_kept_places(std::uint32_t version) {
+  return version == kFirstKeptVersion || version == kSegmentVersion;
+}
+inline std::size_t kept_place_bytes(std::uint32_t version) {
+  return version == kFirstKeptVersion ? kKeptPlaceBytes - 4 : kKeptPlaceBytes;
 }
 Slice encode_segment_header(const SegmentHeader& header);
 std::optional<SegmentHeader> decode_segment_header(Bytes bytes);
@@ -36,12 +43,14 @@ std::optional<SegmentHeader> decode_segment_header(Bytes bytes);
 struct KeptPlace {
   std::uint64_t file = 0;
   std::uint64_t at = 0;
+  std::uint32_t hole_bytes = 0;  // between the place and the next entry of the segment
 };
-std::optional<KeptPlace> decode_kept_place(Bytes bytes);  // none if it does not match its checksum
+// Returns none if the place does not match its checksum.
+std::optional<KeptPlace> decode_kept_place(Bytes bytes, std::uint32_t version, std::size_t payload_bytes);
 
 // The fixed part of an entry; the payload follows. The checksum covers log, length, header and payload.
 void encode_segment_entry(LogId log_id, const EntryHeader& header, const Slice& payload, std::byte* out);
-// That of an entry whose payload is kept elsewhere, and its place; a hole as large as the rest of it follows.
+// That of an entry whose payload is kept elsewhere, and its place.
 // `crc`: kept_entry_crc(), which is not that of an entry with its payload behind it.
 void encode_kept_entry(const EntryHeader& header, std::size_t payload_bytes, std::uint32_t crc,
                        const KeptPlace& place, std::byte* out);
@@ -51,6 +60,10 @@ struct SegmentEntry {
   std::uint32_t payload_bytes = 0;
   bool is_kept = false;
   EntryHeader header;
+  // With its payload or its place, in a segment of that version.
+  std::size_t stored_bytes(std::uint32_t version) const {
+    return kSegmentEntryBytes + (is_kept ? kept_place_bytes(version) : payload_bytes);
+  }
 };
 // None if a field is impossible. Says nothing about the checksum, which needs the payload.
 std::optional<SegmentEntry> decode_segment_entry(Bytes bytes);

@@ -13,7 +13,8 @@ constexpr std::uint64_t kIndexReadAtOnce =
     512;  // entries; below, a binary search costs more than reading them
 constexpr std::size_t kProbeBytes = 4096;
 // That are loaded from there on where something is missing. Of a segment, what is read next. Of a kept file
-// the payloads of other partitions follow, most of which are led elsewhere and not read here.
+// the payloads of other partitions follow, most of which are led elsewhere and not read here. Small payloads are
+// kept only where their log has more of them near by.
 constexpr std::size_t kSegmentLoadBytes = 1u << 20;
 constexpr std::size_t kKeptLoadBytes = 256u << 10;
 
@@ -21,6 +22,10 @@ constexpr std::size_t kKeptLoadBytes = 256u << 10;
 Error widened(Error error, std::size_t bytes) {
   if (error.piece) error.piece->bytes = std::max(error.piece->bytes, bytes);
   return error;
+}
+
+Error does_not_fit(const std::string& path, std::uint64_t position) {
+  return damaged(path, position, "an entry does not fit into the segment");
 }
 
 }  // namespace
@@ -51,7 +56,8 @@ Result<Slice, Error> Segments::read_kept(const KeptPlace& place, std::size_t byt
   auto read = read_at(path, place.at, bytes, wait);
   if (read) return read;
   if (read.error().piece) read.error().piece->payload_bytes = bytes;
-  return unexpected(widened(std::move(read.error()), kKeptLoadBytes));
+  const bool is_dense = bytes < options_.kept_alone_bytes_min();
+  return unexpected(widened(std::move(read.error()), is_dense ? kSegmentLoadBytes : kKeptLoadBytes));
 }
 
 Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const How& how, Place& place,
@@ -77,26 +83,26 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
       if (!entry && (rest.size() >= kSegmentEntryBytes || all_there)) {
         return unexpected(damaged(path, place.position, "an entry's header is not valid"));
       }
-      const std::size_t bytes = entry ? kSegmentEntryBytes + entry->payload_bytes : kSegmentEntryBytes;
-      if (bytes > segment.bytes - place.position) {
-        return unexpected(damaged(path, place.position, "an entry does not fit into the segment"));
-      }
+      const std::size_t stored = entry ? entry->stored_bytes(segment.version) : kSegmentEntryBytes;
+      if (stored > segment.bytes - place.position) return unexpected(does_not_fit(path, place.position));
       if (entry && entry->header.index != place.index) {
         return unexpected(damaged(path, place.position,
                                   fmt::format("entry {} stands where entry {} belongs",
                                               entry->header.index.value, place.index.value)));
       }
       if (entry && how.stops && how.stops(entry->header, entry->payload_bytes)) return {};
-      const bool is_kept = entry && entry->is_kept;
-      const std::size_t stored = is_kept ? kSegmentEntryBytes + kKeptPlaceBytes : bytes;
       if (!entry || stored > rest.size()) {
         needed = stored;
         break;  // the chunk ends within this entry: read on from its beginning
       }
       Slice payload = rest.sub(kSegmentEntryBytes, stored - kSegmentEntryBytes);
-      if (is_kept) {
-        const auto kept_at = decode_kept_place(payload.bytes());
+      place.entry_bytes = stored;
+      if (entry->is_kept) {
+        const auto kept_at = decode_kept_place(payload.bytes(), segment.version, entry->payload_bytes);
         if (!kept_at) return unexpected(damaged(path, place.position, "a place does not match its checksum"));
+        place.entry_bytes += kept_at->hole_bytes;
+        if (place.entry_bytes > segment.bytes - place.position)
+          return unexpected(does_not_fit(path, place.position));
         auto kept = read_kept(*kept_at, entry->payload_bytes, how.wait);
         if (!kept) return unexpected(std::move(kept.error()));
         payload = std::move(*kept);
@@ -106,8 +112,8 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
         return unexpected(damaged(path, place.position, "an entry does not match its checksum"));
       }
       if (!visit(entry->header, payload)) return {};
-      at += bytes;
-      place.position += bytes;
+      at += place.entry_bytes;
+      place.position += place.entry_bytes;
       ++place.index;
     }
   }
@@ -192,11 +198,11 @@ Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, S
   fresh.index_entries = 0;
   fresh.bytes_since_index = 0;
   Indexer indexer(fresh, options_.index_interval_bytes, segment.prev.term);
+  Place place{segment.first(), kSegmentHeaderBytes};
   const auto visit = [&](const EntryHeader& header, const Slice& payload) {
-    indexer.add(header, payload.size());
+    indexer.add(header, payload.size(), place.entry_bytes);
     return true;
   };
-  Place place{segment.first(), kSegmentHeaderBytes};
   const auto scanned = scan(log, segment, {.chunk_bytes = std::size_t{1} << 20}, place, visit);
   if (!scanned) return unexpected(scanned.error());
   segment = fresh;

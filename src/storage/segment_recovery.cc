@@ -119,7 +119,7 @@ Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& co
     const auto header = decode_segment_header(bytes->bytes());
     if (!header) return unexpected(damaged(path, 0, "the file header does not match its checksum"));
     if (!is_known_segment(header->version))
-      return unexpected(other_format(path, header->version, kCompactedVersion));
+      return unexpected(other_format(path, header->version, kSegmentVersion));
     if (header->log_id != log.id || header->prev != prev) {
       return unexpected(damaged(
           path, 16,
@@ -239,7 +239,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Log& log, 
     Place place{from.index, from.position};
     const auto scanned = scan(log, known, {.chunk_bytes = kScanBytes}, place,
                               [&](const EntryHeader& header, const Slice& payload) {
-                                indexer.add(header, payload.size());
+                                indexer.add(header, payload.size(), place.entry_bytes);
                                 return true;
                               });
     const auto added = indexer.take();

@@ -4,6 +4,7 @@
 #include "storage/codec.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::storage {
 namespace {
@@ -11,10 +12,32 @@ namespace {
 constexpr std::size_t kWriteBytesMax = 4u << 20;  // of one write
 constexpr std::size_t kWriteEntriesMax = 4096;
 constexpr std::size_t kKeptBytesPerCounted = 4;  // of what is kept only its place is written
+// Each hole costs a write and a block of the file system, so smaller payloads share one.
+constexpr std::size_t kHoleBytesMin = 1u << 20;
+
+// The holes of a write are as long as its kept payloads together, less their places. A command ends a hole, since the
+// index holds the bytes of commands as a share of the position.
+void place_holes(const Tail& tail, std::vector<std::optional<KeptPlace>>& places) {
+  KeptPlace* newest = nullptr;
+  std::size_t hole_bytes = 0;
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    if (!places[i]) continue;
+    const Entry& entry = tail.at(tail.first() + i).entry;
+    newest = &*places[i];
+    hole_bytes += entry.payload.size() - kKeptPlaceBytes;
+    if (hole_bytes >= kHoleBytesMin || entry.header.kind != EntryKind::kData)
+      newest->hole_bytes = static_cast<std::uint32_t>(std::exchange(hole_bytes, 0));
+  }
+  if (hole_bytes != 0) newest->hole_bytes = static_cast<std::uint32_t>(hole_bytes);
+}
+
+std::size_t bytes_in_segment(const Entry& entry, const std::optional<KeptPlace>& place) {
+  return kSegmentEntryBytes + (place ? kKeptPlaceBytes + place->hole_bytes : entry.payload.size());
+}
 
 }  // namespace
 
-void Indexer::add(const EntryHeader& header, std::size_t payload_bytes) {
+void Indexer::add(const EntryHeader& header, std::size_t payload_bytes, std::size_t entry_bytes) {
   const bool first = segment_.last == segment_.prev.index;
   const bool first_of_term = first || header.term != last_term_;
   if (first_of_term || header.kind == EntryKind::kConfiguration ||
@@ -34,7 +57,7 @@ void Indexer::add(const EntryHeader& header, std::size_t payload_bytes) {
   const std::size_t bytes = kSegmentEntryBytes + payload_bytes;
   segment_.last = header.index;
   segment_.next_offset = header.next_offset();
-  segment_.bytes += bytes;
+  segment_.bytes += entry_bytes;
   segment_.bytes_since_index += bytes;
   if (header.kind == EntryKind::kCommand) segment_.command_bytes += bytes;
   if (header.kind == EntryKind::kData)
@@ -131,7 +154,7 @@ Segment* Segments::open_segment(Log& log, std::size_t entry_bytes, Unsynced& uns
 
 std::optional<KeptPlace> Segments::kept_place_of(const Segment& segment, LogId log_id,
                                                  const TailEntry& item) const {
-  if (segment.version < kSegmentVersion) return std::nullopt;
+  if (segment.version != kSegmentVersion || item.entry.payload.size() < kKeptPlaceBytes) return std::nullopt;
   return kept_.place_of(item.file, log_id, item.entry);
 }
 
@@ -148,20 +171,26 @@ Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsyn
     const Segment before = segment;
     const std::uint64_t at = segment.bytes;
     Indexer indexer(segment, options_.index_interval_bytes, log.term_at(segment.last).value_or(Term(0)));
-    Index last = first;
+    Places places;
+    std::uint64_t end = at;
     std::size_t bytes = 0;
     for (Index i = first; i <= std::min(to, log.tail.last()); ++i) {
       const TailEntry& item = log.tail.at(i);
-      const bool full = segment.bytes + bytes_of(item.entry) > limit || bytes >= kWriteBytesMax ||
-                        i - first >= kWriteEntriesMax || total + bytes >= bytes_max;
+      end += bytes_of(item.entry);
+      const bool full = end > limit || bytes >= kWriteBytesMax || places.size() >= kWriteEntriesMax ||
+                        total + bytes >= bytes_max;
       if (i != first && full) break;
-      indexer.add(item.entry.header, item.entry.payload.size());
-      bytes += bytes_of(item.entry) / (kept_place_of(segment, log.id, item) ? kKeptBytesPerCounted : 1);
-      last = i;
+      places.push_back(kept_place_of(segment, log.id, item));
+      bytes += bytes_of(item.entry) / (places.back() ? kKeptBytesPerCounted : 1);
+    }
+    place_holes(log.tail, places);
+    for (std::size_t i = 0; i < places.size(); ++i) {
+      const Entry& entry = log.tail.at(first + i).entry;
+      indexer.add(entry.header, entry.payload.size(), bytes_in_segment(entry, places[i]));
     }
     const std::string path = path_of(log.id, segment.first());
     const auto into = file(path, env::OpenMode::kWrite, unsynced);
-    if (into == nullptr || !write_entries(log, at, first, last, *into, path) ||
+    if (into == nullptr || !write_entries(log, at, places, *into, path) ||
         !write_index(log, segment, encode_index_entries(indexer.take()))) {
       if (into != nullptr) require(into->truncate(at), "cut", path);  // some may have had room
       segment = before;
@@ -169,19 +198,18 @@ Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsyn
       if (segment.last == segment.prev.index) log.segments.pop_back();
       return {total, false};
     }
-    log.tail.drop_to(last);
+    log.tail.drop_to(segment.last);
     total += bytes;
   }
   return {total, true};
 }
 
-// From byte `at` of the last segment on. The heads stand in one buffer, the payloads are written from where
-// they are; but of those that are kept only the place is, and what is left of their room stays a hole.
-bool Segments::write_entries(const Log& log, std::uint64_t at, Index first, Index last, env::File& to,
+// From byte `at` of the last segment on. The heads stand in one buffer, and the payloads are written from where
+// they are. A kept payload has only its place written, and perhaps a hole behind it.
+bool Segments::write_entries(const Log& log, std::uint64_t at, const Places& places, env::File& to,
                              const std::string& path) {
-  const Segment& segment = log.segments.back();
   constexpr std::size_t kHeadBytesMax = kSegmentEntryBytes + kKeptPlaceBytes;
-  Buffer heads(static_cast<std::size_t>(last - first + 1) * kHeadBytesMax);
+  Buffer heads(places.size() * kHeadBytesMax);
   std::vector<Slice> pieces;
   bool ends_with_hole = false;
   std::uint64_t end = at;  // of the entries so far
@@ -191,19 +219,19 @@ bool Segments::write_entries(const Log& log, std::uint64_t at, Index first, Inde
     at = end;
     return true;
   };
-  std::size_t head = 0;
-  for (Index i = first; i <= last; ++i, head += kHeadBytesMax) {
-    const TailEntry& item = log.tail.at(i);
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const std::size_t head = i * kHeadBytesMax;
+    const TailEntry& item = log.tail.at(log.tail.first() + i);
     const Slice& payload = item.entry.payload;
-    const auto place = kept_place_of(segment, log.id, item);
-    end += kSegmentEntryBytes + payload.size();
-    ends_with_hole = place.has_value();
+    const auto& place = places[i];
+    end += bytes_in_segment(item.entry, place);
+    ends_with_hole = place && place->hole_bytes != 0;
     if (place) {
       const std::uint32_t crc =
           item.kept_crc ? *item.kept_crc : kept_entry_crc(log.id, item.entry.header, payload);
       encode_kept_entry(item.entry.header, payload.size(), crc, *place, heads.data() + head);
       pieces.emplace_back(heads, head, kHeadBytesMax);
-      if (!write_pieces()) return false;
+      if (ends_with_hole && !write_pieces()) return false;
     } else {
       encode_segment_entry(log.id, item.entry.header, payload, heads.data() + head);
       pieces.emplace_back(heads, head, kSegmentEntryBytes);

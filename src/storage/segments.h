@@ -34,8 +34,8 @@ class Indexer {
  public:
   Indexer(Segment& segment, std::size_t interval_bytes, Term last_term)
       : segment_(segment), interval_bytes_(interval_bytes), last_term_(last_term) {}
-  // The entry that comes at segment.bytes; updates the segment's end.
-  void add(const EntryHeader& header, std::size_t payload_bytes);
+  // The entry that comes at segment.bytes, and takes `entry_bytes` there; updates the segment's end.
+  void add(const EntryHeader& header, std::size_t payload_bytes, std::size_t entry_bytes);
   const std::vector<IndexEntry>& entries() const { return entries_; }
   Term last_term() const { return last_term_; }
   std::vector<IndexEntry> take() { return std::move(entries_); }
@@ -91,6 +91,7 @@ class Segments {
   struct Place {
     Index index;  // of the entry that begins at
     std::uint64_t position = 0;
+    std::size_t entry_bytes = 0;  // up to the next entry; valid while the entry is visited
   };
   using Visitor =
       std::function<bool(const EntryHeader&, const Slice& payload)>;  // false: stop before this entry
@@ -123,7 +124,9 @@ class Segments {
   bool create_segment(Log& log, Unsynced& unsynced);
   std::shared_ptr<env::File> file(const std::string& path, env::OpenMode mode,
                                   Unsynced& unsynced);  // likewise
-  bool write_entries(const Log& log, std::uint64_t at, Index first, Index last, env::File& to,
+  // One for each entry of a write, from the first of the tail on; none where the payload is written.
+  using Places = std::vector<std::optional<KeptPlace>>;
+  bool write_entries(const Log& log, std::uint64_t at, const Places& places, env::File& to,
                      const std::string& path);
   std::optional<KeptPlace> kept_place_of(const Segment& segment, LogId log_id, const TailEntry& item) const;
   bool write_index(const Log& log, const Segment& segment, std::vector<std::byte> entries);

@@ -98,7 +98,7 @@ struct StoreParts {
   KeptFiles kept{disk, files, discarded, dir + "/wal", logs};
   Segments segments{disk, files, kept, discarded, dir + "/groups", options};
   Snapshots snapshots{disk, executor, dir + "/groups", logs};
-  Mover mover{executor, logs, wal, segments, kept, mover_hooks()};
+  Mover mover{executor, logs, wal, segments, kept, options, mover_hooks()};
   Compactor compactor{disk, executor, clock, options, logs, segments, kept, compactor_hooks()};
   std::vector<RecoveredLog> recovered{};
   std::optional<std::string> set_aside_reason{};

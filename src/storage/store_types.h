@@ -26,13 +26,15 @@ struct Options {
   // An entry takes this much memory beside its payload until it is in a segment. It counts towards the backlog.
   std::size_t entry_memory_bytes = 256;
   // A payload of at least this size is not copied to its segment if half of its WAL file is such: the file is
-  // kept. At least 20.
-  std::size_t kept_payload_bytes_min = 64u << 10;
+  // kept. Below kept_alone_bytes_min(), a payload is kept only if its log fills much of the file.
+  std::size_t kept_payload_bytes_min = 8u << 10;
   std::size_t segment_bytes = 1u << 30;          // default of logs
   std::size_t index_interval_bytes = 16u << 10;  // one sparse index entry per so many bytes of a segment
   std::uint64_t seed = 1;                        // of ids: should differ between nodes and starts
   std::size_t open_files_max = 256;         // segment descriptors kept open, least recently used closed first
   std::int64_t retention_rest_ms = 60'000;  // before that, retention takes nothing that is in the WAL only
+
+  std::size_t kept_alone_bytes_min() const { return 8 * kept_payload_bytes_min; }
 };
 
 enum class ErrorCode : std::uint8_t {

@@ -27,6 +27,21 @@ std::uint64_t size_of(env::File& file, const std::string& path) {
   return *size;
 }
 
+// Returns null if the disk has no room for the header.
+std::shared_ptr<env::File> write_spare(env::Disk& disk, const std::string& dir, const Slice& header) {
+  const std::string path = Wal::spare_path(dir);
+  auto file = disk.open(path, env::OpenMode::kCreate);
+  if (!finds_room(file, "create", path)) return nullptr;
+  if (!finds_room((*file)->write(0, std::span(&header, 1)), "write", path)) return nullptr;
+  return std::move(*file);
+}
+
+void name_spare(env::Disk& disk, const std::string& dir, std::uint64_t number) {
+  const std::string path = wal_path(dir, number);
+  require(disk.rename(Wal::spare_path(dir), path), "rename to", path);
+  require(disk.sync_dir(dir), "sync the folder", dir);
+}
+
 }  // namespace
 
 Wal::Wal(env::Disk& disk, env::Executor& executor, std::string dir, const Uuid& store, const Options& options)
@@ -38,20 +53,13 @@ Wal::Wal(env::Disk& disk, env::Executor& executor, std::string dir, const Uuid& 
       batch_bytes_max_(options.wal_batch_bytes_max),
       large_bytes_min_(options.kept_payload_bytes_min),
       entry_memory_bytes_(options.entry_memory_bytes),
-      zeros_(Slice::copy_of(std::string(kPageBytes, '\0'))) {
-  CHECK(large_bytes_min_ >= kKeptPlaceBytes, "what is kept is no smaller than its place");
-}
+      zeros_(Slice::copy_of(std::string(kPageBytes, '\0'))) {}
 
 bool Wal::create_file(env::Disk& disk, const std::string& dir, const WalFileHeader& header) {
-  const std::string spare = spare_path(dir);
-  auto file = disk.open(spare, env::OpenMode::kCreate);
-  if (!finds_room(file, "create", spare)) return false;
-  const Slice bytes = encode_file_header(header);
-  if (!finds_room((*file)->write(0, std::span(&bytes, 1)), "write", spare)) return false;
-  require((*file)->sync(), "sync", spare);
-  const std::string path = wal_path(dir, header.number);
-  require(disk.rename(spare, path), "rename to", path);
-  require(disk.sync_dir(dir), "sync the folder", dir);
+  const auto spare = write_spare(disk, dir, encode_file_header(header));
+  if (spare == nullptr) return false;
+  require(spare->sync(), "sync", spare_path(dir));
+  name_spare(disk, dir, header.number);
   return true;
 }
 
@@ -129,6 +137,31 @@ void Wal::roll() {
   if (!has_staged() && staging_file_ == file_number_ && file_end_ > kWalFileHeaderBytes) ++staging_file_;
 }
 
+WalFileHeader Wal::next_header() const {
+  return {.store = store_,
+          .number = staging_file_,
+          .first_sequence = sequence_,
+          .first_file = first_file_,
+          .previous_crc = previous_crc_};
+}
+
+// The header of the next file is synced beside the last flush of this file, so the next flush need not wait for it.
+// A seal in between makes the header useless.
+void Wal::prepare_spare() {
+  const Slice header = encode_file_header(next_header());
+  const auto spare = write_spare(disk_, dir_, header);
+  if (spare == nullptr) return;
+  has_spare_ = true;
+  ++syncs_left_;
+  spare->sync_async(executor_,
+                    [this, alive = std::weak_ptr(alive_), spare, header](env::DiskResult<void> result) {
+                      if (alive.expired()) return;
+                      require(result, "sync", spare_path(dir_));
+                      spare_header_ = header;
+                      sync_ended();
+                    });
+}
+
 bool Wal::open_staging_file() {
   if (file_number_ == staging_file_) return true;
   // The name of the new file says that all before it is durable: what is not yet (a seal, or a flush on its
@@ -137,12 +170,12 @@ bool Wal::open_staging_file() {
     require(file_->sync(), "sync", wal_path(dir_, file_number_));
     synced(sequence_);
   }
-  const WalFileHeader header{.store = store_,
-                             .number = staging_file_,
-                             .first_sequence = sequence_,
-                             .first_file = first_file_,
-                             .previous_crc = previous_crc_};
-  if (!create_file(disk_, dir_, header)) return false;
+  const WalFileHeader header = next_header();
+  if (std::exchange(spare_header_, {}).text() == encode_file_header(header).text()) {
+    name_spare(disk_, dir_, staging_file_);
+  } else if (!create_file(disk_, dir_, header)) {
+    return false;
+  }
   const std::string path = wal_path(dir_, staging_file_);
   auto file = disk_.open(path, env::OpenMode::kWrite);
   if (!file) disk_fatal("open", path, file.error());
@@ -263,16 +296,24 @@ void Wal::write_and_sync(env::Task done) {
     });
     return;
   }
+  flush_done_ = std::move(done);
+  syncs_left_ = 1;
   auto finished = [this, alive = std::weak_ptr(alive_), file = file_, number = file_number_,
-                   until = sequence_, done = std::move(done)](env::DiskResult<void> result) mutable {
+                   until = sequence_](env::DiskResult<void> result) {
     if (alive.expired()) return;
     if (!result) disk_fatal("sync", wal_path(dir_, number), result.error());
-    busy_ = false;
     ++syncs_;
     synced(until);
-    done();
+    sync_ended();
   };
   file_->sync_async(executor_, std::move(finished));
+  if (staging_file_ != file_number_) prepare_spare();
+}
+
+void Wal::sync_ended() {
+  if (--syncs_left_ > 0) return;
+  busy_ = false;
+  std::exchange(flush_done_, nullptr)();
 }
 
 bool Wal::flush_now() {

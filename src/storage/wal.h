@@ -113,6 +113,9 @@ class Wal {
   bool write_batch(Batch& batch);
   bool open_staging_file();
   bool go_on_in_spare();
+  WalFileHeader next_header() const;
+  void prepare_spare();
+  void sync_ended();
   Batch finish(Staged& staged, std::uint64_t first_file);
   void write_and_sync(env::Task done);
   void synced(std::uint64_t sequence);
@@ -141,6 +144,7 @@ class Wal {
   std::uint64_t looked_at_ = 0;        // file_end_ when look_ahead() last did
   std::uint64_t wanted_bytes_ = 0;     // the file is to be lengthened until there
   bool has_spare_ = false;
+  Slice spare_header_;  // that is durable in the spare, if any
   bool gives_back_ = false;
   std::map<std::uint64_t, WalFile> files_;
   std::uint64_t bytes_ = 0;       // of all files
@@ -153,6 +157,8 @@ class Wal {
   std::uint32_t previous_crc_ = 0;
   bool sealed_ = true;
   bool busy_ = false;
+  int syncs_left_ = 0;  // of the flush under way
+  env::Task flush_done_;
   std::uint64_t syncs_ = 0;
   std::uint64_t synced_bytes_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // callbacks hold it weakly

@@ -224,10 +224,10 @@ TEST_F(CompactionTest, KeptFilesGoWhenNothingPointsToThemAnyMore) {
   ASSERT_GT(world.store().stats().kept_files, 50u);
   const auto before = newest();
   ASSERT_TRUE(compact());
-  EXPECT_LE(world.store().stats().kept_files, 3u) << "of the segment that takes more";
+  EXPECT_LE(world.store().stats().kept_files, 4u) << "of the segment that takes more";
   EXPECT_EQ(newest(), before);
   world.restart_machine();
-  EXPECT_LE(world.store().stats().kept_files, 3u) << "of the segment that takes more";
+  EXPECT_LE(world.store().stats().kept_files, 4u) << "of the segment that takes more";
   EXPECT_EQ(newest(), before);
 }
 
@@ -280,6 +280,7 @@ TEST_F(CompactionTest, AStateThatCountsOnTheOldLengthIsNotTheNewestAnyMore) {
   world.options.wal_file_bytes = 3u << 20;
   world.options.wal_bytes_max = 3u << 20;
   world.options.segment_bytes = 700'000;
+  world.options.kept_payload_bytes_min = 64u << 10;
   world.flush();
   world.restart_process();
   int moments = 0;

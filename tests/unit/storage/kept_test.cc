@@ -89,7 +89,7 @@ TEST_F(KeptTest, AReadThatDoesNotWaitMissesNothing) {
     for (const auto& entry : entries)
       ASSERT_EQ(entry.payload.text(), filler(kBytes, 1000 + entry.header.index.value));
   }
-  EXPECT_GT(world.disk().counters().loads, 100u);
+  EXPECT_GT(world.disk().counters().loads, 50u);
 }
 
 TEST_F(KeptTest, NoPayloadIsReadInVain) {
@@ -455,6 +455,7 @@ TEST_F(KeptTest, ADamagedHeaderIsNotTakenForTheEnd) {
 }
 
 TEST_F(KeptTest, OfAKeptFileLittleMoreIsLoadedThanWhatIsMissing) {
+  world.options.kept_payload_bytes_min = kBytes / 8;  // so these payloads are kept also where they stand alone
   world.open().create(LogId(1));
   fill({1}, 100);
   world.disk().set_cold(1, 2);

@@ -1,0 +1,45 @@
+// The header of the next write-ahead log file is synced beside the last flush of a full file.
+#include "unit/storage/world.h"
+
+#include <gtest/gtest.h>
+
+namespace kontiki::storage {
+namespace {
+
+class NextFile : public testing::Test {
+ protected:
+  NextFile() {
+    world.options.wal_file_bytes = 4096;
+    world.open().create(kLog);
+    append(5000);
+    world.flush();
+  }
+  void append(std::size_t bytes) {
+    const std::uint64_t index = world.store().last(kLog).value + 1;
+    world.store().append(
+        kLog, std::vector{data_entry(index, 1, static_cast<std::int64_t>(index) - 1, filler(bytes, index))});
+  }
+
+  World world;
+};
+
+TEST_F(NextFile, TheFirstFlushOfAFileSyncsOnlyItsBatch) {
+  world.disk().fail_nth(sim::DiskOp::kSync, 1, env::DiskError::kIo, "spare");
+  append(10);
+  world.flush();
+  EXPECT_EQ(world.store().stats().wal_files, 2U);
+  world.disk().clear_faults();
+  EXPECT_EQ(world.restart_machine().last(kLog), Index(2));
+}
+
+TEST_F(NextFile, ASealBehindTheLastFlushMakesTheHeaderAnew) {
+  world.store().upkeep();
+  append(10);
+  world.flush();
+  Store& store = world.restart_machine();
+  ASSERT_TRUE(store.has(kLog)) << store.set_aside().value_or("");
+  EXPECT_EQ(store.last(kLog), Index(2));
+}
+
+}  // namespace
+}  // namespace kontiki::storage
