@@ -20,7 +20,8 @@ env::DiskError disk_error_of(int error_number);
 
 class PosixDisk : public env::Disk {
  public:
-  explicit PosixDisk(std::size_t sync_threads = 2) : syncs_(sync_threads, "disk-sync") {}
+  // Each sync gets a thread at once, so the flush of one shard waits neither for another shard nor for segments.
+  explicit PosixDisk(std::size_t sync_threads_max = 256) : syncs_(sync_threads_max, "disk-sync") {}
 
   ~PosixDisk() override {
     loads_.drop_waiting();

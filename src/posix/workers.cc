@@ -1,16 +1,20 @@
 #include "posix/workers.h"
 
-#include <algorithm>
+#include "base/log.h"
+
 #include <pthread.h>
+#include <system_error>
 #include <utility>
 
 namespace kontiki::posix {
 
-Workers::Workers(std::size_t threads, const char* name) {
-  for (std::size_t i = 0; i < std::max<std::size_t>(threads, 1); ++i) {
-    threads_.emplace_back([this] { run(); });
-    pthread_setname_np(threads_.back().native_handle(), name);
-  }
+Workers::Workers(std::size_t threads_max, const char* name) : name_(name), threads_max_(threads_max) {
+  start_thread();
+}
+
+void Workers::start_thread() {
+  threads_.emplace_back([this] { run(); });
+  pthread_setname_np(threads_.back().native_handle(), name_);
 }
 
 Workers::~Workers() {
@@ -26,6 +30,14 @@ void Workers::add(std::move_only_function<void()> work) {
   {
     const std::lock_guard lock(mutex_);
     queue_.push_back(std::move(work));
+    try {
+      if (working_ + queue_.size() > threads_.size() && threads_.size() < threads_max_ && !stopping_)
+        start_thread();
+    } catch (const std::system_error& error) {
+      threads_max_ = threads_.size();
+      log(LogLevel::kWarning, "The system refuses another thread {}: {}. The broker goes on with {}.", name_,
+          error.what(), threads_max_);
+    }
   }
   changed_.notify_one();
 }
@@ -43,10 +55,12 @@ void Workers::run() {
     if (queue_.empty()) return;
     auto work = std::move(queue_.front());
     queue_.pop_front();
+    ++working_;
     lock.unlock();
     work();
     work = nullptr;  // its destructor, too, runs outside the lock
     lock.lock();
+    --working_;
   }
 }
 

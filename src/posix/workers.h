@@ -15,19 +15,24 @@ namespace kontiki::posix {
 
 class Workers {
  public:
-  Workers(std::size_t threads, const char* name);  // name: at most 15 characters
-  ~Workers();                                      // after all that was added, and not dropped, has run
+  // It starts with one thread, and adds another whenever work finds none free. `name` has at most 15 characters.
+  Workers(std::size_t threads_max, const char* name);
+  ~Workers();  // after all that was added, and not dropped, has run
   void add(std::move_only_function<void()> work);
   void drop_waiting();  // what has not begun never will
 
  private:
+  void start_thread();
   void run();
 
+  const char* const name_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::move_only_function<void()>> queue_;  // guarded by mutex_
   bool stopping_ = false;                              // guarded by mutex_
-  std::vector<std::thread> threads_;
+  std::size_t threads_max_;                            // guarded by mutex_
+  std::size_t working_ = 0;                            // threads; guarded by mutex_
+  std::vector<std::thread> threads_;                   // guarded by mutex_
 };
 
 }  // namespace kontiki::posix
