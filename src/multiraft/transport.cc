@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/prng.h"
+#include "multiraft/joined_messages.h"
 
 #include <utility>
 
@@ -219,7 +220,7 @@ void Transport::send(NodeId slot, RaftMessage message) {
   Link* link = find(slot);
   if (link == nullptr || link->state != Link::State::kUp) return;
   link->queued_bytes += payload_bytes(message);
-  link->queued.messages.push_back(std::move(message));
+  add_or_join(link->queued.messages, std::move(message));
 }
 
 bool Transport::send_frame(NodeId slot, const Frame& frame) {
