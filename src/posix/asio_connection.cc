@@ -32,6 +32,8 @@ constexpr std::size_t kDirectBytes = 8u
 constexpr std::size_t kSendPiecesPerCall = 64;  // of one sendmsg
 // That leave in one turn of the shard: what a fast reader takes could keep it busy for milliseconds.
 constexpr std::size_t kTurnBytes = 256u << 10;
+constexpr std::size_t kBusyTasks = 4;          // that wait in the loop
+constexpr std::size_t kAnswersInTurnMin = 16;  // in a row, of a client that waits for each answer
 
 std::atomic<std::uint64_t> transferred{0};
 
@@ -203,9 +205,11 @@ class Stream : public std::enable_shared_from_this<Stream> {
   }
 
   void wait_readable() {
-    if (std::exchange(unacknowledged_, false)) acknowledge();
+    // The packet costs a tenth of a small request. A client that waits for each answer does not need it.
+    const bool is_spared = answers_in_turn_ >= kAnswersInTurnMin && context().waiting_tasks() >= kBusyTasks;
+    if (std::exchange(unacknowledged_, false) && !is_spared) acknowledge();
     socket_.async_wait(tcp::socket::wait_read, [self = shared_from_this()](const error_code&) {
-      if (!self->abandoned_) self->context().turn([&] { self->read_on(); });
+      if (!self->abandoned_) self->read_on();
     });
   }
 
@@ -264,6 +268,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
     count(n);
     received_bytes_ += static_cast<std::uint64_t>(n);
     unacknowledged_ = acknowledges_at_once_;
+    answers_in_turn_ = std::exchange(has_answered_, false) ? answers_in_turn_ + 1 : 0;
     if (direct) {
       read_->have += static_cast<std::size_t>(n);
     } else {
@@ -292,7 +297,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
         left -= static_cast<std::size_t>(n);
       } else if (errno == EAGAIN) {
         socket_.async_wait(tcp::socket::wait_write, [self = shared_from_this()](const error_code&) {
-          if (!self->abandoned_) self->context().turn([&] { self->write_on(); });
+          if (!self->abandoned_) self->write_on();
         });
         return wake_waiters();
       } else if (errno != EINTR) {
@@ -318,6 +323,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   }
 
   void sent(std::size_t n) {
+    has_answered_ = true;
     unsent_bytes_ -= n;
     sent_of_first_ += n;
     while (!queue_.empty() && sent_of_first_ >= queue_.front().size()) {
@@ -340,10 +346,12 @@ class Stream : public std::enable_shared_from_this<Stream> {
   tcp::socket socket_;
   const std::string remote_;
   bool acknowledges_at_once_ = false;
-  bool unacknowledged_ = false;  // something was received, and is to be acknowledged at once
-  bool peer_ended_ = false;      // nothing more comes in; what is queued may still go out
-  bool over_ = false;            // closed here, or failed
-  bool abandoned_ = false;       // its AsioConnection is destroyed
+  bool unacknowledged_ = false;      // something was received, and is to be acknowledged at once
+  bool peer_ended_ = false;          // nothing more comes in; what is queued may still go out
+  bool over_ = false;                // closed here, or failed
+  bool abandoned_ = false;           // its AsioConnection is destroyed
+  bool has_answered_ = false;        // something was sent since bytes were last received
+  std::size_t answers_in_turn_ = 0;  // times in a row that this was so
   std::uint64_t received_bytes_ = 0;
 
   ReadBuffer buffer_;

@@ -33,7 +33,7 @@ void AsioExecutorImpl::arm() {
   armed_for = timers.begin()->first.first;
   alarm.expires_at(armed_for);  // ends the wait that was under way
   alarm.async_wait([this](const boost::system::error_code& error) {
-    if (!error) context.turn([this] { run_due(); });
+    if (!error) run_due();
   });
 }
 

@@ -9,7 +9,7 @@ namespace kontiki::posix {
 namespace {
 
 // Then the kernel is asked for events: a task that does its work in steps lets others in between.
-constexpr std::size_t kTasksInARow = 32;
+constexpr std::size_t kTasksInARow = 256;
 constexpr std::chrono::microseconds kTimeInARow{200};
 
 }  // namespace

@@ -1,6 +1,7 @@
 // LoopContext: the io_context of a shard. Tasks that its thread posts to itself run in the order in which
 // they were posted, as with asio::post, but several between two calls to the kernel: a replicated message is
-// posted on a dozen times.
+// posted on a dozen times. They run after the handlers of all events that the kernel has reported, so requests that
+// arrive together share their messages to peers and their flush.
 #pragma once
 
 #include "env/executor.h"
@@ -8,7 +9,6 @@
 #include <boost/asio/io_context.hpp>
 
 #include <deque>
-#include <utility>
 
 namespace kontiki::posix {
 
@@ -16,13 +16,7 @@ class LoopContext : public boost::asio::io_context {
  public:
   LoopContext() : io_context(1) {}  // run by one thread; still safe to post to from others
   void post(env::Task task);
-  // Handlers of the kernel's events, and then the tasks that they post.
-  template <typename Work>
-  void turn(Work work) {
-    const bool was_due = std::exchange(is_due_, true);
-    work();
-    if (!was_due) run_posted();
-  }
+  std::size_t waiting_tasks() const { return posted_.size(); }
   // Takes out what was not run.
   std::deque<env::Task> empty();
 

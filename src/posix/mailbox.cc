@@ -39,7 +39,7 @@ void Mailbox::wait() {
                      if (error) return;
                      eventfd_t rung = 0;
                      ::eventfd_read(bell_.native_handle(), &rung);
-                     context_.turn([this] { hand_over(); });
+                     hand_over();
                      wait();
                    });
 }
