@@ -121,7 +121,12 @@ TEST_F(JobOrderTest, ALongDelayIsSetAsideAndComesBackOnceForEachGroup) {
   run(90);
   ShareClient b = member("b");
   EXPECT_THAT(b.get(b.fetch()), IsEmpty());
-  EXPECT_EQ(b.get(b.fetch(9, 15'000)), delivered(2, 2));
+  const auto asked = b.client().send(b.fetch(9, 15'000), kShareVersion);
+  ASSERT_TRUE(world.wait([&] { return host().partition().high_watermark() > Offset(2); }));
+  world.sim().run_for(kSecond / 10);
+  ASSERT_EQ(host().partition().high_watermark(), Offset(3)) << "the copy is not copied again";
+  EXPECT_EQ(ShareClient::offsets_of(b.client().receive<kafka::ShareFetchRequest>(asked, kShareVersion)),
+            delivered(2, 2));
   run(200);
   EXPECT_EQ(host().partition().high_watermark(), Offset(3));
   EXPECT_EQ(host().share_progress("t")->lag, 2);
