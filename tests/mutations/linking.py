@@ -62,7 +62,8 @@ class Build:
         """Compiles with the flags of the object `like`, without optimisation. The default source is that object's."""
         words = self.compile_words[like]
         kept = [word for word in words[1:words.index("-o")] if not word.startswith(("-O", "-W", "--param"))]
-        self.run([COMPILER, *flags, *kept, "-std=c++2b", "-w", "-o", str(output), "-c", str(source or words[-1])])
+        self.run([COMPILER, *flags, *kept, "-std=c++2b", "-pthread", "-w", "-o", str(output), "-c",
+                  str(source or words[-1])])
         return output
 
     def link(self, program: str, first: list[Path], output: Path) -> Path:

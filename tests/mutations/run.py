@@ -49,7 +49,9 @@ def run(program: Path, killer: list[str]) -> Result:
         return Result(NO_END, " ".join(killer))
     if done.returncode == 0:
         return Result(SURVIVES)
-    test = ["", *re.findall(r"^\[ RUN      \] (\S+)", done.stdout, re.MULTILINE)][-1]
+    # GoogleTest also announces the tests that it skips after a failure. A test that crashes has no line of its own.
+    before_failure = done.stdout.partition("[  FAILED  ]")[0]
+    test = ["", *re.findall(r"^\[ RUN      \] (\S+)", before_failure, re.MULTILINE)][-1]
     if done.returncode == -signal.SIGXCPU:
         return Result(NO_END, " ".join(killer), "", test)
     failure = f"exit code {done.returncode}"
