@@ -200,6 +200,16 @@ TEST_F(NearestReplicaTest, AFollowerThatLosesItsLeaderEndsTheWaitingFetches) {
   expect_sent_to(ask(kLeader, from_rack(0)), kNear);
 }
 
+TEST_F(NearestReplicaTest, AFollowerNamesNoLeaderThatItHasLost) {
+  const auto lose = [&] {
+    host_at(kNear).shard().raft().parts().links.set_link(host_at(kLeader).shard().node().options().self_slot,
+                                                         false);
+  };
+  const Fetched answer = answer_after(0, lose, 10'000);
+  EXPECT_EQ(answer.error_code, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(answer.preferred_read_replica, -1);
+}
+
 TEST_F(NearestReplicaTest, TheLeaderServesWhileTheFollowerDoesNotAnswer) {
   store("a");
   world.cut_off(kNear);

@@ -133,15 +133,17 @@ FetchAnswer fetch_nearest(PartitionHost& host, std::span<const NodeId> near,
 }
 
 // On an error, franz-go and kafkajs stay with a follower. All clients follow a preferred replica.
-FetchAnswer send_to_leader(const ShardContext& shard, LogId log_id,
-                           const kafka::FetchRequest::Partition& want) {
+FetchAnswer send_to_leader(ShardContext& shard, LogId log_id, const kafka::FetchRequest::Partition& want) {
   FetchAnswer answer;
   auto& data = answer.data;
   data.partition_index = want.partition;
   data.high_watermark = -1;
   data.aborted_transactions.reset();
   const ShardContext::Leader leader = shard.other_leader_of(log_id);
-  if (leader.node == kNoNode) {
+  // A replica notices the death of its leader before the shard's list of living brokers changes.
+  const PartitionHost* host = shard.host(log_id);
+  const bool elects = host != nullptr && host->replica() != nullptr && host->replica()->leader() == kNoNode;
+  if (leader.node == kNoNode || elects) {
     data.error_code = kafka::ErrorCode::kNotLeaderOrFollower;
   } else if (names_other_epoch(want, leader.term)) {
     data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};

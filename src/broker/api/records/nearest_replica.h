@@ -20,7 +20,6 @@ FetchAnswer fetch_nearest(PartitionHost& host, std::span<const NodeId> near,
                           const PartitionReader::FetchLimits& limits);
 
 // The answer to such a consumer from a broker that does not lead the partition and does not serve it.
-FetchAnswer send_to_leader(const ShardContext& shard, LogId log_id,
-                           const kafka::FetchRequest::Partition& want);
+FetchAnswer send_to_leader(ShardContext& shard, LogId log_id, const kafka::FetchRequest::Partition& want);
 
 }  // namespace kontiki::broker
