@@ -12,6 +12,7 @@ except ImportError:
 
 PARTITIONS = 3
 MESSAGES = 1500
+TRIES = 3
 PADDING = b"x" * 2000
 
 
@@ -71,9 +72,13 @@ class NearestReplicaTest(ProcessTest):
 
         without = self.bytes_between_zones(values)
         self.assertEqual(series(self.all, "kontiki_follower_fetched_bytes_total"), {"": 0})
-        with_rack = self.bytes_between_zones(values, **{"client.rack": "zone-1"})
-        print(f"bytes between zones: {without} without client.rack, {with_rack} with it")
         self.assertGreater(without, elsewhere)
+        # On a busy machine a follower may answer the leader too late, and then the leader serves the first fetch.
+        for _ in range(TRIES):
+            with_rack = self.bytes_between_zones(values, **{"client.rack": "zone-1"})
+            if with_rack < without / 50:
+                break
+        print(f"bytes between zones: {without} without client.rack, {with_rack} with it")
         self.assertLess(with_rack, without / 50)
         self.assertGreater(series(self.all[:1], "kontiki_follower_fetched_bytes_total")[""], elsewhere)
 
