@@ -85,7 +85,7 @@ def count_with(shard_count: int, bench: Any) -> dict[str, Count]:
     try:
         broker, = host.make_brokers(1, options=["--shards", str(shard_count)])
         broker.run_in = ["valgrind", "--tool=callgrind", "--separate-threads=yes", "--compress-strings=no",
-                         "--fair-sched=yes", f"--callgrind-out-file={host.folder}/callgrind"]
+                         f"--callgrind-out-file={host.folder}/callgrind"]
         broker.start()
         broker.wait_ready(START_SECONDS)
         servers = Kontiki(host, [broker])

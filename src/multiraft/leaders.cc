@@ -5,6 +5,7 @@
 #include "multiraft/shard_parts.h"
 
 #include <algorithm>
+#include <memory>
 
 namespace kontiki::multiraft {
 namespace {
@@ -12,6 +13,20 @@ namespace {
 constexpr std::int64_t kNextPeerUs = 10'000'000;  // hand_over() then begins with another peer
 // A replica stays in step until it is ten seconds behind: a disk that is slow for a moment changes nothing.
 constexpr std::int64_t kOutOfStepUs = 10'000'000;
+
+// One message for many replicas: else their number would be multiplied by that of the shards.
+void tell_other_shards(const ShardParts& shard, std::span<const Leadership> leadership) {
+  while (!leadership.empty()) {
+    const auto next = leadership.first(std::min(leadership.size(), shard.options.replicas_at_once));
+    const auto shared = std::make_shared<const std::vector<Leadership>>(next.begin(), next.end());
+    for (std::size_t i = 0; i < shard.shard_count; ++i) {
+      if (i == shard.number) continue;
+      ShardParts& other = shard.node.shard(i).parts();
+      other.executor.post([&other, shared] { other.leaders.announced(*shared); });
+    }
+    leadership = leadership.subspan(next.size());
+  }
+}
 
 }  // namespace
 
@@ -44,12 +59,12 @@ void Leaders::withdraw(LogId log_id) {
 
 void Leaders::announce(const Leadership& leadership) {
   learn_on_all(leadership);
-  to_announce_.push_back(leadership);
   shard_.loop.schedule_turn();
 }
 
 void Leaders::send_announcements() {
   const std::vector<Leadership> leadership = std::exchange(to_announce_, {});
+  tell_other_shards(shard_, leadership);
   for (const Peer& peer : shard_.peers.all()) send(peer.slot, leadership);
 }
 
@@ -71,13 +86,10 @@ void Leaders::send(NodeId slot, std::span<const Leadership> leadership) {
   }
 }
 
+// This shard learns it at once, and all other shards and brokers with the announcements of the next turn.
 void Leaders::learn_on_all(const Leadership& leadership) {
-  for (std::size_t i = 0; i < shard_.node.shard_count(); ++i) {
-    if (i == shard_.number) continue;
-    ShardParts& other = shard_.node.shard(i).parts();
-    other.executor.post([&other, leadership] { other.leaders.learn(leadership); });
-  }
   learn(leadership);
+  to_announce_.push_back(leadership);
 }
 
 void Leaders::announced(const std::vector<Leadership>& leadership) {
