@@ -1,4 +1,5 @@
 """The results as a table for a terminal."""
+import statistics
 
 OTHERS_SHARE_MAX = 0.1  # more is told; half of it are the kernel's own threads, which flush for the brokers
 STOLEN_SHARE_MAX = 0.02
@@ -44,6 +45,8 @@ def lines(name, result, cores):
     for limit in dict.fromkeys((row["limit_is"] for row in rows if row["limit_is"])):
         yield f"  limit: {limit}"
     shares = [share for run in result["runs"].values() if (share := others_share(run, cores)) is not None]
+    if result.get("comparison"):  # its figures are medians
+        shares = [statistics.median(shares)]
     if max(shares, default=0) > OTHERS_SHARE_MAX:
         yield f"  noise: other processes took up to {max(shares) * 100:.0f} % of the CPU; repeat this on a quiet machine"
     if result.get("comparison"):  # it repeats the turns that the hypervisor disturbed, and marks the cells that stay so

@@ -81,7 +81,7 @@ class Field:
         while rates:
             for one in list(rates):
                 mix_begin = time.monotonic()
-                runs = {load: self.try_run(one, load, 1 if one.is_java else 0.4, is_warm_up=True)
+                runs = {load: self.try_run(one, load, 2 if one.is_java else 0.4, is_warm_up=True)
                         for load in loads if load.applies_to(one)}
                 now = time.monotonic()
                 java_seconds += now - mix_begin if one.is_java else 0
@@ -117,7 +117,8 @@ class Field:
     def run(self, contender: Contender, load: Load, seconds: float, is_warm_up: bool) -> Run:
         servers = self.servers[contender.servers]
         common = {"topic": self.topic(contender, load), "no_create": True, "set": contender.set,
-                  "partitions": load.partitions, "size": load.size}
+                  "partitions": load.partitions, "size": load.size,
+                  "watch": list(dict.fromkeys([*servers.pids, *self.pids]))}  # idle contenders are no noise
         producing = {"producers": min(load.producers, self.bench.count(load.producers)), "batch": load.batch}
         if not is_warm_up:
             self.rest()
