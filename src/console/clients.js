@@ -10,7 +10,7 @@ import { badge, heading, muted, named, notice, table } from "./widgets.js";
 /** @param {number} rate @param {number | null} quota */
 const rateAndQuota = (rate, quota) => [
   `${bytes(rate)}/s`,
-  quota !== null && h("div", {}, muted(`of ${bytes(quota)}/s`)),
+  quota !== null && h("div", { class: "wide" }, muted(`of ${bytes(quota)}/s`)),
 ];
 
 /** @param {ConnectedClient} client */
@@ -22,7 +22,7 @@ function throttling({ is_throttled, throttled_ms }) {
 /** @type {import("./widgets.js").Column<ConnectedClient>[]} */
 const COLUMNS = [
   { title: "Client id", sort: "client_id", kind: "grow", cell: ({ client_id }) => named(client_id || UNKNOWN) },
-  { title: "User", sort: "user", cell: ({ user }) => named(user ?? UNKNOWN) },
+  { title: "User", sort: "user", kind: "wide", cell: ({ user }) => named(user ?? UNKNOWN) },
   { title: "Host", sort: "host", kind: "wide", cell: ({ host }) => h("code", {}, host) },
   {
     title: "Software",
@@ -38,7 +38,7 @@ const COLUMNS = [
     kind: "number wide",
     cell: ({ requests_per_second, request_percentage }) => [
       `${rounded(requests_per_second)}/s`,
-      request_percentage !== null && h("div", {}, muted(`in ${rounded(request_percentage)} % of a thread`)),
+      request_percentage !== null && h("div", {}, muted(`quota: ${rounded(request_percentage)} % CPU`)),
     ],
   },
   {
