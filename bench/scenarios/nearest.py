@@ -15,8 +15,8 @@ FOLLOWER_BYTES = "kontiki_follower_fetched_bytes_total"
 def read_in_rack(servers: Kontiki, bench: Any, rate: int, node_id: int) -> tuple[Run, float]:
     """One turn, and the share of its records that followers served."""
     before = servers.metric(FOLLOWER_BYTES), servers.metric("kontiki_fetched_bytes_total")
-    run = checked(servers.load(topic="near", no_create=True, size=KIB, rate=rate, window=10_000, linger_ms=0, consumers=1,
-                               set=[f"consumer.client.rack=zone-{node_id}"], warmup=bench.warmup(0.7),
+    run = checked(servers.load(topic="near", no_create=True, size=KIB, rate=rate, window=10_000, linger_ms=0,
+                               consumers=1, set=[f"consumer.client.rack=zone-{node_id}"], warmup=bench.warmup(0.7),
                                seconds=min(bench.seconds, TURN_SECONDS)))
     fetched = servers.metric("kontiki_fetched_bytes_total") - before[1]
     return run, (servers.metric(FOLLOWER_BYTES) - before[0]) / max(fetched, 1)
@@ -41,6 +41,7 @@ def nearest(bench: Any) -> Result:
                     result.runs[f"{rate:,}/s, {name} {i}"] = run
             for key, title, at_most in (("p50", "median", None), ("p99", "p99", 2)):
                 median = {name: statistics.median(one[key] for one in turns) for name, turns in took.items()}
-                result.rows.append(Row(f"{rate:,}/s, end to end from a follower, {title}", median["follower"], "us", median["leader"],
-                                       f"from the leader; medians of {len(took['leader'])} turns", at_most=at_most))
+                result.rows.append(Row(f"{rate:,}/s, end to end from a follower, {title}", median["follower"], "us",
+                                       median["leader"], f"from the leader; medians of {len(took['leader'])} turns",
+                                       at_most=at_most))
     return result

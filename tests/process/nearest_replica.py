@@ -1,4 +1,4 @@
-"""librdkafka with client.rack reads from a replica in its zone: the bytes between zones, transactions, and lost brokers."""
+"""librdkafka with client.rack reads in its zone: the bytes between zones, transactions, and lost brokers."""
 import json
 import unittest
 
@@ -28,13 +28,14 @@ class NearestReplicaTest(ProcessTest):
         self.wait_in_step(self.all, "t", 3)
 
     def producer(self, **settings):
-        return confluent_kafka.Producer({"bootstrap.servers": self.addresses(self.all), "enable.idempotence": True, **settings})
+        return confluent_kafka.Producer({"bootstrap.servers": self.addresses(self.all), "enable.idempotence": True,
+                                         **settings})
 
     def consumer(self, partitions, **settings):
         """An offset that a broker calls out of range is an error here, and no reset."""
         consumer = confluent_kafka.Consumer({"bootstrap.servers": self.addresses(self.all), "group.id": "unused",
-                                             "enable.auto.commit": False, "auto.offset.reset": "error", "fetch.wait.max.ms": 100,
-                                             "fetch.error.backoff.ms": 50, **settings})
+                                             "enable.auto.commit": False, "auto.offset.reset": "error",
+                                             "fetch.wait.max.ms": 100, "fetch.error.backoff.ms": 50, **settings})
         self.addCleanup(consumer.close)
         consumer.assign([confluent_kafka.TopicPartition("t", partition, 0) for partition in range(partitions)])
         return consumer
@@ -67,7 +68,8 @@ class NearestReplicaTest(ProcessTest):
         for number, value in enumerate(values):
             producer.produce("t", value, partition=number % PARTITIONS)
         self.assertEqual(producer.flush(HANG_SECONDS), 0)
-        elsewhere = sum(one["leader"] != 1 for one in self.describe(self.all, "t")) * MESSAGES // PARTITIONS * len(PADDING)
+        led_elsewhere = sum(one["leader"] != 1 for one in self.describe(self.all, "t"))
+        elsewhere = led_elsewhere * MESSAGES // PARTITIONS * len(PADDING)
         self.assertGreater(elsewhere, 0)
 
         without = self.bytes_between_zones(values)
