@@ -13,7 +13,8 @@ from _beside import BesideTest, ClientError, wait_until, without
 
 HOUR_MS = 3_600_000
 LONG_AGO = 10**12  # a timestamp
-NONE, INVALID_REQUEST, INVALID_RECORD = 0, 42, 87
+NONE, INVALID_REQUEST, INVALID_RECORD, FETCH_SESSION_TOPIC_ID_ERROR = 0, 42, 87, 106
+UNUSED_ID = "bm8tdG9waWMtaGFzLXRoaQ"
 CODECS = {GZIP: gzip.compress, SNAPPY: snappy.compress, LZ4: lz4.frame.compress, ZSTD: zstandard.compress}
 KEYED = record(key=b"k")
 # No client looks at these where there is an error; Kafka has mostly -1 there.
@@ -65,6 +66,12 @@ def asked(topic, partition=0, **fields):
     return [{"topic": topic, "partitions": [{"partition": partition, **fields}]}]
 
 
+def by_id(topic_id, partition=0, offset=0):
+    """The same from Fetch 13 on. The id and the result are functions of the broker."""
+    wanted = {"partition": partition, "fetchOffset": offset, "partitionMaxBytes": 1000}
+    return lambda broker: [{"topicId": topic_id(broker), "partitions": [wanted]}]
+
+
 def readable(answer):
     """An answer whose record batches, times and sessions can be compared."""
     if isinstance(answer, list):
@@ -98,9 +105,9 @@ class Records(BesideTest):
                 answers.append(f"{error}")
         return answers
 
-    def create(self, partitions=1, **settings):
+    def create(self, partitions=1, name=None, **settings):
         """A new topic's name. Settings have _ for a dot. Its records stay, however old they say they are."""
-        name = next(self.names)
+        name = name or next(self.names)
         configs = [{"name": key.replace("_", "."), "value": f"{value}"}
                    for key, value in {"retention_ms": -1, **settings}.items()]
         self.same("CreateTopics", 4, timeoutMs=10_000, topics=[
@@ -301,6 +308,41 @@ class Records(BesideTest):
         step("an unknown session", 1, sessionId=12345)
         step("end", -1, asked(topic, fetchOffset=1, partitionMaxBytes=1000))
         step("after the end", 11)
+
+    def topic_id(self, topic):
+        """A function of the broker."""
+        ids = {broker: broker.ask("Metadata", 12, topics=[{"name": topic}])["topics"][0]["topicId"]
+               for broker in (self.kafka, self.kontiki)}
+        return ids.get
+
+    def test_fetch_by_topic_id(self):
+        topic = self.create()
+        self.produce(topic, batch(record(0), record(1)))
+        known = self.topic_id(topic)
+        for version in range(13, 18):
+            for name, topic_id, partition, offset in (
+                    ("all", known, 0, 0), ("beyond", known, 0, 3), ("unknown partition", known, 7, 0),
+                    ("unknown id", lambda _: UNUSED_ID, 0, 0)):
+                with self.subTest(name, version=version):
+                    self.fetch(by_id(topic_id, partition, offset), version, maxWaitMs=60_000)
+
+    def test_a_session_by_topic_id(self):
+        topic = self.create()
+        self.produce(topic, batch())
+        old = self.topic_id(topic)
+        sessions = {broker: broker.ask("Fetch", 17, maxBytes=1000, sessionEpoch=0, topics=by_id(old)(broker))["sessionId"]
+                    for broker in (self.kafka, self.kontiki)}
+        self.fetch([], 17, sessionId=sessions.get, sessionEpoch=1)
+        self.same("DeleteTopics", 5, timeoutMs=10_000, topicNames=[topic])
+        for broker in (self.kafka, self.kontiki):
+            wait_until(f"{broker.name} has deleted it", lambda at=broker: self.epoch(at, topic) is None)
+        self.create(name=topic)
+        self.produce(topic, batch(record(0), record(1)))
+        self.fetch(by_id(old), 17)
+        self.fetch(by_id(self.topic_id(topic)), 17, sessionId=sessions.get, sessionEpoch=2,
+                   forgottenTopicsData=lambda broker: [{"topicId": old(broker), "partitions": [0]}])
+        by_name = self.fetch([], 12, sessionId=sessions.get, sessionEpoch=3)
+        self.assertEqual(by_name[1]["errorCode"], FETCH_SESSION_TOPIC_ID_ERROR)
 
     def test_epochs(self):
         """Named relative to the current one. After Fetch with a later one Kontiki says NOT_LEADER_OR_FOLLOWER: the Java
