@@ -18,19 +18,21 @@ class MixedRun {
   }
 
   void disturb() {
-    const std::uint64_t lot = prng_.below(120);
+    const std::uint64_t lot = prng_.below(160);
     if (lot == 0) favours_classic_ = !favours_classic_;
-    if (readers_.empty() || (lot < 5 && readers_.size() < 4)) {
+    if (readers_.empty() || (lot < 3 && readers_.size() < 4)) {
       add(prng_.chance(1, 4) ? std::optional("instance-" + std::to_string(born_)) : std::nullopt);
-    } else if (lot < 9) {
+    } else if (lot < 5) {
       replace_or_remove();
-    } else if (lot < 11) {
+    } else if (lot < 7) {
       fail_over();
-    } else if (lot < 14) {
+    } else if (lot < 9) {
       world_.holding = true;
-    } else if (lot < 15) {
+    } else if (lot < 10) {
       grow();
-    } else if (lot < 40) {
+    } else if (lot < 16) {
+      change_protocol();
+    } else if (lot < 30) {
       world_.release(1);
       world_.holding = world_.holding && prng_.chance(2, 3);
     } else {
@@ -77,6 +79,19 @@ class MixedRun {
     readers_.emplace_back(world_, is_classic ? classic : kConsumer, "m" + std::to_string(born_++), instance);
   }
 
+  // An upgrade in the middle of a classic rebalance is too rare by chance.
+  void change_protocol() {
+    const auto consumer = std::ranges::find_if_not(readers_, &Reader::is_classic);
+    if (consumer != readers_.end() && favours_classic_) {
+      consumer->leave();
+      readers_.erase(consumer);
+    } else if (consumer == readers_.end()) {
+      const bool is_awaited = world_.coordinator->describe("g").state == State::kCompletingRebalance;
+      if (is_awaited || prng_.chance(1, 8))
+        readers_.emplace_back(world_, Reader::Kind::kConsumer, "m" + std::to_string(born_++)).step();
+    }
+  }
+
   void replace_or_remove() {
     const auto victim = readers_.begin() + static_cast<std::ptrdiff_t>(prng_.below(readers_.size()));
     const auto instance = victim->instance();
@@ -113,7 +128,7 @@ TEST(MigrationPropertyTest, NoPartitionHasTwoReadersAndEachHasOneInTheEnd) {
   for (std::uint64_t seed = 1; seed <= kSeeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     MixedRun run(seed);
-    for (int step = 0; step < 1000 && !HasFailure(); ++step) run.disturb();
+    for (int step = 0; step < 1500 && !HasFailure(); ++step) run.disturb();
     run.check_comes_to_rest();
     run.grow();
     run.check_comes_to_rest();

@@ -293,7 +293,9 @@ TEST_F(MigrationTest, AGroupGoesUpAgainBeforeItsMembersKnowOfTheDowngrade) {
   world.new_leader();
   Reader& next = add(kConsumer);
   next.step();
-  EXPECT_FALSE(is_read_twice(readers));
+  const Consumers& consumers = world.groups.find("g")->consumers;
+  for (const Reader& reader : readers)
+    EXPECT_THAT(consumers.at(reader.id).assigned.at(kReadTopic), testing::ElementsAreArray(reader.owned));
   settle();
 }
 
