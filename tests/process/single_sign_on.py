@@ -24,7 +24,7 @@ class SingleSignOn(CommandTest):
         self.provider = Provider(self.folder, certificate)
         self.addCleanup(self.provider.stop)
         self.trusting = ("--oauth-issuer", self.provider.issuer, "--oauth-audience", "kontiki",
-                         "--oauth-clock-skew", "0s")
+                         "--oauth-clock-skew", "1s")
 
     def start(self, *options, node_ids=(1,)):
         """The group ops may use the topic t."""
@@ -145,12 +145,12 @@ class SingleSignOn(CommandTest):
         self.do("acl allow Group:ops all --topic * --group *")
         self.do("queue create jobs --lock 2s")
         self.do("produce jobs", stdin="job\n")
-        self.provider.lifetime = 3
+        self.provider.lifetime = 4
         self.use_oauth(self.provider.issuer + "/token")
         stream = self.bearer(broker, self.provider.token()).open("GET", "/topics/t/messages?follow=true")
         self.addCleanup(stream.close)
         consumer = self.spawn("consume t --group g --from beginning -n 1")
-        self.do("queue work jobs -e --exec", f"echo run >> {self.home}/runs; sleep 4")
+        self.do("queue work jobs -e --exec", f"echo run >> {self.home}/runs; sleep 5.2")
         self.assertEqual((self.home / "runs").read_text(), "run\n")
         self.do("produce t", stdin="late\n")
         self.assertEqual(consumer.communicate(timeout=HANG_SECONDS)[0], "late\n")
