@@ -20,7 +20,9 @@ KONTIKI_FUZZER(storage_formats) {
     if (kHead + entry->payload_bytes <= bytes.size()) {
       const Slice payload = bytes.sub(kHead, entry->payload_bytes);
       (void)storage::is_intact(LogId{1}, bytes.bytes(), payload);
-      if (entry->is_kept) (void)storage::decode_kept_place(payload.bytes());
+      if (entry->is_kept)
+        for (const std::uint32_t version : {storage::kFirstKeptVersion, storage::kSegmentVersion})
+          (void)storage::decode_kept_place(payload.bytes(), version, entry->payload_bytes);
     }
   }
   (void)storage::decode_index_entry(bytes.bytes());
