@@ -243,7 +243,7 @@ TEST(LostSector, AConsumerGetsPastWhatTheDeviceOfTheLeaderDoesNotGiveAnyMore) {
   sim::SimDisk& disk = world.node(first).disk();
   const std::string folder = "/groups/" + std::to_string(world.group("t", 0).value) + "/";
   for (const std::string& path : disk.files())
-    if (path.find(folder) != std::string::npos && path.ends_with(".seg"))
+    if (path.ends_with(".kept") || (path.find(folder) != std::string::npos && path.ends_with(".seg")))
       disk.make_unreadable(path, 50'000, 512);
   std::vector<std::string> got, expected;
   for (int i = 0; i < kBatches; ++i) expected.push_back(value_of(0, i));
