@@ -15,6 +15,7 @@
 #include "storage/wal_format.h"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -79,6 +80,7 @@ class KeptFiles {
     return file.is_emptied && file.bytes_held > 2 * file.bytes_alive;
   }
   bool is_alive(LogId log_id, std::uint64_t number) const;
+  void cache_for_a_while(std::uint64_t number);
   void remove(std::uint64_t number);
   void shrink(std::uint64_t number);
   Result<std::vector<WalPayload>, Error> read_list(std::uint64_t number);
@@ -94,7 +96,8 @@ class KeptFiles {
   // which is not known any more.
   std::set<std::uint64_t> wasteful_, found_wasteful_;
   std::unordered_map<LogId, std::vector<Alive>> alive_;  // by file, since these are kept in their order
-  std::uint64_t current_ = 0;                            // given to keep() last
+  std::deque<std::uint64_t> cached_;  // files that stay in the system's memory, oldest first
+  std::uint64_t current_ = 0;         // given to keep() last
   std::unordered_map<LogId, std::unordered_map<Index, WalPayload>> places_;  // in it
 };
 
