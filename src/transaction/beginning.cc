@@ -10,23 +10,20 @@ namespace kontiki::transaction {
 void Coordinator::serve(const AddRequest& request, Live& live, std::int64_t now_ms) {
   const Error error = check_producer(request.id, request.producer, request.epoch);
   if (error != Error::kNone) return answer(live, error);
+  if (live.is_ending) return;
   const Transaction& known = *transactions_.find(request.id);
   const auto takes_part = [&known](LogId log_id) { return known.participants.contains(log_id); };
   const bool is_added = known.state == State::kOngoing && (known.is_version2 || !request.is_version2) &&
                         std::ranges::all_of(request.participants, takes_part);
-  if (is_added) {
-    if (!live.is_ending) tell_beginning(request, live);
-  } else if (request.way == AddRequest::Way::kCheck) {
-    answer(live, Error::kInvalidTxnState);
-  } else if (!live.is_ending || request.way != AddRequest::Way::kBeforeAnswer || request.is_version2) {
-    add(request, live, now_ms);  // beside an end only from level 5 on
-  }
+  if (is_added) return tell_beginning(request, live);
+  if (request.way == AddRequest::Way::kCheck) return answer(live, Error::kInvalidTxnState);
+  add(request, live, now_ms);
 }
 
 void Coordinator::add(const AddRequest& request, Live& live, std::int64_t now_ms) {
   Transaction next = *transactions_.find(request.id);
   if (next.state != State::kOngoing) {
-    next.earlier = ending_of(next);
+    next.earlier.reset();
     next.state = State::kOngoing;
     ++next.number;
     next.participants.clear();

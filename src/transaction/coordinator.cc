@@ -203,8 +203,6 @@ void Coordinator::write(const std::string& id, Live& live, const Command& comman
 
 void Coordinator::put(const std::string& id, Live& live, Transaction next, std::int64_t now_ms) {
   next.change_ms = now_ms + wall_ahead_.dating_ms;
-  if (next.earlier && next.earlier->event.number <= live.ended_number && !live.is_ending)
-    next.earlier.reset();
   write(id, live, Put{id, std::move(next)});
 }
 
@@ -252,8 +250,10 @@ void Coordinator::tick(std::int64_t now_ms) {
   if (!serving_) return;
   while (!timers_.empty() && timers_.begin()->first <= now_ms) {
     const std::string id = timers_.begin()->second;
-    Live& live = live_.at(id);
-    std::erase_if(live.waiting, [&](const Waiting& waiting) {
+    go_on(id, now_ms);  // answers an EndRequest whose participants take too long
+    const auto at = live_.find(id);
+    if (at == live_.end()) continue;
+    std::erase_if(at->second.waiting, [&](const Waiting& waiting) {
       if (waiting.deadline_ms > now_ms) return false;
       answers_.push_back({.token = waiting.token, .error = Error::kConcurrentTransactions});
       return true;

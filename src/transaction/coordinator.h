@@ -8,12 +8,11 @@
 // its way to the participants. Requests wait for their turn meanwhile, so each is judged by what is applied.
 // One that waits too long is told kConcurrentTransactions, upon which clients try again.
 //   a participant is added:  Put(Ongoing, with it) -> it gets the beginning (AddRequest::Way), answer
-//   commit or abort:         Put(Prepare...) -> answer; all are told of the end -> a pause -> Put(Complete...)
+//   commit or abort:         Put(Prepare...) -> all are told of the end -> answer, a pause -> Put(Complete...)
 // So a participant takes a producer's records only while the log here knows of it, and the next leader
 // carries out the decision.
 //
-// An end travels beside the steps, and the next Put(Ongoing) may be written meanwhile. No participant gets a
-// beginning before all have logged the end before it.
+// Requests wait until all participants have logged the last end, so no beginning overtakes it.
 //
 // The host's part, before any call set_wall_ahead(), and after it:
 //   for (Slice& command : take_proposals()) propose it, in order; not the leader any more: step_down()

@@ -1,4 +1,5 @@
-// Coordinator: a transaction is committed or aborted, by its producer or for it.
+// Coordinator: a transaction is committed or aborted, by its producer or for it. The producer is answered when all
+// participants have logged the end, so that consumers find what was committed; or at its deadline, since the decision stays.
 
 #include "base/check.h"
 #include "transaction/coordinator.h"
@@ -41,7 +42,6 @@ void Coordinator::serve(const EndRequest& request, Live& live, std::int64_t now_
 void Coordinator::end_in_version1(const EndRequest& request, Live& live, std::int64_t now_ms) {
   const Transaction& known = *transactions_.find(request.id);
   if (known.state == State::kOngoing) {
-    if (live.is_ending) return;
     Transaction next = known;
     next.state = request.commits ? State::kPrepareCommit : State::kPrepareAbort;
     if (known.is_version2) next.last_producer = kNoProducer;  // no EndTxn of version 2 repeats this one
@@ -50,6 +50,7 @@ void Coordinator::end_in_version1(const EndRequest& request, Live& live, std::in
   // The epoch stays, and this producer may write again without asking here. A partition that lacked the end
   // would take that batch into the old transaction.
   if (known.is_version2 && live.is_ending) return;
+  if (has_ended(known, request.commits) && live.is_ending && now_ms < live.served->deadline_ms) return;
   // Asked again. Or what should have begun the very first one was refused, and librdkafka gives it up all the
   // same.
   const bool is_so = has_ended(known, request.commits) || (known.state == State::kEmpty && !request.commits);
@@ -80,6 +81,7 @@ void Coordinator::repeat_end(const EndRequest& request, Live& live, std::int64_t
   const Transaction& known = *transactions_.find(request.id);
   if (known.state == State::kOngoing) return answer(live, Error::kProducerFenced);
   if (!has_ended(known, request.commits)) return answer(live, Error::kInvalidTxnState);
+  if (live.is_ending && now_ms < live.served->deadline_ms) return;
   if (known.epoch < kEpochMax) return answer(live, Error::kNone, known.producer, known.epoch);
   // The coordinator aborted with the last epoch, and had no fresh producer id.
   if (live.is_ending) return;
@@ -101,6 +103,7 @@ void Coordinator::abort(const std::string& id, Live& live, bool keeps_producer, 
 
 void Coordinator::complete(const std::string& id, Live& live, std::int64_t now_ms) {
   Transaction next = *transactions_.find(id);
+  next.earlier.reset();
   next.state = next.state == State::kPrepareCommit ? State::kCompleteCommit : State::kCompleteAbort;
   next.participants.clear();
   put(id, live, std::move(next), now_ms);

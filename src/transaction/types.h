@@ -66,7 +66,7 @@ struct Transaction {
   std::int64_t change_ms = 0;    // of all this, likewise
   // Since level 5:
   bool is_version2 = false;  // a request of version 2 (KIP-890) was part of the newest transaction
-  // An end that the fields above do not describe: the next transaction is open, or the producer id is new.
+  // The decided end under the producer id before, whose epochs were used up.
   std::optional<Ending> earlier = {};
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };

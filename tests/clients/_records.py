@@ -87,7 +87,7 @@ def transaction_offsets(run):
     def committed():
         return client.call("group_offsets", group=group, topic=topic, partitions=[0])["offsets"]
     client.call("transact", topic=topic, transactional=name, parts=[{"values": ["made of 7"], "group": group, "offset": 7, "end": "commit"}])
-    wait_until("the offset is committed", lambda: committed() == [7])
+    equal(committed(), [7], "the offset, committed")
     client.call("transact", topic=topic, transactional=name, parts=[{"values": ["made of 9"], "group": group, "offset": 9, "end": "abort"}])
     equal(committed(), [7], "the offset, after an aborted one")
 

@@ -282,10 +282,6 @@ class Brokers:
             return None not in found and found
         return wait_until(f"all partitions of {name} have leaders", ends)
 
-    def wait_for_markers(self, *at):
-        """EndTxn is answered before the partitions have the end. at: the options that name the cluster."""
-        wait_until("no transaction is being ended", lambda: "Prepare" not in self.kontiki("transaction", "list", "--json", *at))
-
     def wait_in_step(self, brokers, name, replicas, seconds=READY_SECONDS):
         """Until every partition of the topic has a leader and so many replicas in step."""
         def holds():

@@ -80,10 +80,6 @@ class CommandTest(ProcessTest):
     def offsets(self, group):
         return [one["committed"] for one in self.ask(f"group describe {group}")[0]["partitions"]]
 
-    def write_transaction(self, name, topic, *values):
-        self.begin_transaction(name, topic, *values).commit_transaction()
-        self.wait_for_markers(*self.at)
-
     def begin_transaction(self, name, topic, *values):
         try:
             import confluent_kafka

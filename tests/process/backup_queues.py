@@ -66,7 +66,7 @@ class Queues(BackupTest):
         self.use_dead_letters()
         self.do("produce jobs", stdin="old\nold\nold\n")
         self.do("topic trim jobs -p 0 --before-offset 3")
-        self.write_transaction("x", "jobs", "bad-1", "good", "bad-2")
+        self.begin_transaction("x", "jobs", "bad-1", "good", "bad-2").commit_transaction()
         self.do("produce jobs -z zstd", stdin="good\nbad-3\nbad-4\n" + "good\n" * 5)
         self.reject("bad", 4)
         self.do("dlq drop dlq.jobs -n 2")

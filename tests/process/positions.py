@@ -27,7 +27,6 @@ class PositionTest(ProcessTest):
             producer.commit_transaction()
         else:
             producer.abort_transaction()
-        self.wait_for_markers(*self.at)
 
     def begin(self, *values):
         producer = confluent_kafka.Producer({"bootstrap.servers": self.broker.kafka,
@@ -74,7 +73,6 @@ class PositionTest(ProcessTest):
         self.assertEqual(self.group("readers")["total_lag"], 2)
         self.assertEqual(self.describe([self.broker], "t")[0]["latest"], 4)
         producer.commit_transaction()
-        self.wait_for_markers(*self.at)
         self.assertEqual(self.read("-g", "readers"), ["2", "3"])
 
     def test_a_group_that_has_committed_nothing_has_all_before_it(self):

@@ -19,7 +19,7 @@ class Workers(QueueTest):
         self.start(1)
         for codec in "none", "gzip", "snappy", "lz4", "zstd":
             self.do(f"produce t -z {codec} -K : -H a=b", stdin=f"k:{codec * 99}\nno key\n")
-        self.write_transaction("x", "t", "last")
+        self.begin_transaction("x", "t", "last").commit_transaction()
         first = self.records("t --share g -n 3")
         self.assertEqual(self.offsets("g"), [3])
         self.assertEqual([(one["group"], one["protocol_type"]) for one in self.ask("group list")], [("g", "share")])

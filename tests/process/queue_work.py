@@ -155,7 +155,7 @@ class Groups(WorkTest):
     def test_a_new_group_runs_committed_jobs_and_has_dead_letters(self):
         self.start(1)
         self.begin_transaction("x", "t", "aborted").abort_transaction()
-        self.write_transaction("x", "t", "committed")
+        self.begin_transaction("x", "t", "committed").commit_transaction()
         self.assertEqual(set(self.do("consume t --share g -e --exec", "cat; echo away >&2; exit 1").split()),
                          {"committed"})
         self.assertEqual((self.values("dlq.g"), self.reasons("dlq.g")), (["committed"], ["away"]))
@@ -200,7 +200,7 @@ class Groups(WorkTest):
         self.use(self.one_broker("--feature-level", "3"))
         wait_until("share groups are on", lambda: self.attempt("consume none --share g")[0] == NOT_FOUND)
         self.do("group alter g --set share.record.lock.duration.ms=2s")
-        self.write_transaction("x", "t", "sleep 3; echo slow", "exit 65")
+        self.begin_transaction("x", "t", "sleep 3; echo slow", "exit 65").commit_transaction()
         self.do("produce t", stdin="echo quick\n")
         self.assertEqual(self.do("consume t --share g -e -j 2 --exec sh"), "quick\nslow\n")
         self.assertEqual(self.values("dlq.g"), ["exit", "65"])

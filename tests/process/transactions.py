@@ -103,7 +103,6 @@ class Transactions(ProcessTest):
         transactor.join()
         self.assertIsNone(transactor.error, f"seed {SEED}")
         self.assertGreater(len(transactor.aborted), 0)
-        self.wait_for_markers("-b", addresses)
         self.assertEqual(self.committed_messages(addresses), {number: PARTITIONS * MESSAGES for number in transactor.committed},
                          f"seed {SEED}")
         print(f"seed {SEED}: {kills} kills, {len(transactor.committed)} committed, {len(transactor.aborted)} aborted", flush=True)

@@ -114,17 +114,14 @@ class TransactionsTest : public testing::Test {
     if (error == ErrorCode::kNone) ++producer.sequences[partition];
     return error;
   }
-  // Also waits for the participants, which log the end after the answer.
   ErrorCode end(Producer& producer, bool commits, std::int16_t version = 3) {
-    const ErrorCode error = persist([&] {
+    return persist([&] {
       const kafka::EndTxnRequest request{producer.id, producer.producer.value, producer.epoch, commits};
       const auto response = coordinator(producer.id).call(request, version);
       if (response.producer_id >= 0)
         producer = {producer.id, ProducerId(response.producer_id), response.producer_epoch};
       return response.error_code;
     });
-    world.sim().run_for(kSecond / 2);
-    return error;
   }
 
   // What a consumer makes of a partition.

@@ -43,12 +43,6 @@ class TransactionsVersion2Test : public TransactionsTest {
   std::int32_t remote_partition(const Producer& producer) {
     return world.leader("t", 0) == coordinator_node(producer.id) ? 1 : 0;
   }
-  // The client's next request reaches the partition before the coordinator's notice does.
-  void delay_notices(std::size_t coordinating, std::int32_t partition) {
-    world.sim().network().set_link(World::name(coordinating),
-                                   World::name(world.leader("t", partition).value_or(0)),
-                                   {.latency_min_us = 50'000, .latency_max_us = 50'000});
-  }
   ErrorCode commit_offset(const Producer& producer, std::int64_t offset) {
     kafka::TxnOffsetCommitRequest request;
     request.transactional_id = producer.id;
@@ -191,36 +185,36 @@ TEST_F(TransactionsVersion2Test, ARepeatedEndIsConfirmedAndChangesNothing) {
   EXPECT_THAT(read(0), ElementsAre("next"));
 }
 
-// franz-go changes to version 2 between two transactions, with the same epoch.
+// franz-go changes to version 2 between two transactions, with the same epoch. EndTxn may be answered while a
+// partition lacks the end.
 TEST_F(TransactionsVersion2Test, TheFirstBatchOfVersion2StaysOutOfADecidedTransactionOfVersion1) {
   Producer producer = begin("a");
   const std::int32_t partition = remote_partition(producer);
   EXPECT_EQ(add(producer, partition), ErrorCode::kNone);
   EXPECT_EQ(write(producer, partition, "committed"), ErrorCode::kNone);
   TestClient to_leader = leader_client(partition);
-  const std::size_t coordinating = coordinator_node("a");
-  delay_notices(coordinating, partition);
+  TestClient to_coordinator = coordinator("a");
+  const std::string coordinating = World::name(coordinator_node("a"));
+  const std::string leading = World::name(world.leader("t", partition).value_or(0));
+  world.sim().network().cut(coordinating, leading);
   const kafka::EndTxnRequest request{producer.id, producer.producer.value, producer.epoch, true};
-  EXPECT_EQ(world.client(coordinating).call(request, 3).error_code, ErrorCode::kNone);
-  EXPECT_EQ(only(to_leader.call(request_of(producer, partition, "aborted"), kAdding)).error_code,
+  EXPECT_EQ(to_coordinator.call(request, 3).error_code, ErrorCode::kNone);
+  EXPECT_NE(only(to_leader.call(request_of(producer, partition, "aborted"), kAdding)).error_code,
             ErrorCode::kNone);
+  world.sim().network().heal(coordinating, leading);
+  EXPECT_EQ(write(producer, partition, "aborted", kAdding), ErrorCode::kNone);
   EXPECT_EQ(end(producer, false, kRaising), ErrorCode::kNone);
   EXPECT_THAT(read(partition), ElementsAre("committed"));
 }
 
-// The coordinator adds the partition; the partition logs the beginning with the batch; the coordinator decides. The
-// end in the partition is flushed beside the next transaction's first commit, unless the two share a shard's WAL.
-TEST_F(TransactionsVersion2Test, ATransactionWaitsForThreeCommitsInARow) {
+// The coordinator adds the partition; the partition logs the beginning with the batch; the coordinator decides; the
+// partition logs the end.
+TEST_F(TransactionsVersion2Test, ATransactionWaitsForFourCommitsInARow) {
   Producer producer = begin("a");
-  std::set<bool> tried;
   for (std::int32_t p = 0; p < 3; ++p) {
-    const bool shares_wal = shard().shard_of(world.group("t", p)) == shard().shard_of(log_of("a"));
-    tried.insert(shares_wal);
-    for (const bool is_version2 : {false, true})
-      EXPECT_NEAR(commits_in_a_row(producer, p, is_version2), shares_wal ? 4 : 3, 0.3)
-          << "partition " << p << ", version " << 1 + is_version2;
+    EXPECT_NEAR(commits_in_a_row(producer, p, false), 4, 0.3) << "version 1, partition " << p;
+    EXPECT_NEAR(commits_in_a_row(producer, p, true), 4, 0.3) << "version 2, partition " << p;
   }
-  EXPECT_EQ(tried.size(), 2u);
 }
 
 TEST_F(TransactionsVersion2Test, TheFeatureIsOfferedFromItsLevelOn) {
@@ -241,7 +235,7 @@ class TransactionsOldLevelTest : public TransactionsVersion2Test {
   TransactionsOldLevelTest() : TransactionsVersion2Test({.nodes = 3, .shards = 2, .old_brokers = 1}) {}
 };
 
-// AddPartitionsToTxn waits for the last end, then for its command, and then for the partition's beginning.
+// AddPartitionsToTxn waits for the partition's beginning, too.
 TEST_F(TransactionsOldLevelTest, ATransactionWaitsForFiveCommitsInARow) {
   Producer producer = begin("a");
   EXPECT_NEAR(commits_in_a_row(producer, 0, false), 5, 0.3);

@@ -143,10 +143,12 @@ TEST_F(CoordinatorTest, ADecisionStandsThoughNotAllHaveHeardOfIt) {
   const Answer producer = init();
   EXPECT_EQ(add(producer, {kA}), Error::kNone);
   world.deaf = true;
-  EXPECT_EQ(end(producer, true), Error::kNone);
+  const RequestToken ended = world.ask(end_of(producer, true));
+  EXPECT_FALSE(world.answer_to(ended)) << "so that consumers see what was committed";
+  world.wait(3'000);
+  EXPECT_EQ(world.answer_to(ended).value().error, Error::kNone);
   const RequestToken next = world.ask(add_of(producer, {kB}));
   EXPECT_FALSE(world.answer_to(next));
-  EXPECT_FALSE(known().earlier) << "a broker below level 5 could not read it";
   world.deaf = false;
   world.pump();
   EXPECT_EQ(world.answer_to(next).value().error, Error::kNone);

@@ -1,5 +1,4 @@
-// The coordinator in version 2 of transactions (KIP-890), the defects that Kafka had there, and the steps that
-// overlap from level 5 on.
+// The coordinator in version 2 of transactions (KIP-890), and the defects that Kafka had there.
 
 #include "world.h"
 
@@ -31,6 +30,13 @@ class Version2Test : public testing::Test {
     return EndRequest{"id", has.producer, has.epoch, commits, true, ProducerId(++fresh)};
   }
   Answer end(const Answer& has, bool commits) { return world.call(end_of(has, commits)); }
+  // While the participants do not answer.
+  Answer commit_after_patience(const Answer& has) {
+    const RequestToken token = world.ask(end_of(has, true));
+    EXPECT_FALSE(world.answer_to(token)) << "so that consumers see what was committed";
+    world.wait(Config().patience_ms);
+    return world.answer_to(token).value_or(Answer{});
+  }
   static std::pair<ProducerId, int> stamp(const Answer& has) { return {has.producer, has.epoch}; }
   const Transaction& known() { return *world.transactions.find("id"); }
   int epoch_in(LogId log_id, const Answer& has) {
@@ -91,7 +97,7 @@ TEST_F(Version2Test, AnAbortOfNothingSucceedsAlsoRightAfterACommit) {
   ASSERT_EQ(first.epoch, 1);
   ASSERT_EQ(join(first, kOne), Error::kNone);
   world.deaf = true;
-  const Answer second = end(first, true);
+  const Answer second = commit_after_patience(first);
   const RequestToken aborted = world.ask(end_of(second, false));
   world.deaf = false;
   world.pump();
@@ -107,10 +113,10 @@ TEST_F(Version2Test, TheLastEpochEndsWithANewProducerIdThatOutlivesTheCoordinato
   const Answer old = start(kLastEpoch);
   ASSERT_EQ(join(old, kOne), Error::kNone);
   world.deaf = true;
-  const Answer now = end(old, true);
+  const Answer now = commit_after_patience(old);
   EXPECT_EQ(stamp(now), std::pair(ProducerId(fresh), 0));
   replace_coordinator();
-  EXPECT_EQ(stamp(end(old, true)), stamp(now));
+  EXPECT_EQ(stamp(commit_after_patience(old)), stamp(now));
   world.deaf = false;
   world.pump();
   EXPECT_EQ(epoch_in(kOne, old), kEpochMax);
@@ -166,22 +172,20 @@ TEST_F(Version2Test, InitProducerIdAbortsWithOneRise) {
   EXPECT_EQ(end(second, false).error, Error::kInvalidProducerIdMapping) << "it must not get the new id";
 }
 
-TEST_F(Version2Test, TheNextTransactionIsWrittenBesideTheEndAndBeginsAfterIt) {
+TEST_F(Version2Test, TheNextTransactionBeginsAfterAllHaveTheEnd) {
   const Answer first = start();
   ASSERT_EQ(join(first, kOne), Error::kNone);
   world.deaf = true;
-  const Answer second = end(first, true);
+  const Answer second = commit_after_patience(first);
   const RequestToken joins = world.ask(join_of(second, kTwo));
-  EXPECT_EQ(known().number, 2u);
   EXPECT_FALSE(world.answer_to(joins)) << "a beginning that overtook the commit would abort it";
   world.wait(60'000);
   EXPECT_EQ(world.answer_to(joins).value_or(Answer{}).error, Error::kConcurrentTransactions);
   world.deaf = false;
   replace_coordinator();
   EXPECT_EQ((world.ends[{kOne, first.producer, 1}]), EventKind::kCommit);
-  EXPECT_EQ(join(second, kTwo), Error::kNone) << "the wait did not count as the transaction's time";
+  EXPECT_EQ(join(second, kTwo), Error::kNone);
   EXPECT_EQ(end(second, false).error, Error::kNone);
-  EXPECT_FALSE(known().earlier);
   EXPECT_EQ((world.ends[{kTwo, first.producer, 2}]), EventKind::kAbort);
 }
 
@@ -190,10 +194,11 @@ TEST_F(Version2Test, AnEndThatKeepsTheEpochWaitsForTheParticipantsOfVersion2) {
   ASSERT_EQ(join(has, kOne), Error::kNone);
   world.deaf = true;
   const RequestToken ended = world.ask(EndRequest{"id", has.producer, has.epoch, true});
-  EXPECT_FALSE(world.answer_to(ended));
+  world.wait(Config().patience_ms);
+  EXPECT_EQ(world.answer_to(ended).value_or(has).error, Error::kConcurrentTransactions);
   world.deaf = false;
   world.pump();
-  EXPECT_EQ(stamp(world.answer_to(ended).value_or(has)), std::pair(kNoProducer, -1));
+  EXPECT_EQ(world.call(EndRequest{"id", has.producer, has.epoch, true}).error, Error::kNone);
   EXPECT_EQ(epoch_in(kOne, has), has.epoch);
 }
 

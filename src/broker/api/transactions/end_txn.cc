@@ -1,5 +1,6 @@
-// EndTxn (API key 26): commits or aborts a producer's transaction. Answered when the decision is durable; the
-// participants log the end right after that. From version 5 on the producer gets a new epoch (KIP-890).
+// EndTxn (API key 26): commits or aborts a producer's transaction. Answered when all participants have the
+// end in their logs, so that consumers see committed records; or after a while, when it is decided and cannot
+// change any more. From version 5 on the producer gets a new epoch (KIP-890).
 
 #include "kafka/messages/end_txn.h"
 
