@@ -12,7 +12,7 @@ JAVA_BATCH_BYTES = 16 * KIB
 
 
 def quota(bench: Any) -> Result:
-    """Three brokers. The greedy client is librdkafka, which ignores throttle_time_ms, so only the broker slows it down."""
+    """Three brokers. The greedy client is librdkafka, which ignores throttle_time_ms."""
     result = Result()
     alone, beside = [], []
     with kontiki(3) as servers:
@@ -45,8 +45,8 @@ def seconds_of(bench: Any) -> float:
 
 
 def calm_producer(servers: Kontiki, bench: Any) -> Run:
-    run: Run = checked(servers.load(topic="calm", no_create=True, size=KIB, rate=bench.count(1000), window=100_000, linger_ms=0,
-                                    warmup=bench.warmup(1.5), seconds=seconds_of(bench)))
+    run: Run = checked(servers.load(topic="calm", no_create=True, size=KIB, rate=bench.count(1000),
+                                    window=100_000, linger_ms=0, warmup=bench.warmup(1.5), seconds=seconds_of(bench)))
     return run
 
 

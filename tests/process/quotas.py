@@ -9,6 +9,7 @@ from _http import Http, v2_type
 from _metrics import series
 
 KB = 1000
+JOBS_URL = "http://any/000000000000/jobs"
 
 
 def quota(user=None, client_id=None, produce=None, consume=None, percent=None):
@@ -76,7 +77,8 @@ class Quotas(CommandTest):
         self.assertRegex(shown["version"], r"^\d+\.\d+")
         self.assertEqual([int(reader.stdout.readline()) for _ in range(4000)], list(range(4000)))
         throttled = series(self.brokers, "kontiki_throttled_seconds_total")
-        self.assertTrue(throttled['quota="producer_byte_rate"'] > 0 < throttled['quota="consumer_byte_rate"'], throttled)
+        for key in ("producer_byte_rate", "consumer_byte_rate"):
+            self.assertGreater(throttled[f'quota="{key}"'], 0)
 
     def test_a_write_by_http_or_sqs_is_whole_or_refused(self):
         brokers = self.use(*self.cluster(1, 2))
@@ -96,7 +98,7 @@ class Quotas(CommandTest):
             written += 1
         self.assertEqual((answer[0], answer[1]["error_code"]), (429, 42901))
         self.assertEqual(len(self.values("t")), written)
-        answers = [self.sqs("SendMessage", QueueUrl="http://any/000000000000/jobs", MessageBody="job") for _ in range(2)]
+        answers = [self.sqs("SendMessage", QueueUrl=JOBS_URL, MessageBody="job") for _ in range(2)]
         self.assertEqual(answers[1][0], 503)
         self.assertIn("above its quota", answers[1][1])
 
@@ -113,11 +115,10 @@ class Quotas(CommandTest):
         http.post("/queues/take?from=jobs&lock=1m")  # its turn may have come
         self.assertEqual(http.post("/queues/take?from=jobs")["messages"], [])
         self.assertEqual(http.post("/queues/jobs/jobs/accept", {"receipts": [job["receipt"]]})["done"], 1)
-        url = "http://any/000000000000/jobs"
-        self.assertFalse(json.loads(self.sqs("ReceiveMessage", QueueUrl=url)[1]).get("Messages"))
+        self.assertFalse(json.loads(self.sqs("ReceiveMessage", QueueUrl=JOBS_URL)[1]).get("Messages"))
         self.assertTrue(http.get("/api/clients")["clients"][0]["is_throttled"])
         self.do("quota delete --default-user")
-        self.assertTrue(json.loads(self.sqs("ReceiveMessage", QueueUrl=url, WaitTimeSeconds=20)[1])["Messages"])
+        self.assertTrue(json.loads(self.sqs("ReceiveMessage", QueueUrl=JOBS_URL, WaitTimeSeconds=20)[1])["Messages"])
 
 
 if __name__ == "__main__":
