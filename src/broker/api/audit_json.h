@@ -55,7 +55,8 @@ class AuditJson {
     boost::json::array shown;
     for (; shown.size() < values.size() && bytes_ < kBytesMax; bytes_ += 4)
       shown.push_back(json_of(values[shown.size()]));
-    if (shown.size() < values.size()) shown.push_back({{"omitted", values.size() - shown.size()}});
+    if (shown.size() < values.size())
+      shown.push_back(boost::json::object{{"omitted", values.size() - shown.size()}});
     return shown;
   }
   template <class T>
