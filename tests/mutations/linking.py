@@ -117,5 +117,5 @@ class Linker:
 
     def without_mutation(self, files: list[str], program: str) -> Path:
         batches = self.unoptimised_batches(files, program)
-        control = self.folder / ".".join([program, *(batch.stem for batch in batches)])
+        control = self.folder / ".".join(["control", program, *(batch.stem for batch in batches)])
         return control if control.exists() else self.build.link(program, batches, control)
