@@ -20,6 +20,17 @@ TEST_F(OneBrokerGroupsTest, AShareGroupThatNobodyHasUsedHasNoOffsetsAndNoError) 
   EXPECT_EQ(named.start_offset, -1);
 }
 
+// Deleting a queue deletes its group if that has no offsets.
+TEST_F(OneBrokerGroupsTest, AShareGroupThatHasOnlyFetchedHasOffsets) {
+  TestClient client = world.client(coordinator("g"));
+  ShareClient worker(world, 0, "a");
+  worker.get(worker.fetch(1, 1000));
+  world.sim().run_for(2 * kSecond);
+  kafka::DescribeShareGroupOffsetsRequest request;
+  request.groups.push_back({"g", std::nullopt});
+  EXPECT_THAT(client.call(request, 1).groups.at(0).topics, testing::SizeIs(1));
+}
+
 TEST_F(OneBrokerGroupsTest, TheRightsOnAGroupIncludeThoseOnItsSettings) {
   TestClient client = world.client(coordinator("g"));
   join_alone(client, "g");

@@ -71,9 +71,10 @@ void look(const PendingOffsets& run, const DescribeQuery& query, const AskedShar
   DescribeShareGroupOffsetsResponse::Group& shown = run->response.groups[query.place];
   const bool is_other = query.description.error == group::Error::kNone &&
                         query.description.protocol_type != group::kShareProtocolType;
-  const bool is_unused = query.description.error == group::Error::kGroupIdNotFound;
-  shown.error_code = is_unused ? ErrorCode::kNone
-                               : code_of(is_other ? group::Error::kGroupIdNotFound : query.description.error);
+  const bool is_unlisted = query.description.error == group::Error::kGroupIdNotFound;
+  shown.error_code = is_unlisted
+                         ? ErrorCode::kNone
+                         : code_of(is_other ? group::Error::kGroupIdNotFound : query.description.error);
   if (shown.error_code != ErrorCode::kNone) return run->part_done();
   const ShareOffsetsCall call = call_for(run->shard.cluster(), query.group, asked);
   const auto done = [run, place = query.place, asked](const std::vector<ShareOffset>& offsets) {
@@ -82,6 +83,8 @@ void look(const PendingOffsets& run, const DescribeQuery& query, const AskedShar
   };
   // Without a known partition there is nobody to ask, and to name none means all.
   const bool names_nothing = asked && call.partitions.empty();
+  // A fetch makes a group hold its topic, also if the coordinator does not list the group.
+  const bool is_unused = is_unlisted && !run->shard.cluster().holds_any_topic(query.group);
   if (!is_unused && !names_nothing) return ask_share_offsets(run->shard, call, done);
   std::vector<ShareOffset> not_begun;
   for (const auto& named : call.partitions) not_begun.push_back({.partition = named.partition});
