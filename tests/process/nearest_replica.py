@@ -108,6 +108,8 @@ class NearestReplicaTest(ProcessTest):
         leader.wait_ready()
         self.wait_in_step(self.all, "t", 3)
         near.kill()
+        if confluent_kafka.libversion()[1] < 0x02010000:  # it stays with a dead follower
+            near.start()
         passes(b"after the follower's death")
 
 
