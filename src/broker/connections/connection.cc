@@ -161,9 +161,7 @@ void Connection::start_read(const Slice& bytes) {
                     .bytes = *size - kafka::kHeaderStartBytes,
                     .charge = kServiceBytes + *size * memory_per_byte(start.api_key)};
   if (const std::string why = why_refused(incoming); !why.empty()) return close(why);
-  if (is_too_late(incoming.key))
-    return close(
-        fmt::format("the login of {:?} has ended, and the client did not log in again", client_.user));
+  if (is_too_late(incoming.key)) return end_login();
   if (!is_quiet()) work_in_a_row_ = 0;
   if (incoming.charge - kServiceBytes > shard_.options().limits.request_memory_max) {
     outline_ = std::make_unique<kafka::ProduceOutline>(incoming.version);

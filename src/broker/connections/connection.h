@@ -103,6 +103,9 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   bool renews_login(kafka::ApiKey key) const;
   void renew_login(const Request& request, std::uint64_t place);
   bool is_too_late(kafka::ApiKey key) const;  // the login has ended
+  // Reads no more, sends the answers that are owed, and closes the connection.
+  void end_login();
+  void close_when_answered(std::int64_t latest_us);
   // `place`: none before the first login.
   void refuse_login(Authenticator::Answer refused, std::optional<std::uint64_t> place);
   void after_pause(std::int64_t pause_us, env::Task task);  // unless the connection closes before

@@ -1,17 +1,23 @@
 // Connection: reads and answers one small frame at a time until the client has logged in, and serves its later logins.
 
+#include "broker/api/quotas/throttle.h"
 #include "broker/connections/connection.h"
 #include "broker/connections/connections.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/frame.h"
 #include "kafka/pieces.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
 namespace {
 
 constexpr std::int64_t kRefusalUs = 100'000;  // Kafka's connection.failed.authentication.delay.ms
+// By default, clients give up a request that has waited for this long.
+constexpr std::int64_t kLoginGraceUsMax = 60'000'000;
+constexpr std::int64_t kLastAnswersUsMax = 30'000'000;
+constexpr std::int64_t kLastAnswersLookUs = 200'000;
 
 bool belongs_to_login(kafka::ApiKey key) {
   using enum kafka::ApiKey;
@@ -82,8 +88,25 @@ void Connection::answer_login(const Slice& frame) {
 
 // Only a request closes the connection, and no timer: a worker is quiet during its job, and logs in before its verdict.
 bool Connection::is_too_late(kafka::ApiKey key) const {
-  return client_.login_ends_us != kEndlessLogin && shard_.clock().monotonic_us() >= client_.login_ends_us &&
-         !belongs_to_login(key);
+  if (client_.login_ends_us == kEndlessLogin || belongs_to_login(key)) return false;
+  // The next login of a throttled client waits in the socket, behind requests that were sent in time.
+  const std::int64_t grace_us = is_throttled() ? std::min(throttle_->throttled_us(), kLoginGraceUsMax) : 0;
+  return shard_.clock().monotonic_us() - grace_us >= client_.login_ends_us;
+}
+
+void Connection::end_login() {
+  reading_ = true;  // for good
+  close_when_answered(shard_.clock().monotonic_us() + kLastAnswersUsMax);
+}
+
+// A producer sends a written batch again if it misses the answer. The client gets a moment to read the last one: closing
+// a socket with unread requests resets it.
+void Connection::close_when_answered(std::int64_t latest_us) {
+  const bool is_over = is_quiet() || shard_.clock().monotonic_us() >= latest_us;
+  after_pause(kLastAnswersLookUs, [this, is_over, latest_us] {
+    if (!is_over) return close_when_answered(latest_us);
+    close(fmt::format("the login of {:?} has ended, and the client did not log in again", client_.user));
+  });
 }
 
 bool Connection::renews_login(kafka::ApiKey key) const {

@@ -1,4 +1,5 @@
 // Clients that log in with a token, log in again before it ends, and appear in the audit log.
+#include "kafka/messages/alter_client_quotas.h"
 #include "kafka/messages/alter_user_scram_credentials.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/create_topics.h"
@@ -229,6 +230,53 @@ TEST_F(TokenLoginsTest, AChangeIsInTheAuditLogThoughItsClientLeft) {
   ASSERT_TRUE(world.wait([&] { return !events.empty(); }));
   EXPECT_EQ(events[0].kind, AuditEvent::Kind::kChange);
   EXPECT_FALSE(events[0].is_answered);
+}
+
+class ThrottledLoginsTest : public TokenLoginsTest {
+ protected:
+  ThrottledLoginsTest() {
+    kafka::AlterClientQuotasRequest request;
+    request.entries.push_back({{{"user", "alice"}}, {{"producer_byte_rate", 1000, false}}});
+    EXPECT_EQ(admin.call(request, 1).entries.at(0).error_code, ErrorCode::kNone);
+    world.sim().run_for(kSecond / 100);  // until all shards know
+    enter(alice, token());
+  }
+  // Each batch takes about a second of the quota.
+  std::vector<std::int32_t> send_batches(int count) {
+    std::vector<std::int32_t> ids;
+    for (int i = 0; i < count; ++i)
+      ids.push_back(alice.send(produce_of("t", 0, batch_of({std::string(900, 'x')})), kProduceVersion));
+    return ids;
+  }
+  std::int64_t count_answers(const std::vector<std::int32_t>& ids) {
+    std::int64_t answers = 0;
+    for (const auto id : ids) {
+      const auto answer = alice.try_receive<kafka::ProduceRequest>(id, kProduceVersion);
+      if (!answer) break;
+      EXPECT_EQ(only(*answer).base_offset, answers++);
+    }
+    return answers;
+  }
+};
+
+TEST_F(ThrottledLoginsTest, ALoginBehindThrottledBatchesIsInTime) {
+  const auto batches = send_batches(30);
+  const auto handshake = alice.send(kafka::SaslHandshakeRequest{"OAUTHBEARER"}, 1);
+  ASSERT_EQ(count_answers(batches), 30);
+  EXPECT_EQ(alice.receive<kafka::SaslHandshakeRequest>(handshake, 1).error_code, ErrorCode::kNone);
+  const kafka::SaslAuthenticateRequest login{Slice::copy_of(sasl::bearer_message(token()))};
+  EXPECT_EQ(alice.call(login, 2).error_code, ErrorCode::kNone);
+  EXPECT_EQ(produce(alice), ErrorCode::kNone);
+  world.sim().run_for(13 * kSecond);
+  EXPECT_EQ(produce(alice), ErrorCode::kNetworkException) << "the quota no longer holds it back";
+}
+
+TEST_F(ThrottledLoginsTest, AnEndedLoginLastsAMinuteAndEachWrittenBatchIsAnswered) {
+  const std::int64_t since_us = world.sim().now_us();
+  const std::int64_t answers = count_answers(send_batches(120));
+  EXPECT_NEAR(static_cast<double>(world.sim().now_us() - since_us) / kSecond, 71, 3);
+  EXPECT_TRUE(alice.wait_closed());
+  EXPECT_EQ(only(admin.call(produce_of("t", 0, batch_of({"v"})), kProduceVersion)).base_offset, answers);
 }
 
 class LenientLoginsTest : public TokenLoginsTest {
