@@ -186,7 +186,8 @@ class Member {
   Failure cannot_read(rd_kafka_resp_err_t error) const {
     const std::string_view hint =
         error == RD_KAFKA_RESP_ERR_INCONSISTENT_GROUP_PROTOCOL
-            ? "; if this is the group of a queue, use `kontiki queue work` or another --group"
+            ? "; if this is the group of a queue, use `kontiki queue work` or another --group. If its members use "
+              "group.protocol=consumer, the brokers' group.consumer.migration.policy must not be disabled"
             : "";
     return {exit_code_of(error), fmt::format("cannot read topic '{}' in group '{}': {}{}", options_.topic,
                                              options_.group, describe(error), hint)};

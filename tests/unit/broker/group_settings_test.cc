@@ -1,4 +1,5 @@
 // The settings of groups and the feature level, as a member of a group meets them.
+#include "base/log.h"
 #include "groups_fixture.h"
 #include "kafka/messages/consumer_protocol.h"
 #include "kafka/messages/incremental_alter_configs.h"
@@ -25,13 +26,17 @@ class GroupSettingsTest : public GroupsTest {
   }
 
   kafka::ConsumerGroupHeartbeatResponse consume() {
+    TestClient client = world.client(coordinator("g"));
+    return consume(client);
+  }
+  static kafka::ConsumerGroupHeartbeatResponse consume(TestClient& client) {
     kafka::ConsumerGroupHeartbeatRequest request;
     request.group_id = "g";
     request.member_id = "m";
     request.rebalance_timeout_ms = 10'000;
     request.subscribed_topic_names = {"t"};
     request.topic_partitions.emplace();
-    return world.client(coordinator("g")).call(request, 1);
+    return client.call(request, 1);
   }
   ErrorCode join_classic() {
     kafka::ConsumerProtocolSubscription subscription;
@@ -97,6 +102,36 @@ TEST_F(GroupSettingsTest, ThePolicyChangesWhileTheBrokerRuns) {
   EXPECT_EQ(set("group.consumer.migration.policy", "upgrade"), "");
   EXPECT_EQ(consume().error_code, ErrorCode::kNone);
   EXPECT_THAT(member_types(), testing::UnorderedElementsAre(0, 1));
+}
+
+class PolicyLogTest : public GroupSettingsTest {
+ protected:
+  PolicyLogTest() {
+    EXPECT_EQ(set("group.consumer.migration.policy", "disabled"), "");
+    lines.clear();
+    set_log_sink(
+        [](LogLevel, std::string_view line) {
+          if (line.contains("group.consumer.migration.policy")) lines.emplace_back(line);
+        },
+        LogLevel::kWarning);
+  }
+  ~PolicyLogTest() override { set_log_sink(nullptr, LogLevel::kError); }
+
+  static inline std::vector<std::string> lines;
+};
+
+TEST_F(PolicyLogTest, RefusedConsumersAreLoggedLessAndLess) {
+  ASSERT_EQ(join_classic(), ErrorCode::kNone);
+  TestClient client = world.client(coordinator("g"));
+  for (int i = 0; i < 100; ++i) ASSERT_EQ(consume(client).error_code, ErrorCode::kGroupIdNotFound);
+  EXPECT_THAT(lines, testing::Each(testing::HasSubstr(R"(group.protocol=consumer in the group "g")")));
+  EXPECT_EQ(lines.size(), 33u);
+}
+
+TEST_F(PolicyLogTest, ARefusedClassicMemberIsLogged) {
+  ASSERT_EQ(consume().error_code, ErrorCode::kNone);
+  EXPECT_EQ(join_classic(), ErrorCode::kInconsistentGroupProtocol);
+  EXPECT_THAT(lines, testing::ElementsAre(testing::HasSubstr(R"(classic member in the group "g")")));
 }
 
 class GroupsBesideAnOldBrokerTest : public GroupSettingsTest {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/api/coordinators.h"
+#include "broker/api/groups/policy_refusals.h"
 #include "broker/api/request.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/remote_host.h"
@@ -27,25 +28,27 @@ void run_heartbeat(const RequestContext& context, Request& request, Heartbeat he
   if (request.subscribed_topic_names)
     heartbeat.topics.emplace(request.subscribed_topic_names->begin(), request.subscribed_topic_names->end());
   const auto times = session_times(shard.cluster(), request.group_id, kind, shard.options());
-  ask_coordinator(
-      shard, request.group_id, std::move(heartbeat),
-      [&shard, times, not_found, respond = std::move(respond)](group::ConsumerAnswer answer) mutable {
-        Response response;
-        response.error_code = code_of(answer.error);
-        shard.count_error(response.error_code);
-        if (answer.error == group::Error::kGroupIdNotFound)
-          response.error_message = std::string(answer.reason.empty() ? not_found : answer.reason);
-        if (answer.error != group::Error::kNone) return respond(response);
-        response.member_id = std::move(answer.member_id);
-        response.member_epoch = answer.epoch;
-        response.heartbeat_interval_ms = times.heartbeat_interval_ms;
-        if (answer.assignment) {
-          auto& assignment = response.assignment.emplace();
-          for (auto& [topic, numbers] : *answer.assignment)
-            assignment.topic_partitions.push_back({topic, std::move(numbers)});
-        }
-        respond(response);
-      });
+  ask_coordinator(shard, request.group_id, std::move(heartbeat),
+                  [&shard, name = request.group_id, times, not_found,
+                   respond = std::move(respond)](group::ConsumerAnswer answer) mutable {
+                    Response response;
+                    response.error_code = code_of(answer.error);
+                    shard.count_error(response.error_code);
+                    if (answer.error == group::Error::kGroupIdNotFound) {
+                      response.error_message = std::string(answer.reason.empty() ? not_found : answer.reason);
+                      log_refused_consumer(shard, name, answer.reason);
+                    }
+                    if (answer.error != group::Error::kNone) return respond(response);
+                    response.member_id = std::move(answer.member_id);
+                    response.member_epoch = answer.epoch;
+                    response.heartbeat_interval_ms = times.heartbeat_interval_ms;
+                    if (answer.assignment) {
+                      auto& assignment = response.assignment.emplace();
+                      for (auto& [topic, numbers] : *answer.assignment)
+                        assignment.topic_partitions.push_back({topic, std::move(numbers)});
+                    }
+                    respond(response);
+                  });
 }
 
 }  // namespace kontiki::broker

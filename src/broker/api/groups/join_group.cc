@@ -4,6 +4,7 @@
 #include "kafka/messages/join_group.h"
 
 #include "broker/api/coordinators.h"
+#include "broker/api/groups/policy_refusals.h"
 #include "broker/api/handlers.h"
 #include "broker/shard/remote_host.h"
 #include "metadata/queues.h"
@@ -65,13 +66,15 @@ void handle(const RequestContext& context, kafka::JoinGroupRequest request,
     refusal.error = group::Error::kInconsistentGroupProtocol;
     return respond(translate(refusal, context.version()));
   }
-  ask_coordinator(
-      shard, group, translate(context, request),
-      [&shard, version = context.version(), respond = std::move(respond)](group::JoinAnswer answer) mutable {
-        const auto response = translate(answer, version);
-        shard.count_error(response.error_code);
-        respond(response);
-      });
+  ask_coordinator(shard, group, translate(context, request),
+                  [&shard, name = group, version = context.version(),
+                   respond = std::move(respond)](group::JoinAnswer answer) mutable {
+                    const auto response = translate(answer, version);
+                    shard.count_error(response.error_code);
+                    if (answer.error == group::Error::kInconsistentGroupProtocol)
+                      log_refused_classic_member(shard, name);
+                    respond(response);
+                  });
 }
 
 }  // namespace kontiki::broker
