@@ -19,11 +19,11 @@ class Certificates:
         self.run("req", "-x509", *self.new_key(name), "-out", self.file(name), "-days", "30", "-subj", f"/CN={name}",
                  "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
-    def make(self, name, authority, days=30, hosts="DNS:localhost,IP:127.0.0.1"):
+    def make(self, name, authority, days=30, hosts="DNS:localhost,IP:127.0.0.1", more_subject=""):
         """By default for this machine, under both its names."""
         request, names = self.folder / f"{name}.csr", self.folder / "names"
         names.write_text(f"subjectAltName={hosts}\nauthorityKeyIdentifier=keyid\n")
-        self.run("req", *self.new_key(name), "-out", request, "-subj", f"/CN={name}")
+        self.run("req", *self.new_key(name), "-out", request, "-subj", f"/CN={name}{more_subject}")
         self.run("x509", "-req", "-in", request, "-CA", self.file(authority), "-CAkey", self.key(authority),
                  "-CAcreateserial", "-days", str(days), "-extfile", names, "-out", self.file(name))
 

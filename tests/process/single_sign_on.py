@@ -183,8 +183,10 @@ class SingleSignOn(CommandTest):
     def test_certificates_name_users(self):
         certificates = Certificates(self.folder)
         certificates.make_authority("ca")
-        for name in ("broker", "billing", "admin"):
+        for name in ("broker", "admin"):
             certificates.make(name, "ca")
+        certificates.make("billing", "ca", more_subject="/street=No#1/OU=a+O=b/emailAddress=a@b.c")
+        as_in_java = r"1.2.840.113549.1.9.1=#16056140622e63,O=b+OU=a,STREET=No\#1,CN=billing"
         tls = ("--tls-certificate", certificates.file("broker"), "--tls-key", certificates.key("broker"),
                "--tls-client-ca", certificates.file("ca"))
 
@@ -194,7 +196,7 @@ class SingleSignOn(CommandTest):
                                "ssl.key.location": certificates.key(name),
                                **{key.replace("_", "."): value for key, value in more.items()}})
 
-        for part, user in (("subject", "CN=billing"), ("common-name", "billing")):
+        for part, user in (("subject", as_in_java), ("common-name", "billing")):
             broker, = self.use(self.one_broker(*self.secured, *tls, "--tls-client-user", part))
             show("billing", security_protocol="SASL_SSL", sasl_mechanism="PLAIN",
                  sasl_username="admin", sasl_password="secret")
