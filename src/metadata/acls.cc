@@ -10,7 +10,8 @@ namespace kontiki::metadata {
 namespace {
 
 bool covers_host(const Acl& acl, std::string_view host) {
-  if (!acl.host.contains('/')) return acl.host == kAnyName || acl.host == host;
+  const bool may_be_mapped = acl.host.contains(':') && !host.contains(':');  // ::ffff:a.b.c.d
+  if (!acl.host.contains('/') && !may_be_mapped) return acl.host == kAnyName || acl.host == host;
   const auto range = AddressRange::parse(acl.host);
   const auto address = AddressRange::parse(host.substr(0, host.find('%')));  // without the zone of IPv6
   return range && address && range->contains(*address);

@@ -1,5 +1,6 @@
 #include "metadata/address_range.h"
 
+#include <algorithm>
 #include <arpa/inet.h>
 #include <charconv>
 
@@ -13,12 +14,20 @@ std::optional<AddressRange> AddressRange::parse(std::string_view text) {
   if (address.contains('\0') ||
       ::inet_pton(range.is_v6_ ? AF_INET6 : AF_INET, address.c_str(), range.bytes_.data()) != 1)
     return std::nullopt;
-  if (address.size() == text.size()) return range;
-  const std::string_view length = text.substr(address.size() + 1);
-  const auto [end, error] = std::from_chars(length.begin(), length.end(), range.prefix_bits_);
-  if (error != std::errc() || end != length.end() || range.prefix_bits_ > range.address_bits() ||
-      range.cut_to(range.prefix_bits_).bytes_ != range.bytes_)
-    return std::nullopt;
+  if (address.size() < text.size()) {
+    const std::string_view length = text.substr(address.size() + 1);
+    const auto [end, error] = std::from_chars(length.begin(), length.end(), range.prefix_bits_);
+    if (error != std::errc() || end != length.end() || range.prefix_bits_ > range.address_bits() ||
+        range.cut_to(range.prefix_bits_).bytes_ != range.bytes_)
+      return std::nullopt;
+  }
+  // Brokers know a client at ::ffff:a.b.c.d by its IPv4 address.
+  constexpr std::array<unsigned char, 12> kMapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+  if (range.is_v6_ && std::equal(kMapped.begin(), kMapped.end(), range.bytes_.begin())) {
+    range.bytes_ = {range.bytes_[12], range.bytes_[13], range.bytes_[14], range.bytes_[15]};
+    range.is_v6_ = false;
+    range.prefix_bits_ -= 8 * kMapped.size();
+  }
   return range;
 }
 

@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,11 @@ namespace {
 int add_rules(Io& io, const AclOptions& options, std::int8_t permission) {
   const auto rules = acl_rules(options, permission);
   if (!rules) return fail(io, rules.error());
+  if (const std::size_t length = metadata::kGroupPrefix.size();
+      !options.user.starts_with(metadata::kGroupPrefix) &&
+      ::strncasecmp(options.user.c_str(), std::string(metadata::kGroupPrefix).c_str(), length) == 0)
+    fmt::print(io.err, "kontiki: '{}' names a user, not a group; for the group, write {}{}\n",
+               printable(options.user), metadata::kGroupPrefix, printable(options.user.substr(length)));
   return run_in_session(io, [&](Session& session) {
     auto created = session.run(remote::create_rules(session.client(), *rules), "add the rule",
                                "`kontiki acl list` shows which rules were added");
@@ -27,15 +33,47 @@ int add_rules(Io& io, const AclOptions& options, std::int8_t permission) {
   });
 }
 
+std::string resource_name_of(const remote::AccessRule& rule) {
+  return rule.resource_name + (rule.resource_pattern_type == kAclPrefixed ? "*" : "");
+}
+
+Table rule_table(const std::vector<remote::AccessRule>& rules) {
+  Table table({"user", "may", "what", "from"});
+  for (const remote::AccessRule& rule : rules)
+    table.add({metadata::without_user_prefix(rule.principal),
+               (rule.permission_type == kAclAllow ? "" : "not ") + acl_operation_name(rule.operation),
+               acl_resource_name(rule.resource_type) + " " + resource_name_of(rule), rule.host});
+  return table;
+}
+
+// Returns the rules that the broker has removed.
+tasks::Task<std::vector<remote::AccessRule>> take_out_rules(remote::Client& client,
+                                                            const kafka::DeleteAclsRequest& request) {
+  constexpr remote::Wait kRemoval(30'000);  // as long as a broker tries to get a majority to agree
+  const auto response = co_await client.ask_any(request, kRemoval);
+  std::vector<remote::AccessRule> removed;
+  for (const auto& result : response.filter_results) {
+    co_await remote::check(result.error_code, "delete the rule", result.error_message);
+    for (const auto& one : result.matching_acls) {
+      co_await remote::check(one.error_code, "delete the rule", one.error_message);
+      removed.push_back({one.resource_type, one.resource_name, one.pattern_type, one.principal, one.host,
+                         one.operation, one.permission_type});
+    }
+  }
+  co_return removed;
+}
+
 Outcome<void> remove_rules(Io& io, Session& session, const AclOptions& options) {
   if (auto confirmed = confirm(io, "remove rules of " + options.user); !confirmed) return confirmed;
-  const auto removed = session.run(remote::delete_rules(session.client(), acl_filters(options)),
-                                   "remove the rule", "`kontiki acl list` shows which rules are left");
+  const kafka::DeleteAclsRequest request{acl_filters(options)};
+  const auto removed = session.run(take_out_rules(session.client(), request), "remove the rule",
+                                   "`kontiki acl list` shows which rules are left");
   if (!removed) return unexpected(removed.error());
-  if (*removed == 0)
+  if (removed->empty())
     return failed(ExitCode::kNotFound,
                   fmt::format("there is no such rule for {}; see `kontiki acl list`", options.user));
-  fmt::print(io.out, "removed {} of {}\n", count_of(*removed, "rule"), options.user);
+  fmt::print(io.out, "removed {} of {}\n", count_of(removed->size(), "rule"), options.user);
+  rule_table(*removed).print(io.out);
   return {};
 }
 
@@ -43,27 +81,26 @@ Outcome<void> print_rules(Io& io, Session& session, const AclOptions& options) {
   const auto listed = session.run(remote::list_rules(session.client()), "list the rules");
   if (!listed) return unexpected(listed.error());
   if (!listed->why_off.empty()) fmt::print(io.err, "kontiki: {}\n", listed->why_off);
-  Table table({"user", "may", "what", "from"});
   json::array rules;
-  for (const remote::AccessRule& rule : listed->rules) {
-    const std::string user = metadata::without_user_prefix(rule.principal);
-    const std::string name = rule.resource_name + (rule.resource_pattern_type == kAclPrefixed ? "*" : "");
-    const std::string operation = acl_operation_name(rule.operation);
-    const std::string type = acl_resource_name(rule.resource_type);
-    const bool allows = rule.permission_type == kAclAllow;
-    table.add({user, (allows ? "" : "not ") + operation, type + " " + name, rule.host});
-    rules.push_back({{"user", user},
-                     {"allows", allows},
-                     {"operation", operation},
-                     {"resource", type},
-                     {"name", name},
+  for (const remote::AccessRule& rule : listed->rules)
+    rules.push_back({{"user", metadata::without_user_prefix(rule.principal)},
+                     {"allows", rule.permission_type == kAclAllow},
+                     {"operation", acl_operation_name(rule.operation)},
+                     {"resource", acl_resource_name(rule.resource_type)},
+                     {"name", resource_name_of(rule)},
                      {"host", rule.host}});
-  }
   if (options.json)
     print_json(io.out, rules);
   else
-    table.print(io.out);
+    rule_table(listed->rules).print(io.out);
   return {};
+}
+
+Syntax::Take take_rule_host(AclOptions& options) {
+  return [&options](const std::string& host) -> Syntax::Taken {
+    options.host = host;
+    return {};
+  };
 }
 
 // Returns the argument for the operations.
@@ -85,8 +122,8 @@ cli::Flag add_rule_flags(Syntax command, AclOptions& options) {
 void add_rule_command(Syntax command, int (*run)(Io&, const AclOptions&)) {
   auto& options = runs_on_cluster(command, run);
   add_rule_flags(command, options).required();
-  command.text("--host ADDRESS", options.host,
-               "apply the rule only to clients at this IP address, or in a range such as 10.1.0.0/16");
+  command.on_value("--host ADDRESS", take_rule_host(options),
+                   "apply the rule only to clients at this IP address, or in a range such as 10.1.0.0/16");
 }
 
 }  // namespace
@@ -102,8 +139,14 @@ void add_acl_commands(Syntax kontiki) {
                    [](Io& io, const AclOptions& options) { return add_rules(io, options, kAclDeny); });
   const Syntax remove =
       acl.command("remove", "Remove all rules of a user, or those for some operations and resources",
-                  "kontiki acl remove bob --topic orders");
-  add_rule_flags(remove, runs_connected(remove, remove_rules));
+                  "kontiki acl remove bob --topic orders\n"
+                  "kontiki acl remove bob write --allow --host 10.1.0.0/16");
+  AclOptions& removal = runs_connected(remove, remove_rules);
+  add_rule_flags(remove, removal);
+  remove.on_value("--host ADDRESS", take_rule_host(removal),
+                  "only the rules with exactly this address, this range, or '*'");
+  const auto allow = remove.boolean("--allow", removal.only_allow, "only the rules that allow");
+  remove.boolean("--deny", removal.only_deny, "only the rules that deny").excludes(allow);
   add_yes_flag(remove);
   const Syntax list = acl.command("list", "List all rules", "kontiki acl list");
   list.json(runs_connected(list, print_rules).json);

@@ -84,7 +84,7 @@ Outcome<std::vector<kafka::CreateAclsRequest::Creation>> acl_rules(const AclOpti
                                                                    std::int8_t permission) {
   const auto resources = resources_of(options);
   if (const auto checked = check(options, resources); !checked) return unexpected(checked.error());
-  const auto host = host_of(options.host);
+  const auto host = host_of(options.host.value_or(std::string(metadata::kAnyName)));
   if (!host) return unexpected(host.error());
   std::vector<kafka::CreateAclsRequest::Creation> rules;
   for (const Resource& resource : resources)
@@ -101,19 +101,25 @@ std::vector<kafka::DeleteAclsRequest::Filter> acl_filters(const AclOptions& opti
   for (const std::string& name : options.operations)
     operations.push_back(static_cast<std::int8_t>(operation_of(name)));
   if (operations.empty()) operations.push_back(kAclAny);
+  // Kafka's tools store a host as it was written.
+  std::vector<std::optional<std::string>> hosts{options.host};
+  if (const auto spelled = options.host.and_then(metadata::acl_host); spelled && spelled != options.host)
+    hosts.push_back(spelled);
+  const std::int8_t permission = options.only_allow ? kAclAllow : options.only_deny ? kAclDeny : kAclAny;
   std::vector<kafka::DeleteAclsRequest::Filter> filters;
   // The second is what "User:bob" was taken for before it meant bob.
   for (const std::string& principal : {metadata::principal_of(options.user), "User:User:" + options.user})
     for (const Resource& resource : resources)
       for (const std::int8_t operation : operations)
-        filters.push_back(
-            {.resource_type_filter = resource.type,
-             .resource_name_filter = resource.type == kAclAny ? std::nullopt : std::optional(resource.name),
-             .pattern_type_filter = resource.pattern,
-             .principal_filter = principal,
-             .host_filter = std::nullopt,
-             .operation = operation,
-             .permission_type = kAclAny});
+        for (const auto& host : hosts)
+          filters.push_back(
+              {.resource_type_filter = resource.type,
+               .resource_name_filter = resource.type == kAclAny ? std::nullopt : std::optional(resource.name),
+               .pattern_type_filter = resource.pattern,
+               .principal_filter = principal,
+               .host_filter = host,
+               .operation = operation,
+               .permission_type = permission});
   return filters;
 }
 

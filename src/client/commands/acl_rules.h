@@ -7,6 +7,7 @@
 #include "metadata/acl_words.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,8 @@ struct AclOptions {
   std::vector<std::string> operations;
   std::vector<std::string> topics, groups, transactional_ids;
   bool cluster = false;
-  std::string host = std::string(metadata::kAnyName);
+  std::optional<std::string> host = {};
+  bool only_allow = false, only_deny = false;  // for a removal
 };
 
 // The rules that allow or deny what the options say. kUsage if there is none, or one that could never have an effect: people
@@ -35,7 +37,7 @@ struct AclOptions {
 Outcome<std::vector<kafka::CreateAclsRequest::Creation>> acl_rules(const AclOptions& options,
                                                                    std::int8_t permission);
 
-// All rules of the user that are about one of the resources and operations, where some are named.
+// All rules of the user that have one of the resources and operations, the host and the permission, where those are named.
 std::vector<kafka::DeleteAclsRequest::Filter> acl_filters(const AclOptions& options);
 
 }  // namespace kontiki::client

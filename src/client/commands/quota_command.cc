@@ -62,6 +62,9 @@ Outcome<void> run_quota_list(Io& io, Session& session, const QuotaOptions& optio
 
 Outcome<void> run_quota_set(Io& io, Session& session, const QuotaOptions& options) {
   if (auto named = require_entity(options.entity); !named) return named;
+  if (options.entity.user && options.entity.user->starts_with(metadata::kGroupPrefix))
+    return failed(ExitCode::kUsage,
+                  "a group cannot have a quota; name each of its users with --user, or use --default-user");
   if (options.values == metadata::QuotaValues())
     return failed(ExitCode::kUsage, "give a quota with --produce, --consume or --request-time");
   const std::string what = "set the quota of " + entity_text(options.entity);
