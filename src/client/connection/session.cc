@@ -180,6 +180,11 @@ Failure Session::unreachable(std::string_view what, const std::string& cause,
   if (trouble.kind == Trouble::Kind::kNoMajority) return cannot(trouble.text);
   if (trouble.kind == Trouble::Kind::kLogin)
     return cannot(trouble.text + " (see --client-config)", ExitCode::kRefused);
+  if (trouble.kind == Trouble::Kind::kCloses && !client_config().settings.empty())
+    return cannot(
+        fmt::format("{} closes the connection at once; check the certificate and security.protocol "
+                    "of the client configuration, and see the broker's log for the reason",
+                    brokers_));
   if (trouble.kind == Trouble::Kind::kCloses)
     return cannot(
         fmt::format("{} closes the connection at once; if it requires TLS or a login, "
