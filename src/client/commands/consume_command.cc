@@ -13,6 +13,7 @@
 #include "client/records/message_writer.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
+#include "client/records/topic_watch.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/times.h"
 
@@ -84,10 +85,20 @@ class Reading {
   }
 
   // Until the count, the end, Ctrl-C or an error.
-  Outcome<void> run() {
+  Outcome<void> run(TopicWatch& watch) {
+    auto done = read(watch);
+    if (interrupted()) return done;
+    if (const auto seen = watch.look_now(tasks::kSecondUs); !seen) return unexpected(seen.error());
+    return done;
+  }
+
+ private:
+  Outcome<void> read(TopicWatch& watch) {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
     while (!interrupted() && !is_complete()) {
+      if (watch.is_due())
+        if (const auto seen = watch.look(); !seen) return unexpected(seen.error());
       if (auto added = start_added_partitions(); !added) return added;
       if (!ends_ && options_.until_ms && wall_clock_ms() >= *options_.until_ms) stop_at_ends();
       const Message message(rd_kafka_consume_queue(queue_.get(), writer_.is_flushed() ? kConsumePollMs : 0));
@@ -112,7 +123,6 @@ class Reading {
     return unless_interrupted(writer_.flush());
   }
 
- private:
   Outcome<void> start_added_partitions() {
     if (ends_ || !options_.partitions.empty() || SteadyClock::now() < looked_at_ + kNewPartitionsPeriod)
       return {};
@@ -236,12 +246,13 @@ int run_consume(Io& io, const ConsumeOptions& options) {
   if (!info) return fail(io, info.error());
   const auto partitions = choose_partitions(*info, options.partitions);
   if (!partitions) return fail(io, partitions.error());
+  TopicWatch watch((*client)->session(), options.topic);
   const auto offsets = start_offsets(**client, options, *partitions);
   if (!offsets) return fail(io, offsets.error());
   catch_interrupts();
   Reading reading(io, **client, options);
   if (auto started = reading.start(*partitions, *offsets); !started) return fail(io, started.error());
-  if (auto done = reading.run(); !done) return fail(io, done.error());
+  if (auto done = reading.run(watch); !done) return fail(io, done.error());
   return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "client/records/ends.h"
 #include "client/records/message_writer.h"
 #include "client/records/range_reader.h"
+#include "client/records/topic_watch.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/table.h"
 
@@ -33,8 +34,7 @@ Client::Settings settings_of(const ConsumeOptions& options) {
   return {{"group.id", options.group},
           {"auto.offset.reset", from_end ? "latest" : "earliest"},
           {"enable.partition.eof", "true"},
-          {"enable.auto.commit", "true"},
-          {"auto.commit.interval.ms", "1000"},
+          {"enable.auto.commit", "false"},        // a commit follows a look at the topic's id
           {"enable.auto.offset.store", "false"},  // only what was written counts as read
           {"fetch.wait.max.ms", "100"}};
 }
@@ -43,7 +43,11 @@ Client::Settings settings_of(const ConsumeOptions& options) {
 class Member {
  public:
   Member(Io& io, Client& client, const ConsumeOptions& options)
-      : io_(io), client_(client), options_(options), writer_(io, options.format, options.json) {
+      : io_(io),
+        client_(client),
+        options_(options),
+        writer_(io, options.format, options.json),
+        watch_(client.session(), options.topic) {
     rd_kafka_poll_set_consumer(client.handle());
   }
   ~Member() { rd_kafka_consumer_close(client_.handle()); }  // leaves the group
@@ -67,9 +71,9 @@ class Member {
   // messages: what had gone out before counts as read.
   Outcome<void> run() {
     auto done = read();
-    if (!done && !interrupted()) return done;
-    if (!done) writer_.drop();
-    return commit();
+    if (!done && interrupted()) writer_.drop();
+    auto committed = commit();
+    return done || interrupted() ? committed : done;
   }
 
  private:
@@ -77,6 +81,7 @@ class Member {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
     while (!interrupted() && !is_complete()) {
+      if (auto kept = commit_if_due(); !kept) return kept;
       const Message message(
           rd_kafka_consumer_poll(client_.handle(), writer_.is_flushed() ? kGroupPollMs : 0));
       if (!message) {
@@ -132,18 +137,47 @@ class Member {
   Outcome<void> flush() {
     if (auto flushed = writer_.flush(); !flushed) return flushed;
     flushed_at_ = Clock::now();
-    if (next_.empty()) return {};
-    const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(next_.size())));
-    for (const auto& [partition, offset] : next_)
-      rd_kafka_topic_partition_list_add(list.get(), options_.topic.c_str(), partition)->offset = offset;
+    for (const auto& [partition, offset] : next_) flushed_[partition] = offset;
     next_.clear();
+    return {};
+  }
+
+  // The next commit takes the offsets that are stored here.
+  void store() {
+    if (flushed_.empty()) return;
+    const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(flushed_.size())));
+    for (const auto& [partition, offset] : flushed_)
+      rd_kafka_topic_partition_list_add(list.get(), options_.topic.c_str(), partition)->offset = offset;
+    flushed_.clear();
+    has_stored_ = true;
     // A partition that went to another member is that one's to commit.
     rd_kafka_offsets_store(client_.handle(), list.get());
+  }
+
+  // Offsets are stored before the question for the topic's id, and committed after its answer.
+  Outcome<void> commit_if_due() {
+    if (!watch_.is_due(!flushed_.empty())) return {};
+    if (deleted_at_ && assigned().empty()) {  // the group's next assignment starts afresh
+      next_.clear();
+      flushed_.clear();
+      watch_.forget();
+    }
+    if (!watch_.is_asking()) store();
+    const auto seen = watch_.look();
+    if (!seen) return unexpected(seen.error());
+    // The next commit repeats one that fails.
+    if (*seen == TopicWatch::Seen::kSame && has_stored_) rd_kafka_commit(client_.handle(), nullptr, 1);
     return {};
   }
 
   Outcome<void> commit() {
-    const auto error = rd_kafka_commit(client_.handle(), nullptr, 0);
+    store();
+    if (!has_stored_) return {};
+    const auto seen = watch_.look_now(client_.session().client().patience_us());
+    if (!seen) return unexpected(seen.error());
+    if (*seen == TopicWatch::Seen::kDeleted) return {};
+    const auto error = *seen == TopicWatch::Seen::kSame ? rd_kafka_commit(client_.handle(), nullptr, 0)
+                                                        : RD_KAFKA_RESP_ERR__TIMED_OUT;
     const bool is_deleted = error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;  // then nothing is read again
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR__NO_OFFSET || is_deleted) return {};
     return unexpected(client_.failure(
@@ -165,6 +199,7 @@ class Member {
       // again.
       case RD_KAFKA_RESP_ERR__MAX_POLL_EXCEEDED:
         next_.clear();  // perhaps another member's by now
+        flushed_.clear();
         return {};
       case RD_KAFKA_RESP_ERR__TRANSPORT:
       case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
@@ -197,7 +232,10 @@ class Member {
   Client& client_;
   const ConsumeOptions& options_;
   MessageWriter writer_;
-  std::map<std::int32_t, std::int64_t> next_;  // after what was written since the last flush, by partition
+  TopicWatch watch_;
+  std::map<std::int32_t, std::int64_t> next_;     // after what was written since the last flush, by partition
+  std::map<std::int32_t, std::int64_t> flushed_;  // after what has gone out since the last store()
+  bool has_stored_ = false;
   Clock::time_point flushed_at_ = Clock::now();
   std::optional<Clock::time_point> deleted_at_;  // of the topic
   std::optional<Ends> ends_;                     // if it is to stop there
