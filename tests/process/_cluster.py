@@ -25,6 +25,8 @@ HANG_SECONDS = 60  # what takes longer does not end; a busy machine may stand st
 UNREACHABLE = 3  # how `kontiki` ends when no broker answers within 5 s
 NOT_FOUND = 4  # and when a topic does not exist
 POLL_SECONDS = 0.01
+CLAIMS_MAX = 100  # the newest ports of this process
+CLAIMS = []
 LOG_LINES_SHOWN = 40
 PR_SET_PDEATHSIG = 1
 
@@ -32,6 +34,19 @@ PR_SET_PDEATHSIG = 1
 def die_with_parent():
     """In the child: a test that is killed takes its brokers with it."""
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+
+
+def claim(port):
+    """Keeps the port from other tests while nobody listens on it yet. Raises OSError if one of them has it."""
+    name = socket.socket(socket.AF_UNIX)
+    try:
+        name.bind(f"\0kontiki-test-port-{port}")
+    except OSError:
+        name.close()
+        raise
+    CLAIMS.append(name)
+    if len(CLAIMS) > CLAIMS_MAX:
+        CLAIMS.pop(0).close()
 
 
 def free_ports(count):
@@ -45,6 +60,7 @@ def free_ports(count):
             one = socket.socket()
             try:
                 one.bind(("127.0.0.1", port))
+                claim(port)
                 sockets.append(one)
             except OSError:
                 one.close()
