@@ -170,7 +170,7 @@ class ShareWorkers(ProcessTest):
         wait_until("all dead letters are written", lambda: len(letters()) >= len(rejected))
         self.check_nothing_left()
         self.assertEqual(sorted(letter.split()[0] for letter in letters()), sorted(rejected))
-        self.assertRegex(letters()[0], "errors.topic=jobs,.*errors.group=workers,.*errors.message=rejected$")
+        self.assertRegex(letters()[0], "errors.topic=jobs,.*errors.group=workers,.*errors.message=rejected,")
 
     def test_a_worker_that_hangs_loses_its_messages(self):
         hanging = self.first_worker()

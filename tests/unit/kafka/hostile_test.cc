@@ -210,7 +210,7 @@ TEST(Hostile, AnHonestlyLargeMessageIsRead) {
 
 TEST(Hostile, VersionsOutsideTheCodecAreRefused) {
   const Slice body = from_hex("00");
-  for (std::int16_t version : {-32768, -1, 0, 2, 12, 32767}) {
+  for (std::int16_t version : {-32768, -1, 0, 2, 14, 32767}) {
     const auto decoded = decode<ProduceRequest>(body, version);
     ASSERT_FALSE(decoded.has_value());
     EXPECT_EQ(decoded.error(), DecodeError::kUnsupportedVersion);

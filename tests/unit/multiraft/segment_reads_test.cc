@@ -108,6 +108,8 @@ TEST(SegmentReads, ANodeThatComesBackIsFedLittleByLittle) {
   World world(4, {7, 11, 42}, 1);
   world.base_options.storage.wal_file_bytes = 256u << 10;
   world.base_options.storage.wal_bytes_max = 512u << 10;
+  world.base_options.storage.kept_payload_bytes_min =
+      2 * kPayload;  // the disk would count the holes that are read
   world.start_all(replicas(20));
   for (LogId log_id : world.log_ids) world.wait_for_leader(log_id);
   world.crash(42);
