@@ -455,7 +455,8 @@ TEST_F(KeptTest, ADamagedHeaderIsNotTakenForTheEnd) {
 }
 
 TEST_F(KeptTest, OfAKeptFileLittleMoreIsLoadedThanWhatIsMissing) {
-  world.options.kept_payload_bytes_min = kBytes / 8;  // so these payloads are kept also where they stand alone
+  world.options.kept_payload_bytes_min =
+      kBytes / 8;  // so these payloads are kept also where they stand alone
   world.open().create(LogId(1));
   fill({1}, 100);
   world.disk().set_cold(1, 2);
