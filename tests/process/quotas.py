@@ -96,7 +96,7 @@ class Quotas(CommandTest):
         written = 3
         while (answer := http.ask("POST", "/topics/t", body, Content_Type=v2_type("text")))[0] == 200:
             written += 1
-        self.assertEqual((answer[0], answer[1]["error_code"]), (429, 42901))
+        self.assertEqual((answer[0], answer[1]["error_code"]), (429, 42901), answer)
         self.assertEqual(len(self.values("t")), written)
         answers = [self.sqs("SendMessage", QueueUrl=JOBS_URL, MessageBody="job") for _ in range(2)]
         self.assertEqual(answers[1][0], 503)

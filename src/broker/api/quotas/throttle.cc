@@ -155,7 +155,8 @@ void Throttle::line_up_produce(std::size_t bytes) {
   start(metadata::kProducerBytes);
   is_denied_ = is_relayed_ && until_turn_us(metadata::kProducerBytes) > kRelayedWaitUsMax;
   if (is_denied_) return;
-  bytes_until_us_ = std::numeric_limits<std::int64_t>::max();
+  // The gateway's wait also ends if the quota is lowered meanwhile.
+  bytes_until_us_ = is_relayed_ ? since_us_ + kRelayedWaitUsMax : std::numeric_limits<std::int64_t>::max();
   spend(metadata::kProducerBytes, static_cast<double>(bytes));
 }
 
