@@ -65,7 +65,7 @@ void Coordinator::free_share_group(RequestToken token, const std::string& name, 
     settle(name);
   };
   if (const Error error = check_capacity(); error != Error::kNone) return refuse(error);
-  if (name.empty()) return refuse(Error::kInvalidGroupId);
+  if (name.empty()) return refuse(creates ? Error::kInvalidGroupId : Error::kGroupIdNotFound);
   LiveGroup* group = creates ? find_or_create(name) : find(name);
   if (group == nullptr) return refuse(creates ? Error::kGroupMaxSizeReached : Error::kGroupIdNotFound);
   if (group->state == State::kDead) return refuse(Error::kCoordinatorNotAvailable);

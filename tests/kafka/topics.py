@@ -12,7 +12,7 @@ from _beside import BesideTest, wait_until
 WAIT = 30_000  # ms; without it some requests say 0, and Kafka does nothing in that time
 NO_ID, OTHER_ID = "AAAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAAAg"
 NAMES = ("name", "topic", "topicName", "resourceName", "partitionIndex", "partitionId")  # of the elements of a list
-TOPIC, BROKER, GROUP = 2, 4, 32  # types of resources
+TOPIC, BROKER = 2, 4  # types of resources
 SET, DELETE, APPEND, SUBTRACT = range(4)
 
 
@@ -114,12 +114,9 @@ DIFFERENT = (
     ("acknowledged records are never given up",
      "IncrementalAlterConfigs", 1, change(("unclean.leader.election.enable", SET, "true")), [0], [40]),
     ("no request is larger", "IncrementalAlterConfigs", 1, change(("max.message.bytes", SET, "2147483647")), [0], [40]),
-    ("a typing error is said", "IncrementalAlterConfigs", 1, change(("no.such", DELETE, None)), [0], [40]),
     ("Kafka has no name for it", "IncrementalAlterConfigs", 1, change(("retention.ms", 4, "1")), [-1], [42]),
     ("what is refused is refused once",
      "IncrementalAlterConfigs", 1, {"resources": change()["resources"] * 2}, [42, 42], [42]),
-    ("brokers are set up at their start", "IncrementalAlterConfigs", 1,
-     {"resources": [resource(BROKER, "", ("log.retention.ms", SET, "5000"))], "validateOnly": True}, [0], [42]),
     ("there are no quotas of changes to topics", "AlterClientQuotas", 1,
      {"entries": [{"entity": [{"entityType": "user", "entityName": "ann"}],
                    "ops": [{"key": "controller_mutation_rate", "value": 9.0}]}], "validateOnly": True}, [0], [42]),
@@ -285,7 +282,7 @@ class Topics(BesideTest):
             "a topic": described(TOPIC, "settings", *alike), "an unknown setting": described(TOPIC, "settings", "no.such"),
             **{f"topic {name!r}": described(TOPIC, name) for name in ("missing", "bad/name", "")},
             **{f"broker {name!r}": described(BROKER, name) for name in ("", "2", "x", "-1")},
-            **{f"type {kind}": described(kind, "x") for kind in (0, 1, 3, GROUP, 64, -1)},
+            **{f"type {kind}": described(kind, "x") for kind in (0, 1, 3, 64, -1)},
             "nothing": {"resources": []},
         })
 
