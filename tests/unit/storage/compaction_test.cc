@@ -289,7 +289,10 @@ TEST_F(CompactionTest, AStateThatCountsOnTheOldLengthIsNotTheNewestAnyMore) {
     world.settle();
     if (!world.store().has_staged()) continue;
     ++moments;
+    const Offset clean_below = world.store().clean_below(kLog);
     ASSERT_TRUE(compact());
+    const bool has_replaced = world.store().clean_below(kLog) != clean_below;
+    EXPECT_FALSE(has_replaced && world.store().has_staged()) << "the newest state is not durable";
     expect_whole_after_power_loss(1);
     if (HasFailure()) return;
   }
