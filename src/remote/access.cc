@@ -77,17 +77,19 @@ Task<> create_rules(Client& client, const std::vector<AccessRule>& rules) {
   for (const auto& one : response.results) co_await check(one.error_code, "add the rule", one.error_message);
 }
 
-Task<std::size_t> delete_rules(Client& client, const std::vector<RuleFilter>& filters) {
+Task<std::vector<AccessRule>> delete_rules(Client& client, const std::vector<RuleFilter>& filters) {
   const kafka::DeleteAclsRequest request{filters};
   const auto response = co_await client.ask_any(request, kAccessChange);
-  std::size_t count = 0;
+  std::vector<AccessRule> deleted;
   for (const auto& result : response.filter_results) {
     co_await check(result.error_code, "delete the rule", result.error_message);
-    for (const auto& one : result.matching_acls)
+    for (const auto& one : result.matching_acls) {
       co_await check(one.error_code, "delete the rule", one.error_message);
-    count += result.matching_acls.size();
+      deleted.push_back({one.resource_type, one.resource_name, one.pattern_type, one.principal, one.host,
+                         one.operation, one.permission_type});
+    }
   }
-  co_return count;
+  co_return deleted;
 }
 
 }  // namespace kontiki::remote

@@ -30,7 +30,7 @@ struct AccessRules {
 };
 Task<AccessRules> list_rules(Client& client);
 Task<> create_rules(Client& client, const std::vector<AccessRule>& rules);
-// Returns the number of rules that matched.
-Task<std::size_t> delete_rules(Client& client, const std::vector<RuleFilter>& filters);
+// Returns the rules that matched.
+Task<std::vector<AccessRule>> delete_rules(Client& client, const std::vector<RuleFilter>& filters);
 
 }  // namespace kontiki::remote

@@ -46,27 +46,10 @@ Table rule_table(const std::vector<remote::AccessRule>& rules) {
   return table;
 }
 
-// Returns the rules that the broker has removed.
-tasks::Task<std::vector<remote::AccessRule>> take_out_rules(remote::Client& client,
-                                                            const kafka::DeleteAclsRequest& request) {
-  constexpr remote::Wait kRemoval(30'000);  // as long as a broker tries to get a majority to agree
-  const auto response = co_await client.ask_any(request, kRemoval);
-  std::vector<remote::AccessRule> removed;
-  for (const auto& result : response.filter_results) {
-    co_await remote::check(result.error_code, "delete the rule", result.error_message);
-    for (const auto& one : result.matching_acls) {
-      co_await remote::check(one.error_code, "delete the rule", one.error_message);
-      removed.push_back({one.resource_type, one.resource_name, one.pattern_type, one.principal, one.host,
-                         one.operation, one.permission_type});
-    }
-  }
-  co_return removed;
-}
-
 Outcome<void> remove_rules(Io& io, Session& session, const AclOptions& options) {
   if (auto confirmed = confirm(io, "remove rules of " + options.user); !confirmed) return confirmed;
-  const kafka::DeleteAclsRequest request{acl_filters(options)};
-  const auto removed = session.run(take_out_rules(session.client(), request), "remove the rule",
+  const auto filters = acl_filters(options);
+  const auto removed = session.run(remote::delete_rules(session.client(), filters), "remove the rule",
                                    "`kontiki acl list` shows which rules are left");
   if (!removed) return unexpected(removed.error());
   if (removed->empty())

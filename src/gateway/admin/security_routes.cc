@@ -127,8 +127,8 @@ Task<bool> delete_rule(Client& client, const Rule& rule) {
   std::vector<remote::RuleFilter> filters;
   filters.push_back({rule.resource_type, rule.resource_name, rule.resource_pattern_type, rule.principal,
                      rule.host, rule.operation, rule.permission_type});
-  const std::size_t count = co_await remote::delete_rules(client, filters);
-  co_return count > 0;
+  const auto deleted = co_await remote::delete_rules(client, filters);
+  co_return !deleted.empty();
 }
 
 // The exact name wins here too: an older broker stored a rule for "User:bob" under that name.
