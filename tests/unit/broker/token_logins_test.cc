@@ -26,11 +26,13 @@ class TokenLoginsTest : public testing::Test {
     if (old_brokers > 0) return;
     EXPECT_TRUE(
         world.wait([&] { return world.broker(0).shard(0).cluster().level() == metadata::kLevelMax; }));
-    world.submit(0, metadata::SetGroupConfigs{"g", {{"share.auto.offset.reset", "earliest"}}, {}});
-    world.submit(0, metadata::ChangeAcls{
-                        {{.principal = "Group:ops", .name = "t"},
-                         {.principal = "Group:ops", .resource = metadata::AclResource::kGroup, .name = "g"}},
-                        {}});
+    EXPECT_TRUE(
+        world.submit(0, metadata::SetGroupConfigs{"g", {{"share.auto.offset.reset", "earliest"}}, {}}));
+    EXPECT_TRUE(world.submit(
+        0, metadata::ChangeAcls{
+               {{.principal = "Group:ops", .name = "t"},
+                {.principal = "Group:ops", .resource = metadata::AclResource::kGroup, .name = "g"}},
+               {}}));
     world.sim().run_for(kSecond / 100);  // until all shards know
   }
   World::Options options(AccessOptions access, std::size_t old_brokers) {
@@ -112,7 +114,7 @@ TEST_F(TokenLoginsTest, ARequestAfterTheEndClosesTheConnection) {
 
 TEST_F(TokenLoginsTest, TheEndMovesToAnotherShardWithTheConnection) {
   world.create_topic("wide", 2, 1);
-  world.submit(0, metadata::ChangeAcls{{{.principal = "Group:ops", .name = "wide"}}, {}});
+  EXPECT_TRUE(world.submit(0, metadata::ChangeAcls{{{.principal = "Group:ops", .name = "wide"}}, {}}));
   for (const std::int32_t partition : {0, 1, 1, 0}) {
     TestClient client = world.client(0);
     enter(client, token());
@@ -177,7 +179,7 @@ TEST_F(TokenLoginsTest, ALoginWaitsForKeysThatAreOnTheirWay) {
 
 TEST_F(TokenLoginsTest, ANewAdministratorOfTheSameNameEndsTheLogin) {
   enter(alice, token());
-  world.submit(0, metadata::SetUserCredentials{"bob", sasl::credentials_of(kPassword), {}});
+  EXPECT_TRUE(world.submit(0, metadata::SetUserCredentials{"bob", sasl::credentials_of(kPassword), {}}));
   EXPECT_EQ(produce(alice), ErrorCode::kNone);
   world.broker(0).set_users({{"alice", sasl::credentials_of(kPassword)}});
   EXPECT_TRUE(alice.wait_closed());

@@ -235,7 +235,7 @@ class TopicIdsWithRulesTest : public TopicIdsTest {
 };
 
 TEST_F(TopicIdsWithRulesTest, TheRulesOfItsNameHoldForAnId) {
-  world.submit(0, metadata::SetUserCredentials{"alice", sasl::credentials_of(kPassword), {}});
+  EXPECT_TRUE(world.submit(0, metadata::SetUserCredentials{"alice", sasl::credentials_of(kPassword), {}}));
   allow(metadata::AclResource::kGroup, "g");
   TestClient alice = world.client(0);
   ASSERT_EQ(log_in(alice, sasl::Mechanism::kPlain, "alice", kPassword), ErrorCode::kNone);

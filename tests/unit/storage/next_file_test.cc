@@ -41,5 +41,27 @@ TEST_F(NextFile, ASealBehindTheLastFlushMakesTheHeaderAnew) {
   EXPECT_EQ(store.last(kLog), Index(2));
 }
 
+TEST(SpareFile, AnEmptiedFileNeverGetsItsOldNameBack) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    World world(seed);
+    world.options.wal_file_bytes = 16U << 10;
+    world.options.wal_bytes_max = 32U << 10;
+    Store& store = world.open();
+    store.create(kLog);
+    const std::string oldest = std::string(World::kDir) + "/wal/00000000000000000001.wal";
+    for (std::uint64_t index = 1; world.disk().contents(oldest); ++index) {
+      ASSERT_LT(index, 1000U);
+      store.append(
+          kLog, std::vector{data_entry(index, 1, static_cast<std::int64_t>(index) - 1, filler(500, index))});
+      world.flush();
+      store.set_committed(kLog, Index(index));
+    }
+    ASSERT_GT(world.disk().contents(std::string(World::kDir) + "/wal/spare").value_or(Slice()).size(), 4096U);
+    world.stop();
+    world.disk().power_loss();
+    EXPECT_FALSE(world.disk().contents(oldest)) << "seed " << seed;
+  }
+}
+
 }  // namespace
 }  // namespace kontiki::storage

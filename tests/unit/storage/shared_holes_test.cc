@@ -76,6 +76,15 @@ TEST_F(SharedHoles, EntriesAreFoundAfterAPowerLossAndWithoutAnIndex) {
   expect_each_offset_is_found(300);
 }
 
+TEST_F(SharedHoles, AStartKnowsTheBytesOfCommandsInCompleteSegments) {
+  world.options.segment_bytes = 300'000;
+  fill(1, 300);
+  const std::uint64_t before = world.store().size_bytes(LogId(1), Counted::kWithoutCommands);
+  ASSERT_LT(before + 200'000, world.store().size_bytes(LogId(1)));
+  const std::uint64_t after = world.restart_machine().size_bytes(LogId(1), Counted::kWithoutCommands);
+  EXPECT_NEAR(static_cast<double>(after), static_cast<double>(before), 10'000);
+}
+
 TEST_F(SharedHoles, TheNewestKeptFilesStayCached) {
   fill(1, 500);
   ASSERT_GT(world.store().stats().kept_files, 4U);
