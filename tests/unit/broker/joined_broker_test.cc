@@ -1,6 +1,7 @@
 // Brokers that are none of the seeds: they learn of the metadata, vote on it where the seeds are few, and are
 // otherwise as good as the others.
 
+#include "base/log.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/controller.h"
 #include "broker/replicas/partition_host.h"
@@ -246,8 +247,15 @@ TEST_F(MovedJoiner, IsFoundWhereItIsNow) {
 
 // With another disk at another address it may be anybody.
 TEST_F(MovedJoiner, IsNotReplacedByAStranger) {
+  static bool is_refused;
+  is_refused = false;
+  set_log_sink(
+      [](LogLevel, std::string_view line) { is_refused |= line.contains("has another data folder"); },
+      LogLevel::kWarning);
   start_elsewhere(elsewhere.disk());
   world.sim().run_for(10 * kSecond);
+  set_log_sink(nullptr, LogLevel::kError);
+  EXPECT_TRUE(is_refused) << "its connections must end at the greeting";
   EXPECT_FALSE(moved->ready());
   produce(world, "two");
   world.crash(0);
