@@ -219,6 +219,23 @@ TEST_F(JobsTest, ATakeWhoseClientHasLeftWhileItWaitedCostsNoTry) {
   }
 }
 
+TEST_F(JobsTest, ATakeWhoseClientHasLeftCostsNoTryIfItsTimeEndsDuringTheCommit) {
+  for (std::int64_t early_us = -500; early_us < 3'000; early_us += 250) {
+    auto request = take_of();
+    request.max_wait_ms = 100;
+    TestClient client = world.client(leader());
+    client.send(request, 0);
+    world.sim().run_for(50'000);
+    client.close();
+    world.sim().run_for(50'000 - early_us);
+    host().produce(batch_of({"x"}), INT64_MAX, [](const ProduceResult&) {});
+    run(1);
+    const auto job = take();
+    ASSERT_THAT(job, testing::ElementsAre(testing::Field(&Receipt::delivery_count, 1))) << early_us;
+    say(Kind::kAccept, job);
+  }
+}
+
 TEST_F(JobsTest, OnlyATetherEndsLocksWithItsConnection) {
   produce(2);
   EXPECT_THAT(take(), testing::SizeIs(1));
