@@ -113,8 +113,10 @@ def page(served, results):
               "`kontiki.queue.version`. They follow the feature level, and that tool cannot change them.", "",
               "Fetch 13, Produce 13, OffsetCommit 10 and OffsetFetch 10 name topics by id. A broker answers UNKNOWN_TOPIC_ID only",
               "when its metadata is up to date. If a topic is deleted and made anew, a group with `group.protocol=consumer` reads",
-              "all of the new one, some records perhaps twice. Classic consumers of Java and franz-go keep their old position and",
-              "commit it. Stop them before you delete the topic.", "",
+              "all of the new one, some records perhaps twice. Classic consumers of Java, franz-go and librdkafka keep their old",
+              "position and commit it. Stop them before you delete the topic. `kontiki consume` notices the new topic within about a",
+              "second, commits nothing more, and ends with exit code 4. With `--group`, it reads the new topic instead if the group",
+              "gave up the old partitions while the topic was missing.", "",
               "`__consumer_offsets` is there and empty: committed offsets are told by OffsetFetch alone. So Burrow, which reads that",
               "topic, sees no groups; kafka_exporter and kminion do. Cruise Control needs a plugin inside the broker.", "",
               "## Clients", ""]
