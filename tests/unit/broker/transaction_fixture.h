@@ -124,7 +124,7 @@ class TransactionsTest : public testing::Test {
     });
   }
 
-  // What a consumer makes of a partition.
+  // Returns the values that a consumer reads from a partition.
   Strings read(std::int32_t partition, bool committed = true) {
     EXPECT_TRUE(world.wait_leader("t", partition));
     TestClient client = world.client(*world.leader("t", partition));

@@ -14,7 +14,7 @@
 
 namespace kontiki::broker {
 
-// What a client may do with a group, as bits by Kafka's numbers: read, delete, describe, and describe and alter
+// These bits name the operations on a group, by Kafka's numbers: read, delete, describe, and describe and alter
 // its settings.
 inline constexpr std::int32_t kGroupOperations = 0b1101'0100'1000;
 
