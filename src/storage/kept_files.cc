@@ -60,6 +60,10 @@ std::string KeptFiles::path(std::uint64_t number) const {
   return is_emptied ? kept_path(dir_, number) : wal_path(dir_, number);
 }
 
+std::string KeptFiles::list_path(std::uint64_t number) const {
+  return kept_list_path(dir_, number);
+}
+
 std::uint64_t KeptFiles::bytes() const {
   std::uint64_t total = 0;
   for (const auto& [number, file] : files_) total += file.bytes_held;
@@ -135,27 +139,29 @@ bool KeptFiles::is_alive(LogId log_id, std::uint64_t number) const {
   return of != alive_.end() && std::ranges::binary_search(of->second, number, {}, &Alive::file);
 }
 
-bool KeptFiles::keep(std::uint64_t number, std::vector<WalPayload> payloads) {
+std::shared_ptr<env::File> KeptFiles::keep(std::uint64_t number, std::vector<WalPayload> payloads) {
   CHECK(!files_.contains(number), "a file is emptied once");
   const std::string path = kept_list_path(dir_, number);
   auto listed = read_list(number);
   if (listed) payloads = std::move(*listed);
-  const auto file = disk_.open(path, env::OpenMode::kCreate);
-  if (!finds_room(file, "create", path)) return false;
+  auto file = disk_.open(path, env::OpenMode::kCreate);
+  if (!finds_room(file, "create", path)) return nullptr;
   const Slice bytes = encode_kept_list(number, payloads);
   // Written in any case: who wrote what is there may have died before it was durable (Reader::cut says more).
   if (!listed) require((*file)->truncate(0), "empty", path);
   if (!finds_room((*file)->write(0, std::span(&bytes, 1)), "write", path)) {
     if (!listed) require(disk_.remove(path), "remove", path);  // half a list would keep the file for good
-    return false;
+    return nullptr;
   }
-  require((*file)->sync(), "sync", path);
-  require(disk_.sync_dir(dir_), "sync the folder", dir_);
-  current_ = number;
   places_.clear();
   for (const auto& payload : payloads) places_[payload.log_id].insert_or_assign(payload.index, payload);
   track(number, payloads);
-  return true;
+  return std::move(*file);
+}
+
+void KeptFiles::list_synced(std::uint64_t number) {
+  require(disk_.sync_dir(dir_), "sync the folder", dir_);
+  current_ = number;
 }
 
 // An entry may have been cut and written anew in the same file. The newest large one counts; if a smaller one

@@ -42,10 +42,13 @@ class KeptFiles {
   void settle();
 
   // The WAL file `number`, which nothing is written to any more and which is being emptied, is to be kept for
-  // `payloads`, in the order of the file. Makes its list durable; one that is there already counts. False if
-  // there is no room for it.
-  bool keep(std::uint64_t number, std::vector<WalPayload> payloads);
-  // Where the payload of an entry stands whose newest record is in `file`, if that was given to keep() last
+  // `payloads`, in the order of the file. Writes its list; one that is there already counts. Returns the list's
+  // file, which the caller syncs, or null if there is no room for it.
+  std::shared_ptr<env::File> keep(std::uint64_t number, std::vector<WalPayload> payloads);
+  std::string list_path(std::uint64_t number) const;
+  // The list that keep() returned last is synced. This makes its name durable.
+  void list_synced(std::uint64_t number);
+  // Where the payload of an entry stands whose newest record is in `file`, if that was given to list_synced() last
   // and the payload is in its list.
   std::optional<KeptPlace> place_of(std::uint64_t file, LogId log_id, const Entry& entry) const;
   // The file has been emptied, durably, and has been given its name.
@@ -97,7 +100,7 @@ class KeptFiles {
   std::set<std::uint64_t> wasteful_, found_wasteful_;
   std::unordered_map<LogId, std::vector<Alive>> alive_;  // by file, since these are kept in their order
   std::deque<std::uint64_t> cached_;  // files that stay in the system's memory, oldest first
-  std::uint64_t current_ = 0;         // given to keep() last
+  std::uint64_t current_ = 0;         // given to list_synced() last
   std::unordered_map<LogId, std::unordered_map<Index, WalPayload>> places_;  // in it
 };
 

@@ -72,7 +72,10 @@ void Mover::begin() {
 
 // What is kept once stays so, and for all that may be in it: there may be segments that point to it.
 bool Mover::keep_if_worth(const WalFile& file) {
-  if (file.is_kept) return kept_.keep(file_, file.large);
+  if (file.is_kept) {
+    list_ = kept_.keep(file_, file.large);
+    return list_ != nullptr;
+  }
   std::vector<WalPayload> wanted;
   std::unordered_map<LogId, std::uint64_t> bytes_of_logs;
   for (const auto& payload : file.large) {
@@ -91,13 +94,32 @@ bool Mover::keep_if_worth(const WalFile& file) {
   std::uint64_t bytes = 0;
   for (const auto& payload : wanted) bytes += payload.bytes;
   if (2 * bytes < file.bytes) return true;
-  if (!kept_.keep(file_, std::move(wanted))) return false;
+  list_ = kept_.keep(file_, std::move(wanted));
+  if (list_ == nullptr) return false;
   wal_.keep(file_);
   return true;
 }
 
+void Mover::sync_list() {
+  auto done = [this, alive = std::weak_ptr(alive_), run = ++run_, name = kept_.list_path(file_),
+               held = list_](const env::DiskResult<void>& result) {
+    if (alive.expired()) return;
+    require(result, "sync", name);
+    if (run != run_) return;
+    list_synced();
+    step();
+  };
+  list_->sync_async(executor_, std::move(done));
+}
+
+void Mover::list_synced() {
+  list_.reset();
+  kept_.list_synced(file_);
+}
+
 void Mover::step() {
   if (!active() || released_) return;
+  if (list_ != nullptr) return sync_list();
   write_some(static_cast<std::size_t>(std::clamp(credit_, kStepBytesMin, kStepBytesMax)));
   sync();
 }
@@ -209,6 +231,10 @@ void Mover::flushed() {
 
 void Mover::sync_now() {
   ++run_;  // steps and syncs on their way are void; what they cover is synced here
+  if (list_ != nullptr) {
+    require(list_->sync(), "sync", kept_.list_path(file_));
+    list_synced();
+  }
   segments_.sync_folders(unsynced_);
   for (auto& [path, file] : unsynced_.files) require(file->sync(), "sync", path);
   unsynced_.files.clear();
@@ -218,6 +244,7 @@ void Mover::sync_now() {
 void Mover::empty_oldest_now() {
   if (!active()) begin();
   if (!active()) return;
+  if (list_ != nullptr) sync_now();
   while (!released_) {
     const bool all = write_some(kStepBytesMax);
     sync_now();

@@ -70,6 +70,8 @@ class Mover {
   };
   void begin();
   bool keep_if_worth(const WalFile& file);  // false: no room for its list
+  void sync_list();
+  void list_synced();
   void post_step();
   void step();
   bool write_some(std::size_t bytes_max);  // true when every log of the file was written
@@ -89,8 +91,9 @@ class Mover {
   const std::size_t alone_bytes_min_;
   Hooks hooks_;
 
-  std::uint64_t file_ = 0;   // being emptied; 0 = none
-  std::vector<LogId> todo_;  // logs of the file, last first
+  std::uint64_t file_ = 0;           // being emptied; 0 = none
+  std::vector<LogId> todo_;          // logs of the file, last first
+  std::shared_ptr<env::File> list_;  // of the file, if it is kept, until the list is durable
   std::vector<Moved> moved_;
   Unsynced unsynced_;
   std::size_t syncs_left_ = 0;

@@ -369,7 +369,7 @@ std::vector<std::uint64_t> Wal::drop_files() {
     if (oldest->second.is_kept) {
       give_kept_name(disk_, dir_, oldest->first);
       kept.push_back(oldest->first);
-    } else if (!keep_as_spare(path)) {
+    } else if (!keep_as_spare(path, oldest->second.bytes)) {
       const auto removed = disk_.remove(path);
       if (!removed && removed.error() != env::DiskError::kNotFound)
         disk_fatal("remove", path, removed.error());
@@ -381,8 +381,10 @@ std::vector<std::uint64_t> Wal::drop_files() {
   return kept;
 }
 
-bool Wal::keep_as_spare(const std::string& path) {
-  if (has_spare_ || gives_back_) return false;
+// A file keeps its length in its next use, and bytes() does not count the unused part. A full disk would never get
+// the rest of an overlong file back.
+bool Wal::keep_as_spare(const std::string& path, std::uint64_t bytes) {
+  if (has_spare_ || gives_back_ || bytes > 2 * file_bytes_) return false;
   const auto renamed = disk_.rename(path, spare_path(dir_));
   if (!renamed && renamed.error() == env::DiskError::kNotFound) return false;
   require(renamed, "rename", path);

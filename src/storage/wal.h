@@ -119,7 +119,7 @@ class Wal {
   Batch finish(Staged& staged, std::uint64_t first_file);
   void write_and_sync(env::Task done);
   void synced(std::uint64_t sequence);
-  bool keep_as_spare(const std::string& path);
+  bool keep_as_spare(const std::string& path, std::uint64_t bytes);
 
   env::Disk& disk_;
   env::Executor& executor_;

@@ -63,5 +63,28 @@ TEST(SpareFile, AnEmptiedFileNeverGetsItsOldNameBack) {
   }
 }
 
+TEST(SpareFile, AnOverlongFileIsRemoved) {
+  World world;
+  world.options.wal_file_bytes = 16U << 10;
+  world.options.wal_bytes_max = 32U << 10;
+  Store& store = world.open();
+  store.create(kLog);
+  std::vector<Entry> burst;
+  std::uint64_t index = 1;
+  for (; index <= 400; ++index)
+    burst.push_back(data_entry(index, 1, static_cast<std::int64_t>(index) - 1, filler(500, index)));
+  store.append(kLog, burst);
+  for (; index <= 1000; ++index) {
+    world.flush();
+    store.set_committed(kLog, Index(index - 1));
+    store.append(kLog,
+                 std::vector{data_entry(index, 1, static_cast<std::int64_t>(index) - 1, filler(500, index))});
+  }
+  for (const std::string& file : world.disk().files())
+    if (file.contains("/wal/")) {
+      EXPECT_LE(world.disk().contents(file).value_or(Slice()).size(), 32U << 10) << file;
+    }
+}
+
 }  // namespace
 }  // namespace kontiki::storage
