@@ -99,12 +99,19 @@ Task<> refuse_loss(Client& client, const Queue& whole, bool loses_written_letter
 }
 
 // The group stays if it reads other topics, if workers are still connected, or if the user may not delete it.
-Task<> delete_unused_group(Client& client, const std::string& name) {
+// Its coordinator may still know the deleted topic for a moment.
+Task<> delete_unused_group(Client& client, const std::string& name, const std::string& deleted_topic) {
   auto step = [&]() -> Task<> {
     const GroupOffsets offsets = co_await offsets_of_group(client, name, true);
-    if (offsets.empty()) co_await delete_group(client, name);
+    if (std::ranges::any_of(offsets, [&](const auto& one) { return one.first.topic != deleted_topic; }))
+      co_return;
+    const Task<> asking = delete_group(client, name);
+    Outcome<> answer = co_await attempt(asking);
+    if (!answer && answer.error().error == kafka::ErrorCode::kGroupSubscribedToTopic)
+      answer.error().error = kafka::ErrorCode::kCoordinatorLoadInProgress;
+    co_await std::move(answer);
   };
-  const Task<> deleting = step();
+  const Task<> deleting = client.insist(step);
   Outcome<> deleted = co_await attempt(deleting);
   if (deleted) co_return;
   const Code code = deleted.error().code;
@@ -188,9 +195,9 @@ Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
   if (has_own_letters) {
     const std::string redrive = kafka::redrive_group(queue.rules.dead_letter_topic);
     co_await delete_topic(client, queue.rules.dead_letter_topic);
-    co_await delete_unused_group(client, redrive);
+    co_await delete_unused_group(client, redrive, queue.rules.dead_letter_topic);
   }
-  co_await delete_unused_group(client, name);
+  co_await delete_unused_group(client, name, name);
 }
 
 }  // namespace kontiki::remote
