@@ -34,6 +34,7 @@ class Reader {
   // Erases the positions in topics that were deleted and created again, and returns whether there were any. A read does
   // that by itself. `asks_again`: it does not trust the client's topics, which may be a second old.
   Task<bool> leave_replaced_topics(bool asks_again);
+  const std::map<std::string, Uuid>& topic_ids() const { return topic_ids_; }  // as that call found them
   // Waits until records come or a position moves, and advances the positions. One read at a time.
   Task<records::FetchedRecords> read(std::int64_t wait_us);
   // The reason why the last read may have missed records.

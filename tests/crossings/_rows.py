@@ -98,6 +98,7 @@ class HttpConsumer(Way):
     """The REST Proxy's v2 requests. The script makes its consumer again if the broker has forgotten it."""
     writer = staticmethod(by_http_v2)
     lives_in_broker = True
+    waits_for_assignment = True
     path = None
 
     def read(self):

@@ -25,6 +25,7 @@ class Way:
     holds = False  # a message that is under way stays unfinished until the next read()
     keeps_copies = False  # a message that is under way outlasts the topic
     needs_original = False  # a message that is under way is refused once its record is gone
+    waits_for_assignment = False  # an open reader goes on in a topic that was made anew when its group assigns that
     fetches_by_name = False  # an open reader cannot tell a topic from an earlier one of that name
     keeps_position = False  # the reader keeps its offsets itself, so a restore cannot translate them
     lives_in_broker = False  # the reader ends with its broker

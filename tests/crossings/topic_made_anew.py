@@ -38,6 +38,7 @@ class TopicMadeAnew(Column):
         try:
             way.finish()
         except Refused as refused:
+            self.assertFalse(way.waits_for_assignment, refused)
             self.assertRegex(str(refused), "does not exist|created again")
         way.verify()
 

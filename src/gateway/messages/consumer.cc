@@ -63,7 +63,9 @@ Task<> Consumer::keep_up(env::Task expired) {
       step = commit_positions();
       outcome = co_await attempt(step);
     }
-    if (!outcome && !outcome.error().passes()) trouble_ = outcome.error();
+    // A poll finds by itself that a topic is gone. The topic may exist again by then.
+    if (!outcome && !outcome.error().passes() && outcome.error().code != Code::kNoTopic)
+      trouble_ = outcome.error();
   }
   const Task<> leaving = unsubscribe();
   const Outcome<> left = co_await attempt(leaving);
@@ -235,6 +237,12 @@ Task<> Consumer::find_positions() {
       reader_.positions()[one] = starts.contains(one) ? starts[one] : committed[one].offset;
   }
   co_await reader_.leave_replaced_topics(true);  // it notes the ids of their topics
+  if (subscription_.empty()) co_return;
+  // The group assigns a topic that was made anew with a later heartbeat. Until then it refuses commits for that topic.
+  std::erase_if(reader_.positions(), [this](const auto& one) {
+    const auto id = reader_.topic_ids().find(one.first.topic);
+    return id != reader_.topic_ids().end() && !owned_.contains(id->second);
+  });
 }
 
 // ---- records --------------------------------------------------------------------------------------------
