@@ -125,6 +125,12 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
   // Else a member of a group finds added partitions after five minutes.
   if (std::ranges::any_of(settings, [](const auto& one) { return one.first == "group.id"; }))
     all.emplace_back("topic.metadata.refresh.interval.ms", std::to_string(kNewPartitionsPeriod.count()));
+  // Else librdkafka spins on a core while an idempotent producer has five batches of a partition under way.
+  const auto turns_off = [](const auto& one) {
+    return one.first == "enable.idempotence" && one.second == "false";
+  };
+  if (type == RD_KAFKA_PRODUCER && std::ranges::none_of(settings, turns_off))
+    all.emplace_back("max.in.flight.requests.per.connection", "4");
   const auto of_file = library_settings(client_config());
   if (!of_file) return failed(ExitCode::kUsage, of_file.error());
   all.insert(all.end(), of_file->begin(), of_file->end());
