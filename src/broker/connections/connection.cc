@@ -6,6 +6,7 @@
 #include "broker/api/dispatch.h"
 #include "broker/api/queues/share_sessions.h"
 #include "broker/api/quotas/throttle.h"
+#include "broker/api/records/produce_run.h"
 #include "broker/api/request.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/connections/connections.h"
@@ -227,20 +228,7 @@ void Connection::refuse_too_large() {
   const auto outline = std::move(outline_);
   if (outline->request().acks == 0) return close(why);
   log(LogLevel::kWarning, "Refused the records of {} with MESSAGE_TOO_LARGE: {}.", remote_, why);
-  kafka::ProduceResponse response;
-  for (const auto& topic : outline->request().topic_data) {
-    auto& refusals = response.responses.emplace_back();
-    refusals.name = topic.name;
-    refusals.topic_id = topic.topic_id;
-    for (const auto& partition : topic.partition_data) {
-      auto& refusal = refusals.partition_responses.emplace_back();
-      refusal.index = partition.index;
-      refusal.error_code = kafka::ErrorCode::kMessageTooLarge;
-      refusal.base_offset = -1;
-      refusal.error_message = why;
-      shard_.count_error(refusal.error_code);
-    }
-  }
+  const auto response = refusal_of(shard_, outline->request(), kafka::ErrorCode::kMessageTooLarge, why);
   const Incoming incoming = *std::exchange(incoming_, std::nullopt);
   active_us_ = shard_.clock().monotonic_us();
   answer(begin_service(incoming.key, incoming.charge),

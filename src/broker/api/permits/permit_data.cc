@@ -80,18 +80,7 @@ Permit<kafka::ProduceResponse> permit(const CallerRef& caller, kafka::ProduceReq
       [&](const auto& topic) {
         return may_transact && may_or_is_unknown(*caller, AclOperation::kWrite, topic.name, topic.topic_id);
       },
-      [error](const auto& topic) {
-        Response::Topic refused;
-        refused.name = topic.name;
-        refused.topic_id = topic.topic_id;
-        for (const auto& partition : topic.partition_data) {
-          auto& answered = refused.partition_responses.emplace_back();
-          answered.index = partition.index;
-          answered.error_code = error;
-          answered.base_offset = -1;
-        }
-        return refused;
-      });
+      [error](const auto& topic) { return refusal_of(topic, error); });
   // There is no answer that could say so.
   if (request.acks == 0 && (permit.refusal || permit.amend))
     permit.end = "its user may not write all that it sent, and waits for no answer (acks=0)";

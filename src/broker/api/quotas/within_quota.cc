@@ -2,6 +2,7 @@
 
 #include "broker/api/quotas/throttle.h"
 #include "broker/api/records/fetch_sessions.h"
+#include "broker/api/records/produce_run.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/produce.h"
@@ -41,30 +42,14 @@ kafka::FetchResponse denied_fetch(const RequestContext& context, const kafka::Fe
   return response;
 }
 
-kafka::ProduceResponse denied_produce(const RequestContext& context, const kafka::ProduceRequest& request) {
-  kafka::ProduceResponse response;
-  response.throttle_time_ms = context.throttle->pause_ms(metadata::kProducerBytes);
-  for (const auto& topic : request.topic_data) {
-    auto& refusals = response.responses.emplace_back();
-    refusals.name = topic.name;
-    refusals.topic_id = topic.topic_id;
-    for (const auto& partition : topic.partition_data) {
-      auto& refusal = refusals.partition_responses.emplace_back();
-      refusal.index = partition.index;
-      refusal.error_code = kafka::ErrorCode::kThrottlingQuotaExceeded;
-      refusal.base_offset = -1;
-      context.shard.count_error(refusal.error_code);
-    }
-  }
-  return response;
-}
-
 }  // namespace
 
 bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& request,
                        Respond<kafka::ProduceResponse>& respond) {
   if (context.throttle->is_denied()) {
-    respond(denied_produce(context, request));
+    auto response = refusal_of(context.shard, request, kafka::ErrorCode::kThrottlingQuotaExceeded);
+    response.throttle_time_ms = context.throttle->pause_ms(metadata::kProducerBytes);
+    respond(std::move(response));
     return false;
   }
   respond.amend([throttle = context.throttle](kafka::ProduceResponse& response) {

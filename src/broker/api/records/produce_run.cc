@@ -20,6 +20,30 @@ Slice for_log(Slice batch, std::size_t buffer_bytes) {
   return is_nearly_all ? std::move(batch) : Slice::copy_of(batch.bytes());
 }
 
+kafka::ProduceResponse::Topic refusal_of(const kafka::ProduceRequest::Topic& topic, kafka::ErrorCode error,
+                                         const std::optional<std::string>& message) {
+  kafka::ProduceResponse::Topic refusals{
+      .name = topic.name, .partition_responses = {}, .topic_id = topic.topic_id};
+  for (const auto& partition : topic.partition_data) {
+    auto& refusal = refusals.partition_responses.emplace_back();
+    refusal.index = partition.index;
+    refusal.error_code = error;
+    refusal.base_offset = -1;
+    refusal.error_message = message;
+  }
+  return refusals;
+}
+
+kafka::ProduceResponse refusal_of(ShardContext& shard, const kafka::ProduceRequest& request,
+                                  kafka::ErrorCode error, const std::optional<std::string>& message) {
+  kafka::ProduceResponse response;
+  for (const auto& topic : request.topic_data) {
+    response.responses.push_back(refusal_of(topic, error, message));
+    for (std::size_t i = 0; i < topic.partition_data.size(); ++i) shard.count_error(error);
+  }
+  return response;
+}
+
 ProduceRun::ProduceRun(ShardContext& shard, std::int16_t acks, std::string remote,
                        Respond<kafka::ProduceResponse> respond)
     : shard_(shard), acks_(acks), remote_(std::move(remote)), respond_(std::move(respond)) {}

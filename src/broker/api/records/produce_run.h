@@ -24,6 +24,13 @@ Slice for_log(Slice batch, std::size_t buffer_bytes);
 // name it.
 bool is_far_too_wide(const kafka::ProduceRequest& request, const metadata::Cluster& cluster);
 
+// The answer for a topic of which no partition is written.
+kafka::ProduceResponse::Topic refusal_of(const kafka::ProduceRequest::Topic& topic, kafka::ErrorCode error,
+                                         const std::optional<std::string>& message = {});
+// The same for a whole request. It counts the errors.
+kafka::ProduceResponse refusal_of(ShardContext& shard, const kafka::ProduceRequest& request,
+                                  kafka::ErrorCode error, const std::optional<std::string>& message = {});
+
 class ProduceRun {
  public:
   ProduceRun(ShardContext& shard, std::int16_t acks, std::string remote,
