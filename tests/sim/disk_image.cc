@@ -252,9 +252,10 @@ void DiskImage::remove(const std::string& path) {
 }
 
 void DiskImage::remove_all(const std::string& path) {
+  if (now_.files.contains(path)) return remove(path);
   const Names before = now_;
   for (const auto& [file, inode] : before.files)
-    if (file == path || below(file, path)) remove(file);
+    if (below(file, path)) remove(file);
   for (const std::string& dir : before.dirs)
     if (dir == path || below(dir, path)) change({NameOp::kRemoveDir, dir, {}, nullptr});
 }
