@@ -335,6 +335,13 @@ TEST(Cluster, ALeaderLearnsFromTheReceiverOfItsSnapshotThatItsTermIsOver) {
     const Term now = world.host(leads).replicas.at(kLog)->term();
     world.machine_of(away).disk().wipe();
     world.memberships[kLog][away] = Membership{.since = 0, .term = now + 5};
+    // The third member would take the term from a pre-vote, and tell the leader.
+    world.simulation.network().cut(World::name(away), World::name(7 + 11 + 42 - leads - away));
+    world.restart(away, Origin::kNew);
+    world.simulation.run_for(3'000'000);
+    EXPECT_GE(world.host(leads).replicas.at(kLog)->term(), now + 5);
+    world.crash(away);
+    world.simulation.network().heal_all();
   };
   bring_back_by_snapshot(world, be_of_a_later_term, Origin::kNew);
 }

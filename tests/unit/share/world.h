@@ -96,7 +96,9 @@ struct World {
   }
   void wait(std::int64_t ms) {
     now_ms += ms;
-    while (leader.next_deadline() != nullptr && leader.next_deadline()->first <= now_ms) {
+    for (int round = 0; leader.next_deadline() != nullptr && leader.next_deadline()->first <= now_ms;
+         ++round) {
+      ASSERT_LT(round, 10'000) << "a deadline does not end";
       const std::string group = leader.next_deadline()->second;
       propose({.group = group,
                .start = {},
