@@ -21,7 +21,7 @@ def target(row):
 
 def others_share(run, cores):
     """Of the CPU time there was, what processes used that are no part of the run; None if that is not known."""
-    processes = run["processes"] + run.get("reader", {}).get("processes", [])[:1]
+    processes = run["processes"] + run.get("reader", run.get("greedy", {})).get("processes", [])[:1]
     if any("is_gone" in one for one in processes):
         return None
     ours = sum(one["cpu_seconds"] for one in processes)
