@@ -14,7 +14,6 @@ namespace {
 
 constexpr std::uint64_t kListMagic = 0x54504B49544E4F4Bull;  // "KONTIKPT"
 constexpr std::size_t kListEntryBytes = 28;
-constexpr std::size_t kCachedFilesMax = 8;   // that nobody reads
 constexpr std::uint64_t kBlockBytes = 4096;  // of a file system: what can be given back of a file
 
 }  // namespace
@@ -179,6 +178,7 @@ void KeptFiles::emptied(std::uint64_t number) {
   cache_.forget(wal_path(dir_, number));
   File& file = files_.at(number);
   file.is_emptied = true;
+  // As in the mover: what nobody reads shall not take memory.
   const auto is_read = [&](const auto& of) {
     const auto log = logs_.find(of.first);
     return log != logs_.end() && log->second->read_at > number;
@@ -187,20 +187,10 @@ void KeptFiles::emptied(std::uint64_t number) {
   if (file.logs == 0) {
     remove(number);
   } else if (std::ranges::none_of(places_, is_read)) {
-    cache_for_a_while(number);
+    if (const auto opened = cache_.get(path(number), env::OpenMode::kRead)) (*opened)->drop_cache();
   }
   current_ = 0;
   places_.clear();
-}
-
-// A consumer that starts a few seconds late finds the file in memory. Older files give their pages to new ones.
-void KeptFiles::cache_for_a_while(std::uint64_t number) {
-  cached_.push_back(number);
-  if (cached_.size() <= kCachedFilesMax) return;
-  const std::uint64_t oldest = cached_.front();
-  cached_.pop_front();
-  if (!files_.contains(oldest)) return;
-  if (const auto opened = cache_.get(path(oldest), env::OpenMode::kRead)) (*opened)->drop_cache();
 }
 
 void KeptFiles::release(LogId log_id, Index to) {

@@ -15,7 +15,6 @@
 #include "storage/wal_format.h"
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -83,7 +82,6 @@ class KeptFiles {
     return file.is_emptied && file.bytes_held > 2 * file.bytes_alive;
   }
   bool is_alive(LogId log_id, std::uint64_t number) const;
-  void cache_for_a_while(std::uint64_t number);
   void remove(std::uint64_t number);
   void shrink(std::uint64_t number);
   Result<std::vector<WalPayload>, Error> read_list(std::uint64_t number);
@@ -99,8 +97,7 @@ class KeptFiles {
   // which is not known any more.
   std::set<std::uint64_t> wasteful_, found_wasteful_;
   std::unordered_map<LogId, std::vector<Alive>> alive_;  // by file, since these are kept in their order
-  std::deque<std::uint64_t> cached_;  // files that stay in the system's memory, oldest first
-  std::uint64_t current_ = 0;         // given to list_synced() last
+  std::uint64_t current_ = 0;                            // given to list_synced() last
   std::unordered_map<LogId, std::unordered_map<Index, WalPayload>> places_;  // in it
 };
 

@@ -85,14 +85,6 @@ TEST_F(SharedHoles, AStartKnowsTheBytesOfCommandsInCompleteSegments) {
   EXPECT_NEAR(static_cast<double>(after), static_cast<double>(before), 10'000);
 }
 
-TEST_F(SharedHoles, TheNewestKeptFilesStayCached) {
-  fill(1, 500);
-  ASSERT_GT(world.store().stats().kept_files, 4U);
-  ASSERT_LE(world.store().stats().kept_files, 8U);
-  EXPECT_EQ(world.disk().counters().cache_drops, world.store().stats().kept_files)
-      << "one of the segment for each file";
-}
-
 TEST_F(SharedHoles, SmallPayloadsOfManyLogsGoToTheirSegments) {
   fill(24, 12);
   EXPECT_GT(world.store().first_in_memory(LogId(1)), Index(1));
