@@ -49,7 +49,7 @@ bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& req
   if (context.throttle->is_denied()) {
     auto response = refusal_of(context.shard, request, kafka::ErrorCode::kThrottlingQuotaExceeded);
     response.throttle_time_ms = context.throttle->pause_ms(metadata::kProducerBytes);
-    respond(std::move(response));
+    respond(response);
     return false;
   }
   respond.amend([throttle = context.throttle](kafka::ProduceResponse& response) {
