@@ -5,7 +5,6 @@ Usage: bench/figures.py build/bench/results.json [build/compare/results.json...]
 """
 import json
 import re
-import shutil
 import sys
 from pathlib import Path
 from typing import Any, Iterator
@@ -51,7 +50,8 @@ def update(page: Path, report: dict[str, Any], folder: Path) -> None:
     for name, result in report["scenarios"].items():
         plot = folder / f"{name}.svg"
         if plot.exists():
-            shutil.copyfile(plot, page.with_name(plot.name))
+            # Matplotlib ends lines with spaces, which the house rules refuse.
+            page.with_name(plot.name).write_text(re.sub(r" +\n", "\n", plot.read_text()))
         if result.get("comparison") and name not in sections:
             sections = {name: "", **sections}
         sections[name] = "\n".join(section(report, name, plot.exists()))
