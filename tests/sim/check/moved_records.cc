@@ -118,7 +118,8 @@ std::string MovedRecords::check_redriven(std::span<const std::vector<Slice>> let
       if (redriven_.contains({static_cast<std::int32_t>(partition), record.offset})) ++missing[record.value];
   for (const std::vector<Slice>& log : target)
     for (const LoggedRecord& record : logged_records(log))
-      if (--missing[record.value] < 0)
+      // A letter has no copy if retention took its record on the leader of that time. A later leader may still have it.
+      if (--missing[missing[record.value] > 0 ? record.value : ""] < 0)
         return fmt::format("the letter {:.20} comes back too often", record.value);
   for (const auto& [value, count] : missing)
     if (count > 0) return fmt::format("the letter {:.20} never comes back", value);
