@@ -23,6 +23,12 @@ ServiceWatch::ServiceWatch(broker::Broker& broker, std::function<std::string()> 
       began_(std::move(began)),
       served_us_(broker.clock().monotonic_us()) {}
 
+// A broker may answer /ready and get a signal between two looks. Its log still says where it has served.
+void ServiceWatch::stop() {
+  if (began_ && broker_.ready()) std::exchange(began_, nullptr)();
+  is_stopped_ = true;
+}
+
 void ServiceWatch::look() {
   if (is_stopped_) return;
   const std::int64_t now = broker_.clock().monotonic_us();

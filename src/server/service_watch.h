@@ -16,7 +16,7 @@ class ServiceWatch {
   // `broker` outlives it; `reason` says what is missing, `began` runs when clients are served for the first time.
   ServiceWatch(broker::Broker& broker, std::function<std::string()> reason, env::Task began);
   void look();  // from now on
-  void stop() { is_stopped_ = true; }
+  void stop();
 
  private:
   broker::Broker& broker_;
