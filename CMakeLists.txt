@@ -12,11 +12,6 @@ include(KontikiBench)         # the load generator and the micro-benchmarks
 
 # One library per folder of src/, from the bottom up. What a module may include of the others, and so is linked to,
 # stands in tools/layers.txt; here are the external libraries only.
-# Each message of an HTTP producer passes these. They are optimised fully, unlike the rest of their modules.
-if(NOT KONTIKI_SANITIZE)
-  set(KONTIKI_HOT src/gateway/calls/json_spans.cc src/gateway/calls/names.cc src/gateway/messages/produce.cc src/remote/producer.cc)
-  set_source_files_properties(${KONTIKI_HOT} PROPERTIES COMPILE_OPTIONS -O2)
-endif()
 kontiki_module(base LIBS fmt isal)
 kontiki_module(model)
 kontiki_module(env)
@@ -33,19 +28,17 @@ kontiki_module(multiraft)
 kontiki_module(broker LIBS spdlog xxhash re2 json)
 kontiki_module(http LIBS spdlog prometheus)
 kontiki_module(posix LIBS spdlog asio openssl curl)
-kontiki_module(cli LIBS cli11 fmt)
+kontiki_module(cli LIBS cli11 fmt COLD)
 kontiki_module(records LIBS json)
 kontiki_module(tasks)
-kontiki_module(remote)
-kontiki_module(client LIBS cli11 rdkafka json)
-kontiki_module(gateway LIBS json zlib pugixml)
-kontiki_module(server LIBS spdlog cli11 yaml json)
+kontiki_module(remote COLD HOT producer.cc)
+kontiki_module(client LIBS cli11 rdkafka json
+  COLD HOT records/message_writer.cc records/record_format.cc records/sender.cc)
+kontiki_module(gateway LIBS json zlib pugixml COLD HOT calls/json_spans.cc calls/names.cc messages/produce.cc)
+kontiki_module(server LIBS spdlog cli11 yaml json COLD)
 kontiki_module(main LIBS cli11 EXECUTABLE kontiki)
 kontiki_commit(kontiki)
 kontiki_console(kontiki_gateway)
-# Their time goes to libraries and system calls. Optimising their coroutines further only makes the build longer.
-target_compile_options(kontiki_remote PRIVATE -Og)
-target_compile_options(kontiki_gateway PRIVATE -Og)
 if(KONTIKI_SANITIZE AND NOT KONTIKI_FUZZ)
   # No simulation runs these, so optimising them would take longer than their tests.
   foreach(module http posix cli records tasks remote client gateway server)

@@ -3,7 +3,6 @@
 # KONTIKI_BATCH  about how many files make a batch; 1 compiles each file by itself
 # KONTIKI_EDITED_ALONE  compiles each file that you edit by itself, so that a change to one file is built in seconds. A
 #   file is edited if CMake once found it changed against git's HEAD; the build directory remembers it.
-# KONTIKI_HOT  files that stay out of batches, because they have options of their own
 
 set(KONTIKI_BATCH 40 CACHE STRING "about how many files are compiled together; 1: each by itself")
 option(KONTIKI_EDITED_ALONE "compile each file by itself that differs from git's HEAD" OFF)
@@ -45,7 +44,7 @@ function(kontiki_batches out target)
   foreach(i RANGE ${number})
     list(GET batch_${i} 0 first)
     set(together ${batch_${i}})
-    list(REMOVE_ITEM together ${KONTIKI_EDITED} ${KONTIKI_HOT} "")
+    list(REMOVE_ITEM together ${KONTIKI_EDITED} "")
     set(alone ${batch_${i}})
     list(LENGTH together count)
     if(count GREATER 1)
