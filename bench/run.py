@@ -86,6 +86,9 @@ def check_complete(result):
     endless = [row["what"] for row in result["rows"] if not math.isfinite(row["value"])]
     empty = [name for name, run in result["runs"].items() for kind in ("produced", "consumed")
              if kind in run and not run[kind]["messages"]]
+    # A message that was sent before the time that counts has no latency.
+    empty += [name for name, run in result["runs"].items()
+              if "produced" in run and not run["produced"]["latency_us"]["count"]]
     if endless or empty:
         raise RuntimeError(f"never over: {endless}; without messages: {empty}")
 
