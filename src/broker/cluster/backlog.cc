@@ -4,6 +4,7 @@
 #include "broker/shard/gather.h"
 #include "broker/shard/gathered_list.h"
 #include "broker/shard/shard_context.h"
+#include "kafka/compression.h"
 #include "model/lag.h"
 #include "model/time_headers.h"
 
@@ -21,21 +22,46 @@ constexpr std::size_t kBacklogsPerCall = 10'000;
 constexpr unsigned kBacklogLoadsMax =
     4;  // index, place and payload are three; after that the shard waits for the disk
 
-// A compressed batch is not unpacked. Its first timestamp stands for all its records, or its arrival if it was moved here.
-std::int64_t age_ms_at(const Entry& entry, const RecordBatchView& batch, Offset offset, std::int64_t now_ms) {
+struct FirstUnread {
+  Offset offset;
+  std::int64_t age_ms = 0;
+};
+
+// The records of a batch. A compressed one is unpacked only if compaction has left gaps in it, and within the allowance.
+std::optional<Slice> readable_records(ShardContext& shard, const Entry& entry, const RecordBatchView& batch) {
+  if (batch.codec() == Codec::kNone) return entry.payload.sub(batch.size() - batch.records().size());
+  if (batch.record_count() > batch.last_offset_delta()) return std::nullopt;
+  const std::size_t allowed = std::min(shard.options().limits.decompressed_bytes_max,
+                                       shard.decompression().left(shard.clock().monotonic_us()));
+  const auto records = kafka::decompress(batch.codec(), batch.records(), allowed);
+  shard.decompression().take(records ? records->size() : allowed);
+  return records ? std::optional(*records) : std::nullopt;
+}
+
+// None if compaction has left no record from `from` on. In a batch that stays packed, the first timestamp stands for all
+// records, or its arrival if it was moved here.
+std::optional<FirstUnread> first_unread_in(ShardContext& shard, const Entry& entry,
+                                           const RecordBatchView& batch, Offset from) {
+  std::optional<Offset> offset = std::max(from, entry.header.base_offset);
   std::int64_t timestamp =
       partition::move_number(batch) ? entry.header.max_timestamp : batch.base_timestamp();
   std::optional<Bytes> delivery_time;
-  if (batch.codec() == Codec::kNone)
-    batch.for_each([&](const RecordBatchView::Record& record) {
-      if (entry.header.base_offset + record.offset_delta < offset) return true;
+  const std::optional<Slice> records = readable_records(shard, entry, batch);
+  if (records) {
+    offset.reset();
+    batch.for_each(records->bytes(), [&](const RecordBatchView::Record& record) {
+      if (entry.header.base_offset + record.offset_delta < from) return true;
+      offset = entry.header.base_offset + record.offset_delta;
       timestamp = record.timestamp;
       for_each_header(record, [&](const RecordHeader& header) {
         if (header.name == kDeliveryTimeHeader) delivery_time = header.value;
       });
       return false;
     });
-  return unread_age_ms(batch.is_log_append_time() ? batch.max_timestamp() : timestamp, delivery_time, now_ms);
+  }
+  if (!offset) return std::nullopt;
+  if (batch.is_log_append_time()) timestamp = batch.max_timestamp();
+  return FirstUnread{*offset, unread_age_ms(timestamp, delivery_time, shard.clock().wall_ms())};
 }
 
 // Answers the questions for one shard, a few reads at a time.
@@ -78,20 +104,22 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
     return backlog.messages > 0 && shard_.clock().monotonic_us() < deadline_us_;
   }
 
-  // Skips transaction markers, aborted batches and batches that compaction has emptied. Consumers need not commit past
+  // Skips transaction markers, aborted batches and records that compaction has deleted. Consumers need not commit past
   // those, so they would look like a backlog that grows older for ever. False if the entries hold nothing else.
   bool find_age(const PartitionHost& host, const std::vector<Entry>& entries, Backlog& backlog) {
     for (const Entry& entry : entries) {
       const Offset base = entry.header.base_offset;
       const auto batch = RecordBatchView::parse(entry.payload.bytes());
-      if (!batch || batch->is_control() || batch->record_count() == 0 ||
-          (batch->is_transactional() &&
-           host.partition().transactions().is_aborted(batch->producer_id(), base))) {
+      const bool has_messages = batch && !batch->is_control() && batch->record_count() > 0 &&
+                                !(batch->is_transactional() &&
+                                  host.partition().transactions().is_aborted(batch->producer_id(), base));
+      const auto first = has_messages ? first_unread_in(shard_, entry, *batch, backlog.offset) : std::nullopt;
+      if (!first) {
         backlog.offset = entry.header.next_offset();
         continue;
       }
-      backlog.messages = host.partition().high_watermark().value - std::max(backlog.offset, base).value;
-      backlog.age_ms = age_ms_at(entry, *batch, backlog.offset, shard_.clock().wall_ms());
+      backlog.messages = host.partition().high_watermark().value - first->offset.value;
+      backlog.age_ms = first->age_ms;
       return true;
     }
     return false;
