@@ -79,6 +79,9 @@ std::string objection_to(Call& call, const GivenName& given, const Names& names)
 
 JsonFields fields_named(Call& call, const json::value& object, const Names& names, std::string& error) {
   const JsonFields fields(object, error);
+  // The parser has made room for every field of the text, and has kept the last one of each name.
+  if (error.empty() && object.get_object().capacity() > object.get_object().size())
+    error = "a field is given more than once";
   if (!error.empty()) return fields;
   const bool has_content = names.content.empty() || object.get_object().contains(names.content);
   for (const auto& field : object.get_object())

@@ -56,6 +56,11 @@ Task<> Consumer::keep_up(env::Task expired) {
     if (is_user_deleted && turns_ == 0) break;
     Task<> step = heartbeat();
     Outcome<> outcome = co_await attempt(step);
+    if (outcome) may_be_member_ = {};
+    if (!outcome && outcome.error().code == Code::kForbidden) {
+      may_be_member_ = outcome;
+      continue;
+    }
     if (outcome && settings_.commits_by_itself &&
         loop.now_us() - committed_us >= settings_.commit_ms * kMillisecondUs) {
       committed_us = loop.now_us();
@@ -178,6 +183,7 @@ Task<> Consumer::unsubscribe() {
   subscription_ = {};
   owned_.clear();
   trouble_.reset();
+  may_be_member_ = {};
   if (!request.member_id.empty()) {
     // Any answer will do: a member that the coordinator does not know has left.
     const std::int32_t coordinator = co_await client_->coordinator_of(settings_.group);
@@ -281,6 +287,7 @@ Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max) {
   const std::int64_t deadline_us = client_->loop().now_us() + wait_us;
   std::string text;
   do {
+    if (!may_be_member_) co_await unexpected(may_be_member_.error());
     co_await find_positions();
     const auto fetched =
         co_await reader_.read(std::min(kPollSliceUs, deadline_us - client_->loop().now_us()));

@@ -76,6 +76,7 @@ class Consumer {
   Reader reader_;                   // Invariant: it has positions in assigned partitions only
   Offsets committed_;               // by this consumer
   std::optional<Problem> trouble_;  // of the upkeep; the next poll reports it
+  Outcome<> may_be_member_;         // by the latest heartbeat; no poll reads while a rule forbids it
   std::size_t turns_ = 0;
   std::size_t heartbeats_ = 0;  // under way, leaving included
   Signal freed_;

@@ -12,12 +12,13 @@ void add_proxy_route(Routes& routes, Route route, const Names& parameters = {});
 
 inline constexpr Names kProduceParameters{
     .obeyed = "delay",
-    .refused = "partition partition_id key headers timestamp timestamp_ms delay_ms ttl",
+    .refused = "partition partition_id key headers timestamp timestamp_ms delay_ms ttl unique_id",
     .harmless = "async"};
 // The REST Proxy, too, ignores a schema unless the Content-Type names a format that has one.
 inline constexpr Names kV2BodyNames{
     .obeyed = "records",
-    .refused = "partition partition_id key value headers timestamp timestamp_ms delay ttl transactional_id",
+    .refused =
+        "partition partition_id key value headers timestamp timestamp_ms delay ttl unique_id transactional_id",
     .harmless = "key_schema key_schema_id value_schema value_schema_id"};
 inline constexpr Names kV2RecordNames{.obeyed = "key value partition timestamp headers unique_id",
                                       .refused = "partition_key key_base64 value_base64 delay delay_ms ttl",
@@ -26,7 +27,7 @@ inline constexpr Names kV2RecordNames{.obeyed = "key value partition timestamp h
 inline constexpr Names kV2HeaderNames{.obeyed = "key value", .content = "value"};
 inline constexpr Names kV3RecordNames{
     .obeyed = "key value partition_id timestamp headers",
-    .refused = "partition_key key_base64 value_base64 records delay delay_ms ttl",
+    .refused = "partition_key key_base64 value_base64 records delay delay_ms ttl unique_id",
     .harmless = "cluster_id topic_name offset",
     .content = "value"};
 inline constexpr Names kV3DataNames{
