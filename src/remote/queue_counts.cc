@@ -16,6 +16,7 @@ namespace {
 using PartitionCounts = kafka::DescribeShareRecordsResponse::Partition;
 
 constexpr std::size_t kCountedAtOnce = 8;  // queues; each takes a connection
+constexpr std::string_view kForceAdvice = "To delete them too, add --force, or ?force=true over HTTP.";
 
 // Of all partitions of the topic. It asks each leader once.
 Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& name,
@@ -32,6 +33,13 @@ Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& 
   co_return all;
 }
 
+std::int64_t unfinished_in(const std::vector<PartitionCounts>& partitions) {
+  std::int64_t records = 0;
+  for (const PartitionCounts& one : partitions)
+    records += one.ready + one.locked + one.backing_off + one.delayed;
+  return records;
+}
+
 // A topic that is gone has none.
 Task<std::int64_t> count_letters(Client& client, const std::string& topic) {
   if (topic.empty()) co_return 0;
@@ -41,10 +49,7 @@ Task<std::int64_t> count_letters(Client& client, const std::string& topic) {
   if (!counted && counted.error().code == Code::kNoTopic && counted.error().error == kafka::ErrorCode::kNone)
     co_return 0;
   const std::vector<PartitionCounts> partitions = co_await std::move(counted);
-  std::int64_t letters = 0;
-  for (const PartitionCounts& one : partitions)
-    letters += one.ready + one.locked + one.backing_off + one.delayed;
-  co_return letters;
+  co_return unfinished_in(partitions);
 }
 
 // The letters are counted first, so that a job which becomes one meanwhile is not counted twice.
@@ -53,7 +58,7 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
   const Outcome<std::int64_t> letters = co_await attempt(counting);
   const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, queue.name);
   JobCounts counts;
-  bool is_moving = false;
+  std::int64_t moving = 0;
   for (const PartitionCounts& one : partitions) {
     counts.ready += one.ready;
     counts.locked += one.locked;
@@ -62,12 +67,12 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
     counts.dead += one.dead_letters_pending;
     counts.oldest_ready_ms = std::max(counts.oldest_ready_ms, one.oldest_ready_ms);
     counts.written += one.end_offset;
-    is_moving = is_moving || one.moving_offset >= 0;
+    if (one.moving_offset >= 0) moving += std::max<std::int64_t>(one.moving_letters, 1);
     if (one.blocked > (counts.blocking_key ? counts.blocking_key->jobs : 0))
       counts.blocking_key = {std::string(one.blocking_key.text()), one.partition_index, one.blocked};
   }
   // A letter on its way may be in its topic already, or not yet.
-  counts.dead = letters ? std::max<std::int64_t>(counts.dead + *letters, is_moving ? 1 : 0) : -1;
+  counts.dead = letters ? counts.dead + std::max(*letters, moving) : -1;
   co_return counts;
 }
 
@@ -91,11 +96,25 @@ Task<> refuse_loss(Client& client, const Queue& whole, bool loses_written_letter
   const std::int64_t jobs = counts.ready + counts.locked + counts.waiting;
   if (jobs == 0 && counts.dead == 0) co_return;
   const std::string dead = counts.dead < 0 ? "unknown" : std::to_string(counts.dead);
-  co_await refuse(
-      Code::kConflict,
-      fmt::format("The queue '{}' is not empty (unfinished jobs: {}, dead letters: {}). To delete them "
-                  "too, add --force, or ?force=true over HTTP.",
-                  queue.name, jobs, dead));
+  co_await refuse(Code::kConflict,
+                  fmt::format("The queue '{}' is not empty (unfinished jobs: {}, dead letters: {}). {}",
+                              queue.name, jobs, dead, kForceAdvice));
+}
+
+// It sees only the groups that the user may describe.
+Task<> refuse_loss_of_other_groups(Client& client, const std::string& name) {
+  const std::string any_name;
+  const std::vector<Group> groups = co_await list_groups(client, any_name);
+  for (const Group& group : groups) {
+    const auto is_here = [&](const auto& one) { return one.first.topic == name; };
+    if (!group.is_share() || group.name == name || std::ranges::none_of(group.offsets, is_here)) continue;
+    auto step = [&] { return counts_in(client, name, group.name); };
+    const std::vector<PartitionCounts> partitions = co_await client.insist(step);
+    if (const std::int64_t jobs = unfinished_in(partitions); jobs > 0)
+      co_await refuse(Code::kConflict,
+                      fmt::format("The queue '{}' is not empty (unfinished jobs of the group '{}': {}). {}",
+                                  name, group.name, jobs, kForceAdvice));
+  }
 }
 
 // The group stays if it reads other topics, if workers are still connected, or if the user may not delete it.
@@ -191,6 +210,7 @@ Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
                       other.name, name));
   const bool has_own_letters = co_await owns_letters(client, queue, queues);
   if (!is_forced) co_await refuse_loss(client, queue, has_own_letters);
+  if (!is_forced) co_await refuse_loss_of_other_groups(client, name);
   co_await delete_topic(client, name);
   if (has_own_letters) {
     const std::string redrive = kafka::redrive_group(queue.rules.dead_letter_topic);

@@ -29,7 +29,7 @@ void print_share_records(std::FILE* out, const remote::ShareRecords& records) {
     sum.locked += one.locked;
     sum.backing_off += one.backing_off;
     sum.released += one.released;
-    sum.dead_letters_pending += one.dead_letters_pending;
+    sum.dead_letters_pending += one.dead_letters_pending + one.moving_letters;
     sum.has_more |= one.has_more;
     has_ranges |= !one.ranges.empty();
     for (const auto& range : one.ranges)
@@ -52,7 +52,8 @@ void add_share_records(json::object& partition, const remote::ShareRecords::mapp
   partition["locked"] = number_json(is_known ? records.locked : -1);
   partition["backing_off"] = number_json(is_known ? records.backing_off : -1);
   partition["released"] = number_json(is_known ? records.released : -1);
-  partition["dead_letters_pending"] = number_json(is_known ? records.dead_letters_pending : -1);
+  partition["dead_letters_pending"] =
+      number_json(is_known ? records.dead_letters_pending + records.moving_letters : -1);
   json::array ranges;
   for (const auto& range : records.ranges)
     ranges.push_back(

@@ -97,6 +97,7 @@ struct DescribeShareRecordsResponse {
     std::vector<Range> ranges;
     // The first finished record whose dead letter its topic has not confirmed yet. -1: none, or an older broker.
     std::int64_t moving_offset = -1;
+    std::int64_t moving_letters = 0;  // all such records; 0 from an older broker
     // The following are also told before the group has begun. `ready` is -1 from a broker without queues.
     std::int64_t ready = -1;           // unfinished records that are due, and neither locked nor backing off
     std::int64_t delayed = 0;          // not due yet
@@ -128,6 +129,7 @@ struct DescribeShareRecordsResponse {
       v.tagged("end_offset", end_offset, 4, since(0), std::int64_t{0});
       v.tagged("blocked", blocked, 5, since(0), std::int64_t{0});
       v.tagged("blocking_key", blocking_key, 6, since(0));
+      v.tagged("moving_letters", moving_letters, 7, since(0), std::int64_t{0});
       v.tagged("open", open, 20, since(0));
       v.tagged("open_end", open_end, 21, since(0), std::int64_t{-1});
     }

@@ -32,8 +32,11 @@ void describe_window(PartitionHost& host, const std::string& group, std::size_t 
   if (!progress) return;
   shown.start_offset = progress->start.value;
   shown.lag = progress->lag;
-  for (const partition::MovePlan& plan : host.partition().moves().plans())
-    if (plan.group == group && !plan.letters.empty()) shown.moving_offset = plan.first_offset().value;
+  for (const partition::MovePlan& plan : host.partition().moves().plans()) {
+    if (plan.group != group || plan.letters.empty()) continue;
+    shown.moving_offset = plan.first_offset().value;
+    shown.moving_letters += share::records_in(plan.letters);
+  }
   for (const auto& [begin, range] : host.partition().share_groups().find(group)->ranges()) {
     const Offset first = std::max(begin, progress->start);
     const bool is_new = range.state == share::State::kAvailable && range.deliveries == 0;
