@@ -33,6 +33,7 @@ struct HealthOptions {
 };
 
 constexpr std::chrono::milliseconds kLookPause{300};
+constexpr std::chrono::seconds kLevelWait{5};
 constexpr std::chrono::minutes kLockWait{15};  // for the restarts of all other brokers
 
 using Judge = std::function<Finding(const Survey&)>;
@@ -67,20 +68,37 @@ json::array holders_json(const std::vector<metadata::LevelHolder>& holders) {
   return all;
 }
 
+// The brokers ask each other for their levels once a second. So a broker that has just returned may still count as silent.
+std::vector<metadata::LevelHolder> present_holders(const Survey& survey) {
+  std::vector<metadata::LevelHolder> holders = survey.level_holders;
+  std::erase_if(holders, [&](const metadata::LevelHolder& one) {
+    return !one.offered && !survey.down.contains(one.broker.value);
+  });
+  return holders;
+}
+
 int run_health(Io& io, const HealthOptions& options) {
   std::string size;
   std::optional<std::uint32_t> level;
   std::vector<metadata::LevelHolder> holders;
-  const auto [code, problems] =
-      look_until_ok(io, options.waits ? options.timeout_ms : 0, [&](const Survey& survey) {
-        const ClusterSummary summary = summarize(survey.cluster);
-        size = fmt::format("{} running, {}", count_of(survey.cluster.brokers.size(), "broker"),
-                           count_of(summary.partitions, "partition"));
-        level = survey.level;
-        holders = survey.level_holders;
-        if (level) size += fmt::format(", feature level {}", *level);
-        return judge_health(survey);
-      });
+  const Judge judge = [&](const Survey& survey) {
+    const ClusterSummary summary = summarize(survey.cluster);
+    size = fmt::format("{} running, {}", count_of(running_brokers(survey), "broker"),
+                       count_of(summary.partitions, "partition"));
+    level = survey.level;
+    holders = present_holders(survey);
+    if (level) size += fmt::format(", feature level {}", *level);
+    return judge_health(survey);
+  };
+  Finding finding = look_until_ok(io, options.waits ? options.timeout_ms : 0, judge);
+  // The next command of a script may need the level that the last restart has made possible.
+  const auto is_rising = [&] { return level && *level < metadata::kLevelMax && holders.empty(); };
+  const auto risen_by = SteadyClock::now() + kLevelWait;
+  while (options.waits && finding.code == ExitCode::kOk && is_rising() && SteadyClock::now() < risen_by) {
+    std::this_thread::sleep_for(kLookPause);
+    finding = look_until_ok(io, options.timeout_ms, judge);
+  }
+  const auto& [code, problems] = finding;
   const auto [status, colour] =
       code == ExitCode::kOk ? std::pair("healthy", cli::Colour::kGreen)
       : code == ExitCode::kDegraded

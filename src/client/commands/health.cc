@@ -105,18 +105,14 @@ void for_each_log(const Survey& survey,
     for (const PartitionInfo& partition : topic.partitions) visit(topic.name, partition);
 }
 
-}  // namespace
-
-Outcome<Survey> survey_cluster(Session& session) {
-  const auto cluster = session.cluster();
-  if (!cluster) return unexpected(cluster.error());
-  Survey survey{*cluster, {}, {0, -1, {}, {}}, {}};
+Outcome<Survey> survey_from(Session& session, const ClusterInfo& cluster) {
+  Survey survey{cluster, {}, {0, -1, {}, {}}, {}};
   for_each_log(survey, [&](const std::string&, const PartitionInfo& partition) {
     survey.down.insert(partition.replicas.begin(), partition.replicas.end());
   });
   remote::Client& client = session.client();
   std::map<std::int32_t, tasks::Task<>> views;
-  for (const BrokerInfo& broker : cluster->brokers)
+  for (const BrokerInfo& broker : cluster.brokers)
     views[broker.id] = add_view_of(client, broker.id, survey.cluster);
   std::int32_t running = -1;
   for (const auto& [id, view] : views) {
@@ -146,6 +142,23 @@ Outcome<Survey> survey_cluster(Session& session) {
     if (!survey.level && id != running && !survey.down.contains(id))
       if (const auto described = session.wait(client.call(id, describing))) add_level(*described, survey);
   return survey;
+}
+
+}  // namespace
+
+Outcome<Survey> survey_cluster(Session& session) {
+  const auto cluster = session.cluster();
+  if (!cluster) return unexpected(cluster.error());
+  auto survey = survey_from(session, *cluster);
+  if (!survey || running_brokers(*survey) == cluster->brokers.size()) return survey;
+  // The wait for a silent broker takes seconds. The others have elected new leaders meanwhile.
+  const auto newer = session.cluster();
+  return newer && newer->brokers.size() < cluster->brokers.size() ? survey_from(session, *newer) : survey;
+}
+
+std::size_t running_brokers(const Survey& survey) {
+  return std::ranges::count_if(survey.cluster.brokers,
+                               [&](const BrokerInfo& broker) { return !survey.down.contains(broker.id); });
 }
 
 Finding judge_health(const Survey& survey) {

@@ -22,6 +22,7 @@ struct Survey {
   std::vector<metadata::LevelHolder> level_holders = {};
 };
 Outcome<Survey> survey_cluster(Session& session);
+std::size_t running_brokers(const Survey& survey);
 
 struct Finding {
   ExitCode code = ExitCode::kOk;
