@@ -1,5 +1,6 @@
 #include "cli/syntax.h"
 
+#include "base/printable.h"
 #include "cli/text_file.h"
 #include "cli/units.h"
 
@@ -8,10 +9,20 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <sstream>
 #include <utility>
 
 namespace kontiki::cli {
+namespace {
+
+// A broker closes the connection at such a name if it is not text.
+bool is_sent_as_name(std::string_view names) {
+  constexpr auto kKinds = std::to_array<std::string_view>({"TOPIC", "GROUP", "QUEUE", "USER", "NAME"});
+  return std::ranges::count(kKinds, names.substr(names.find(' ') + 1)) > 0;
+}
+
+}  // namespace
 
 Flag Flag::required() const {
   return Flag(option_->required());
@@ -81,10 +92,14 @@ Flag Syntax::on_switch(std::string_view names, std::function<void(bool)> set, st
 Flag Syntax::on_value(std::string_view names, Take take, std::string_view help) const {
   const std::size_t blank = names.find(' ');
   const std::string flags(names.substr(0, blank));
-  const CLI::callback_t take_all = [flags, take = std::move(take)](const CLI::results_t& values) {
-    for (const std::string& value : values)
-      if (const Taken taken = take(value); !taken)
-        throw CLI::ValidationError(flags.substr(flags.rfind(',') + 1) + " " + taken.error());
+  const CLI::callback_t take_all = [flags, is_name = is_sent_as_name(names),
+                                    take = std::move(take)](const CLI::results_t& values) {
+    for (const std::string& value : values) {
+      const Taken taken = is_name && !is_utf8(value)
+                              ? unexpected(fmt::format("must be UTF-8, not '{}'", printable(value)))
+                              : take(value);
+      if (!taken) throw CLI::ValidationError(flags.substr(flags.rfind(',') + 1) + " " + taken.error());
+    }
     return true;
   };
   CLI::Option* option = app_->add_option(flags, take_all, std::string(help), false);

@@ -18,7 +18,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "share groups that hold whole topics, key.partitioner, console logins that count at every broker",
     "queues and their settings, takes without a session, access keys, dead letters by reason or offset",
     "topic ids in requests, transactions 2, groups that change protocol, rules for groups of users, quotas, "
-    "reading from followers",
+    "the list of clients, reading from followers",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 
@@ -27,6 +27,11 @@ static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what i
 std::string_view features_of_level(std::uint32_t level) {
   CHECK(level <= kLevelMax);
   return kFeaturesOfLevels[level];
+}
+
+std::string level_refusal(std::string_view what_needs, std::uint32_t level) {
+  return fmt::format("{} feature level {}; `kontiki cluster health` names the brokers that hold it back",
+                     what_needs, level);
 }
 
 std::string describe_holders(std::span<const LevelHolder> holders) {

@@ -32,6 +32,9 @@ inline constexpr std::uint32_t kLevelMax = 5;  // known to this program
 // What a level brings, for people. Requires level <= kLevelMax.
 std::string_view features_of_level(std::uint32_t level);
 
+// A sentence for a refusal, such as "Quotas need feature level 5; ...". `what_needs`: "Quotas need".
+std::string level_refusal(std::string_view what_needs, std::uint32_t level);
+
 // A broker that keeps the cluster from rising to the next level.
 struct LevelHolder {
   NodeId broker = kNoNode;

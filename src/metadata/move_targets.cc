@@ -36,15 +36,13 @@ std::optional<std::string> check_queue_configs(const Cluster& cluster, const std
                                                const Configs& set) {
   for (const auto& [name, value] : set) {
     if (name == kKeyPartitioner && cluster.level() < kLevelOfKeyPartitioner)
-      return fmt::format("{} can be set once all brokers of the cluster run a version that has it", name);
+      return level_refusal(name + " needs", kLevelOfKeyPartitioner);
     if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
     if (name.starts_with("queue.") && cluster.level() < kLevelOfQueues)
-      return fmt::format("{} can be set once all brokers of the cluster run a version that has queues", name);
+      return level_refusal("A queue needs", kLevelOfQueues);
     if (name == kQueueTries && value == "0")
       return fmt::format("{} must be 1 to 1000, or -1 for unlimited", name);
-    if (cluster.level() < kLevelOfShareGroups)
-      return fmt::format("{} can be set once all brokers of the cluster run a version that has share groups",
-                         name);
+    if (cluster.level() < kLevelOfShareGroups) return level_refusal(name + " needs", kLevelOfShareGroups);
     if (name != kDeliveryTopic) continue;
     if (value == topic) return fmt::format("{} must name another topic than \"{}\" itself", name, topic);
     if (const auto target = delivery_target(cluster, value); !target)

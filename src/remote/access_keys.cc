@@ -1,5 +1,6 @@
 #include "remote/access_keys.h"
 
+#include "metadata/levels.h"
 #include "remote/jobs.h"
 #include "sasl/crypto.h"
 
@@ -17,7 +18,9 @@ Task<kafka::AccessKeysResponse> ask_about_keys(Client& client, const kafka::Acce
                                                std::string_view action) {
   // An older broker would close the connection.
   const bool is_offered = co_await serves_jobs(client);
-  if (!is_offered) co_await check(kafka::ErrorCode::kUnsupportedVersion, action);
+  if (!is_offered)
+    co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
+                   metadata::level_refusal("access keys need", metadata::kLevelOfQueues));
   const Wait wait{request.action == kafka::AccessKeysRequest::kList ? 0 : kKeyChangeMs};
   kafka::AccessKeysResponse response = co_await client.ask_any(request, wait);
   const std::optional<std::string> reason = response.error_message;

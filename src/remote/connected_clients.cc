@@ -19,7 +19,9 @@ Task<ConnectedClients> list_connected_clients(Client& client) {
   const auto brokers = co_await client.running_brokers();
   // An older broker would close the connection.
   const bool is_offered = co_await client.has_level(metadata::kLevelOfQuotas);
-  if (!is_offered) co_await check(kafka::ErrorCode::kUnsupportedVersion, "list the clients");
+  if (!is_offered)
+    co_await check(kafka::ErrorCode::kUnsupportedVersion, "list the clients",
+                   metadata::level_refusal("that needs", metadata::kLevelOfQuotas));
   const kafka::DescribeClientsRequest request;
   std::vector<Task<kafka::DescribeClientsResponse>> asking;
   asking.reserve(brokers.size());

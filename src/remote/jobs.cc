@@ -197,7 +197,8 @@ class Takers::State {
 
   Task<Taken> take_in_sessions(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
     if (wanted.lock_ms || wanted.tether != nullptr)
-      co_await refuse(Code::kUnavailable, "A take can choose its lock once every broker runs this version.");
+      co_await refuse(Code::kUnavailable, metadata::level_refusal("A take that chooses its lock needs",
+                                                                  metadata::kLevelOfQueues));
     for (const Wanted::Queue& queue : wanted.queues) co_await prepare_group(client, queue.name);
     std::int64_t wait_ms = 0;
     auto round = [&] { return take_from_any(client, wanted, wait_ms); };

@@ -1,6 +1,7 @@
 #include "remote/letters.h"
 
 #include "kafka/messages/describe_share_records.h"
+#include "metadata/levels.h"
 #include "remote/offsets.h"
 #include "remote/reader.h"
 
@@ -181,13 +182,13 @@ std::vector<std::int64_t> Letters::next_offsets(std::int64_t count_max) {
 Task<> Letters::prepare(const LetterMove& how) {
   const bool is_offered = co_await client_.has_own_apis();
   if (!is_offered)
-    co_await refuse(
-        Code::kConflict,
-        "This cluster cannot send dead letters back or drop them yet; run every broker with this version, the default --feature-level and --share-groups true.");
+    co_await refuse(Code::kConflict,
+                    metadata::level_refusal("Sending dead letters back or dropping them needs",
+                                            metadata::kLevelOfRedrive));
   if (leaves_gaps_ && !takes_gaps_)
     co_await refuse(
         Code::kConflict,
-        "This cluster takes dead letters only in their order, not by reason or offset; run every broker with this version of Kontiki.");
+        metadata::level_refusal("Choosing dead letters by reason or offset needs", metadata::kLevelOfQueues));
   // This makes the group known to `kontiki group`, and fails while somebody consumes with it.
   const std::string group = kafka::redrive_group(in_.topic);
   const GroupOffsets none;

@@ -16,6 +16,8 @@ constexpr std::int64_t kAnswerUs = 5 * kSecondUs;
 }  // namespace
 
 unexpected<Problem> unanswered(std::int32_t node) {
+  if (node < 0)
+    return unexpected(Problem(Code::kUnavailable, "No broker answers.", kafka::ErrorCode::kNetworkException));
   return unexpected(Problem(
       Code::kUnavailable,
       fmt::format("Broker {} does not answer. It is down, cut off, or runs a version without the HTTP API.",

@@ -5,6 +5,7 @@
 #include "kafka/messages/delete_topics.h"
 #include "kafka/messages/incremental_alter_configs.h"
 #include "kafka/messages/list_config_resources.h"
+#include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
 
@@ -57,6 +58,18 @@ Task<kafka::CreateTopicsResponse::Topic> send_new_topic(Client& client, const Ne
                        fmt::format("create the topic '{}'", topic.name));
 }
 
+// A broker takes the deletion of any name, because Kafka's tools rely on that. A person has mistyped it.
+Task<> check_unset_names(Client& client, const std::string& topic, const SettingChanges& changes) {
+  for (const auto& change : changes) {
+    if (change.second || metadata::find_topic_config(change.first) != nullptr) continue;
+    const auto settings = co_await read_settings(client, SettingsOf::kTopic, topic);
+    if (values_of(settings).contains(change.first)) continue;
+    const std::string reason = fmt::format("a topic has no setting {}", change.first);
+    const std::string action = fmt::format("change the settings of '{}'", topic);
+    co_await check(kafka::ErrorCode::kInvalidConfig, action, reason);
+  }
+}
+
 }  // namespace
 
 bool is_own(const Setting& setting) {
@@ -100,6 +113,7 @@ Task<std::vector<Setting>> read_settings(Client& client, std::int32_t node, Sett
 
 Task<> change_settings(Client& client, SettingsOf kind, const std::string& name,
                        const SettingChanges& changes, bool only_checks) {
+  if (kind == SettingsOf::kTopic) co_await check_unset_names(client, name, changes);
   kafka::IncrementalAlterConfigsRequest request;
   request.validate_only = only_checks;
   request.resources.push_back({static_cast<std::int8_t>(kind), name, {}});

@@ -347,7 +347,8 @@ class Server {
     fmt::print(
         "produce: echo hello | kontiki produce my-topic --brokers {0}{1}\n"
         "consume: kontiki consume my-topic --from beginning --brokers {0}{1}\n",
-        address, config_.is_locked() ? " --client-config FILE" : "");
+        config_.advertised ? config_.advertised->text() : address,
+        config_.is_locked() ? " --client-config FILE" : "");
     if (env::is_loopback(config_.http.host))
       fmt::print("console: http{}://{}\n", config_.client_tls.certificate.empty() ? "" : "s",
                  http_->address().text());

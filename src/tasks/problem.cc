@@ -38,9 +38,9 @@ Meaning meaning_of(kafka::ErrorCode error) {
     case kInvalidRecordState:
       return {Code::kConflict, "its lock has ended, or it is acknowledged already"};
     case kUnsupportedVersion:
-      return {Code::kUnavailable,
-              "the feature is off; "
-              "run every broker with this version, the default --feature-level and --share-groups true"};
+      return {
+          Code::kUnavailable,
+          "the feature is off; `kontiki cluster health` names the brokers that hold its feature level back"};
     case kSecurityDisabled:
       return {Code::kTurnedOff, "the broker runs without --acls true"};
     case kInvalidTopicException:

@@ -74,7 +74,7 @@ class KeyPartitioner(CommandTest):
         self.use(self.one_broker("--share-groups", "false"))
         self.do("topic create t")
         self.assertEqual(self.rule("t")["value"], "per-writer")
-        self.fails("topic alter t --set key.partitioner=murmur2", REFUSED, "once all brokers")
+        self.fails("topic alter t --set key.partitioner=murmur2", REFUSED, "needs feature level 3")
 
     def test_a_restore_keeps_the_rule_also_of_an_older_backup(self):
         self.start()

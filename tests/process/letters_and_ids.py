@@ -95,7 +95,7 @@ class LettersAndIds(CommandTest):
         headers = [{"name": f"__dlq.errors.{name}", "value": text} for name, text in (("topic", "t"), ("group", "g"))]
         self.send("dlq", *({"value": value, "headers": headers} for value in "abc"))
         for flags in "--offset 1", "--reason timeout":
-            self.fails(f"dlq drop dlq {flags}", REFUSED, "only in their order")
+            self.fails(f"dlq drop dlq {flags}", REFUSED, "needs feature level 4")
         self.assertEqual(self.ask("dlq drop dlq --offset 0")["messages"], 1)
         self.assertEqual([self.ask("dlq redrive dlq")["messages"] for _ in range(2)], [2, 0])
         self.assertEqual([(one["value"], one["headers"]) for one in self.records("t")], [("b", []), ("c", [])])

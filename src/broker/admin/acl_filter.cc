@@ -73,9 +73,8 @@ AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation, std:
   if (is_range && !metadata::AddressRange::parse(creation.host))
     return wrong("A range of addresses must be its first address and a prefix length, as in 10.1.0.0/16.");
   if ((is_group || is_range) && level < metadata::kLevelOfGroupPrincipals)
-    return wrong(fmt::format(
-        "Rules for groups and for ranges of addresses need feature level {}, and the cluster has level {}. Upgrade all brokers first.",
-        metadata::kLevelOfGroupPrincipals, level));
+    return wrong(metadata::level_refusal("Rules for groups and for ranges of addresses need",
+                                         metadata::kLevelOfGroupPrincipals));
   const auto operation = static_cast<AclOperation>(creation.operation);
   if (operation < AclOperation::kAll || operation > AclOperation::kIdempotentWrite)
     return wrong("The operation is unknown.");

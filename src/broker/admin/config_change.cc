@@ -165,9 +165,8 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
                                                          std::span<const ConfigChange> changes,
                                                          bool replaces) {
   if (cluster.level() < metadata::kLevelOfShareGroups)
-    return refused(
-        ErrorCode::kInvalidRequest,
-        "Groups have settings once all brokers of the cluster run a version that has share groups.");
+    return refused(ErrorCode::kInvalidRequest,
+                   metadata::level_refusal("Settings of groups need", metadata::kLevelOfShareGroups));
   if (group.empty()) return refused(ErrorCode::kInvalidRequest, "A group has to be named.");
   if (const auto form = check_form(changes); !form) return unexpected(form.error());
   const metadata::Configs& configs = cluster.configs_of_group(group);
@@ -188,11 +187,10 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (change.name == metadata::kShareOrdered && cluster.level() < metadata::kLevelOfQueues)
       return refused(ErrorCode::kInvalidConfig,
-                     "share.ordered can be set once all brokers of the cluster run a version that has it.");
+                     metadata::level_refusal(change.name + " needs", metadata::kLevelOfQueues));
     if (change.name.starts_with("consumer.") && cluster.level() < metadata::kLevelOfGroupMigration)
       return refused(ErrorCode::kInvalidConfig,
-                     fmt::format("{} can be set once all brokers of the cluster run a version that has it.",
-                                 change.name));
+                     metadata::level_refusal(change.name + " needs", metadata::kLevelOfGroupMigration));
     if (auto message = metadata::check_broker_rules(change.name, value, own.group_defaults))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (change.name == metadata::kDeadLetterTopic && !value.empty() &&

@@ -90,9 +90,9 @@ void LevelKeeper::log_level() {
   const auto before = std::exchange(seen_level_, level);
   const std::uint32_t own = broker_.options().known_level;
   if (before == level) return;
-  if (before)
-    log(LogLevel::kInfo, "Feature level {} is active. It brings {}.", level,
-        metadata::features_of_level(level));
+  for (std::uint32_t reached = before.value_or(level) + 1; reached <= level; ++reached)
+    log(LogLevel::kInfo, "Feature level {} is active. It brings {}.", reached,
+        metadata::features_of_level(reached));
   if (own < level)
     log(LogLevel::kWarning,
         "{} turns nothing off: the cluster has feature level {} already, and a level never falls. Share groups and "

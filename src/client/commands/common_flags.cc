@@ -7,6 +7,7 @@
 #include "client/terminal/line_reader.h"
 #include "client/terminal/setting_units.h"
 #include "metadata/acl_words.h"
+#include "metadata/levels.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -52,8 +53,8 @@ Outcome<void> require_queue_requests(Session& session) {
   if (!is_offered) return unexpected(is_offered.error());
   if (*is_offered) return {};
   return failed(ExitCode::kRefused,
-                "this cluster does not offer this command yet; "
-                "run every broker with this version, the default --feature-level and --share-groups true");
+                metadata::level_refusal("this cluster does not offer this command yet, which needs",
+                                        metadata::kLevelOfRedrive));
 }
 
 Outcome<void> require_share_groups(Session& session) {
@@ -62,8 +63,8 @@ Outcome<void> require_share_groups(Session& session) {
   if (!is_offered) return unexpected(is_offered.error());
   if (*is_offered) return {};
   return failed(ExitCode::kRefused,
-                "this cluster does not offer share groups; "
-                "run every broker with this version, the default --feature-level and --share-groups true");
+                metadata::level_refusal("this cluster does not offer share groups, which need",
+                                        metadata::kLevelOfShareGroups));
 }
 
 Outcome<void> confirm(Io& io, const std::string& action) {

@@ -58,8 +58,10 @@ Outcome<void> alter_configs(Session& session, const AlterOptions& options) {
                                           changes_in(options), options.dry_run),
                   fmt::format("alter topic '{}'", options.topic),
                   fmt::format("the settings of topic '{}' may or may not have changed", options.topic));
-  if (!changed) return unexpected(with_setting_hint(changed.error(), options.set));
-  return {};
+  if (changed) return {};
+  NamedValues named = options.set;
+  for (const std::string& name : options.unset) named.emplace_back(name, "");
+  return unexpected(with_setting_hint(changed.error(), named));
 }
 
 Outcome<void> add_partitions(Session& session, const AlterOptions& options, bool validate_only) {

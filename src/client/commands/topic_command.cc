@@ -8,6 +8,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "remote/offsets.h"
+#include "remote/queues.h"
 #include "remote/settings.h"
 
 #include <fmt/format.h>
@@ -143,6 +144,13 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
 }
 
 Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& options) {
+  for (const std::string& name : options.names)
+    if (session.wait(remote::find_queue(session.client(), name)))
+      fmt::print(
+          io.err,
+          "kontiki: warning: {0} is a queue. Its unfinished jobs are deleted, and its group and dead letters "
+          "stay. `kontiki queue delete` checks the jobs, and deletes all three parts.\n",
+          name);
   Outcome<void> outcome = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {

@@ -90,8 +90,11 @@ Outcome<void> remove_user(Io& io, Session& session, const UserOptions& options) 
   if (user == users->end())
     user = std::ranges::find(*users, metadata::without_user_prefix(options.name), &remote::ScramUser::user);
   if (user == users->end())
-    return failed(ExitCode::kNotFound,
-                  fmt::format("user {} does not exist; see `kontiki user list`", options.name));
+    return failed(
+        ExitCode::kNotFound,
+        fmt::format(
+            "user {} does not exist in the cluster; see `kontiki user list`. A user of the brokers' --users is removed from that file",
+            options.name));
   if (auto confirmed = confirm(io, "delete user " + user->user); !confirmed) return confirmed;
   auto deleted =
       session.run(remote::delete_user(session.client(), *user), "change user " + user->user, kUserDoubt);

@@ -33,6 +33,14 @@ Trouble trouble_of(const tasks::Problem& problem, const remote::Link& link, cons
   return link.has_timed_out() ? Trouble{kSilent, "Timed out"} : Trouble{kCloses, "Connection closed"};
 }
 
+// A refused login may pass, too: the user may be added again, or get a new token.
+unexpected<tasks::Problem> unanswered_for(const Trouble& trouble, std::int32_t node) {
+  auto failure = remote::unanswered(node);
+  if (trouble.kind == Trouble::Kind::kLogin || trouble.kind == Trouble::Kind::kHandshake)
+    failure.error().message = trouble.text;
+  return failure;
+}
+
 }  // namespace
 
 NetworkDialer::NetworkDialer(const tasks::Loop& loop, env::Network& network, std::vector<env::Address> first,
@@ -100,7 +108,7 @@ tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial_address(env::Addr
   const tasks::Outcome<> greeted = co_await attempt(greeting);
   if (!greeted) {
     troubles_[address] = trouble_of(greeted.error(), *link, encrypted == nullptr ? "" : encrypted->failure());
-    co_await remote::unanswered(node);
+    co_await unanswered_for(troubles_[address], node);
   }
   troubles_.erase(address);
   co_return link;
@@ -129,7 +137,8 @@ tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial_any() {
     }
     std::erase_if(dialling, [](const auto& one) { return one.second.is_done(); });
   }
-  co_await remote::unanswered(remote::kAnyBroker);
+  const Trouble worst = trouble().value_or(Trouble{Trouble::Kind::kSilent, ""});
+  co_await unanswered_for(worst, remote::kAnyBroker);
   co_return nullptr;
 }
 

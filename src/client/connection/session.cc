@@ -190,6 +190,11 @@ Failure Session::unreachable(std::string_view what, const std::string& cause,
         fmt::format("{} closes the connection at once; if it requires TLS or a login, "
                     "give those settings with --client-config FILE",
                     brokers_));
+  if (trouble.kind == Trouble::Kind::kHandshake && trouble.text.contains("certificate verify failed"))
+    return cannot(fmt::format(
+        "{}: {}; ssl.ca.location of the client file must name the authority of the broker's certificate, "
+        "and that certificate must name the host",
+        brokers_, trouble.text));
   if (const std::string closed = out_of_reach(known); !closed.empty()) return cannot(closed);
   return cannot(
       fmt::format("no answer from {} ({}); check that a broker runs there, or give --brokers HOST:PORT,...",

@@ -25,7 +25,8 @@ bool has_letters_and_digits(std::string_view text, std::size_t count_min) {
 AdminResult<metadata::SetAccessKey> change_of(ShardContext& shard, const kafka::AccessKeysRequest& request) {
   using enum kafka::ErrorCode;
   if (shard.cluster().level() < metadata::kLevelOfQueues)
-    return refused(kUnsupportedVersion, "Access keys are off until every broker runs this version.");
+    return refused(kUnsupportedVersion,
+                   metadata::level_refusal("Access keys need", metadata::kLevelOfQueues));
   if (request.action == kafka::AccessKeysRequest::kDelete) return metadata::SetAccessKey{request.id};
   if (request.action != kafka::AccessKeysRequest::kAdd)
     return refused(kInvalidRequest, fmt::format("There is no action {}.", request.action));

@@ -58,7 +58,7 @@ AdminResult<metadata::Quotas> planned_quota(const metadata::Cluster& cluster, co
         limits::kMetadataTextBytesMax));
   const auto values = quota_changes(entry);
   if (!values) return unexpected(values.error());
-  if (!is_offered) return invalid_quota("Quotas are off until every broker runs this version.");
+  if (!is_offered) return invalid_quota(metadata::level_refusal("Quotas need", metadata::kLevelOfQuotas));
   return metadata::Quotas{{*entity, *values}};
 }
 
