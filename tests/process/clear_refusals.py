@@ -81,6 +81,14 @@ class RightsTakenAway(CommandTest):
         self.use_secured_broker("--group.initial.rebalance.delay.ms", "0")
         self.do("user add bob", stdin="pw\n")
 
+    def wait_for_text(self, stream, text):
+        said = ""
+        while text not in said:
+            self.assertTrue(select.select([stream], [], [], HANG_SECONDS)[0], said)
+            more = os.read(stream.fileno(), 4096).decode()
+            self.assertTrue(more, said)
+            said += more
+
     def test_a_waiting_poll_ends_with_the_rule_for_its_group(self):
         self.do("produce t", stdin="first\n")
         self.do("acl allow bob read --topic t --group g")
@@ -103,16 +111,11 @@ class RightsTakenAway(CommandTest):
         self.do("produce jobs", stdin="first\n")
         self.do("acl allow bob read --topic jobs --group jobs")
         self.log_in("bob", "pw")
-        worker = self.spawn("queue work jobs --exec true")
+        worker = self.spawn("queue work jobs --exec cat")
+        self.wait_for_text(worker.stdout, "first")
         self.log_in("admin", "secret")
-        wait_until("the job is done", lambda: [one["messages"] for one in self.ask("group lag")] == [0])
         self.do("user delete bob")
-        said = ""
-        while "SASL authentication error" not in said:
-            self.assertTrue(select.select([worker.stderr], [], [], 2 * HANG_SECONDS)[0], said)
-            more = os.read(worker.stderr.fileno(), 4096).decode()
-            self.assertTrue(more, said)
-            said += more
+        self.wait_for_text(worker.stderr, "SASL authentication error")
         worker.kill()
 
 
