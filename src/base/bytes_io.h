@@ -8,21 +8,37 @@
 
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 namespace kontiki {
 
 class ByteWriter {
  public:
+  ByteWriter() = default;
+  ByteWriter(ByteWriter&& other) noexcept { *this = std::move(other); }
+  ByteWriter& operator=(ByteWriter&& other) noexcept {
+    out_ = std::move(other.out_);
+    size_ = std::exchange(other.size_, 0);
+    capacity_ = std::exchange(other.capacity_, 0);
+    return *this;
+  }
+
   template <typename T>
     requires std::is_integral_v<T>
   void fixed(T v) {
     raw(std::as_bytes(std::span(&v, 1)));  // this code runs on little-endian machines only
   }
-  void raw(Bytes bytes) { out_.insert(out_.end(), bytes.begin(), bytes.end()); }
+  void raw(Bytes bytes) {
+    if (bytes.empty()) return;
+    if (bytes.size() > capacity_ - size_) grow(bytes.size());
+    std::memcpy(out_.get() + size_, bytes.data(), bytes.size());
+    size_ += bytes.size();
+  }
   void uuid(const Uuid& id) { raw(std::as_bytes(std::span(id.bytes))); }
   // u32 length, then the bytes.
   void sized(Bytes bytes) {
@@ -31,17 +47,22 @@ class ByteWriter {
   }
   void text(std::string_view s) { sized(as_bytes(s)); }
 
-  std::size_t size() const { return out_.size(); }
-  Bytes bytes() const { return out_; }
-  std::byte* data() { return out_.data(); }  // to patch a length or CRC written earlier
+  std::size_t size() const { return size_; }
+  Bytes bytes() const { return {out_.get(), size_}; }
+  std::byte* data() { return out_.get(); }  // to patch a length or CRC written earlier
   Slice take() {
-    Slice s = Slice::copy_of(Bytes(out_));
-    out_.clear();
+    Slice s = Slice::copy_of(bytes());
+    size_ = 0;
     return s;
   }
 
  private:
-  std::vector<std::byte> out_;
+  void grow(std::size_t more_bytes);
+
+  // A vector takes five times the instructions to append a field.
+  std::unique_ptr<std::byte[]> out_;
+  std::size_t size_ = 0;
+  std::size_t capacity_ = 0;  // Invariant: >= size_
 };
 
 class ByteReader {

@@ -23,6 +23,9 @@ std::span<const ApiInfo> apis() {
 }
 
 const ApiInfo* find_api(ApiKey key) {
+  // The first keys have no gaps, and most requests have one of them.
+  if (const auto place = static_cast<std::size_t>(key); place < std::size(kApis) && kApis[place].key == key)
+    return &kApis[place];
   const auto* found = std::lower_bound(std::begin(kApis), std::end(kApis), key,
                                        [](const ApiInfo& api, ApiKey wanted) { return api.key < wanted; });
   return found != std::end(kApis) && found->key == key ? found : nullptr;

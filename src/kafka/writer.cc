@@ -4,6 +4,7 @@
 
 #include <array>
 #include <bit>
+#include <cstring>
 
 namespace kontiki::kafka {
 namespace {
@@ -22,35 +23,30 @@ struct Uvarint {
 
 }  // namespace
 
-void Writer::big_endian(std::uint64_t v, int bytes) {
-  std::array<std::byte, 8> image;
-  for (int i = 0; i < bytes; ++i) image[i] = static_cast<std::byte>(v >> (8 * (bytes - 1 - i)));
-  raw(Bytes(image.data(), bytes));
-}
-
 void Writer::i8(std::int8_t v) {
-  out_.push_back(static_cast<std::byte>(v));
+  out_.fixed(v);
 }
 void Writer::i16(std::int16_t v) {
-  big_endian(static_cast<std::uint16_t>(v), 2);
+  out_.fixed(std::byteswap(v));
 }
 void Writer::i32(std::int32_t v) {
-  big_endian(static_cast<std::uint32_t>(v), 4);
+  out_.fixed(std::byteswap(v));
 }
 void Writer::i64(std::int64_t v) {
-  big_endian(static_cast<std::uint64_t>(v), 8);
+  out_.fixed(std::byteswap(v));
 }
 void Writer::f64(double v) {
-  big_endian(std::bit_cast<std::uint64_t>(v), 8);
+  i64(std::bit_cast<std::int64_t>(v));
 }
 void Writer::uuid(const Uuid& v) {
-  raw(std::as_bytes(std::span(v.bytes)));
+  out_.uuid(v);
 }
 void Writer::raw(Bytes bytes) {
-  out_.insert(out_.end(), bytes.begin(), bytes.end());
+  out_.raw(bytes);
 }
 
 void Writer::uvarint(std::uint32_t v) {
+  if (v < 0x80) return out_.fixed(static_cast<std::uint8_t>(v));
   const Uvarint image(v);
   raw(Bytes(image.bytes.data(), image.size));
 }
@@ -70,18 +66,19 @@ void Writer::insert_size(std::size_t from) {
     one->at += image.size;
   }
   const std::size_t at = from - shared_before;
-  out_.insert(out_.begin() + static_cast<std::ptrdiff_t>(at), image.bytes.begin(),
-              image.bytes.begin() + image.size);
+  raw(Bytes(image.bytes.data(), image.size));
+  std::memmove(out_.data() + at + image.size, out_.data() + at, out_.size() - at - image.size);
+  std::memcpy(out_.data() + at, image.bytes.data(), image.size);
 }
 
 void Writer::patch_front(std::int32_t v) {
   CHECK(out_.size() >= 4 && (shared_.empty() || shared_.front().at >= 4));
-  for (int i = 0; i < 4; ++i)
-    out_[i] = static_cast<std::byte>(static_cast<std::uint32_t>(v) >> (8 * (3 - i)));
+  const std::int32_t image = std::byteswap(v);
+  std::memcpy(out_.data(), &image, sizeof image);
 }
 
 std::vector<Slice> Writer::take() {
-  const Slice own = Slice::copy_of(Bytes(out_));
+  const Slice own = out_.take();
   std::vector<Slice> pieces;
   pieces.reserve(2 * shared_.size() + 1);
   std::size_t done = 0;

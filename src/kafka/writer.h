@@ -3,6 +3,7 @@
 // never copied. Owned by the encoder on the stack of one call.
 #pragma once
 
+#include "base/bytes_io.h"
 #include "base/slice.h"
 #include "base/uuid.h"
 
@@ -39,9 +40,8 @@ class Writer {
     std::size_t at;  // position in out_
     Slice bytes;
   };
-  void big_endian(std::uint64_t v, int bytes);
 
-  std::vector<std::byte> out_;
+  ByteWriter out_;
   std::vector<Shared> shared_;
   std::size_t shared_bytes_ = 0;
 };
