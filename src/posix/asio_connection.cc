@@ -27,6 +27,7 @@ using env::NetworkError;
 namespace {
 
 constexpr std::size_t kBufferBytes = 32u << 10;  // small reads are cut from this
+constexpr std::size_t kFewBytes = 2u << 10;
 constexpr std::size_t kDirectBytes = 8u
                                      << 10;  // a read that lacks this much goes straight to its destination
 constexpr std::size_t kSendPiecesPerCall = 64;  // of one sendmsg
@@ -46,20 +47,27 @@ class ReadBuffer {
  public:
   ~ReadBuffer() { release(); }
   std::size_t size() const { return end_ - begin_; }
+  // Requires: it is empty.
   std::span<std::byte> free_space() {
-    if (bytes_ == nullptr)
-      bytes_ = spare() ? std::move(spare()) : std::make_unique_for_overwrite<std::byte[]>(kBufferBytes);
-    return {bytes_.get() + end_, kBufferBytes - end_};
+    if (spare() == nullptr) spare() = std::make_unique_for_overwrite<std::byte[]>(kBufferBytes);
+    return {spare().get(), kBufferBytes};
   }
-  void filled(std::size_t n) { end_ += n; }
+  // A few bytes are copied out. Else each of the connections that became readable together would take a whole buffer,
+  // which is neither in the processor's cache nor in the allocator's.
+  void filled(std::size_t n) {
+    end_ = n;
+    bytes_ = n <= kFewBytes ? std::make_unique_for_overwrite<std::byte[]>(n) : std::move(spare());
+    if (n <= kFewBytes) std::memcpy(bytes_.get(), spare().get(), n);
+  }
   void take(std::span<std::byte> into) {
     if (!into.empty()) std::memcpy(into.data(), bytes_.get() + begin_, into.size());
     begin_ += into.size();
     if (begin_ == end_) release();
   }
   void release() {
+    if (end_ > kFewBytes) spare() = std::move(bytes_);
+    bytes_.reset();
     begin_ = end_ = 0;
-    if (bytes_ != nullptr) spare() = std::move(bytes_);
   }
   void swap(ReadBuffer& other) {
     std::swap(bytes_, other.bytes_);
@@ -240,7 +248,6 @@ class Stream : public std::enable_shared_from_this<Stream> {
       if (n > 0) continue;
       if (n < 0 && errno == EINTR) continue;
       if (n < 0 && errno == EAGAIN) {
-        if (buffer_.size() == 0) buffer_.release();
         if (read_->have == 0) read_->into = {};
         return wait_readable();
       }
