@@ -346,10 +346,11 @@ void Wal::look_ahead() {
 bool Wal::lengthen() {
   const bool is_last = staging_file_ == file_number_;  // or no more will be written to it
   if (!is_last || file_bytes_held_ >= wanted_bytes_ || waits_for_room_) return false;
-  Buffer zeros(std::min(page_begin(file_bytes_held_ + kLengthenBytes), wanted_bytes_) - file_bytes_held_);
-  std::ranges::fill(zeros.span(), std::byte{0});
-  const Slice piece(zeros);
-  const auto written = file_->write(file_bytes_held_, std::span(&piece, 1));
+  const std::uint64_t end = std::min(page_begin(file_bytes_held_ + kLengthenBytes), wanted_bytes_);
+  std::vector<Slice> pages;
+  for (std::uint64_t at = file_bytes_held_; at < end; at += kPageBytes)
+    pages.push_back(zeros_.sub(0, static_cast<std::size_t>(std::min<std::uint64_t>(kPageBytes, end - at))));
+  const auto written = file_->write(file_bytes_held_, pages);
   // Only what has to be written is worth ending the process for.
   if (!written && written.error() == env::DiskError::kNoSpace) {
     static_cast<void>(file_->truncate(file_bytes_held_));  // a part of it may have taken the last room
@@ -357,7 +358,7 @@ bool Wal::lengthen() {
     return false;
   }
   require(written, "lengthen", wal_path(dir_, file_number_));
-  file_bytes_held_ += piece.size();
+  file_bytes_held_ = end;
   return file_bytes_held_ < wanted_bytes_;
 }
 
