@@ -265,7 +265,11 @@ DiskResult<void> PosixDisk::remove_all(const std::string& path) {
 }
 
 void PosixDisk::empty_async(const std::string& dir) {
-  removals_.add([this, dir] { empty_slowly(dir, is_ending_); });
+  ++removal_state_.waiting;
+  removals_.add([this, dir] {
+    --removal_state_.waiting;
+    empty_slowly(dir, removal_state_);
+  });
 }
 
 DiskResult<void> PosixDisk::rename(const std::string& from, const std::string& to) {

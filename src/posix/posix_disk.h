@@ -5,6 +5,7 @@
 
 #include "env/disk.h"
 #include "posix/load_pacer.h"
+#include "posix/slow_removal.h"
 #include "posix/workers.h"
 
 #include <atomic>
@@ -27,7 +28,7 @@ class PosixDisk : public env::Disk {
     loads_.drop_waiting();
     pacer_.end();
     removals_.drop_waiting();
-    is_ending_ = true;
+    removal_state_.is_over = true;
   }
 
   env::DiskResult<std::unique_ptr<env::File>> open(const std::string& path, env::OpenMode mode) override;
@@ -41,7 +42,7 @@ class PosixDisk : public env::Disk {
   env::DiskResult<env::DiskSpace> space(const std::string& dir) override;
 
  private:
-  std::atomic<bool> is_ending_ = false;
+  Removals removal_state_;
   LoadPacer pacer_;
   Workers syncs_;
   Workers loads_{1, "disk-load"};  // apart, since a flush must not wait for what somebody reads
