@@ -22,10 +22,10 @@ bool LogReader::may_read(const Replica& replica, Index first) const {
 }
 
 Result<std::vector<Entry>, storage::Error> LogReader::read(const Replica& replica, Index first, Index last,
-                                                           std::size_t bytes_max) {
+                                                           std::size_t bytes_max, storage::Wait wait) {
   if (!shard_.may_wait_for_device(replica, first))
     return shard_.store->read(replica.id(), first, last, bytes_max);
-  auto read = shard_.store->read(replica.id(), first, last, std::min(bytes_max, bytes_left_));
+  auto read = shard_.store->read(replica.id(), first, last, std::min(bytes_max, bytes_left_), wait);
   const std::size_t bytes = std::max(kReadBytesMin, read ? payload_bytes(*read) : 0);
   bytes_left_ -= std::min(bytes_left_, bytes);
   return read;

@@ -19,7 +19,8 @@ class LogReader {
   bool has_budget() const { return bytes_left_ > 0; }
   bool may_read(const Replica& replica, Index first) const;
   Result<std::vector<Entry>, storage::Error> read(const Replica& replica, Index first, Index last,
-                                                  std::size_t bytes_max);
+                                                  std::size_t bytes_max,
+                                                  storage::Wait wait = storage::Wait::kForDevice);
 
  private:
   ShardParts& shard_;

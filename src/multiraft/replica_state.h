@@ -43,6 +43,10 @@ struct ReplicaState {
   bool apply_paused : 1 = false;  // after a failed read
   bool apply_timed : 1 = false;   // the timer that ends the pause runs
 
+  // Sender
+  bool is_loading : 1 = false;  // entries for a peer are on their way from the device
+  std::uint8_t loads : 5 = 0;   // since the last read from segments that gave entries
+
   // The replica is in the list of:
   bool active : 1 = false;               // the Ticker
   bool notified : 1 = false;             // the Applier

@@ -10,6 +10,9 @@ namespace {
 // The entries of one AppendRequest take at most this, unless one entry is larger.
 constexpr std::size_t kMessageBytes = 1u << 20;
 constexpr std::size_t kFeedBytes = 1u << 20;  // from segments to peers in one turn, of all replicas together
+constexpr std::size_t kFeedLoadsMax = 8;      // under way; the loads of consumers wait behind them
+// After so many loads without an entry the system loses data as fast as it is loaded, and the shard reads by itself.
+constexpr unsigned kFutileLoads = 16;
 
 }  // namespace
 
@@ -28,8 +31,7 @@ void Sender::send(Replica& replica, raft::Message message) {
     const bool takes_all = shard_.rooms.takes_messages(replica, out.message.to, *request);
     if (has_room && takes_all && !reader_.may_read(replica, request->prev_index + 1)) {
       has_room = false;
-      if (!replica.state.unfed) unfed_.push_back(replica.id());
-      replica.state.unfed = true;
+      feed_later(replica);
     }
     if (!has_room || !shard_.repairs.may_fill_from(replica, request->prev_index + 1)) {
       shard_.loop.report({out.message.to, request->prev_index, 0, 0});
@@ -37,7 +39,7 @@ void Sender::send(Replica& replica, raft::Message message) {
     }
     if (!takes_all && shard_.may_wait_for_device(replica, request->prev_index + 1)) {
       raft::shorten(*request, 0);  // what stands in segments is hardly anything else
-    } else if (!fill(replica, *request, out.entries)) {
+    } else if (!fill(replica, out.message.to, *request, out.entries)) {
       return;
     }
     if (!takes_all) DiskRooms::drop_messages(*request, out.entries);
@@ -50,9 +52,16 @@ void Sender::send(Replica& replica, raft::Message message) {
 }
 
 // Reads the entries that a message names, as many as fit, and trims the message to them.
-bool Sender::fill(Replica& replica, raft::AppendRequest& request, std::vector<Entry>& entries) {
+bool Sender::fill(Replica& replica, NodeId to, raft::AppendRequest& request, std::vector<Entry>& entries) {
   const Index first = request.prev_index + 1;
-  auto read = reader_.read(replica, first, request.prev_index + request.count, kMessageBytes);
+  const auto wait = replica.state.loads < kFutileLoads ? storage::Wait::kNo : storage::Wait::kForDevice;
+  auto read = reader_.read(replica, first, request.prev_index + request.count, kMessageBytes, wait);
+  if (!read && read.error().code == storage::ErrorCode::kNotCached) {
+    shard_.loop.report({to, request.prev_index, 0, 0});
+    load(replica, *read.error().piece);
+    return false;
+  }
+  if (shard_.may_wait_for_device(replica, first)) replica.state.loads = 0;
   if (!read) {
     shard_.repairs.cannot_read(replica, read.error());
     shard_.repairs.fill_later(replica);
@@ -74,9 +83,39 @@ bool Sender::fill(Replica& replica, raft::AppendRequest& request, std::vector<En
   return request.count > 0;
 }
 
+void Sender::feed_later(Replica& replica) {
+  if (!replica.state.unfed) unfed_.push_back(replica.id());
+  replica.state.unfed = true;
+}
+
+void Sender::load(Replica& replica, const storage::Piece& piece) {
+  if (replica.state.is_loading) return;
+  replica.state.is_loading = true;
+  if (loads_ == kFeedLoadsMax) return unloaded_.push_back(replica.id());
+  ++loads_;
+  if (replica.state.loads < kFutileLoads) ++replica.state.loads;
+  shard_.store->load(piece, [this, id = replica.id()] {
+    --loads_;
+    if (!shard_.closed) load_ended(id);
+  });
+}
+
+void Sender::load_ended(LogId id) {
+  if (Replica* replica = shard_.find(id)) {
+    replica->state.is_loading = false;
+    feed_later(*replica);
+  }
+  shard_.loop.schedule_turn();
+}
+
 // Goes on with replicas whose peers wait for entries from segments, one after the other.
 void Sender::feed_peers() {
   reader_.refill(kFeedBytes);
+  // A replica that has waited for its turn looks again, since it may need another piece by now, or none.
+  for (std::size_t free = kFeedLoadsMax - loads_; free > 0 && !unloaded_.empty(); --free) {
+    load_ended(unloaded_.front());
+    unloaded_.pop_front();
+  }
   for (std::size_t waiting = unfed_.size(); waiting > 0 && reader_.has_budget(); --waiting) {
     Replica* replica = shard_.find(unfed_.front());
     unfed_.pop_front();

@@ -1,5 +1,5 @@
 // Sender: fills the messages of raft cores with entries and passes them to the transport.
-// One of the ShardParts.
+// Another thread loads the entries that only the disk has. One of the ShardParts.
 #pragma once
 
 #include "base/queue.h"
@@ -19,11 +19,16 @@ class Sender {
   void feed_peers();
 
  private:
-  bool fill(Replica& replica, raft::AppendRequest& request, std::vector<Entry>& entries);
+  bool fill(Replica& replica, NodeId to, raft::AppendRequest& request, std::vector<Entry>& entries);
+  void load(Replica& replica, const storage::Piece& piece);
+  void load_ended(LogId id);
+  void feed_later(Replica& replica);
 
   ShardParts& shard_;
   LogReader reader_;
-  Queue<LogId> unfed_;  // replicas whose peers wait for entries from segments
+  Queue<LogId> unfed_;     // replicas whose peers wait for entries from segments
+  Queue<LogId> unloaded_;  // replicas that wait until a load may begin
+  std::size_t loads_ = 0;  // under way
 };
 
 }  // namespace kontiki::multiraft

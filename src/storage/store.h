@@ -95,8 +95,9 @@ class Store {
   Index first_in_memory(LogId log_id) const;
 
   // Entries [first, ...] up to `last`, at most `bytes_max` of payload but at least one entry. Shares the
-  // cached bytes.
-  Result<std::vector<Entry>, Error> read(LogId log_id, Index first, Index last, std::size_t bytes_max);
+  // cached bytes. With Wait::kNo it gives what is in memory, and kNotCached if that is nothing.
+  Result<std::vector<Entry>, Error> read(LogId log_id, Index first, Index last, std::size_t bytes_max,
+                                         Wait wait = Wait::kForDevice);
   // kData entries from the one that holds `from` on (it may begin below), with index <= `last`, at most
   // `bytes_max` of payload but at least one entry if there is any. Empty when `from` is at the end. kNotFound
   // when below the start. With Wait::kNo it gives what is in memory, and kNotCached if that is nothing.

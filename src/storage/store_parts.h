@@ -36,6 +36,7 @@ struct StoreParts {
   struct Collect {  // the entries of a read, up to its limits
     Index last;
     std::size_t bytes_max = 0;
+    Wait wait = Wait::kForDevice;
     std::vector<Entry> entries{};
     std::size_t bytes = 0;
     bool is_full(const EntryHeader& header, std::size_t payload_bytes) const;  // for this entry

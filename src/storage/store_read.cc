@@ -47,6 +47,7 @@ Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& ou
     if (segment->first() > out.last) return false;
     Offset next_offset = segment->prev.next_offset;
     bool full = false;
+    const std::size_t had = out.entries.size();
     const auto visit = [&](const EntryHeader& header, const Slice& payload) {
       if (header.index >= first) out.add(header, payload);
       next_offset = header.next_offset();
@@ -57,27 +58,30 @@ Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& ou
     const auto stops = [&](const EntryHeader& header, std::size_t payload_bytes) {
       return full = header.index >= first && out.is_full(header, payload_bytes);
     };
-    const Segments::How how{.chunk_bytes = chunk_for(out.bytes_max), .stops = stops};
+    const Segments::How how{.chunk_bytes = chunk_for(out.bytes_max), .wait = out.wait, .stops = stops};
     Segments::Place end{hint.next, hint.position};
     const auto read = hinted
                           ? segments.scan(log, *segment, how, end, visit)
                           : segments.scan_after(
                                 log, *segment, [&](const IndexEntry& block) { return block.index <= first; },
                                 how, end, visit);
-    if (!read) return unexpected(read.error());
-    if (!out.entries.empty()) log.hint = {segment->first(), end.index, next_offset, end.position};
-    if (full) return false;
+    const bool ends_early = !read && read.error().code == ErrorCode::kNotCached && !out.entries.empty();
+    if (!read && !ends_early) return unexpected(read.error());
+    if (ends_early ? out.entries.size() > had : !out.entries.empty())
+      log.hint = {segment->first(), end.index, next_offset, end.position};
+    if (full || ends_early) return false;
   }
   return true;
 }
 
-Result<std::vector<Entry>, Error> Store::read(LogId log_id, Index first, Index last, std::size_t bytes_max) {
+Result<std::vector<Entry>, Error> Store::read(LogId log_id, Index first, Index last, std::size_t bytes_max,
+                                              Wait wait) {
   Log& log = parts_->find(log_id);
   if (first <= log.start.index || first > log.last()) {
     return unexpected(
         not_found(log_id, "entry", first.value, log.start.index.value + 1, log.last().value + 1));
   }
-  StoreParts::Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max};
+  StoreParts::Collect out{.last = std::min(last, log.last()), .bytes_max = bytes_max, .wait = wait};
   const Index in_segments = log.segments_end().index;
   if (first <= in_segments) {
     if (log.damage) return unexpected(broken(log));
