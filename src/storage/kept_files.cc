@@ -8,6 +8,7 @@
 #include "storage/wal_scan.h"
 
 #include <algorithm>
+#include <numeric>
 
 namespace kontiki::storage {
 namespace {
@@ -15,6 +16,9 @@ namespace {
 constexpr std::uint64_t kListMagic = 0x54504B49544E4F4Bull;  // "KONTIKPT"
 constexpr std::size_t kListEntryBytes = 28;
 constexpr std::uint64_t kBlockBytes = 4096;  // of a file system: what can be given back of a file
+// A shard that has kept files in so many of its last seconds will need as many files again.
+constexpr std::size_t kRecentSeconds = 10;
+constexpr std::ptrdiff_t kBusySecondsMin = 3;
 
 }  // namespace
 
@@ -178,6 +182,8 @@ void KeptFiles::emptied(std::uint64_t number) {
   cache_.forget(wal_path(dir_, number));
   File& file = files_.at(number);
   file.is_emptied = true;
+  file.is_whole = true;
+  ++kept_by_second_.back();
   // As in the mover: what nobody reads shall not take memory.
   const auto is_read = [&](const auto& of) {
     const auto log = logs_.find(of.first);
@@ -217,17 +223,35 @@ void KeptFiles::release_if(LogId log_id, const std::function<bool(const Alive&)>
 
 void KeptFiles::remove(std::uint64_t number) {
   // The list first: without it the file is known to be on its way out.
-  for (const auto& path : {kept_list_path(dir_, number), kept_path(dir_, number)}) {
-    cache_.forget(path);
-    discarded_.take(path);
-  }
+  for (const auto& path : {kept_list_path(dir_, number), kept_path(dir_, number)}) cache_.forget(path);
+  discarded_.take(kept_list_path(dir_, number));
+  if (files_.at(number).is_whole && unused_.size() < wanted_)
+    unused_.push_back(number);
+  else
+    discarded_.take(kept_path(dir_, number));
   files_.erase(number);
   wasteful_.erase(number);
   found_wasteful_.erase(number);
 }
 
+void KeptFiles::upkeep(bool may_hold) {
+  const bool is_busy =
+      std::ranges::count_if(kept_by_second_, [](std::size_t n) { return n > 0; }) >= kBusySecondsMin;
+  wanted_ = may_hold && is_busy ? std::reduce(kept_by_second_.begin(), kept_by_second_.end()) : 0;
+  kept_by_second_.push_back(0);
+  if (kept_by_second_.size() > kRecentSeconds) kept_by_second_.pop_front();
+  for (; unused_.size() > wanted_; unused_.pop_front()) discarded_.take(kept_path(dir_, unused_.front()));
+}
+
+void KeptFiles::offer_unused(const std::function<bool(const std::string&)>& take) {
+  const std::string path = kept_path(dir_, unused_.front());
+  unused_.pop_front();
+  if (!take(path)) discarded_.take(path);
+}
+
+// The logs of a file reach their retention one after the other. Holes would spoil the file for its next use.
 bool KeptFiles::shrink_one() {
-  auto& next = wasteful_.empty() ? found_wasteful_ : wasteful_;
+  auto& next = wasteful_.size() > wanted_ ? wasteful_ : found_wasteful_;
   if (next.empty()) return false;
   shrink(next.extract(next.begin()).value());
   return true;
@@ -236,6 +260,7 @@ bool KeptFiles::shrink_one() {
 void KeptFiles::shrink(std::uint64_t number) {
   File& file = files_.at(number);
   file.bytes_held = file.bytes_alive;
+  file.is_whole = false;
   const std::string path = kept_path(dir_, number);
   const auto payloads = read_list(number);
   const auto opened = cache_.get(path, env::OpenMode::kWrite);

@@ -3,6 +3,8 @@
 // logs segments may point to. When all of these logs have removed theirs the file goes; when less than
 // half of it is alive, the rest of its space is given back. Owned by the Store, used on its shard.
 //
+// While files are kept at a high rate, those that go are held back to be written over.
+//
 // The list is durable before anything points to the file, and while it is there the file is never removed or
 // used again otherwise. A file may stay too long, but never goes too early. Format: docs/format/kept.md.
 #pragma once
@@ -15,6 +17,7 @@
 #include "storage/wal_format.h"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -59,6 +62,11 @@ class KeptFiles {
   void release_files(LogId log_id, std::uint64_t number);
   // Gives back the space of what is not alive, of one file. False if there is none of which that is worth it.
   bool shrink_one();
+  // Once a second. Removes the unused files that the next seconds will not need; all of them unless `may_hold`.
+  void upkeep(bool may_hold);
+  bool has_unused() const { return !unused_.empty(); }
+  // Offers an unused file by its path. `take` renames it, or returns false: then the file is removed.
+  void offer_unused(const std::function<bool(const std::string&)>& take);
 
   std::string path(std::uint64_t number) const;  // of a file that something points to
   std::uint64_t size() const { return files_.size(); }
@@ -70,6 +78,7 @@ class KeptFiles {
     std::uint64_t bytes_alive = 0;
     std::uint64_t bytes_held = 0;  // Invariant: >= bytes_alive
     bool is_emptied = false;
+    bool is_whole = false;  // this process has written it, and has given none of its space back
   };
   struct Alive {  // what a log has in a file
     std::uint64_t file = 0;
@@ -96,6 +105,9 @@ class KeptFiles {
   // Invariant: all files that are wasteful. Those of earlier processes come last: most were shrunk by them,
   // which is not known any more.
   std::set<std::uint64_t> wasteful_, found_wasteful_;
+  std::deque<std::size_t> kept_by_second_{0};            // numbers of files; the present second is the last
+  std::size_t wanted_ = 0;                               // unused files that may wait for their next use
+  std::deque<std::uint64_t> unused_;                     // they have no list any more. Bound: wanted_
   std::unordered_map<LogId, std::vector<Alive>> alive_;  // by file, since these are kept in their order
   std::uint64_t current_ = 0;                            // given to list_synced() last
   std::unordered_map<LogId, std::unordered_map<Index, WalPayload>> places_;  // in it

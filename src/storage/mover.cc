@@ -223,6 +223,8 @@ void Mover::release() {
 
 void Mover::flushed() {
   for (const auto number : wal_.drop_files()) kept_.emptied(number);
+  if (kept_.has_unused() && wal_.wants_spare())
+    kept_.offer_unused([this](const std::string& path) { return wal_.reuse(path); });
   if (active() && wal_.files().begin()->first > file_) {
     file_ = 0;
     released_ = false;

@@ -217,6 +217,8 @@ void Store::upkeep() {
   if (!parts_->wal.has_staged()) parts_->wal.seal();
   parts_->wal.look_ahead();
   if (parts_->lengthening == env::TimerId::kNone) parts_->lengthen_wal();
+  parts_->kept.upkeep(!parts_->is_nearly_full);
+  parts_->discarded.empty();
   // As many as a second of full speed makes, but the shard has others to serve.
   const std::int64_t until_us = parts_->clock.monotonic_us() + kShrinkUs;
   while (parts_->kept.shrink_one() && parts_->clock.monotonic_us() < until_us) {
@@ -238,6 +240,7 @@ void StoreParts::lengthen_wal() {
 void Store::close() {
   parts_->closed = true;
   parts_->compactor.stop();
+  parts_->kept.upkeep(false);
   parts_->executor.cancel(std::exchange(parts_->lengthening, env::TimerId::kNone));
   // What the disk has no room for was not acknowledged.
   if (!parts_->wal.flush_now()) return;

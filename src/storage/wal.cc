@@ -382,6 +382,11 @@ std::vector<std::uint64_t> Wal::drop_files() {
   return kept;
 }
 
+bool Wal::reuse(const std::string& path) {
+  const auto file = disk_.open(path, env::OpenMode::kRead);
+  return file && keep_as_spare(path, size_of(**file, path));
+}
+
 // A file keeps its length in its next use, and bytes() does not count the unused part. A full disk would never get
 // the rest of an overlong file back.
 bool Wal::keep_as_spare(const std::string& path, std::uint64_t bytes) {

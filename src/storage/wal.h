@@ -78,6 +78,10 @@ class Wal {
   // By a piece of zeros, if it is to be; true if there is more to do.
   bool lengthen();
 
+  bool wants_spare() const { return !has_spare_ && !gives_back_; }
+  // A file of an earlier use, in the same folder, becomes the spare. False if it is not fit for that.
+  bool reuse(const std::string& path);
+
   // What is not needed is removed, and not kept for a next file.
   void set_gives_back(bool gives_back) { gives_back_ = gives_back; }
   // The next flush says that files below `number` are not needed. drop_files() removes them after that flush,
