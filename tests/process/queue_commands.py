@@ -118,7 +118,7 @@ class DeadLetters(QueueTest):
         self.send("dlq", letter("a", "__connect.errors.", topic="t"))
         self.assertEqual(len(self.ask("dlq list dlq")), 1)
         for line in "dlq redrive dlq", "consume dlq --share g", "topic delayed dlq":
-            self.fails(line, REFUSED, "--share-groups true")
+            self.fails(line, REFUSED, "feature level")
 
 
 def delayed(value, due_ms):
