@@ -94,9 +94,10 @@ void Sender::load(Replica& replica, const storage::Piece& piece) {
   if (loads_ == kFeedLoadsMax) return unloaded_.push_back(replica.id());
   ++loads_;
   if (replica.state.loads < kFutileLoads) ++replica.state.loads;
-  shard_.store->load(piece, [this, id = replica.id()] {
+  shard_.store->load(piece, [this, alive = std::weak_ptr(alive_), id = replica.id()] {
+    if (alive.expired() || shard_.closed) return;
     --loads_;
-    if (!shard_.closed) load_ended(id);
+    load_ended(id);
   });
 }
 

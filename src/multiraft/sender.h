@@ -5,6 +5,7 @@
 #include "base/queue.h"
 #include "multiraft/log_reader.h"
 
+#include <memory>
 #include <vector>
 
 namespace kontiki::multiraft {
@@ -29,6 +30,7 @@ class Sender {
   Queue<LogId> unfed_;     // replicas whose peers wait for entries from segments
   Queue<LogId> unloaded_;  // replicas that wait until a load may begin
   std::size_t loads_ = 0;  // under way
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // a load may end after the shard
 };
 
 }  // namespace kontiki::multiraft
