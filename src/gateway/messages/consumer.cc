@@ -148,6 +148,7 @@ Task<> Consumer::subscribe(const Subscription& subscription) {
   auto step = [this] { return heartbeat(); };
   const Task<> joining = client_->insist(step);
   Outcome<> joined = co_await attempt(joining);
+  if (joined) may_be_member_ = {};
   if (!joined) subscription_ = before;
   if (subscription_.empty() && member_.epoch > 0) co_await unsubscribe();  // it has joined before it failed
   if (subscription_.empty()) member_ = {};
