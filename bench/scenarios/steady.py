@@ -11,7 +11,7 @@ from rig import Kontiki, kontiki, series
 from scenarios import Result, Row, Run, checked, median_p99_us
 from scenarios.reading import KIB, MIB, PARTITIONS
 
-RETAINED_BYTES = 256 * MIB  # of each partition; three brokers then need about 15 GB
+RETAINED_BYTES = 256 * MIB  # of each partition; three brokers then need about 20 GB
 MINUTES = 10
 BATCH = 250
 FILL_SECONDS_MAX = 300

@@ -59,7 +59,7 @@ class ByteWriter {
  private:
   void grow(std::size_t more_bytes);
 
-  // A vector takes five times the instructions to append a field.
+  // It is no vector, because a vector's insert() is slow for a few bytes.
   std::unique_ptr<std::byte[]> out_;
   std::size_t size_ = 0;
   std::size_t capacity_ = 0;  // Invariant: >= size_

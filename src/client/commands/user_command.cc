@@ -93,7 +93,7 @@ Outcome<void> remove_user(Io& io, Session& session, const UserOptions& options) 
     return failed(
         ExitCode::kNotFound,
         fmt::format(
-            "user {} does not exist in the cluster; see `kontiki user list`. A user of the brokers' --users is removed from that file",
+            "user {} does not exist in the cluster; see `kontiki user list`. To delete a user of --users, take it out of that file",
             options.name));
   if (auto confirmed = confirm(io, "delete user " + user->user); !confirmed) return confirmed;
   auto deleted =
