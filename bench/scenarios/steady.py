@@ -50,10 +50,11 @@ def retention(bench: Any) -> Result:
     return result
 
 
-def probe(servers: Kontiki, bench: Any) -> Run:
-    """With librdkafka, which follows the leaders as they return."""
+def probe(servers: Kontiki, bench: Any, watched: Kontiki) -> Run:
+    """With librdkafka, which follows the leaders as they return. The work of `watched` is no noise."""
     return dict(checked(servers.load(topic="probe", no_create=True, partitions=PARTITIONS, size=KIB, rate=1000,
-                                     window=10_000, warmup=0.2, seconds=min(PROBE_SECONDS, bench.seconds))))
+                                     window=10_000, warmup=0.2, seconds=min(PROBE_SECONDS, bench.seconds),
+                                     watch=watched.pids)))
 
 
 def wait_until_filled(servers: Kontiki) -> float:
@@ -79,13 +80,13 @@ def returning(bench: Any) -> Result:
         servers = Kontiki(servers.host, servers.brokers)
         with ThreadPoolExecutor(1) as pool:
             filled = pool.submit(wait_until_filled, servers)
-            during = [probe(others, bench)]
+            during = [probe(others, bench, servers)]
             while not filled.done():
-                during.append(probe(others, bench))
+                during.append(probe(others, bench, servers))
             took = filled.result() - begin
         received = sum(series([away], "kontiki_wal_flushed_bytes_total").values())
         bench.settle()
-        after = [probe(servers, bench) for _ in range(bench.repeats(PROBES_AFTER))]
+        after = [probe(servers, bench, servers) for _ in range(bench.repeats(PROBES_AFTER))]
     runs = {f"{name} {i}": run for name, some in (("during", during), ("after", after))
             for i, run in enumerate(some, 1)}
     return Result([Row(f"filling with {received / 1e9:.1f} GB", received / took / 1e6, "MB/s",
