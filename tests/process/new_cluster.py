@@ -26,7 +26,7 @@ class NewCluster(CommandTest):
         brokers[0].wait_ready()
         self.do("topic create voyages")
         self.assertEqual(self.ask("topic describe voyages")[0]["replication_factor"], 3)
-        self.assertIn("--share-groups", self.attempt("consume voyages --share crew -e")[2])
+        self.assertIn("feature level 1", self.attempt("consume voyages --share crew -e")[2])
 
     def test_an_only_seed_that_founds_again_is_not_ready_beside_its_former_cluster(self):
         seed, = self.make_brokers(1)

@@ -83,7 +83,7 @@ TEST(QuotasInAMixedCluster, AreRefusedUntilEveryBrokerKnowsThem) {
   request.entries.push_back({{{"user", "a"}}, {{"producer_byte_rate", 7}}});
   TestClient client = world.client(2);
   EXPECT_THAT(client.call(request, 1).entries.at(0).error_message.value_or(""),
-              testing::HasSubstr("every broker"));
+              testing::HasSubstr("need feature level 5"));
   EXPECT_EQ(client.call(kafka::DescribeClientsRequest(), 0).error_code,
             kafka::ErrorCode::kUnsupportedVersion);
 }
