@@ -35,6 +35,11 @@ class File {
   virtual ~File() = default;  // closes, does not sync
   // Writes the pieces one after the other from byte `at` on, growing the file as needed. All or an error.
   virtual DiskResult<void> write(std::uint64_t at, std::span<const Slice> pieces) = 0;
+  // As write, for many bytes that are synced next and hardly read soon. They may bypass the system's memory. Then
+  // they are lost without a sync, other Files see them only after it, and the file grows by zeros to a whole page.
+  virtual DiskResult<void> write_direct(std::uint64_t at, std::span<const Slice> pieces) {
+    return write(at, pieces);
+  }
   // Reads up to into.size() bytes from byte `at` on; fewer only at the end of the file.
   virtual DiskResult<std::size_t> read(std::uint64_t at, std::span<std::byte> into) = 0;
   // As read, without waiting for the device: only as far as the bytes are in the system's memory, kNotCached

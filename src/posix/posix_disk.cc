@@ -1,6 +1,7 @@
 #include "posix/posix_disk.h"
 
 #include "posix/descriptor.h"
+#include "posix/direct_writes.h"
 #include "posix/page_cache.h"
 #include "posix/posix_clock.h"
 #include "posix/slow_removal.h"
@@ -65,7 +66,9 @@ struct OpenFile : Descriptor {
   std::optional<DiskError> sync_error;  // of the first sync that failed; guarded by syncing
 };
 
-DiskResult<void> flush(OpenFile& file) {
+DiskResult<void> flush(OpenFile& file, DirectWrites* direct) {
+  if (direct != nullptr)
+    if (auto finished = direct->finish(); !finished) return finished;
   // A failure is not retried: Linux has marked the pages clean by then, and a second call would lie. It tells
   // of the failure only once, so whoever syncs the file meanwhile waits to hear of it, too.
   const std::lock_guard lock(file.syncing);
@@ -94,6 +97,7 @@ class PosixFile : public env::File {
       : file_(std::make_shared<OpenFile>(descriptor)), syncs_(syncs), loads_(loads), pacer_(pacer) {}
 
   DiskResult<void> write(std::uint64_t at, std::span<const Slice> pieces) override {
+    if (auto ready = before_change(at); !ready) return ready;
     std::size_t skip = 0;  // bytes of the first piece that a short write took
     while (!pieces.empty()) {
       if (skip == pieces.front().size()) {
@@ -116,12 +120,20 @@ class PosixFile : public env::File {
     return {};
   }
 
+  DiskResult<void> write_direct(std::uint64_t at, std::span<const Slice> pieces) override {
+    if (!std::exchange(has_tried_direct_, true)) direct_ = DirectWrites::of(file_->number());
+    if (direct_ != nullptr && direct_->add(at, pieces)) return {};
+    return write(at, pieces);
+  }
+
   DiskResult<std::size_t> read(std::uint64_t at, std::span<std::byte> into) override {
+    if (auto ready = before_read(); !ready) return unexpected(ready.error());
     read_ahead(true);
     return read_from(file_->number(), at, into);
   }
 
   DiskResult<std::size_t> read_cached(std::uint64_t at, std::span<std::byte> into) override {
+    if (auto ready = before_read(); !ready) return unexpected(ready.error());
     read_ahead(false);
     const bool is_wanted = !into.empty();
     if (file_->is_told) into = into.first(cached_prefix(file_->number(), at, into.size()));
@@ -144,6 +156,7 @@ class PosixFile : public env::File {
 
   void cache_async(std::uint64_t at, std::size_t bytes, Buffer into, env::Executor& executor,
                    std::move_only_function<void(Slice)> done) override {
+    static_cast<void>(before_read());  // the next read reports a failure
     loads_.add([file = file_, at, bytes, into = std::move(into), &pacer = pacer_, &executor,
                 done = std::move(done)]() mutable {
       if (!load(file->number(), at, bytes, pacer)) file->is_told = false;
@@ -160,6 +173,7 @@ class PosixFile : public env::File {
   }
 
   DiskResult<void> truncate(std::uint64_t size) override {
+    if (auto ready = before_change(size); !ready) return ready;
     if (retried([&] { return ::ftruncate(file_->number(), static_cast<off_t>(size)); }) != 0) {
       if (errno == EINVAL) return unexpected(DiskError::kDenied);  // opened for reading
       return failed();
@@ -168,6 +182,7 @@ class PosixFile : public env::File {
   }
 
   DiskResult<void> punch(std::uint64_t at, std::uint64_t bytes) override {
+    if (auto ready = before_change(at); !ready) return ready;
     const auto call = [&] {
       return ::fallocate(file_->number(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(at),
                          static_cast<off_t>(bytes));
@@ -176,20 +191,26 @@ class PosixFile : public env::File {
     return {};
   }
 
-  DiskResult<void> sync() override { return flush(*file_); }
+  DiskResult<void> sync() override { return flush(*file_, direct_.get()); }
 
   void drop_cache() override { drop_full_pages(file_->number()); }
 
   void sync_async(env::Executor& executor, std::move_only_function<void(DiskResult<void>)> done) override {
     pacer_.flushes(PosixClock().monotonic_us());
-    syncs_.add([file = file_, &pacer = pacer_, &executor, done = std::move(done)]() mutable {
-      const auto result = flush(*file);
-      pacer.flushes(PosixClock().monotonic_us());
-      executor.post([result, done = std::move(done)]() mutable { done(result); });
-    });
+    syncs_.add(
+        [file = file_, direct = direct_, &pacer = pacer_, &executor, done = std::move(done)]() mutable {
+          const auto result = flush(*file, direct.get());
+          pacer.flushes(PosixClock().monotonic_us());
+          executor.post([result, done = std::move(done)]() mutable { done(result); });
+        });
   }
 
  private:
+  DiskResult<void> before_read() { return direct_ == nullptr ? DiskResult<void>() : direct_->finish(); }
+  DiskResult<void> before_change(std::uint64_t at) {
+    return direct_ == nullptr ? DiskResult<void>() : direct_->before_change(at);
+  }
+
   DiskResult<std::size_t> write_some(std::uint64_t at, std::span<const Slice> pieces, std::size_t skip) {
     iovec parts[kWritePiecesPerCall];
     const std::size_t count = std::min(pieces.size(), kWritePiecesPerCall);
@@ -211,6 +232,8 @@ class PosixFile : public env::File {
   }
 
   const std::shared_ptr<OpenFile> file_;  // shared with what is under way in the background
+  std::shared_ptr<DirectWrites> direct_;  // likewise; null without direct writes
+  bool has_tried_direct_ = false;
   Workers& syncs_;
   Workers& loads_;
   LoadPacer& pacer_;

@@ -15,7 +15,8 @@ constexpr std::size_t kAheadBytesMin = 2u << 20;
 constexpr std::size_t kAheadBytes = 3u << 20;
 constexpr std::size_t kLengthenBytes = 128u << 10;  // in one go: pages that are new take the kernel a while
 constexpr std::size_t kPageBytes = 4096;
-constexpr std::int64_t kRoomRetryUs = 100'000;  // of a flush that found no room on the disk
+constexpr std::size_t kDirectBytesMin = 32U << 10;  // of a batch; the page cache takes smaller ones as fast
+constexpr std::int64_t kRoomRetryUs = 100'000;      // of a flush that found no room on the disk
 
 std::uint64_t page_begin(std::uint64_t at) {
   return at / kPageBytes * kPageBytes;
@@ -224,7 +225,9 @@ bool Wal::write_batch(Batch& batch) {
   const std::uint64_t page_end = (end + kPageBytes - 1) / kPageBytes * kPageBytes;
   const std::uint64_t padding = end < file_bytes_held_ ? std::min(page_end, file_bytes_held_) - end : 0;
   batch.pieces.push_back(zeros_.sub(0, static_cast<std::size_t>(padding)));
-  const auto written = file_->write(file_end_, batch.pieces);
+  const bool is_direct = bytes >= kDirectBytesMin && !gives_back_ && read_at_ < files_.begin()->first;
+  const auto written =
+      is_direct ? file_->write_direct(file_end_, batch.pieces) : file_->write(file_end_, batch.pieces);
   batch.pieces.pop_back();
   if (!written && !finds_room(written, "write", wal_path(dir_, file_number_))) {
     static_cast<void>(file_->truncate(file_bytes_held_));  // a part of it may have taken the last room
@@ -339,7 +342,8 @@ void Wal::seal() {
 
 void Wal::look_ahead() {
   const bool grows = file_end_ != std::exchange(looked_at_, file_end_);
-  if (grows && file_bytes_held_ - file_end_ < kAheadBytesMin)
+  const bool outruns = synced_bytes_ - std::exchange(synced_bytes_at_look_, synced_bytes_) > 4 * kAheadBytes;
+  if (grows && !outruns && file_bytes_held_ - file_end_ < kAheadBytesMin)
     wanted_bytes_ = std::min<std::uint64_t>(page_begin(file_end_ + kAheadBytes), file_bytes_);
 }
 

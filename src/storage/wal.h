@@ -78,6 +78,10 @@ class Wal {
   // By a piece of zeros, if it is to be; true if there is more to do.
   bool lengthen();
 
+  // A reader is behind the tails, and may soon want the newest files. Their bytes go through the system's memory
+  // until the present file is emptied.
+  void note_cold_read() { read_at_ = staging_file_; }
+
   bool wants_spare() const { return !has_spare_ && !gives_back_; }
   // A file of an earlier use, in the same folder, becomes the spare. False if it is not fit for that.
   bool reuse(const std::string& path);
@@ -146,7 +150,9 @@ class Wal {
   std::uint64_t file_end_ = 0;         // of what counts in it
   std::uint64_t file_bytes_held_ = 0;  // Invariant: >= file_end_; what is between is old or zero
   std::uint64_t looked_at_ = 0;        // file_end_ when look_ahead() last did
-  std::uint64_t wanted_bytes_ = 0;     // the file is to be lengthened until there
+  std::uint64_t synced_bytes_at_look_ = 0;
+  std::uint64_t read_at_ = 0;       // staging_file_ at the last cold read
+  std::uint64_t wanted_bytes_ = 0;  // the file is to be lengthened until there
   bool has_spare_ = false;
   Slice spare_header_;  // that is durable in the spare, if any
   bool gives_back_ = false;

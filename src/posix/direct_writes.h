@@ -1,0 +1,53 @@
+// DirectWrites: the writes of one file that bypass the page cache (O_DIRECT), which halves their CPU time. The shard
+// copies the bytes into whole pages and reserves their room. The thread that syncs the file writes them. Owned by
+// a file of PosixDisk; only finish() may be called off the file's shard.
+#pragma once
+
+#include "env/disk.h"
+#include "posix/descriptor.h"
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace kontiki::posix {
+
+class DirectWrites {
+ public:
+  static constexpr std::size_t kPageBytes = 4096;
+
+  // Returns null unless the file system writes directly and into reserved room, as ext4 and XFS do. `file` outlives
+  // the result.
+  static std::unique_ptr<DirectWrites> of(int file);
+  DirectWrites(int file, int direct) : file_(file), direct_(direct) {}
+
+  // Returns false if the caller has to write the bytes through the page cache, for example to learn that the disk is full.
+  bool add(std::uint64_t at, std::span<const Slice> pieces);
+  // Writes all that was added. After a failure every call fails.
+  env::DiskResult<void> finish();
+  // Must precede each change of the file through the page cache, from byte `at` on.
+  env::DiskResult<void> before_change(std::uint64_t at);
+
+ private:
+  struct Pages {
+    std::uint64_t at = 0;
+    Slice bytes;  // aligned to a page, in memory and in the file
+    std::uint64_t end() const { return at + bytes.size(); }
+  };
+  bool read_page(std::uint64_t at, std::byte* into);
+
+  const int file_;
+  const Descriptor direct_;
+  // A copy of the last page that was added. The next write of a log begins in it, and the page cache lacks it.
+  Pages last_;
+  std::uint64_t added_end_ = 0;  // all added pages lie below
+
+  std::mutex mutex_;
+  std::vector<Pages> waiting_;           // guarded by mutex_; bounded by the caller's bytes between two syncs
+  std::optional<env::DiskError> error_;  // guarded by mutex_
+};
+
+}  // namespace kontiki::posix
