@@ -125,6 +125,7 @@ Metrics ShardBroker::collect() {
   all.wal_flushed_bytes = storage.flushed_bytes;
   all.open_files = storage.open_files;
   all.tail_bytes = storage.tail_memory_bytes;
+  all.read_cache_bytes = storage.read_cache_bytes;
   all.flush_times = raft_.flush_times();
   all.commit_times = raft_.commit_times();
   return all;

@@ -360,6 +360,9 @@ void show_storage(Page& page, const broker::Metrics& metrics) {
              metrics.kept_bytes);
   page.gauge("kontiki_storage_open_files", "Files that the storage has open.", metrics.open_files);
   page.gauge("kontiki_tail_cache_bytes", "Bytes of recent entries held in memory.", metrics.tail_bytes);
+  page.gauge("kontiki_read_cache_bytes",
+             "Bytes of older batches held in memory for consumers that are behind.",
+             metrics.read_cache_bytes);
 }
 
 }  // namespace

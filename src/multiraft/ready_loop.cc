@@ -143,7 +143,10 @@ void ReadyLoop::carry_out(Replica& replica, raft::Effects& effects, std::span<co
   }
   for (raft::Message& message : effects.send_now) shard_.sender.send(replica, std::move(message));
   for (NodeId peer : effects.snapshot_needed) shard_.transfers.send(replica, peer);
-  if (effects.role) replica.state.notices.push_back(*effects.role);
+  if (effects.role) {
+    replica.state.notices.push_back(*effects.role);
+    shard_.store->set_has_consumers(replica.id(), effects.role->role == raft::Role::kLeader);
+  }
   if (effects.commit) {
     shard_.store->set_committed(replica.id(), effects.commit->to);
     auto* last = replica.state.notices.empty()

@@ -58,8 +58,9 @@ constexpr std::uint64_t kLowDiskShare = 10;  // less than one part in so many is
 constexpr std::size_t kWalBytes = 256u << 20;
 constexpr std::size_t kWalBytesMinPerShard = 64u << 20;
 constexpr std::size_t kWalFiles = 4;
-constexpr std::size_t kOwnFiles = 512;          // logs, other brokers, the operator's pages
-constexpr std::size_t kOwnFilesPerShard = 512;  // segments that are kept open, and other brokers
+constexpr std::size_t kReadCacheBytes = 256U << 20;  // of all shards together
+constexpr std::size_t kOwnFiles = 512;               // logs, other brokers, the operator's pages
+constexpr std::size_t kOwnFilesPerShard = 512;       // segments that are kept open, and other brokers
 constexpr std::size_t kProbeConnections =
     64;  // of the HTTP port, beyond those that streams and workers may hold
 
@@ -129,6 +130,7 @@ broker::BrokerOptions broker_options(const ServerConfig& config, std::size_t sha
   options.node.storage.wal_bytes_max =
       std::max(at_most_an_eighth_of_memory(kWalBytes) / shards, kWalBytesMinPerShard);
   options.node.storage.wal_file_bytes = options.node.storage.wal_bytes_max / kWalFiles;
+  options.node.storage.read_cache_bytes = at_most_an_eighth_of_memory(4 * kReadCacheBytes) / 4 / shards;
   options.node.storage.open_files_max =
       std::min(options.node.storage.open_files_max, files.own / (2 * shards));
   options.limits.connections_max = connections_max(config.limits.connections_max, files);

@@ -66,8 +66,9 @@ struct Log {
   // Number of resets, below; above, of its creation by this process: the same id can be removed and created
   // again. An asynchronous step that began in another epoch is void.
   std::uint64_t epoch = 0;
-  bool folder = false;    // it has (or had) a folder on disk
-  bool cleaning = false;  // old segments wait for a reset to become durable; no new ones until then
+  bool has_consumers = false;  // it may have, so its batches pass through the ReadCache
+  bool folder = false;         // it has (or had) a folder on disk
+  bool cleaning = false;       // old segments wait for a reset to become durable; no new ones until then
   std::optional<std::string> damage;  // of acknowledged entries in segments, which are then not listed above
   // Since when there have been records behind this offset, where the last complete segment ended.
   Offset incomplete_from = kNoOffset;

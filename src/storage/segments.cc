@@ -198,6 +198,7 @@ Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsyn
       if (segment.last == segment.prev.index) log.segments.pop_back();
       return {total, false};
     }
+    read_cache_.add(log, segment.last);
     log.tail.drop_to(segment.last);
     total += bytes;
   }
@@ -289,6 +290,7 @@ void Segments::replace(Log& log, Segment& segment, const Segment& copy, const In
   require(disk_.rename(copy_path, path), "rename", copy_path);
   require(disk_.sync_dir(folder), "sync the folder", folder);
   segment = copy;
+  read_cache_.forget(log.id);
   log.hint = {};
   (void)write_new_index(log.id, segment, indexer);  // without one, the next read makes it
 }

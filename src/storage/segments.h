@@ -10,6 +10,7 @@
 #include "storage/kept_files.h"
 #include "storage/loaded.h"
 #include "storage/log.h"
+#include "storage/read_cache.h"
 #include "storage/segment_format.h"
 #include "storage/store_types.h"
 
@@ -112,6 +113,7 @@ class Segments {
                                  Place& place, const Visitor& visit);
 
   Loaded& loaded() { return loaded_; }
+  ReadCache& read_cache() { return read_cache_; }
 
   // ---- recovery
   // Builds log.segments from the folder according to log.start and log.durable, puts their terms into
@@ -160,6 +162,7 @@ class Segments {
   const std::string dir_;
   const Options& options_;
   Loaded loaded_;
+  ReadCache read_cache_{options_};
 };
 
 std::vector<std::byte> encode_index_entries(const std::vector<IndexEntry>& entries);

@@ -69,6 +69,7 @@ void Store::remove(LogId log_id) {
   const bool folder = it->second->folder;
   const bool doubtful = it->second->hard.doubt.open;
   parts_->logs.erase(it);
+  parts_->segments.read_cache().forget(log_id);
   parts_->after_flush([this, log_id] {
     if (!has(log_id)) parts_->kept.release(log_id, Index(std::numeric_limits<std::uint64_t>::max()));
   });
@@ -134,6 +135,7 @@ void StoreParts::restart_log(Log& to, const LogStart& start) {
   to.tail.cut(Index(0));
   to.terms.clear();
   to.segments.clear();
+  segments.read_cache().forget(to.id);
   to.start = start;
   to.durable = {.last = start, .first = Index(0), .bytes = 0};
   to.committed = start.index;
@@ -198,6 +200,10 @@ void Store::set_committed(LogId log_id, Index committed) {
   to.committed = std::max(to.committed, std::min(committed, to.last()));
 }
 
+void Store::set_has_consumers(LogId log_id, bool has_consumers) {
+  parts_->find(log_id).has_consumers = has_consumers;
+}
+
 std::uint64_t Store::size_bytes(LogId log_id, Counted counted) const {
   const Log& log = parts_->find(log_id);
   return log.size_bytes(counted);
@@ -224,6 +230,7 @@ void Store::upkeep() {
   while (parts_->kept.shrink_one() && parts_->clock.monotonic_us() < until_us) {
   }
   parts_->segments.loaded().drop_old();
+  parts_->segments.read_cache().drop_old();
   parts_->mover.go_on_idle(parts_->holds_too_much());
   parts_->mover.start_if_due(parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2);
   if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->mover.start_if_due(0, 0);
@@ -268,7 +275,8 @@ Stats Store::stats() const {
           .flushed_bytes = parts_->wal.synced_bytes(),
           .open_files = parts_->files.size(),
           .tail_bytes = parts_->tail_bytes(),
-          .tail_memory_bytes = memory};
+          .tail_memory_bytes = memory,
+          .read_cache_bytes = parts_->segments.read_cache().bytes()};
 }
 
 const Uuid& Store::id() const {

@@ -86,6 +86,8 @@ class Store {
 
   // ---- a log
   void set_committed(LogId log_id, Index committed);
+  // Batches of such a log stay in memory for a while after their move to segments.
+  void set_has_consumers(LogId log_id, bool has_consumers);
   LogStart start(LogId log_id) const;
   Index last(LogId log_id) const;
   Offset next_offset(LogId log_id) const;  // log end offset, uncommitted entries included

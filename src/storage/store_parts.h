@@ -41,6 +41,8 @@ struct StoreParts {
     std::size_t bytes = 0;
     bool is_full(const EntryHeader& header, std::size_t payload_bytes) const;  // for this entry
     bool add(const EntryHeader& header, const Slice& payload);                 // false if it is
+    // Only the device has the next entry, and the read has others to return.
+    bool ends_before(const Result<void, Error>& read) const;
   };
   Log& find(LogId log_id) const;
   std::string damaged_folder_of(LogId log_id) const {
@@ -68,6 +70,7 @@ struct StoreParts {
   void lengthen_wal();  // piece by piece, with pauses
 
   // store_read.cc
+  void note_cold_read(Log& log);
   Result<bool, Error> read_segments(Log& log, Index first, Collect& out);  // false: full before their end
   // The data entries among which a lookup by timestamp chooses.
   struct Span {

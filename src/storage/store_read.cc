@@ -40,8 +40,17 @@ bool StoreParts::Collect::add(const EntryHeader& header, const Slice& payload) {
   return true;
 }
 
-Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& out) {
+bool StoreParts::Collect::ends_before(const Result<void, Error>& read) const {
+  return !read && read.error().code == ErrorCode::kNotCached && !entries.empty();
+}
+
+void StoreParts::note_cold_read(Log& log) {
   log.read_at = wal.staging_file();
+  wal.note_cold_read();
+}
+
+Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& out) {
+  note_cold_read(log);
   const auto begin = std::ranges::lower_bound(log.segments, first, {}, &Segment::last);
   for (auto segment = begin; segment != log.segments.end(); ++segment) {
     if (segment->first() > out.last) return false;
@@ -65,7 +74,7 @@ Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& ou
                           : segments.scan_after(
                                 log, *segment, [&](const IndexEntry& block) { return block.index <= first; },
                                 how, end, visit);
-    const bool ends_early = !read && read.error().code == ErrorCode::kNotCached && !out.entries.empty();
+    const bool ends_early = out.ends_before(read);
     if (!read && !ends_early) return unexpected(read.error());
     if (ends_early ? out.entries.size() > had : !out.entries.empty())
       log.hint = {segment->first(), end.index, next_offset, end.position};
@@ -114,10 +123,14 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
     if (!wanted(header) && !out.entries.empty()) passed_bytes += sizeof(Entry) + payload_bytes;
     return passed_bytes > kPassedBytesMax;
   };
-  const LogStart end = log.segments_end();
-  if (from < end.next_offset) {
+  const bool is_in_segments = from < log.segments_end().next_offset;
+  const auto cached =
+      is_in_segments ? parts_->segments.read_cache().from_offset(log_id, from) : std::span<const Entry>();
+  for (const Entry& entry : cached)
+    if (!out.add(entry.header, entry.payload)) return std::move(out.entries);
+  if (is_in_segments && cached.empty()) {
     if (log.damage) return unexpected(broken(log));
-    log.read_at = parts_->wal.staging_file();
+    parts_->note_cold_read(log);
     const auto begin = std::ranges::upper_bound(log.segments, from, {}, &Segment::next_offset);
     for (auto segment = begin; segment != log.segments.end() && segment->first() <= out.last; ++segment) {
       bool full = false;
@@ -142,7 +155,7 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
                  : parts_->segments.scan_after(
                        log, *segment, [&](const IndexEntry& block) { return block.offset <= from; }, how,
                        place, visit);
-      const bool cut_short = !read && read.error().code == ErrorCode::kNotCached && !out.entries.empty();
+      const bool cut_short = out.ends_before(read);
       if (!read && !cut_short) return unexpected(read.error());
       if (read || visited) log.hint = {segment->first(), place.index, next_offset, place.position};
       if (passed_bytes > kPassedBytesMax) log.hint = {};

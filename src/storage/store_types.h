@@ -28,6 +28,7 @@ struct Options {
   // A payload of at least this size is not copied to its segment if half of its WAL file is such: the file is
   // kept. Below kept_alone_bytes_min(), a payload is kept only if its log fills much of the file.
   std::size_t kept_payload_bytes_min = 8u << 10;
+  std::size_t read_cache_bytes = 0;              // see read_cache.h
   std::size_t segment_bytes = 1u << 30;          // default of logs
   std::size_t index_interval_bytes = 16u << 10;  // one sparse index entry per so many bytes of a segment
   std::uint64_t seed = 1;                        // of ids: should differ between nodes and starts
@@ -92,6 +93,7 @@ struct Stats {                  // of the shard
   std::uint64_t open_files = 0;
   std::uint64_t tail_bytes = 0;         // of the payloads that are in memory
   std::uint64_t tail_memory_bytes = 0;  // the same, with Options::entry_memory_bytes for each entry
+  std::uint64_t read_cache_bytes = 0;
 };
 
 // The entries that count for the size of a log.

@@ -80,7 +80,8 @@ void Metrics::add(const Metrics& other) {
                                 &Metrics::wal_flushes,
                                 &Metrics::wal_flushed_bytes,
                                 &Metrics::open_files,
-                                &Metrics::tail_bytes})
+                                &Metrics::tail_bytes,
+                                &Metrics::read_cache_bytes})
     this->*counter += other.*counter;
   share.add(other.share);
   flush_times.add(other.flush_times);

@@ -141,6 +141,7 @@ struct Metrics {
   std::uint64_t wal_flushed_bytes = 0;
   std::uint64_t open_files = 0;
   std::uint64_t tail_bytes = 0;  // of entries held in memory
+  std::uint64_t read_cache_bytes = 0;
   Histogram flush_times;
   Histogram commit_times;
 

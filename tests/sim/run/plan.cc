@@ -171,6 +171,12 @@ void draw_seeds(Plan& plan) {
   plan.seeds = prng.chance(1, 3) ? 1 + prng.below(plan.nodes) : plan.nodes;
 }
 
+// The read cache has dice of its own, too.
+void draw_read_cache(Plan& plan) {
+  Prng prng(plan.seed ^ 0x6361636865ULL);
+  plan.node.storage.read_cache_bytes = one_of<std::size_t>(prng, {0, 0, 64U << 10, 4U << 20});
+}
+
 }  // namespace
 
 const char* name_of(FaultKind kind) {
@@ -205,6 +211,7 @@ Plan draw_plan(std::uint64_t seed) {
   draw_parts(plan);
   draw_shares(plan);
   draw_queues(plan);
+  draw_read_cache(plan);
   plan.settle();
   return plan;
 }
