@@ -154,6 +154,9 @@ function(kontiki_test name)
     add_test(NAME unit_${name} COMMAND test_${name} --gtest_brief=1)
     set_tests_properties(unit_${name} PROPERTIES LABELS unit TIMEOUT 600)
   endif()
+  if(name STREQUAL "storage")  # the longest test under sanitizers
+    set_tests_properties(unit_storage PROPERTIES COST 200)
+  endif()
 endfunction()
 
 # The faulty environment (library kontiki_sim of tests/sim/*.cc), the simulator of whole clusters on top of it

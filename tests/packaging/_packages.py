@@ -40,7 +40,8 @@ class PackageTest(ProcessTest):
                    f"lowerdir=/,upperdir={folders['upper']},workdir={folders['work']}")
         run("mount", "-t", "proc", "proc", self.root / "proc")
         self.addCleanup(run, "umount", "-l", self.root / "proc")
-        self.package = Path(run(PACKAGING / "deb.sh", KONTIKI, self.root / "packages").strip())
+        quickly = {**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
+        self.package = Path(run(PACKAGING / "deb.sh", KONTIKI, self.root / "packages", env=quickly).strip())
 
     def inside(self, *words):
         return run("chroot", self.root, *words, env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
