@@ -26,8 +26,8 @@ kontiki_module(transaction)
 kontiki_module(metadata)
 kontiki_module(multiraft)
 kontiki_module(broker LIBS spdlog xxhash re2 json
-  COLD admin/*.cc api/brokers/*.cc api/security/*.cc api/topics/*.cc api/permits/permit_admin.cc api/audit_*.cc
-    api/alter_*.cc api/delete_*.cc api/*describe*.cc api/list_*.cc api/redrive*.cc
+  COLD admin/*.cc api/brokers/*.cc api/groups/*.cc api/security/*.cc api/topics/*.cc api/dispatch.cc api/audit_*.cc
+    api/alter_*.cc api/delete_*.cc api/*describe*.cc api/list_*.cc api/redrive*.cc api/permit_admin.cc api/permit_groups.cc
   HOT api/topics/metadata.cc)
 kontiki_module(http LIBS spdlog prometheus)
 kontiki_module(posix LIBS spdlog asio openssl curl)

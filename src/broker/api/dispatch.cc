@@ -1,51 +1,9 @@
 #include "broker/api/dispatch.h"
 
-#include "broker/api/audit_trail.h"
-#include "broker/api/handlers.h"
-#include "broker/api/quotas/within_quota.h"
-#include "broker/api/topic_ids.h"
-#include "broker/shard/shard_context.h"
-#include "kafka/all_messages.h"
-
-#include <algorithm>
+#include "broker/api/serve_request.h"
 
 namespace kontiki::broker {
 namespace {
-
-template <class Request>
-auto permit_and_audit(const RequestContext& context, Request& request) {
-  Permit<typename kafka::MessageOf<Request>::Response> permitted;
-  const bool is_audited = context.shard.options().access.audit != nullptr;
-  boost::json::value change = is_audited ? AuditTrail::change_in(context, request) : nullptr;
-  std::vector<AuditEvent::Right> missing;
-  if (context.caller != nullptr) {
-    context.caller->take_missing();  // of earlier requests
-    permitted = permit(context.caller, request);
-    missing = context.caller->take_missing();
-  }
-  if (is_audited) AuditTrail::follow(context, std::move(change), std::move(missing), permitted);
-  return permitted;
-}
-
-template <class Request>
-Result<void, std::string> serve(const RequestContext& context, const Slice& body, Reply reply) {
-  auto request = kafka::decode<Request>(body, context.version());
-  if (!request) return unexpected(std::string(kafka::to_string(request.error())));
-  name_topics(context.shard.cluster(), *request);
-  Respond<typename kafka::MessageOf<Request>::Response> respond{std::move(reply), context.header};
-  if (context.caller != nullptr || context.shard.options().access.audit) {
-    auto permitted = permit_and_audit(context, *request);
-    respond.end_unless_answered(permitted.end);
-    if (permitted.refusal) {
-      permitted.end.empty() ? respond(*permitted.refusal) : respond.none();
-      return {};
-    }
-    if (permitted.amend) respond.amend(std::move(permitted.amend));
-  }
-  if (context.throttle != nullptr && !keep_within_quota(context, *request, respond)) return {};
-  handle(context, std::move(*request), std::move(respond));
-  return {};
-}
 
 struct Row {
   kafka::ApiKey key;
@@ -53,7 +11,7 @@ struct Row {
 };
 
 constexpr Row kRows[] = {
-#define KONTIKI_BROKER_ROW(key, name, ...) {kafka::ApiKey::k##name, &serve<kafka::name##Request>},
+#define KONTIKI_BROKER_ROW(key, name, ...) {kafka::ApiKey::k##name, &serve_request<kafka::name##Request>},
     KONTIKI_KAFKA_APIS(KONTIKI_BROKER_ROW)
 #undef KONTIKI_BROKER_ROW
 };
