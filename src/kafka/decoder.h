@@ -91,7 +91,7 @@ class Decoder {
   template <class T>
   void get_elements(std::vector<T>& values, std::size_t count) {
     if (!admit(count, WireSizeMin::of_one<T>(version_), sizeof(T))) return;
-    values.resize(count);
+    values = std::vector<T>(count);  // compiles much faster than resize()
     for (T& value : values) {
       if (!reader_.ok()) return;
       get(value);

@@ -41,9 +41,9 @@ class Encoder {
   }
 
   // A whole struct: its plain fields, then, in a flexible version, the tagged ones that are not at their
-  // default.
+  // default. It is compiled once for each struct, not once for each caller.
   template <class S>
-  void put_struct(const S& value) {
+  [[gnu::noinline]] void put_struct(const S& value) {
     S& fields = const_cast<S&>(value);  // fields() serves the decoder too; this visitor takes them as const
     const State state = enter();
     fields.fields(*this);
