@@ -4,7 +4,7 @@
 # KONTIKI_EDITED_ALONE  compiles each file that you edit by itself, so that a change to one file is built in seconds. A
 #   file is edited if CMake once found it changed against git's HEAD; the build directory remembers it.
 
-set(KONTIKI_BATCH 40 CACHE STRING "about how many files are compiled together; 1: each by itself")
+set(KONTIKI_BATCH 80 CACHE STRING "about how many files are compiled together; 1: each by itself")
 option(KONTIKI_EDITED_ALONE "compile each file by itself that differs from git's HEAD" OFF)
 
 if(KONTIKI_EDITED_ALONE)
