@@ -31,9 +31,10 @@ owners() {
     # Debian 13 diverts the loader, and dpkg tells of that before it names the package.
     LC_ALL=C dpkg -S "$@" | grep -v '^diversion by '
 }
-known=$(owners "$loader" "${libraries[@]}" 2>/dev/null || true)
+mapfile -t resolved < <(realpath "$loader" "${libraries[@]}")
+known=$(owners "$loader" "${libraries[@]}" "${resolved[@]}" 2>/dev/null || true)
 for library in "$loader" "${libraries[@]}"; do
-    package=$(grep -F -m 1 ": $library" <<<"$known" || owners "$(realpath "$library")") || {
+    package=$(grep -F -m 1 ": $library" <<<"$known" || grep -F -m 1 ": $(realpath "$library")" <<<"$known") || {
         echo "tar.sh: $library is of no Debian package, so its licence is not known" >&2
         exit 1
     }

@@ -80,7 +80,7 @@ def wait_until(what, condition, seconds=READY_SECONDS, every=POLL_SECONDS):
             return value
         if left <= 0:
             raise AssertionError(f"waited {seconds} s in vain: {what}")
-        time.sleep(every)
+        time.sleep(max(every, min(2 * (time.monotonic() - began), 0.1)))  # a condition that runs commands takes a core
         left -= min(time.monotonic() - began, 1)  # while the machine stands still nothing can become true
 
 
