@@ -18,7 +18,7 @@ EDITED_ALONE ?= ON
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
-.PHONY: tar-arm64 image deploy-test settings-page
+.PHONY: tar-arm64 image deploy-test settings-page test-other-builds
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
@@ -34,6 +34,7 @@ help:
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and docs/start with the real tools; needs root (ONLY=chart)'
 	@echo 'make settings-page       write the tables of docs/settings.md from the code'
 	@echo 'make test                build with and without sanitizers and run all tests'
+	@echo 'make test-other-builds   run the unit tests again in the release build, and a few scripts under the thread sanitizer'
 	@echo 'make sim SEED=n          run the simulator with one seed'
 	@echo 'make sim-soak MINUTES=m run fresh seeds on all cores for that long'
 	@echo 'make explore             explore every state of small raft groups (STATES=n of each, ARGS="--scenario NAME")'
@@ -89,14 +90,18 @@ settings-page: setup-build
 	@sed -i '/^`make settings-page`/q' docs/settings.md
 	@build/release/kontiki server --list-settings >>docs/settings.md
 
-# Tests with real processes mostly wait, so the builds with sanitizers run beside them at the lowest priority.
+# Unit tests run under the address sanitizer. That build runs beside the tests with real processes, at the lowest priority.
 test: setup-build setup-test
-	@$(call build,release,)
-	@{ nice -n 19 $(MAKE) --no-print-directory build PRESET=debug TARGETS="kontiki_tests kontiki" && \
-	  nice -n 19 $(MAKE) --no-print-directory build PRESET=tsan TARGETS=kontiki; } >build/sanitizers.log 2>&1 & \
-	  ctest --preset release -j $$(($(JOBS) + 1)); tested=$$?; \
+	@$(call build,release,kontiki_programs)
+	@nice -n 19 $(MAKE) --no-print-directory build PRESET=debug TARGETS="kontiki_tests kontiki" >build/sanitizers.log 2>&1 & \
+	  ctest --preset release -j $$(($(JOBS) + 1)) -LE '^unit$$'; tested=$$?; \
 	  wait $$! || { cat build/sanitizers.log; exit 1; }; exit $$tested
 	@ctest --preset debug -j $(JOBS)
+
+test-other-builds: setup-build setup-test
+	@$(call build,release,)
+	@ctest --preset release -j $(JOBS) -L '^unit$$'
+	@$(call build,tsan,kontiki)
 	@ctest --preset tsan -j $(JOBS) -L sanitized
 
 sim: setup-build setup-test

@@ -53,6 +53,6 @@ function(kontiki_bench_tests)
     return()
   endif()
   add_test(NAME bench_smoke COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/smoke_test.py)
-  set_tests_properties(bench_smoke PROPERTIES LABELS bench TIMEOUT 900
+  set_tests_properties(bench_smoke PROPERTIES LABELS bench TIMEOUT 900 COST 100
     ENVIRONMENT "KONTIKI=$<TARGET_FILE:kontiki>;KONTIKI_BENCH=$<TARGET_FILE:kontiki_bench>")
 endfunction()

@@ -335,6 +335,7 @@ function(kontiki_add_tests)
   endforeach()
   if(TARGET test_posix)
     kontiki_link(test_posix PRIVATE kontiki_lib_jemalloc)  # posix::SpareMemory tells it what to do
+    set_tests_properties(unit_posix PROPERTIES LABELS unit_with_allocator)  # so `make test` runs it in both builds
   endif()
   kontiki_explorer()
   kontiki_script_tests(process)
