@@ -44,6 +44,7 @@ endif()
 # kontiki_library(<name> <folder> [FLAT|FOLDERS] LINK <targets...> COLD <globs...> HOT <files...>): library
 # kontiki_<name>, header-only if the folder has no .cc. COLD files spend their time in libraries and system calls, or
 # run rarely. They are optimised lightly, which halves their time to build. HOT files are the exceptions among them.
+# A glob also matches in the folders below its own.
 function(kontiki_library name folder)
   cmake_parse_arguments(PARSE_ARGV 2 arg "FLAT;FOLDERS" "" "LINK;COLD;HOT")
   set(which "")

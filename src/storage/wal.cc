@@ -342,6 +342,7 @@ void Wal::seal() {
 
 void Wal::look_ahead() {
   const bool grows = file_end_ != std::exchange(looked_at_, file_end_);
+  // Fast writes would pass the zeros at once, and a write of zeros waits for the direct writes before it.
   const bool outruns = synced_bytes_ - std::exchange(synced_bytes_at_look_, synced_bytes_) > 4 * kAheadBytes;
   if (grows && !outruns && file_bytes_held_ - file_end_ < kAheadBytesMin)
     wanted_bytes_ = std::min<std::uint64_t>(page_begin(file_end_ + kAheadBytes), file_bytes_);
