@@ -3,7 +3,7 @@
 // and those are bounded, as long as producers wait while Replica::is_disk_behind().
 #pragma once
 
-#include "base/queue.h"
+#include "base/long_queue.h"
 #include "model/entry.h"
 
 #include <cstdint>
@@ -61,7 +61,7 @@ class Tail {
     if (entry.header.kind == EntryKind::kCommand) command_bytes_ -= entry.payload.size();
   }
 
-  Queue<TailEntry> items_;
+  LongQueue<TailEntry> items_;
   std::uint64_t bytes_ = 0;
   std::uint64_t command_bytes_ = 0;
 };
