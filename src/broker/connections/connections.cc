@@ -232,9 +232,25 @@ std::size_t Connections::take(std::size_t bytes, bool is_behind) {
   return granted;
 }
 
+void Connections::give_back(std::size_t bytes) {
+  granted_bytes_ -= bytes;
+  if (bytes > 0 && !fetches_waiting_.empty()) serve_fetches_soon();
+}
+
 void Connections::await_grant(std::uint64_t fetch) {
   fetches_waiting_.push_back(fetch);
+  serve_fetches_soon();
   serve_fetches_later();
+}
+
+// Most grants come back unused after one visit to another shard. The short pause keeps a fetch from spinning while
+// that shard has no room.
+void Connections::serve_fetches_soon() {
+  if (std::exchange(will_serve_fetches_soon_, true)) return;
+  shard_.deadlines().after(kServeFetchesSoonUs, [this] {
+    will_serve_fetches_soon_ = false;
+    serve_fetches();
+  });
 }
 
 void Connections::serve_fetches_later() {

@@ -64,7 +64,7 @@ class Connections final : public AnswerBudget {
   std::size_t grant(std::size_t bytes, bool is_behind) override;
   void overdraw(std::size_t bytes) override { granted_bytes_ += bytes; }
   bool has_room() override;
-  void give_back(std::size_t bytes) override { granted_bytes_ -= bytes; }
+  void give_back(std::size_t bytes) override;
   void await_grant(std::uint64_t fetch) override;
   RequestQueue& request_queue() { return request_queue_; }
   // For those who log in: passwords are expensive to check, and anybody may send some.
@@ -89,6 +89,7 @@ class Connections final : public AnswerBudget {
   std::size_t answer_room() const;
   void close_stalled();
   std::size_t take(std::size_t bytes, bool is_behind);
+  void serve_fetches_soon();
   void serve_fetches_later();
   void serve_fetches();
   bool serve_fetch(std::uint64_t id);
@@ -121,6 +122,7 @@ class Connections final : public AnswerBudget {
   bool is_turn_of_newest_ = false;            // of these
   std::deque<std::uint64_t> fetches_behind_;  // whose clients have yet to take earlier answers
   bool will_serve_fetches_ = false;
+  bool will_serve_fetches_soon_ = false;
   RequestQueue request_queue_;
   RequestQueue login_queue_;
   sasl::Passwords passwords_;

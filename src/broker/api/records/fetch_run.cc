@@ -224,6 +224,7 @@ void FetchRun::look_up(std::vector<FetchItem> items) {
     // What it has read is taken off this.
     std::int32_t& bytes_max = reads_.back().want.partition_max_bytes;
     bytes_max = std::max(bytes_max, 0);
+    readable_bytes_ += static_cast<std::size_t>(bytes_max);
   }
   // One visit per shard; the partition that is first in the order of serving stays first.
   const auto rank = [&](const FetchRead& read) {

@@ -7,6 +7,7 @@
 // travels between the shards is a FetchPass, which belongs to one shard at a time.
 #pragma once
 
+#include "base/limits.h"
 #include "broker/api/records/fetch_sessions.h"
 #include "broker/api/request.h"
 #include "broker/replicas/partition_host.h"
@@ -71,7 +72,7 @@ class FetchRun {
   // With so much of the budget for answers; without any, it only sees whether there is something to read, and
   // waits for its turn (Connections::await_grant) if so.
   void read(std::size_t granted);
-  std::size_t bytes_max() const { return std::max<std::size_t>(max_bytes_, 1); }
+  std::size_t bytes_max() const { return std::max<std::size_t>(std::min(max_bytes_, readable_bytes_), 1); }
   bool is_behind() const { return respond_.is_behind(); }
   bool is_wanted() const { return respond_.wanted(); }
   // It might wait for memory that its own client's answers have.
@@ -119,15 +120,17 @@ class FetchRun {
   std::uint64_t id_ = 0;
   std::vector<Place> places_;     // in serving order
   std::vector<FetchRead> reads_;  // by shard; empty while a pass is under way with them
-  std::size_t bytes_ = 0;         // read last
-  std::size_t granted_ = 0;       // of the budget for answers, while a pass reads
-  bool has_room_ = false;         // whether that was something, when it was read last
-  std::int64_t read_us_ = 0;      // when that began, monotonic
-  std::int64_t begun_us_ = 0;     // when the first read did
-  bool watched_ = false;          // some purgatory may know of us
-  bool waiting_ = false;          // in the purgatories, with no pass under way
-  bool woken_ = false;            // while a pass was under way
-  bool expired_;                  // the client's time is up
+  // What the limits of all partitions allow, and a first batch that exceeds its limit.
+  std::size_t readable_bytes_ = limits::kMessageBytesMax;
+  std::size_t bytes_ = 0;      // read last
+  std::size_t granted_ = 0;    // of the budget for answers, while a pass reads
+  bool has_room_ = false;      // whether that was something, when it was read last
+  std::int64_t read_us_ = 0;   // when that began, monotonic
+  std::int64_t begun_us_ = 0;  // when the first read did
+  bool watched_ = false;       // some purgatory may know of us
+  bool waiting_ = false;       // in the purgatories, with no pass under way
+  bool woken_ = false;         // while a pass was under way
+  bool expired_;               // the client's time is up
   Deadlines::Id timer_ = Deadlines::Id::kNone;
 };
 
