@@ -19,8 +19,9 @@ namespace {
 constexpr std::size_t kSmallRequestBytes = 256u << 10;  // in memory
 constexpr std::size_t kGrantBytesMin = 2u << 20;        // a batch of the usual size, at least
 constexpr std::int64_t kConnectionLookUs = 1'000'000;
-constexpr std::size_t kGuestsMax = 16;
+constexpr std::size_t kGuestsMax = 16;  // more come only while the shards have about as many connections
 constexpr std::int64_t kServeFetchesUs = 10'000;
+constexpr std::int64_t kServeFetchesSoonUs = 100;
 constexpr std::size_t kBehindLooksMax = 100;  // at a time, since each of them may have to wait for long
 
 bool is_small(std::size_t bytes) {
@@ -103,11 +104,11 @@ void Connections::release_quota(const std::string& host) {
 void Connections::hand_over(std::uint64_t connection, env::Connection& stream, const ClientIdentity& client,
                             const Incoming& incoming, std::size_t to) {
   connections_.erase(connection);
-  send(stream, client, incoming, to, shard_.number());
+  send(stream, client, incoming, to, {shard_.number(), connections_.size()});
 }
 
 void Connections::send(env::Connection& stream, const ClientIdentity& client, const Incoming& incoming,
-                       std::size_t to, std::size_t home) {
+                       std::size_t to, Home home) {
   auto moved = stream.move_to(shard_.broker().shard(to).executor());
   shard_.to_shard(to, [moved = std::move(moved), client, incoming, home](ShardContext& at) mutable {
     at.connections().take_over(std::move(moved), client, incoming, home);
@@ -115,10 +116,13 @@ void Connections::send(env::Connection& stream, const ClientIdentity& client, co
 }
 
 void Connections::take_over(std::unique_ptr<env::Connection> stream, const ClientIdentity& client,
-                            const Incoming& incoming, std::size_t home) {
+                            const Incoming& incoming, Home home) {
   if (closed_) return release_quota(host_of(stream->remote()));
-  const bool is_guest = home != shard_.number();
-  if (is_guest && guests_.size() >= kGuestsMax) return send(*stream, client, incoming, home, home);
+  const bool is_guest = home.shard != shard_.number();
+  // The producers of one busy partition must not all end on its shard.
+  const bool is_full =
+      guests_.size() >= kGuestsMax && connections_.size() >= home.connections + home.connections / 2;
+  if (is_guest && is_full) return send(*stream, client, incoming, home.shard, home);
   const std::uint64_t id = next_id_++;
   if (is_guest) guests_.insert(id);
   add(id, std::make_shared<Connection>(shard_, id, std::move(stream), client, incoming));

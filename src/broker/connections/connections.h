@@ -78,10 +78,14 @@ class Connections final : public AnswerBudget {
   using Waiting = std::deque<std::weak_ptr<Connection>>;
 
   void let_in(std::uint64_t id, const std::string& host, bool may_enter);
+  struct Home {
+    std::size_t shard = 0;
+    std::size_t connections = 0;  // that it had when this one left
+  };
   void send(env::Connection& stream, const ClientIdentity& client, const Incoming& incoming, std::size_t to,
-            std::size_t home);
+            Home home);
   void take_over(std::unique_ptr<env::Connection> stream, const ClientIdentity& client,
-                 const Incoming& incoming, std::size_t home);
+                 const Incoming& incoming, Home home);
   void add(std::uint64_t id, const std::shared_ptr<Connection>& connection);
   void release_quota(const std::string& host);
   std::size_t request_bytes() const { return small_bytes_ + large_bytes_; }
