@@ -37,6 +37,7 @@ constexpr std::size_t kBusyTasks = 4;          // that wait in the loop
 constexpr std::size_t kAnswersInTurnMin = 16;  // in a row, of a client that waits for each answer
 
 std::atomic<std::uint64_t> transferred{0};
+std::atomic<std::uint64_t> receives_done{0};
 
 void count(ssize_t bytes) {
   transferred.fetch_add(static_cast<std::uint64_t>(bytes), std::memory_order_relaxed);
@@ -273,6 +274,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
     const ssize_t n = ::recv(socket_.native_handle(), space.data(), space.size(), MSG_DONTWAIT);
     if (n <= 0) return n;
     count(n);
+    receives_done.fetch_add(1, std::memory_order_relaxed);
     received_bytes_ += static_cast<std::uint64_t>(n);
     unacknowledged_ = acknowledges_at_once_;
     answers_in_turn_ = std::exchange(has_answered_, false) ? answers_in_turn_ + 1 : 0;
@@ -416,6 +418,10 @@ std::unique_ptr<env::Connection> AsioConnection::move_to(env::Executor& executor
 
 std::uint64_t AsioConnection::transferred_bytes() {
   return transferred.load(std::memory_order_relaxed);
+}
+
+std::uint64_t AsioConnection::receives() {
+  return receives_done.load(std::memory_order_relaxed);
 }
 
 }  // namespace kontiki::posix

@@ -32,6 +32,7 @@ class AsioConnection : public env::Connection {
   bool may_still_receive() const override;
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
   // See AsioNetwork::transferred_bytes().
+  static std::uint64_t receives();
   static std::uint64_t transferred_bytes();
 
  private:

@@ -269,6 +269,10 @@ void AsioNetwork::connect(const Address& address, env::Executor& executor, std::
   });
 }
 
+std::uint64_t AsioNetwork::receives() {
+  return AsioConnection::receives();
+}
+
 std::uint64_t AsioNetwork::transferred_bytes() {
   return AsioConnection::transferred_bytes();
 }

@@ -27,6 +27,8 @@ class AsioNetwork : public env::Network {
 
   // Received and sent by all connections of this process so far. From any thread.
   static std::uint64_t transferred_bytes();
+  // The calls by which they have received bytes.
+  static std::uint64_t receives();
 
  private:
   const std::int64_t unheard_us_;

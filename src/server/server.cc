@@ -12,12 +12,14 @@
 #include "http/server.h"
 #include "posix/asio_executor.h"
 #include "posix/asio_network.h"
+#include "posix/batch_scheduling.h"
 #include "posix/data_folder.h"
 #include "posix/machine_share.h"
 #include "posix/posix_clock.h"
 #include "posix/posix_disk.h"
 #include "posix/signal_wait.h"
 #include "posix/spare_memory.h"
+#include "posix/workers.h"
 #include "server/audit_log.h"
 #include "server/local_clients.h"
 #include "server/provider_keys.h"
@@ -282,6 +284,7 @@ class Server {
     gateway::Options options = gateway_options(config_, spare_files);
     options.check_token = access_.check_token;
     options.audit = access_.audit;
+    options.run_aside = std::bind_front(&posix::Workers::add_revocable, &http_workers_);
     gateway_.emplace(http_executor_, clock_, networks_.peers(), options, pages_.handler());
     auto server = http::Server::start(networks_.http(), http_executor_,
                                       {.listen = config_.http,
@@ -320,6 +323,11 @@ class Server {
   void look_after_memory() {
     spare_memory_.second_passed(posix::AsioNetwork::transferred_bytes());
     executors_[0]->schedule(kSecondUs, [this] { look_after_memory(); });
+  }
+
+  void look_after_scheduling() {
+    scheduling_.look(posix::AsioNetwork::receives());
+    executors_[0]->schedule(posix::BatchScheduling::kLookUs, [this] { look_after_scheduling(); });
   }
 
   void look_after_disk() {
@@ -377,6 +385,7 @@ class Server {
   posix::PosixClock clock_;
   ServerNetworks networks_;
   posix::SpareMemory spare_memory_;
+  posix::BatchScheduling scheduling_;
   // The first one runs on the main thread. They outlive the disk, whose threads post to them.
   std::vector<std::unique_ptr<posix::AsioExecutor>> executors_;
   posix::PosixDisk disk_;
