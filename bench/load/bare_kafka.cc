@@ -3,7 +3,11 @@
 #include "bare_replicas.h"
 #include "kafka/codec.h"
 #include "kafka/frame.h"
+#include "kafka/messages/add_partitions_to_txn.h"
 #include "kafka/messages/api_versions.h"
+#include "kafka/messages/end_txn.h"
+#include "kafka/messages/find_coordinator.h"
+#include "kafka/messages/init_producer_id.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
 
@@ -122,11 +126,18 @@ class BareKafka {
     const auto header = kafka::parse_header(request, body);
     if (!header) fail(kafka::to_string(header.error()));
     switch (header->api_key) {
-      case kafka::ApiKey::kProduce: {
-        produced += frame;
-        produced.resize((produced.size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes);
+      case kafka::ApiKey::kProduce:
+        add_blocks(produced, frame);
         return encoded(*header, answer_to(decoded<kafka::ProduceRequest>(*header, body)));
-      }
+      case kafka::ApiKey::kEndTxn:
+        add_blocks(produced, frame);
+        return encoded(*header, kafka::EndTxnResponse());
+      case kafka::ApiKey::kAddPartitionsToTxn:
+        return encoded(*header, answer_to(decoded<kafka::AddPartitionsToTxnRequest>(*header, body)));
+      case kafka::ApiKey::kInitProducerId:
+        return encoded(*header, kafka::InitProducerIdResponse{.producer_id = 1});
+      case kafka::ApiKey::kFindCoordinator:
+        return encoded(*header, coordinator());
       case kafka::ApiKey::kMetadata:
         return encoded(*header, answer_to(decoded<kafka::MetadataRequest>(*header, body)));
       case kafka::ApiKey::kApiVersions:
@@ -134,6 +145,11 @@ class BareKafka {
       default:
         fail("the bare program only takes messages, not " + kafka::to_string(header->api_key));
     }
+  }
+
+  static void add_blocks(std::string& produced, std::string_view frame) {
+    produced += frame;
+    produced.resize((produced.size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes);
   }
 
   template <class Request>
@@ -151,8 +167,10 @@ class BareKafka {
   static kafka::ApiVersionsResponse versions() {
     kafka::ApiVersionsResponse response;
     // Fetch must be there for librdkafka to send batches of today's format.
-    for (const auto key : {kafka::ApiKey::kProduce, kafka::ApiKey::kFetch, kafka::ApiKey::kMetadata,
-                           kafka::ApiKey::kApiVersions}) {
+    for (const auto key :
+         {kafka::ApiKey::kProduce, kafka::ApiKey::kFetch, kafka::ApiKey::kMetadata,
+          kafka::ApiKey::kApiVersions, kafka::ApiKey::kFindCoordinator, kafka::ApiKey::kInitProducerId,
+          kafka::ApiKey::kAddPartitionsToTxn, kafka::ApiKey::kEndTxn}) {
       const auto& range = kafka::find_api(key)->advertised;
       // Its topics have no ids.
       const auto max = static_cast<std::int16_t>(key == kafka::ApiKey::kProduce ? kafka::kProduceByIdSince - 1
@@ -173,6 +191,27 @@ class BareKafka {
       auto& partition = topic.partitions.emplace_back();
       partition.leader_id = 1;
       partition.replica_nodes = partition.isr_nodes = {1};
+    }
+    return response;
+  }
+
+  // Each version has one of the two forms.
+  kafka::FindCoordinatorResponse coordinator() const {
+    kafka::FindCoordinatorResponse response;
+    auto& listed = response.coordinators.emplace_back();
+    response.node_id = listed.node_id = 1;
+    response.host = listed.host = "127.0.0.1";
+    response.port = listed.port = port_;
+    return response;
+  }
+
+  static kafka::AddPartitionsToTxnResponse answer_to(const kafka::AddPartitionsToTxnRequest& request) {
+    kafka::AddPartitionsToTxnResponse response;
+    for (const auto& topic : request.topics) {
+      auto& answered = response.results.emplace_back();
+      answered.name = topic.name;
+      for (const std::int32_t partition : topic.partitions)
+        answered.results_by_partition.push_back({partition});
     }
     return response;
   }

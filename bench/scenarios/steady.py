@@ -3,9 +3,11 @@ import statistics
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
+from pathlib import Path
+from typing import Any, Callable
 
 import machine
+from bare_work import copy_bytes_per_second
 from bounds import disk_bytes_per_second
 from rig import Kontiki, kontiki, series
 from scenarios import Result, Row, Run, checked, median_p99_us
@@ -57,6 +59,16 @@ def probe(servers: Kontiki, bench: Any, watched: Kontiki) -> Run:
                                      watch=watched.pids)))
 
 
+def probes_beside(work: Callable[[], float], one_probe: Callable[[], Run]) -> tuple[float, list[Run]]:
+    """Returns the result of `work`, and the probes that ran meanwhile."""
+    with ThreadPoolExecutor(1) as pool:
+        working = pool.submit(work)
+        probes = [one_probe()]
+        while not working.done():
+            probes.append(one_probe())
+        return working.result(), probes
+
+
 def wait_until_filled(servers: Kontiki) -> float:
     """Returns the time at which all replicas were in step."""
     servers.brokers[-1].wait_ready(FILL_SECONDS_MAX)
@@ -78,18 +90,19 @@ def returning(bench: Any) -> Result:
         away.start()
         begin = time.monotonic()
         servers = Kontiki(servers.host, servers.brokers)
-        with ThreadPoolExecutor(1) as pool:
-            filled = pool.submit(wait_until_filled, servers)
-            during = [probe(others, bench, servers)]
-            while not filled.done():
-                during.append(probe(others, bench, servers))
-            took = filled.result() - begin
+        filled_at, during = probes_beside(lambda: wait_until_filled(servers), lambda: probe(others, bench, servers))
         received = sum(series([away], "kontiki_wal_flushed_bytes_total").values())
         bench.settle()
         after = [probe(servers, bench, servers) for _ in range(bench.repeats(PROBES_AFTER))]
+        copy_rate, beside_copy = probes_beside(lambda: copy_bytes_per_second(Path(others.brokers[0].data)),
+                                               lambda: probe(servers, bench, servers))
     runs = {f"{name} {i}": run for name, some in (("during", during), ("after", after))
             for i, run in enumerate(some, 1)}
-    return Result([Row(f"filling with {received / 1e9:.1f} GB", received / took / 1e6, "MB/s",
-                       disk_bytes_per_second(bench.limits) / 1e6, "the disk, appending", at_least=0.8),
-                   Row("producers' p99 (1,000/s) meanwhile", median_p99_us(during), "us", median_p99_us(after),
-                       "afterwards; medians of seconds", at_most=1.5)], runs)
+    disk = disk_bytes_per_second(bench.limits) / 1e6, "the disk, appending"
+    calm = median_p99_us(after), "afterwards; medians of seconds"
+    bare = "  a bare program that copies the files"
+    return Result([Row(f"filling with {received / 1e9:.1f} GB", received / (filled_at - begin) / 1e6, "MB/s", *disk,
+                       at_least=0.8),
+                   Row(bare, copy_rate / 1e6, "MB/s", *disk),
+                   Row("producers' p99 (1,000/s) meanwhile", median_p99_us(during), "us", *calm, at_most=1.5),
+                   Row(f"  beside {bare.strip()}", median_p99_us(beside_copy), "us", *calm)], runs)

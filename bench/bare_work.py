@@ -1,0 +1,39 @@
+"""Bare programs that do only one part of a broker's work. They show what the machine allows for that part."""
+import mmap
+import os
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+PIECE_BYTES = 4 << 20
+TLS_RECORD_BYTES = 16384
+
+
+def cipher_us(size: int) -> float:
+    """The CPU time in which OpenSSL encrypts so many bytes with its default cipher of TLS 1.3."""
+    words = ["openssl", "speed", "-mr", "-seconds", "1", "-bytes", str(TLS_RECORD_BYTES), "-evp", "aes-256-gcm"]
+    lines = subprocess.run(words, capture_output=True, text=True, check=True).stdout.splitlines()
+    bytes_per_second = next(float(line.rpartition(":")[2]) for line in lines if line.startswith("+F:"))
+    return size / bytes_per_second * 1e6
+
+
+def copy_bytes_per_second(folder: Path) -> float:
+    """Reads the folder's files from the disk, and writes and flushes their bytes. It sends and checks nothing."""
+    copied, begin = 0, time.monotonic()
+    with tempfile.TemporaryFile() as copy, mmap.mmap(-1, PIECE_BYTES) as piece:
+        for path in [path for path in folder.rglob("*") if path.is_file()]:
+            try:
+                source = os.open(path, os.O_RDONLY)
+            except FileNotFoundError:  # retention has removed it
+                continue
+            status = os.fstat(source)
+            has_holes = status.st_blocks * 512 < status.st_size
+            os.posix_fadvise(source, 0, 0, os.POSIX_FADV_DONTNEED)
+            while not has_holes and (size := os.readv(source, [piece])):
+                copied += os.write(copy.fileno(), memoryview(piece)[:size])
+                os.fdatasync(copy.fileno())
+                for file in (source, copy.fileno()):  # new pages of the cache would cost more than the disk
+                    os.posix_fadvise(file, 0, os.lseek(file, 0, os.SEEK_CUR), os.POSIX_FADV_DONTNEED)
+            os.close(source)
+        return copied / (time.monotonic() - begin)
