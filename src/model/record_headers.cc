@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <bit>
 #include <iterator>
+#include <utility>
 
 namespace kontiki {
 
@@ -28,8 +29,12 @@ Out put_varint(Out out, std::int64_t v) {
   return out;
 }
 
+std::int64_t length_of(std::optional<Bytes> bytes) {
+  return bytes ? std::ssize(*bytes) : -1;
+}
+
 void put_nullable(std::vector<std::byte>& out, std::optional<Bytes> bytes) {
-  put_varint(std::back_inserter(out), bytes ? std::ssize(*bytes) : -1);
+  put_varint(std::back_inserter(out), length_of(bytes));
   if (bytes) out.insert(out.end(), bytes->begin(), bytes->end());
 }
 
@@ -51,12 +56,29 @@ void for_each_header(const RecordBatchView::Record& record,
                             [&](std::string_view name, std::optional<Bytes> value) { visit({name, value}); });
 }
 
-NewRecord::NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value)
+Slice RecordRoom::take(std::size_t bytes) {
+  constexpr std::size_t kBlockBytesMax = 256U << 10;
+  constexpr std::size_t kPartsOfBlockMin = 8;
+  const std::size_t block_bytes = std::min(taken_ / 2, kBlockBytesMax);
+  taken_ += bytes;
+  if (bytes > rest_.size()) {
+    if (bytes > block_bytes / kPartsOfBlockMin) return Buffer(bytes);
+    rest_ = Buffer(block_bytes);
+  }
+  return std::exchange(rest_, rest_.sub(bytes)).sub(0, bytes);
+}
+
+NewRecord::NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value,
+                     RecordRoom* room)
     : timestamp_ms_(timestamp_ms) {
-  constexpr std::size_t kLengthsBytesMax = 10;
-  key_and_value_.reserve(key.value_or(Bytes()).size() + value.value_or(Bytes()).size() + kLengthsBytesMax);
-  put_nullable(key_and_value_, key);
-  put_nullable(key_and_value_, value);
+  std::size_t size = 0;
+  for (const auto& part : {key, value}) size += varint_bytes(length_of(part)) + part.value_or(Bytes()).size();
+  key_and_value_ = room == nullptr ? Buffer(size) : room->take(size);
+  std::byte* out = key_and_value_.writable().data();
+  for (const auto& part : {key, value}) {
+    out = put_varint(out, length_of(part));
+    if (part) out = std::copy_n(part->data(), part->size(), out);
+  }
 }
 
 void NewRecord::add(const RecordHeader& header) {
@@ -70,7 +92,7 @@ std::size_t NewRecord::written_size() const {
 }
 
 std::byte* NewRecord::write(std::byte* out) const {
-  out = std::copy(key_and_value_.begin(), key_and_value_.end(), out);
+  out = std::copy_n(key_and_value_.data(), key_and_value_.size(), out);
   return std::copy(headers_.begin(), headers_.end(), put_varint(out, header_count_));
 }
 

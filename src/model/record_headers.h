@@ -20,10 +20,21 @@ struct RecordHeader {
 void for_each_header(const RecordBatchView::Record& record,
                      const std::function<void(const RecordHeader&)>& visit);
 
+// Memory for the NewRecords of one request. They lie behind each other, and few allocations serve them all.
+class RecordRoom {
+ public:
+  Slice take(std::size_t bytes);
+
+ private:
+  Slice rest_;             // of the newest block
+  std::size_t taken_ = 0;  // in all; a new block has a part of that, so little stays unused
+};
+
 // A record that has no place in a batch yet.
 class NewRecord {
  public:
-  NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value);
+  NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value,
+            RecordRoom* room = nullptr);
   void add(const RecordHeader& header);
   std::int64_t timestamp_ms() const { return timestamp_ms_; }
   void set_timestamp_ms(std::int64_t timestamp_ms) { timestamp_ms_ = timestamp_ms; }
@@ -34,7 +45,7 @@ class NewRecord {
 
  private:
   std::int64_t timestamp_ms_;
-  std::vector<std::byte> key_and_value_;
+  Slice key_and_value_;
   std::vector<std::byte> headers_;
   std::int64_t header_count_ = 0;
 };

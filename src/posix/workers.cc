@@ -42,6 +42,23 @@ void Workers::add(std::move_only_function<void()> work) {
   changed_.notify_one();
 }
 
+std::shared_ptr<void> Workers::add_revocable(std::move_only_function<void()> work) {
+  struct Shared {
+    std::mutex running;
+    std::move_only_function<void()> work;  // guarded by `running`; empty once it is revoked
+  };
+  const auto shared = std::make_shared<Shared>();
+  shared->work = std::move(work);
+  add([shared] {
+    const std::lock_guard lock(shared->running);
+    if (shared->work) shared->work();
+  });
+  return {shared.get(), [shared](void*) {
+            const std::lock_guard lock(shared->running);
+            shared->work = nullptr;
+          }};
+}
+
 void Workers::drop_waiting() {
   std::deque<std::move_only_function<void()>> dropped;  // destroyed outside the lock
   const std::lock_guard lock(mutex_);

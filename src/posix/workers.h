@@ -1,12 +1,13 @@
 // Workers: a few threads for work that would block a shard: flushing files, bringing pieces of them into
-// memory, clearing memory. Owned by PosixDisk and SpareMemory. The queue holds one element per call that has
-// not answered; each caller bounds how many of those it has.
+// memory, clearing memory, parsing large HTTP bodies. Owned by PosixDisk, SpareMemory and server/. The queue holds one
+// element per call that has not answered; each caller bounds how many of those it has.
 #pragma once
 
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <thread>
 #include <vector>
@@ -19,6 +20,8 @@ class Workers {
   Workers(std::size_t threads_max, const char* name);
   ~Workers();  // after all that was added, and not dropped, has run
   void add(std::move_only_function<void()> work);
+  // Destroying the result drops the work if it has not begun, and waits for its end if it runs.
+  std::shared_ptr<void> add_revocable(std::move_only_function<void()> work);
   void drop_waiting();  // what has not begun never will
 
  private:

@@ -81,8 +81,8 @@ Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int6
     if (!named) return unexpected(named.error());
     number = named->partition;
   }
-  added_.push_back(
-      {NewRecord(timestamp_ms, key.transform(as_bytes), value.transform(as_bytes)), number, std::nullopt});
+  added_.push_back({NewRecord(timestamp_ms, key.transform(as_bytes), value.transform(as_bytes), &room_),
+                    number, std::nullopt});
   if (key && !partition && topic_->partitions.size() > 1) added_.back().key = *key;
   return &added_.back().record;
 }
@@ -103,10 +103,14 @@ Task<> Outbox::divide(Client& client) {
 
 Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill) {
   std::optional<Outbox> outbox(std::in_place, topic, turn);
-  Outcome<> outcome = fill(*outbox);
+  Task<> filling = fill(*outbox);
+  Outcome<> outcome = co_await attempt(filling);
   if (outbox->lacks_partition_) {
     const TopicRef current = co_await client.current_topic(*topic->name);
-    if (current->partitions.size() > topic->partitions.size()) outcome = fill(outbox.emplace(current, turn));
+    if (current->partitions.size() > topic->partitions.size()) {
+      filling = fill(outbox.emplace(current, turn));
+      outcome = co_await attempt(filling);
+    }
   }
   co_await std::move(outcome);
   co_return std::move(*outbox);

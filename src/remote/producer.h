@@ -40,7 +40,7 @@ class Outbox {
   Outcome<NewRecord*> add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
                           std::optional<std::string_view> key, std::optional<std::string_view> value);
   // Calls `fill`. If that names a partition which was added since `topic` was read, it calls it again with a new Outbox.
-  using Fill = std::function<Outcome<>(Outbox&)>;
+  using Fill = std::function<Task<>(Outbox&)>;
   static Task<Outbox> filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill);
   // One outcome for each record. A record with the Problem kUnavailable may have been written.
   Task<std::vector<Outcome<Written>>> send(Client& client);
@@ -65,6 +65,7 @@ class Outbox {
   const TopicRef topic_;
   Options options_ = {};
   std::int32_t unkeyed_partition_ = 0;
+  RecordRoom room_;
   std::vector<Added> added_;  // until send() divides them into parts
   bool lacks_partition_ = false;
   std::map<std::int32_t, Part> parts_;

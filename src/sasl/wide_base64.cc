@@ -1,5 +1,9 @@
 #include "sasl/wide_base64.h"
 
+#include <array>
+#include <bit>
+#include <cstdint>
+
 #if defined(__x86_64__)
 #include <immintrin.h>
 #endif
@@ -11,13 +15,22 @@ namespace {
 
 constexpr std::size_t kBlockDigits = 32;
 
-// For each character from `first` to `last`, one more than its value, where `first` has `value`. Zero for the others.
-[[gnu::target("avx2")]] inline __m256i digits_between(__m256i text, char first, char last, int value) {
-  const __m256i inside =
-      _mm256_and_si256(_mm256_cmpgt_epi8(text, _mm256_set1_epi8(static_cast<char>(first - 1))),
-                       _mm256_cmpgt_epi8(_mm256_set1_epi8(static_cast<char>(last + 1)), text));
-  return _mm256_and_si256(inside,
-                          _mm256_add_epi8(text, _mm256_set1_epi8(static_cast<char>(value + 1 - first))));
+// The tables are indexed by half a byte. Each half of a register has its own copy.
+using NibbleTable = std::array<std::int8_t, 16>;
+
+// By the low half of a character: bit i is set if the character with the high half i is a digit.
+constexpr NibbleTable kHighHalvesOfDigits = [] {
+  NibbleTable table{};
+  for (const char c : std::string_view("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"))
+    table.at(c & 15) = static_cast<std::int8_t>(table.at(c & 15) | 1 << (c >> 4));
+  return table;
+}();
+constexpr NibbleTable kBitOfHighHalf{1, 2, 4, 8, 16, 32, 64, -128};
+// By the high half: the digit's value less its character. '/' shares its half with '+', and takes the place before.
+constexpr NibbleTable kValueLessCharacter{0, 63 - '/', 62 - '+', 52 - '0', -'A', -'A', 26 - 'a', 26 - 'a'};
+
+[[gnu::target("avx2")]] inline __m256i look_up(const NibbleTable& table, __m256i places) {
+  return _mm256_shuffle_epi8(_mm256_broadcastsi128_si256(std::bit_cast<__m128i>(table)), places);
 }
 
 [[gnu::target("avx2")]] std::size_t decode_with_avx2(std::string_view text, char* out) {
@@ -26,11 +39,12 @@ constexpr std::size_t kBlockDigits = 32;
   // A block stores 28 bytes, of which 24 count. So the last block of the text is left to the caller.
   for (; at + 2 * kBlockDigits <= text.size(); at += kBlockDigits, out += 24) {
     const __m256i block = _mm256_loadu_si256(reinterpret_cast<const __m256i_u*>(text.data() + at));
-    const __m256i raised = digits_between(block, 'A', 'Z', 0) | digits_between(block, 'a', 'z', 26) |
-                           digits_between(block, '0', '9', 52) | digits_between(block, '+', '+', 62) |
-                           digits_between(block, '/', '/', 63);
-    const __m256i digits = _mm256_sub_epi8(raised, _mm256_set1_epi8(1));
-    if (_mm256_movemask_epi8(digits) != 0) break;
+    const __m256i low = block & _mm256_set1_epi8(15);
+    const __m256i high = _mm256_srli_epi32(block, 4) & _mm256_set1_epi8(15);
+    const __m256i is_digit = look_up(kHighHalvesOfDigits, low) & look_up(kBitOfHighHalf, high);
+    if (_mm256_movemask_epi8(_mm256_cmpeq_epi8(is_digit, _mm256_setzero_si256())) != 0) break;
+    const __m256i place = _mm256_add_epi8(high, _mm256_cmpeq_epi8(block, _mm256_set1_epi8('/')));
+    const __m256i digits = _mm256_add_epi8(block, look_up(kValueLessCharacter, place));
     // Two digits make 12 bits, and two of those a group of 24.
     const __m256i pairs = _mm256_maddubs_epi16(digits, _mm256_set1_epi16(1 << 8 | 1 << 6));
     const __m256i groups = _mm256_madd_epi16(pairs, _mm256_set1_epi32(1 << 16 | 1 << 12));

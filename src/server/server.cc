@@ -229,6 +229,7 @@ class Server {
         *executors_[0], [this](int number) { number == SIGHUP ? reload() : stop(); });
     executors_[0]->post([this] { service_->look(); });
     executors_[0]->schedule(kSecondUs, [this] { look_after_memory(); });
+    executors_[0]->post([this] { look_after_scheduling(); });
     executors_[0]->post([this] { look_after_disk(); });
     executors_[0]->post([this] { look_after_certificates(); });
     for (auto& executor : executors_) executor->post([this] { spare_memory_.serve_this_thread(); });
@@ -396,6 +397,7 @@ class Server {
   std::optional<ServiceWatch> service_;
   std::optional<Reload> reload_;
   posix::AsioExecutor http_executor_;
+  posix::Workers http_workers_{default_shards(), "http-work"};
   http::LatePages pages_{http_executor_, clock_};
   std::optional<gateway::Gateway> gateway_;
   std::unique_ptr<http::Server> http_;

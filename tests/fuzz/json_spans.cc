@@ -8,8 +8,29 @@
 
 using namespace kontiki;
 
+namespace {
+
+// A text that passes item by item is JSON, and has exactly these items.
+void check_items(std::string_view text) {
+  auto items = gateway::ArrayItems::of_first_member(text, "records");
+  if (!items) return;
+  boost::json::array found;
+  while (const auto item = items->next()) {
+    auto parsed = records::parse_json(*item);
+    if (!parsed) return;
+    found.push_back(std::move(*parsed));
+  }
+  const auto whole = records::parse_json(text);
+  const bool may_be_too_deep = text.size() > 500;
+  if (!items->ends_object() || (!whole && may_be_too_deep)) return;
+  CHECK(whole == boost::json::value(boost::json::object{{"records", found}}), "the items are the whole body");
+}
+
+}  // namespace
+
 KONTIKI_FUZZER(json_spans) {
   const std::string_view text = as_text(input);
+  check_items(text);
   const auto whole = records::parse_json(text);
   if (!whole) return;
   CHECK(records::parse_json(gateway::without_blanks(text)) == whole, "blanks mean nothing");

@@ -104,6 +104,7 @@ def text():
     put("http", "post", b"\x03POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody")
     put("http", "chunked", b"\x09POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nbody\r\n0\r\n\r\n")
     put("json_spans", "object", b' {"a": [1.5, {"b": "]\\""}], "\\u0061" : null, "c":true}\n')
+    put("json_spans", "records", b' { "records" : [ {"value":"a\\"]"} , 1,{"key":[2]} ] } ')
     put("json_spans", "array", b'[ -1e3,"x y\\\\", [[]], {}, false ]')
     put("config", "full", b"node-id: 3\ndata: ./d\nkafka: localhost:1\npeer: '[::1]:2'\nhttp: h:3\n"
         b"seeds:\n  - a:1\n  - b:2\nshards: 2\nlog-level: debug\nauto-create-topics: false\n")

@@ -1,5 +1,7 @@
 #include "gateway/calls/call.h"
 
+#include "base/log.h"
+#include "base/printable.h"
 #include "cli/suggestion.h"
 #include "sasl/crypto.h"
 
@@ -218,6 +220,32 @@ Outcome<Page> Page::of(const Call& call) {
 
 Task<> Call::confirm_login() {
   if (login != nullptr) co_await services.logins.confirm(*login);
+}
+
+Task<> Call::work_on_body(std::size_t bytes, std::function<Outcome<>()> work) {
+  constexpr std::size_t kAsideBytesMin = 64U << 10;  // less work takes about as long as waking a thread
+  if (bytes < kAsideBytesMin || !services.options.run_aside) {
+    co_await work();
+    co_return;
+  }
+  names_met_aside_.emplace();
+  const Task<> working = tasks::aside(services.loop.executor, services.options.run_aside, std::move(work));
+  Outcome<> outcome = co_await attempt(working);
+  const auto met = std::exchange(names_met_aside_, std::nullopt);
+  for (const auto& [name, kind] : *met) note_unknown_name(kind, name);
+  co_await std::move(outcome);
+}
+
+void Call::note_unknown_name(std::string_view kind, std::string_view name) {
+  constexpr std::size_t kLoggedNamesMax = 100;  // further unknown names get no line
+  if (names_met_aside_) {
+    if (names_met_aside_->size() < kLoggedNamesMax) names_met_aside_->emplace(name, kind);
+    return;
+  }
+  if (services.unknown_names.size() >= kLoggedNamesMax || !services.unknown_names.emplace(name).second)
+    return;
+  log(LogLevel::kWarning, "The {} \"{}\" of {} {} is unknown and has no effect. It came from {}.", kind,
+      printable(name), request.method, printable(request.path), request.remote);
 }
 
 Task<http::BodyPiece> Call::body_piece() {

@@ -97,6 +97,11 @@ class Call {
   // An object, with only the `known` fields. A body without bytes is an empty one.
   Task<json::value> json_body(std::optional<std::string_view> known,
                               std::size_t bytes_max = kPlainBodyBytesMax);
+  // Runs the work on so many bytes of the body, on another thread if they are many. Of the Call it may use `request`,
+  // the clock and the functions of names.h.
+  Task<> work_on_body(std::size_t bytes, std::function<Outcome<>()> work);
+  // The log names it once. `kind` is "field" or "parameter", as a literal.
+  void note_unknown_name(std::string_view kind, std::string_view name);
   // Waits for room in the budget of answers.
   Task<> hold_for_answer(std::size_t bytes);
   void count_answer(std::size_t bytes) { answer_hold_.resize(bytes); }
@@ -118,6 +123,8 @@ class Call {
   Body body_;
   Budget::Hold answer_hold_;
   bool is_streaming_ = false;
+  // Set while another thread works on the body: the kinds of the unknown names that it has met.
+  std::optional<std::map<std::string, std::string_view>> names_met_aside_;
 };
 
 // kBadRequest, if JsonFields has left an `error`.

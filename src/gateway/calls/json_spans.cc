@@ -1,5 +1,6 @@
 #include "gateway/calls/json_spans.h"
 
+#include "base/prefetch.h"
 #include "records/json_fields.h"
 
 #include <algorithm>
@@ -10,8 +11,12 @@ namespace {
 
 constexpr std::string_view kBlanks = " \t\r\n";
 
+bool is_blank(char c) {
+  return c == ' ' || c == '\n' || c == '\r' || c == '\t';
+}
+
 std::size_t size_of_first(std::string_view text) {
-  const bool is_bare = !std::string_view("{[\"").contains(text.front());
+  const bool is_bare = text.front() != '{' && text.front() != '[' && text.front() != '"';
   return is_bare ? std::min(text.find_first_of(",]} \t\r\n"), text.size())
                  : ValueEnd().find(text).value_or(text.size());
 }
@@ -30,6 +35,29 @@ std::size_t rest_of_string(std::string_view text, bool& is_escaped) {
   return text.size();
 }
 
+void skip_blanks(std::string_view& text) {
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+}
+
+// Takes `word`, and the blanks around it, from the start of `text`.
+bool skip_word(std::string_view& text, std::string_view word) {
+  skip_blanks(text);
+  if (!text.starts_with(word)) return false;
+  text.remove_prefix(word.size());
+  skip_blanks(text);
+  return true;
+}
+
+// Takes `"name": "string"` from the start of `text`. The string ends at the first quote.
+std::optional<std::string_view> take_string_member(std::string_view& text, std::string_view quoted_name) {
+  std::string_view rest = text;
+  if (!skip_word(rest, quoted_name) || !skip_word(rest, ":") || !rest.starts_with('"')) return std::nullopt;
+  const std::size_t end = rest.find('"', 1);
+  if (end == std::string_view::npos) return std::nullopt;
+  text = rest.substr(end + 1);
+  return rest.substr(1, end - 1);
+}
+
 }  // namespace
 
 std::optional<std::size_t> ValueEnd::find(std::string_view text) {
@@ -44,7 +72,7 @@ std::optional<std::size_t> ValueEnd::find(std::string_view text) {
     } else if ((c == '}' || c == ']') && depth_ > 0) {
       --depth_;
     }
-    if (depth_ == 0 && !is_in_string_ && !kBlanks.contains(c)) return at + 1;
+    if (depth_ == 0 && !is_in_string_ && !is_blank(c)) return at + 1;
   }
   return std::nullopt;
 }
@@ -59,9 +87,8 @@ void ValueCount::add(std::string_view text) {
       continue;
     }
     const char c = text[at];
-    const bool is_blank = c == ' ' || c == '\n' || c == '\r' || c == '\t';
-    if (!is_blank || unfinished_bytes_ > 0) ++unfinished_bytes_;
-    if (is_blank) continue;
+    if (!is_blank(c) || unfinished_bytes_ > 0) ++unfinished_bytes_;
+    if (is_blank(c)) continue;
     const bool opens = c == '{' || c == '[';
     if (c == ',' || (opens && !is_after_comma_)) ++values_;
     is_after_comma_ = c == ',';
@@ -72,6 +99,39 @@ void ValueCount::add(std::string_view text) {
       unfinished_bytes_ = 0;
     }
   }
+}
+
+std::optional<ArrayItems> ArrayItems::of_first_member(std::string_view object, std::string_view name) {
+  const bool is_it = skip_word(object, "{") &&
+                     skip_word(object, std::string("\"").append(name).append("\"")) &&
+                     skip_word(object, ":") && object.starts_with('[');
+  return is_it ? std::optional(ArrayItems(object)) : std::nullopt;
+}
+
+std::optional<std::string_view> ArrayItems::next() {
+  std::string_view text = rest_;
+  skip_blanks(text);
+  if (!is_first_ && !skip_word(text, ",")) return std::nullopt;
+  const std::size_t size = text.empty() ? 0 : size_of_first(text);
+  if (size == 0) return std::nullopt;
+  is_first_ = false;
+  rest_ = text.substr(size);
+  prefetch(as_bytes(rest_.substr(0, size)));  // the next item is probably as long
+  return text.substr(0, size);
+}
+
+bool ArrayItems::ends_object() const {
+  std::string_view text = rest_;
+  return skip_word(text, "]") && skip_word(text, "}") && text.empty();
+}
+
+std::optional<KeyAndValue> key_and_value_of(std::string_view object) {
+  if (!skip_word(object, "{")) return std::nullopt;
+  const auto key = take_string_member(object, R"("key")");
+  if (key && !skip_word(object, ",")) return std::nullopt;
+  const auto value = take_string_member(object, R"("value")");
+  if (!value || !skip_word(object, "}") || !object.empty()) return std::nullopt;
+  return KeyAndValue{key, *value};
 }
 
 // Of an object, this gives names and values in turn.
@@ -101,7 +161,7 @@ std::string without_blanks(std::string_view value) {
   std::string compact;
   while (!value.empty()) {
     const std::size_t size = value.front() == '"' ? size_of_first(value) : 1;
-    if (!kBlanks.contains(value.front())) compact += value.substr(0, size);
+    if (!is_blank(value.front())) compact += value.substr(0, size);
     value.remove_prefix(size);
   }
   return compact;

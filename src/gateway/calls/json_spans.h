@@ -44,6 +44,32 @@ class ValueCount {
   bool is_escaped_ = false;
 };
 
+// Finds the items of the array in `{"name": [...]}` one after the other, in text that may be wrong.
+class ArrayItems {
+ public:
+  // None unless the object begins with this name, written without escapes.
+  static std::optional<ArrayItems> of_first_member(std::string_view object, std::string_view name);
+  // `array` begins with its bracket.
+  explicit ArrayItems(std::string_view array) : rest_(array.substr(1)) {}
+
+  // None after the last item, and where the text is no list. The item itself is not checked.
+  std::optional<std::string_view> next();
+  // After the last item: do the array and then the object end, with nothing else?
+  bool ends_object() const;
+
+ private:
+  std::string_view rest_;
+  bool is_first_ = true;
+};
+
+// The texts between the quotes of {"key":"...","value":"..."}, whose key may be missing. They are not checked or unescaped.
+struct KeyAndValue {
+  std::optional<std::string_view> key = {};
+  std::string_view value = {};
+};
+// None for any other object.
+std::optional<KeyAndValue> key_and_value_of(std::string_view object);
+
 // These require valid JSON.
 std::vector<std::string_view> items_of(std::string_view array);
 std::string_view member_of(std::string_view object,

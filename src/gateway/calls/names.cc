@@ -1,7 +1,5 @@
 #include "gateway/calls/names.h"
 
-#include "base/log.h"
-#include "base/printable.h"
 #include "cli/closest_name.h"
 
 #include <fmt/format.h>
@@ -13,8 +11,7 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr std::string_view kDryRunNames = "dry_run validate_only";
-constexpr std::size_t kNameBytesMax = 100;    // of a longer one, only so much is compared and shown
-constexpr std::size_t kLoggedNamesMax = 100;  // further unknown names get no line
+constexpr std::size_t kNameBytesMax = 100;  // of a longer one, only so much is compared and shown
 
 // The first name of the list for which `is_it` holds; empty if there is none.
 std::string_view find_name(std::string_view list, const auto& is_it) {
@@ -40,13 +37,6 @@ bool is_misspelling(const std::string& typed, const std::string& known) {
   return typed.size() > 2 && typed.front() == known.front() && cli::closest_name(typed, {&known, 1});
 }
 
-void log_unknown_name(Call& call, std::string_view kind, std::string_view name) {
-  auto& logged = call.services.unknown_names;
-  if (logged.size() >= kLoggedNamesMax || !logged.emplace(name).second) return;
-  log(LogLevel::kWarning, "The {} \"{}\" of {} {} is unknown and has no effect. It came from {}.", kind,
-      printable(name), call.request.method, printable(call.request.path), call.request.remote);
-}
-
 struct GivenName {
   std::string_view kind;  // "field" or "parameter"
   std::string_view name;
@@ -66,7 +56,7 @@ std::string objection_to(Call& call, const GivenName& given, const Names& names)
   const std::string_view meant = find_name(
       names.obeyed, [&](std::string_view known) { return is_misspelling(typed, letters_in(known)); });
   if (!has_effect && meant.empty() && given.may_be_unknown) {
-    log_unknown_name(call, given.kind, name);
+    call.note_unknown_name(given.kind, name);
     return "";
   }
   return fmt::format("the {} \"{}\" is {}{}. The {}s here are: {}", given.kind, name,

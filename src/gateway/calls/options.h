@@ -3,6 +3,7 @@
 
 #include "broker/shard/audit.h"
 #include "sasl/token.h"
+#include "tasks/aside.h"
 
 #include <cstddef>
 #include <string>
@@ -18,6 +19,7 @@ struct Options {
   bool needs_login = false;
   sasl::CheckToken check_token = {};  // empty: no identity provider is set
   broker::Audit audit = {};           // empty: there is no audit log
+  tasks::RunAside run_aside = {};     // empty: the loop itself reads the records of large bodies
   bool needs_tls = false;
   bool is_read_only = false;
   std::size_t requests_max = 4000;        // under way, streams included; fewer than the port's connections

@@ -68,9 +68,8 @@ void add_headers(NewRecord& record, const Headers& headers) {
     record.add({name, bytes ? std::optional(as_bytes(*bytes)) : std::nullopt});
 }
 
-std::int64_t timestamp_in(const Call& call, const JsonFields& record) {
+std::int64_t timestamp_in(const JsonFields& record, std::int64_t now_ms) {
   constexpr std::int64_t kYear10000Ms = 253'402'300'800'000;
-  const std::int64_t now_ms = call.services.loop.clock.wall_ms();
   if (!record.has("timestamp")) return now_ms;
   if (record.field("timestamp").is_number()) return record.number("timestamp", 0, kYear10000Ms - 1);
   const auto time_ms = cli::parse_time(record.text("timestamp"), now_ms);

@@ -31,7 +31,7 @@ using Headers = std::vector<std::pair<std::string_view, std::optional<std::strin
 Headers headers_in(Call& call, const JsonFields& record, const Names& names, std::string& error);
 void add_headers(NewRecord& record, const Headers& headers);
 // The "timestamp" of a record, in milliseconds or as text; the present time if it has none.
-std::int64_t timestamp_in(const Call& call, const JsonFields& record);
+std::int64_t timestamp_in(const JsonFields& record, std::int64_t now_ms);
 
 Answer v2_answer(const json::value& value);
 

@@ -8,10 +8,12 @@
 #include "records/json_record.h"
 #include "remote/producer.h"
 #include "remote/settings.h"
+#include "sasl/crypto.h"
 
 #include <boost/json/monotonic_resource.hpp>
 #include <fmt/format.h>
 
+#include <array>
 #include <iterator>
 #include <memory>
 
@@ -88,47 +90,108 @@ class Screening {
   std::map<std::size_t, Problem> refused_;
 };
 
-Outcome<> add_records(Call& call, const std::string& body, Embedded format,
-                      std::optional<std::int64_t> partition, const Delay& delay, Outbox& outbox,
-                      Screening& screening) {
-  // One piece of memory usually holds all values, and none of them has to be freed.
+// The parts of a v2 request that all its records share.
+struct V2Request {
+  Embedded format = Embedded::kBinary;
+  std::optional<std::int64_t> partition = {};
+  Delay delay = {};
+  std::int64_t now_ms = 0;
+};
+
+struct V2Record {
+  std::optional<std::string> key = {};
+  std::optional<std::string> value = {};
+  std::optional<std::int64_t> partition = {};
+  std::int64_t time_ms = 0;
+  Headers headers = {};
+  std::string unique_id = {};  // empty: none
+};
+
+// Text that is base64 is also a valid JSON string, so the usual binary record needs no parser.
+std::optional<V2Record> usual_binary_record(const V2Request& request, std::string_view text) {
+  const auto texts = request.format == Embedded::kBinary ? key_and_value_of(text) : std::nullopt;
+  if (!texts) return std::nullopt;
+  V2Record record{.key = texts->key.and_then(sasl::from_base64),
+                  .value = sasl::from_base64(texts->value),
+                  .partition = request.partition,
+                  .time_ms = request.now_ms};
+  if (!record.value || (texts->key && !record.key)) return std::nullopt;
+  return record;
+}
+
+Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size_t place,
+                                 std::string_view text) {
+  if (auto usual = usual_binary_record(request, text)) return std::move(*usual);
+  constexpr std::size_t kUsualBytes = 8192;
+  std::array<unsigned char, kUsualBytes> usual;  // NOLINT(cppcoreguidelines-pro-type-member-init): only room
+  json::monotonic_resource memory(usual.data(), usual.size());
+  const auto parsed = records::parse_json(text, &memory);
+  if (!parsed) return unexpected(check_body(fmt::format("in record {}, {}", place, parsed.error())).error());
+  std::string error;
+  const JsonFields fields = fields_named(call, *parsed, kV2RecordNames, error);
+  const auto bytes_of = [&](std::string_view name) -> std::optional<std::string> {
+    if (!fields.has(name)) return std::nullopt;
+    const std::string_view written = request.format == Embedded::kJson ? member_of(text, name) : "";
+    auto bytes = bytes_from(request.format, fields.field(name), written);
+    if (!bytes && error.empty()) error = fmt::format("\"{}\" {}", name, bytes.error());
+    return std::move(bytes).value_or(std::nullopt);
+  };
+  V2Record record{.key = bytes_of("key"), .value = bytes_of("value"), .partition = request.partition};
+  if (fields.has("partition")) record.partition = fields.number("partition", 0, INT32_MAX);
+  if (request.partition && record.partition != request.partition)
+    fields.reject("partition", "that of the path, or left out");
+  record.time_ms = timestamp_in(fields, request.now_ms);
+  record.headers = headers_in(call, fields, kV2HeaderNames, error);
+  if (fields.has("unique_id")) {
+    record.unique_id = fields.text("unique_id");
+    if (record.unique_id.empty()) fields.reject("unique_id", "a text that is not empty");
+  }
+  if (error.empty()) return record;
+  return unexpected(check_body(fmt::format("in record {}, {}", place, error), Code::kBadRecords).error());
+}
+
+Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Outbox& outbox, Screening& screening) {
+  if (!record.unique_id.empty())
+    if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
+  const auto added = outbox.add(record.partition, record.time_ms, record.key, record.value);
+  if (!added) return unexpected(added.error());
+  add_headers(**added, record.headers);
+  delay.add_to(**added);
+  if (!record.unique_id.empty()) (*added)->add({kafka::kUniqueIdHeader, as_bytes(record.unique_id)});
+  screening.add(**added, record.key.has_value());
+  return {};
+}
+
+// Checks the syntax of the whole body, and all but its records.
+Outcome<> check_v2_body(Call& call, std::string_view body) {
   json::monotonic_resource memory(body.size() + body.size() / 4);
   const auto parsed = records::parse_json(body, &memory);
   if (!parsed) return check_body(parsed.error());
   std::string error;
   const json::array& all = fields_named(call, *parsed, kV2BodyNames, error).array("records");
   if (error.empty() && all.empty()) error = "\"records\" is empty";
-  if (!error.empty()) return check_body(error, Code::kBadRecords);
-  const auto texts =
-      format == Embedded::kJson ? items_of(member_of(body, "records")) : std::vector<std::string_view>();
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const JsonFields fields = fields_named(call, all[i], kV2RecordNames, error);
-    const auto bytes_of = [&](std::string_view name) -> std::optional<std::string> {
-      if (!fields.has(name)) return std::nullopt;
-      auto bytes = bytes_from(format, fields.field(name), texts.empty() ? "" : member_of(texts[i], name));
-      if (!bytes && error.empty()) error = fmt::format("\"{}\" {}", name, bytes.error());
-      return std::move(bytes).value_or(std::nullopt);
-    };
-    const auto key = bytes_of("key");
-    const auto value = bytes_of("value");
-    auto own = partition;
-    if (fields.has("partition")) own = fields.number("partition", 0, INT32_MAX);
-    if (partition && own != partition) fields.reject("partition", "that of the path, or left out");
-    const std::int64_t time_ms = timestamp_in(call, fields);
-    const Headers headers = headers_in(call, fields, kV2HeaderNames, error);
-    const std::string_view id = fields.has("unique_id") ? fields.text("unique_id") : std::string_view();
-    if (fields.has("unique_id") && id.empty()) fields.reject("unique_id", "a text that is not empty");
-    if (!error.empty()) return check_body(fmt::format("in record {}, {}", i, error), Code::kBadRecords);
-    if (!id.empty())
-      if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
-    const auto record = outbox.add(own, time_ms, key, value);
-    if (!record) return unexpected(record.error());
-    add_headers(**record, headers);
-    delay.add_to(**record);
-    if (!id.empty()) (*record)->add({kafka::kUniqueIdHeader, as_bytes(id)});
-    screening.add(**record, key.has_value());
+  return check_body(error, Code::kBadRecords);
+}
+
+// Each record is parsed by itself, so its forms stay in the processor's cache. Only a body with other fields or with
+// an error is also parsed as a whole.
+Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Outbox& outbox,
+                         Screening& screening) {
+  auto items = ArrayItems::of_first_member(body, "records");
+  const bool is_checked = !items;
+  if (is_checked) {
+    if (auto whole = check_v2_body(call, body); !whole) return whole;
+    items.emplace(member_of(body, "records"));
   }
-  return {};
+  Outcome<> added;
+  std::size_t count = 0;
+  for (auto text = items->next(); text && added; text = items->next()) {
+    const auto record = read_v2_record(call, request, count++, *text);
+    added = record ? add_v2_record(*record, request.delay, outbox, screening) : unexpected(record.error());
+  }
+  if (is_checked || (added && count > 0 && items->ends_object())) return added;
+  const Outcome<> whole = check_v2_body(call, body);
+  return whole ? added : whole;
 }
 
 // The REST Proxy answers 200 also if records have failed. A script that looks only at the status would lose them, so
@@ -165,16 +228,19 @@ Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
 }
 
 Task<Answer> produce_v2(Call& call, std::size_t turn) {
-  const Embedded format = co_await format_of(call);
-  std::optional<std::int64_t> partition;
-  if (call.arguments.size() > 1) partition = co_await call.partition_argument(1);
+  V2Request request;
+  request.format = co_await format_of(call);
+  if (call.arguments.size() > 1) request.partition = co_await call.partition_argument(1);
   std::string body = co_await call.body();
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[0]);
   const auto settings = co_await applied_settings(*call.client, call.arguments[0]);
-  const Delay delay = co_await delay_of(call, call.arguments[0]);
+  request.delay = co_await delay_of(call, call.arguments[0]);
+  request.now_ms = call.services.loop.clock.wall_ms();
   std::optional<Screening> screening;
   const Outbox::Fill fill = [&](Outbox& empty) {
-    return add_records(call, body, format, partition, delay, empty, screening.emplace(settings));
+    screening.emplace(settings);
+    return call.work_on_body(body.size(),
+                             [&] { return add_v2_records(call, request, body, empty, *screening); });
   };
   Outbox outbox = co_await Outbox::filled(*call.client, topic, turn, fill);
   std::string().swap(body);

@@ -48,7 +48,7 @@ Outcome<json::object> add_v3_record(Call& call, const Delay& delay, Outbox& outb
   V3Data value = data_of(call, fields, text, "value", error);
   std::optional<std::int64_t> partition;
   if (fields.has("partition_id")) partition = fields.number("partition_id", 0, INT32_MAX);
-  const std::int64_t time_ms = timestamp_in(call, fields);
+  const std::int64_t time_ms = timestamp_in(fields, call.services.loop.clock.wall_ms());
   const Headers headers = headers_in(call, fields, kV3NameAndValueNames, error);
   if (!error.empty()) return unexpected(check_body(error).error());
 
@@ -70,10 +70,14 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[1]);
   const Delay delay = co_await delay_of(call, call.arguments[1]);
   std::vector<Outcome<json::object>> added;
+  std::size_t bytes = 0;
+  for (const std::string& text : texts) bytes += text.size();
   const Outbox::Fill fill = [&](Outbox& empty) {
     added.clear();
-    for (const std::string& text : texts) added.push_back(add_v3_record(call, delay, empty, text));
-    return Outcome<>();
+    return call.work_on_body(bytes, [&] {
+      for (const std::string& text : texts) added.push_back(add_v3_record(call, delay, empty, text));
+      return Outcome<>();
+    });
   };
   Outbox outbox = co_await Outbox::filled(*call.client, topic, turn, fill);
   const auto outcomes = co_await outbox.send(*call.client);
