@@ -81,7 +81,7 @@ class Field:
         while rates:
             for one in list(rates):
                 mix_begin = time.monotonic()
-                runs = {load: self.try_run(one, load, 2 if one.is_java else 0.4, is_warm_up=True)
+                runs = {load: self.try_run(one, load, 2 if one.driver == "kafka" else 0.4, is_warm_up=True)
                         for load in loads if load.applies_to(one)}
                 now = time.monotonic()
                 java_seconds += now - mix_begin if one.is_java else 0
