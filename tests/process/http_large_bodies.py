@@ -42,8 +42,8 @@ class LargeBodies(ProcessTest):
         for end, status, words in ((",]}", 400, "not JSON"), ("]", 400, "not JSON"), ("]}}", 400, "not JSON"),
                                    ('{"value":"a"}]}', 400, "not JSON"), (',{"value":}]}', 400, "not JSON"),
                                    (',{"value":1},nothing]}', 400, "not JSON"), (",1]}", 422, "in record 1000"),
-                                   (',{"value":1}]}', 422, "in record 1000"), ('],"records":[]}', 422, "more than once"),
-                                   ('],"dry_run":true}', 422, "dry_run")):
+                                   (',{"value":1}]}', 422, "in record 1000"), ('],"dry_run":true}', 422, "dry_run"),
+                                   ('],"records":[]}', 422, "more than once")):
             found, answer = self.send('{"records":[' + RECORDS + end)
             self.assertEqual(found, status, (end, answer))
             self.assertIn(words, answer["message"], end)
@@ -58,6 +58,12 @@ class LargeBodies(ProcessTest):
                          [("???", "???a")] * len(spellings) + [(None, "")])
         for wrong in ('{"key":"!!!!","value":"YQ=="}', '{"value":"YQ==","value":"YQ=="}', '{"value":"Y\\"Q="}'):
             self.assertEqual(self.send('{"records":[%s]}' % wrong, "binary")[0], 422, wrong)
+
+    def test_headers_of_a_large_record_keep_their_names(self) -> None:
+        names = [f"the-long-name-of-header-{number}" for number in range(3)]
+        self.http.produce("t", ["x" * 100_000], headers=[{"key": name, "value": b64("v")} for name in names])
+        stored = json.dumps(self.http.messages("t")[0]["headers"])
+        self.assertEqual([name for name in names if name in stored], names)
 
     def test_the_log_names_an_unknown_field_once(self) -> None:
         for _ in range(2):

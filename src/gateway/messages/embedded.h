@@ -27,7 +27,7 @@ Result<std::optional<std::string>, std::string> bytes_from(Embedded format, cons
 std::optional<std::string> embed(Embedded format, std::optional<std::string_view> bytes);
 
 // The "headers" of a record, whose values are base64. The first of the `names` that are obeyed holds a header's name.
-using Headers = std::vector<std::pair<std::string_view, std::optional<std::string>>>;
+using Headers = std::vector<std::pair<std::string, std::optional<std::string>>>;
 Headers headers_in(Call& call, const JsonFields& record, const Names& names, std::string& error);
 void add_headers(NewRecord& record, const Headers& headers);
 // The "timestamp" of a record, in milliseconds or as text; the present time if it has none.

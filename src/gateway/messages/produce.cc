@@ -122,9 +122,9 @@ std::optional<V2Record> usual_binary_record(const V2Request& request, std::strin
 Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size_t place,
                                  std::string_view text) {
   if (auto usual = usual_binary_record(request, text)) return std::move(*usual);
-  constexpr std::size_t kUsualBytes = 8192;
-  std::array<unsigned char, kUsualBytes> usual;  // NOLINT(cppcoreguidelines-pro-type-member-init): only room
-  json::monotonic_resource memory(usual.data(), usual.size());
+  constexpr std::size_t kRoomBytes = 8192;  // most records need no other memory
+  std::array<unsigned char, kRoomBytes> room;
+  json::monotonic_resource memory(room.data(), room.size());
   const auto parsed = records::parse_json(text, &memory);
   if (!parsed) return unexpected(check_body(fmt::format("in record {}, {}", place, parsed.error())).error());
   std::string error;
