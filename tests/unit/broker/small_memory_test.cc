@@ -53,12 +53,15 @@ TEST(SmallMemory, RecordsLargerThanTheBudgetAreServedOneAtATime) {
   world.sim().run_for(kSecond);
   TestClient producer = world.client(0);
   producer.send(produce_of("t", 0, batch_of({std::string(kRecordBytes, 'x')})), kProduceVersion);
-  const auto fetched = [&] {
-    return world.broker(0).shard(0).collect().fetch_bytes + world.broker(0).shard(1).collect().fetch_bytes;
-  };
-  ASSERT_TRUE(world.wait([&] { return fetched() > 0; }));
-  world.sim().run_for(5'000);  // less than a fetch waits for its next turn
-  EXPECT_LT(fetched(), 3 * kRecordBytes) << "one for each shard";
+  std::uint64_t unsent_most = 0;
+  ASSERT_TRUE(world.wait([&] {
+    const Metrics first = world.broker(0).shard(0).collect();
+    const Metrics second = world.broker(0).shard(1).collect();
+    unsent_most = std::max(unsent_most, first.answer_bytes_unsent + second.answer_bytes_unsent);
+    return first.fetch_bytes + second.fetch_bytes >= consumers.size() * kRecordBytes;
+  }));
+  EXPECT_GE(unsent_most, kRecordBytes / 2);
+  EXPECT_LT(unsent_most, 3 * kRecordBytes) << "one for each shard";
   for (TestClient& consumer : consumers)
     EXPECT_EQ(values_of(only(consumer.receive<kafka::FetchRequest>(1, kFetchVersion))).size(), 1u);
 }
