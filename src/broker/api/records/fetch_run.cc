@@ -151,6 +151,17 @@ void come_home(ShardContext& home, std::unique_ptr<FetchPass> pass) {
   if (bytes > 0) home.to_shard(shard, [bytes](ShardContext& at) { at.answer_budget().give_back(bytes); });
 }
 
+// The first partition of the request that has records must give a batch, whatever its size. A pass goes shard by shard,
+// so a later partition may have taken that right. Then the first one moves to the front, and this returns true.
+bool put_first_if_passed_over(std::vector<FetchRead>& reads) {
+  const auto first = std::ranges::min_element(reads, {}, [](const FetchRead& read) {
+    return read.answer.bytes != 0 || read.answer.more ? read.place : SIZE_MAX;
+  });
+  if (first == reads.begin() || first->answer.bytes != 0 || first->answer.missing) return false;
+  std::rotate(reads.begin(), first, std::next(first));
+  return true;
+}
+
 void go_on_later(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
   shard.executor().post([&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
@@ -314,6 +325,10 @@ void FetchRun::returned(std::unique_ptr<FetchPass> pass) {
 void FetchRun::read_returned() {
   bytes_ = 0;
   for (const FetchRead& read : reads_) bytes_ += read.answer.bytes;
+  if (bytes_ != 0 && put_first_if_passed_over(reads_)) {
+    forget_answers();
+    return read();
+  }
   if (must_load()) return send(FetchPass::Kind::kLoad);
   if (lacks_room() && can_wait()) return shard_.answer_budget().await_grant(id_);
   if (is_enough()) return finish();
