@@ -161,7 +161,6 @@ Task<http::BodyPiece> Body::piece() {
 }
 
 Task<> Body::hold_for(std::size_t bytes) {
-  co_await check_size(bytes, SIZE_MAX);
   co_await hold_work(bytes * (kMemoryPerBodyByte - 1) + piece_objects_ * kMemoryPerReport);
 }
 

@@ -4,6 +4,7 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
+#include "gateway/messages/screening.h"
 #include "kafka/job_headers.h"
 #include "records/json_record.h"
 #include "remote/producer.h"
@@ -53,25 +54,19 @@ bool names_unique_id(const records::RecordView& message, const std::string& body
 // others from being written.
 class Screening {
  public:
-  explicit Screening(std::optional<metadata::TopicSettings> settings) : settings_(std::move(settings)) {}
+  Screening(std::optional<metadata::TopicSettings> settings, std::int64_t now_ms)
+      : settings_(std::move(settings)), now_ms_(now_ms) {}
 
   void add(const NewRecord& record, bool has_key) {
-    constexpr std::size_t kFrameBytesMax = 200;  // of a batch and one record
     const std::size_t place = count_++;
     if (!settings_) return;
-    const auto bytes_max = static_cast<std::size_t>(settings_->max_message_bytes);
-    if (record.size() + kFrameBytesMax > bytes_max && batch_from({&record, 1}).size() > bytes_max)
+    const auto too_large = objection_to_size(*settings_, record);
+    const auto objection =
+        too_large ? too_large : objection_to_fields(*settings_, has_key, record.timestamp_ms(), now_ms_);
+    if (objection)
       refused_.try_emplace(
-          place, Code::kTooLarge,
-          fmt::format("Record {} exceeds max.message.bytes of the topic, which is {}. No record of "
-                      "the request is written.",
-                      place, bytes_max));
-    if (settings_->is_compacted && !has_key)
-      refused_.try_emplace(
-          place, Code::kBadRequest,
-          fmt::format("Record {} needs a key, because the topic is compacted. No record of the "
-                      "request is written.",
-                      place));
+          place, too_large ? Code::kTooLarge : Code::kBadRequest,
+          fmt::format("Record {} {}. No record of the request is written.", place, *objection));
   }
 
   const std::optional<metadata::TopicSettings>& settings() const { return settings_; }
@@ -86,6 +81,7 @@ class Screening {
 
  private:
   const std::optional<metadata::TopicSettings> settings_;
+  const std::int64_t now_ms_;
   std::size_t count_ = 0;
   std::map<std::size_t, Problem> refused_;
 };
@@ -238,7 +234,7 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   request.now_ms = call.services.loop.clock.wall_ms();
   std::optional<Screening> screening;
   const Outbox::Fill fill = [&](Outbox& empty) {
-    screening.emplace(settings);
+    screening.emplace(settings, request.now_ms);
     return call.work_on_body(body.size(),
                              [&] { return add_v2_records(call, request, body, empty, *screening); });
   };

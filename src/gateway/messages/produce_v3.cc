@@ -6,7 +6,9 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
+#include "gateway/messages/screening.h"
 #include "remote/producer.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 
@@ -39,7 +41,8 @@ V3Data data_of(Call& call, const JsonFields& record, std::string_view text, std:
 }
 
 // Returns the part of the report that is known before the record is written.
-Outcome<json::object> add_v3_record(Call& call, const Delay& delay, Outbox& outbox, std::string_view text) {
+Outcome<json::object> add_v3_record(Call& call, const std::optional<metadata::TopicSettings>& settings,
+                                    const Delay& delay, Outbox& outbox, std::string_view text) {
   const auto parsed = records::parse_json(text);
   std::string error = parsed ? "" : parsed.error();
   if (!parsed) return unexpected(check_body(error).error());
@@ -48,9 +51,13 @@ Outcome<json::object> add_v3_record(Call& call, const Delay& delay, Outbox& outb
   V3Data value = data_of(call, fields, text, "value", error);
   std::optional<std::int64_t> partition;
   if (fields.has("partition_id")) partition = fields.number("partition_id", 0, INT32_MAX);
-  const std::int64_t time_ms = timestamp_in(fields, call.services.loop.clock.wall_ms());
+  const std::int64_t now_ms = call.services.loop.clock.wall_ms();
+  const std::int64_t time_ms = timestamp_in(fields, now_ms);
   const Headers headers = headers_in(call, fields, kV3NameAndValueNames, error);
   if (!error.empty()) return unexpected(check_body(error).error());
+  if (settings)
+    if (const auto objection = objection_to_fields(*settings, key.bytes.has_value(), time_ms, now_ms))
+      return refuse(Code::kBadRequest, fmt::format("The record {}.", *objection));
 
   const auto record = outbox.add(partition, time_ms, key.bytes, value.bytes);
   if (!record) return unexpected(record.error());
@@ -68,6 +75,7 @@ std::string failure_line(const Problem& problem) {
 
 Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& texts, std::size_t turn) {
   const TopicRef topic = co_await call.client->topic_or_new(call.arguments[1]);
+  const auto settings = co_await applied_settings(*call.client, call.arguments[1]);
   const Delay delay = co_await delay_of(call, call.arguments[1]);
   std::vector<Outcome<json::object>> added;
   std::size_t bytes = 0;
@@ -75,7 +83,8 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   const Outbox::Fill fill = [&](Outbox& empty) {
     added.clear();
     return call.work_on_body(bytes, [&] {
-      for (const std::string& text : texts) added.push_back(add_v3_record(call, delay, empty, text));
+      for (const std::string& text : texts)
+        added.push_back(add_v3_record(call, settings, delay, empty, text));
       return Outcome<>();
     });
   };
@@ -115,7 +124,14 @@ Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
   for (bool is_first = true, is_last = false; !is_last; is_first = false) {
     const http::BodyPiece piece = co_await call.body_piece();
     is_last = piece.is_last;
-    co_await call.hold_for_body((unfinished.size() + piece.bytes.size()) * kWeightOfRecords);
+    const std::size_t bytes = unfinished.size() + piece.bytes.size();
+    if (const std::size_t bytes_max = call.body_bytes_max() / kWeightOfRecords; bytes > bytes_max)
+      co_await refuse(
+          Code::kTooLarge,
+          fmt::format("A record is too large: it may have {} bytes of JSON. The stream ends here, and the "
+                      "records behind it are not written.",
+                      bytes_max));
+    co_await call.hold_for_body(bytes * kWeightOfRecords);
     std::vector<std::string> texts;
     std::string_view rest = piece.bytes;
     if (is_first && rest.starts_with(kByteOrderMark)) rest.remove_prefix(kByteOrderMark.size());

@@ -1,0 +1,18 @@
+// Finds the records that a topic can never take, before any is sent. A broker refuses a whole batch for one of them. Pure.
+#pragma once
+
+#include "metadata/topic_configs.h"
+#include "model/record_headers.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace kontiki::gateway {
+
+// Both return the end of a sentence about the record, or nothing if the topic takes it.
+std::optional<std::string> objection_to_size(const metadata::TopicSettings& topic, const NewRecord& record);
+std::optional<std::string> objection_to_fields(const metadata::TopicSettings& topic, bool has_key,
+                                               std::int64_t timestamp_ms, std::int64_t now_ms);
+
+}  // namespace kontiki::gateway
