@@ -120,7 +120,7 @@ class FetchRun {
   std::uint64_t id_ = 0;
   std::vector<Place> places_;     // in serving order
   std::vector<FetchRead> reads_;  // by shard; empty while a pass is under way with them
-  // What the limits of all partitions allow, and a first batch that exceeds its limit.
+  // A fetch reads at most the sum of its partitions' limits, and a first batch that exceeds its limit.
   std::size_t readable_bytes_ = limits::kMessageBytesMax;
   std::size_t bytes_ = 0;      // read last
   std::size_t granted_ = 0;    // of the budget for answers, while a pass reads
