@@ -120,7 +120,8 @@ class Kcat(AdapterBase):
         if static:
             settings["group.instance.id"] = static
         words = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
-        self.member = subprocess.Popen(["kcat", "-b", self.brokers, "-G", group, "-u", "-f", "%p %o %s\n", *words, topic],
+        # Without -E, kcat exits when each of its connections has broken once, although the brokers are back.
+        self.member = subprocess.Popen(["kcat", "-b", self.brokers, "-G", group, "-u", "-E", "-f", "%p %o %s\n", *words, topic],
                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE, preexec_fn=die_with_parent)
         threading.Thread(target=self.pump, args=(self.member.stdout, "record"), daemon=True).start()
         threading.Thread(target=self.pump, args=(self.member.stderr, "news"), daemon=True).start()
