@@ -50,6 +50,12 @@ class File {
   // read, which is for the next read() to find.
   virtual void cache_async(std::uint64_t at, std::size_t bytes, Buffer into, Executor& executor,
                            std::move_only_function<void(Slice)> done) = 0;
+  // Reads many bytes that nobody will read again soon, off the shard. They may bypass the system's memory. `done` is
+  // as for cache_async.
+  virtual void read_direct_async(std::uint64_t at, std::size_t bytes, Executor& executor,
+                                 std::move_only_function<void(Slice)> done) {
+    cache_async(at, bytes, Buffer(bytes), executor, std::move(done));
+  }
   virtual DiskResult<std::uint64_t> size() = 0;
   virtual DiskResult<void> truncate(std::uint64_t size) = 0;
   // fdatasync. Blocks the shard: for start-up and rare work only. Once a sync of this File has failed, of

@@ -88,12 +88,13 @@ void Sender::feed_later(Replica& replica) {
   replica.state.unfed = true;
 }
 
-void Sender::load(Replica& replica, const storage::Piece& piece) {
+void Sender::load(Replica& replica, storage::Piece piece) {
   if (replica.state.is_loading) return;
   replica.state.is_loading = true;
   if (loads_ == kFeedLoadsMax) return unloaded_.push_back(replica.id());
   ++loads_;
   if (replica.state.loads < kFutileLoads) ++replica.state.loads;
+  piece.is_read_once = true;
   shard_.store->load(piece, [this, alive = std::weak_ptr(alive_), id = replica.id()] {
     if (alive.expired() || shard_.closed) return;
     --loads_;

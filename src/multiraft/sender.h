@@ -21,7 +21,7 @@ class Sender {
 
  private:
   bool fill(Replica& replica, NodeId to, raft::AppendRequest& request, std::vector<Entry>& entries);
-  void load(Replica& replica, const storage::Piece& piece);
+  void load(Replica& replica, storage::Piece piece);
   void load_ended(LogId id);
   void feed_later(Replica& replica);
 

@@ -7,7 +7,6 @@
 #include <cstring>
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <string>
 #include <sys/vfs.h>
 #include <unistd.h>
 #include <utility>
@@ -17,14 +16,6 @@ namespace {
 
 // The allocator gives larger blocks back to the system at once.
 constexpr std::size_t kDirectWriteBytesMax = 4U << 20;
-
-Slice aligned_pages(std::size_t bytes) {
-  Buffer buffer(bytes + DirectWrites::kPageBytes);
-  void* begin = buffer.data();
-  std::size_t room = buffer.size();
-  std::align(DirectWrites::kPageBytes, bytes, begin, room);
-  return {buffer, buffer.size() - room, bytes};
-}
 
 // Returns 0, or the error number.
 int write_whole(int file, std::uint64_t at, Bytes bytes) {
@@ -44,8 +35,7 @@ std::unique_ptr<DirectWrites> DirectWrites::of(int file) {
   struct statfs volume{};
   if (::fstatfs(file, &volume) != 0) return nullptr;
   if (volume.f_type != EXT4_SUPER_MAGIC && volume.f_type != XFS_SUPER_MAGIC) return nullptr;
-  const std::string path = "/proc/self/fd/" + std::to_string(file);  // the file may have been renamed
-  const int direct = retried([&] { return ::open(path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC); });
+  const int direct = open_direct(file, O_WRONLY);
   return direct < 0 ? nullptr : std::make_unique<DirectWrites>(file, direct);
 }
 

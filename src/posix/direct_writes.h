@@ -5,6 +5,7 @@
 
 #include "env/disk.h"
 #include "posix/descriptor.h"
+#include "posix/direct_io.h"
 
 #include <cstdint>
 #include <memory>
@@ -17,7 +18,7 @@ namespace kontiki::posix {
 
 class DirectWrites {
  public:
-  static constexpr std::size_t kPageBytes = 4096;
+  static constexpr std::size_t kPageBytes = kDirectPageBytes;
 
   // Returns null unless the file system writes directly and into reserved room, as ext4 and XFS do. `file` outlives
   // the result.

@@ -1,6 +1,7 @@
 #include "posix/page_cache.h"
 
 #include "posix/descriptor.h"
+#include "posix/direct_io.h"
 #include "posix/posix_clock.h"
 
 #include <algorithm>
@@ -66,8 +67,13 @@ bool read_to(int nowhere, int file, off_t next, off_t end) {
   return true;
 }
 
-void sleep_us(std::int64_t us) {
-  if (us > 0) std::this_thread::sleep_for(std::chrono::microseconds(us));
+// Runs one request to the device after the pacer's pause, and returns its result.
+auto paced(LoadPacer& pacer, auto request) {
+  std::this_thread::sleep_for(std::chrono::microseconds(pacer.rest_us(PosixClock().monotonic_us())));
+  const std::int64_t begun_us = PosixClock().monotonic_us();
+  auto result = request();
+  pacer.worked(begun_us, PosixClock().monotonic_us());
+  return result;
 }
 
 }  // namespace
@@ -103,13 +109,14 @@ bool load(int file, std::uint64_t at, std::size_t bytes, LoadPacer& pacer) {
     next = std::min({hole < 0 ? end : hole, end, data + (alone ? kRequestBytesAlone : kRequestBytes)});
     const Pages pages = pages_of(static_cast<std::uint64_t>(data), static_cast<std::uint64_t>(next - data));
     if (cached(file, pages) == Cached::kAll) continue;
-    sleep_us(pacer.rest_us(PosixClock().monotonic_us()));
-    const std::int64_t begun_us = PosixClock().monotonic_us();
-    if (!read_to(nowhere.number(), file, data, next)) break;
-    pacer.worked(begun_us, PosixClock().monotonic_us());
+    if (!paced(pacer, [&] { return read_to(nowhere.number(), file, data, next); })) break;
     is_found = cached_prefix(file, static_cast<std::uint64_t>(data), 1) != 0;
   }
   return is_found;
+}
+
+std::optional<Slice> load_direct(int file, std::uint64_t at, std::size_t bytes, LoadPacer& pacer) {
+  return paced(pacer, [&] { return read_direct(file, at, bytes); });
 }
 
 void drop_full_pages(int file) {

@@ -2,10 +2,12 @@
 // it. Called by PosixDisk; `file` is an open descriptor.
 #pragma once
 
+#include "base/slice.h"
 #include "posix/load_pacer.h"
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 namespace kontiki::posix {
 
@@ -17,6 +19,9 @@ std::size_t cached_prefix(int file, std::uint64_t at, std::size_t bytes);
 // to it as the pacer says. What cannot be read is for the next read to find. False if cached_prefix does not
 // find what was just read: the file system (overlayfs) has its pages elsewhere.
 bool load(int file, std::uint64_t at, std::size_t bytes, LoadPacer& pacer);
+
+// Reads these bytes past the page cache, after the pacer's pause. Returns nothing where read_direct() does.
+std::optional<Slice> load_direct(int file, std::uint64_t at, std::size_t bytes, LoadPacer& pacer);
 
 // A last page that is not full stays: whoever appends to it would have to wait until it is read again.
 void drop_full_pages(int file);

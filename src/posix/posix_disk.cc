@@ -91,6 +91,12 @@ DiskResult<std::size_t> read_from(int file, std::uint64_t at, std::span<std::byt
   return total;
 }
 
+Slice load_and_copy(OpenFile& file, std::uint64_t at, std::size_t bytes, Buffer into, LoadPacer& pacer) {
+  if (!load(file.number(), at, bytes, pacer)) file.is_told = false;
+  const bool is_there = cached_prefix(file.number(), at, into.size()) == into.size();
+  return {into, 0, is_there ? read_from(file.number(), at, into.span()).value_or(0) : 0};
+}
+
 class PosixFile : public env::File {
  public:
   PosixFile(int descriptor, Workers& syncs, Workers& loads, LoadPacer& pacer)
@@ -156,13 +162,16 @@ class PosixFile : public env::File {
 
   void cache_async(std::uint64_t at, std::size_t bytes, Buffer into, env::Executor& executor,
                    std::move_only_function<void(Slice)> done) override {
-    static_cast<void>(before_read());  // the next read reports a failure
-    loads_.add([file = file_, at, bytes, into = std::move(into), &pacer = pacer_, &executor,
-                done = std::move(done)]() mutable {
-      if (!load(file->number(), at, bytes, pacer)) file->is_told = false;
-      const bool is_there = cached_prefix(file->number(), at, into.size()) == into.size();
-      const std::size_t got = is_there ? read_from(file->number(), at, into.span()).value_or(0) : 0;
-      executor.post([got = Slice(into, 0, got), done = std::move(done)]() mutable { done(std::move(got)); });
+    load_async(executor, std::move(done), [file = file_, at, bytes, into = std::move(into), &pacer = pacer_] {
+      return load_and_copy(*file, at, bytes, into, pacer);
+    });
+  }
+
+  void read_direct_async(std::uint64_t at, std::size_t bytes, env::Executor& executor,
+                         std::move_only_function<void(Slice)> done) override {
+    load_async(executor, std::move(done), [file = file_, at, bytes, &pacer = pacer_] {
+      if (auto read = load_direct(file->number(), at, bytes, pacer)) return std::move(*read);
+      return load_and_copy(*file, at, bytes, Buffer(bytes), pacer);
     });
   }
 
@@ -206,6 +215,14 @@ class PosixFile : public env::File {
   }
 
  private:
+  void load_async(env::Executor& executor, std::move_only_function<void(Slice)> done,
+                  std::move_only_function<Slice()> load) {
+    static_cast<void>(before_read());  // the next read reports a failure
+    loads_.add([&executor, done = std::move(done), load = std::move(load)]() mutable {
+      executor.post([got = load(), done = std::move(done)]() mutable { done(std::move(got)); });
+    });
+  }
+
   DiskResult<void> before_read() { return direct_ == nullptr ? DiskResult<void>() : direct_->finish(); }
   DiskResult<void> before_change(std::uint64_t at) {
     return direct_ == nullptr ? DiskResult<void>() : direct_->before_change(at);

@@ -10,11 +10,11 @@ std::vector<Loaded::Piece>::iterator Loaded::find(const std::string& path, std::
                               [&](const Piece& piece) { return piece.at == at && piece.path == path; });
 }
 
-Buffer Loaded::expect(const std::string& path, std::uint64_t at, std::size_t bytes) {
-  if (bytes == 0 || bytes_ + bytes > kBytesMax || find(path, at) != pieces_.end()) return {};
+bool Loaded::expect(const std::string& path, std::uint64_t at, std::size_t bytes) {
+  if (bytes == 0 || bytes_ + bytes > kBytesMax || find(path, at) != pieces_.end()) return false;
   pieces_.push_back({path, at, bytes});
   bytes_ += bytes;
-  return Buffer(bytes);
+  return true;
 }
 
 void Loaded::arrived(const std::string& path, std::uint64_t at, Slice payload) {

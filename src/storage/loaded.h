@@ -16,8 +16,8 @@ class Loaded {
  public:
   static constexpr std::size_t kBytesMax = 8u << 20;
 
-  // A payload is to come: where to read it to. Empty if there is no room, or it is expected already.
-  Buffer expect(const std::string& path, std::uint64_t at, std::size_t bytes);
+  // A payload is to come. Returns false if there is no room, or if it is expected already.
+  bool expect(const std::string& path, std::uint64_t at, std::size_t bytes);
   // Short if it could not be read: the next read says why.
   void arrived(const std::string& path, std::uint64_t at, Slice payload);
   std::optional<Slice> take(const std::string& path, std::uint64_t at, std::size_t bytes);

@@ -189,13 +189,17 @@ void StoreParts::load(const Piece& piece, env::Task done) {
   const auto file = files.get(piece.path, env::OpenMode::kRead);
   if (!file) return executor.post(std::move(done));  // the next read says why
   Loaded& loaded = segments.loaded();
-  Buffer into = loaded.expect(piece.path, piece.at, piece.payload_bytes);
-  auto finished = [&loaded, weak = std::weak_ptr(alive), path = piece.path, at = piece.at,
-                   is_expected = into.size() != 0, done = std::move(done)](Slice payload) mutable {
+  const bool is_expected = loaded.expect(piece.path, piece.at, piece.payload_bytes);
+  auto finished = [&loaded, weak = std::weak_ptr(alive), path = piece.path, at = piece.at, is_expected,
+                   done = std::move(done)](Slice payload) mutable {
     if (is_expected && !weak.expired()) loaded.arrived(path, at, std::move(payload));
     done();
   };
-  (*file)->cache_async(piece.at, piece.bytes, std::move(into), executor, std::move(finished));
+  // Behind a smaller payload the piece brings others, which only the system's memory can hold.
+  if (is_expected && piece.is_read_once && 2 * piece.payload_bytes >= piece.bytes)
+    return (*file)->read_direct_async(piece.at, piece.payload_bytes, executor, std::move(finished));
+  (*file)->cache_async(piece.at, piece.bytes, Buffer(is_expected ? piece.payload_bytes : 0), executor,
+                       std::move(finished));
 }
 
 Result<std::optional<TimestampOffset>, Error> StoreParts::first_in_segment(Log& log, Segment& segment,

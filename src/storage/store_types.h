@@ -53,6 +53,7 @@ struct Piece {  // of a file
   std::size_t bytes = 0;
   // That it begins with, if it is the payload of a large entry that is missing.
   std::size_t payload_bytes = 0;
+  bool is_read_once = false;  // set by a reader, such as a follower, after which nobody will want the bytes
 };
 struct Error {
   ErrorCode code;

@@ -72,13 +72,19 @@ class SimFile : public env::File {
                  done = std::move(done)]() mutable {
       std::size_t got = 0;
       if (!alive.expired()) {
-        for (std::uint64_t page = at / kPageBytes; page <= (at + bytes - 1) / kPageBytes; ++page)
+        for (std::uint64_t page = at / kPageBytes; bytes > 0 && page * kPageBytes < at + bytes; ++page)
           cached_[page] = true;
         if (!inode_->is_lost(at, into.size())) got = inode_->content().read(at, into.span());
       }
       executor.post([got = Slice(into, 0, got), done = std::move(done)]() mutable { done(std::move(got)); });
     };
     disk_.answer_later(std::move(load));
+  }
+
+  void read_direct_async(std::uint64_t at, std::size_t bytes, env::Executor& executor,
+                         std::move_only_function<void(Slice)> done) override {
+    if (!dead()) ++disk_.counters_.direct_reads;
+    cache_async(at, 0, Buffer(bytes), executor, std::move(done));
   }
 
   void drop_cache() override { ++disk_.counters_.cache_drops; }

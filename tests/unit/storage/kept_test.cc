@@ -128,9 +128,9 @@ TEST(Loaded, HasABoundAndForgetsWhatNobodyTakes) {
   constexpr std::size_t kThird = Loaded::kBytesMax / 3;
   const Slice payload = Slice::copy_of(std::string(kThird, 'x'));
   Loaded loaded;
-  for (const std::uint64_t at : {0, 1, 2}) EXPECT_EQ(loaded.expect("f", at, kThird).size(), kThird);
-  EXPECT_EQ(loaded.expect("f", 0, 1).size(), 0u) << "expected already";
-  EXPECT_EQ(loaded.expect("f", 3, kThird).size(), 0u) << "full";
+  for (const std::uint64_t at : {0, 1, 2}) EXPECT_TRUE(loaded.expect("f", at, kThird));
+  EXPECT_FALSE(loaded.expect("f", 0, 1)) << "expected already";
+  EXPECT_FALSE(loaded.expect("f", 3, kThird)) << "full";
   EXPECT_FALSE(loaded.take("f", 0, kThird)) << "on its way";
   loaded.arrived("f", 0, payload);
   loaded.arrived("f", 1, payload.sub(1));
@@ -140,11 +140,11 @@ TEST(Loaded, HasABoundAndForgetsWhatNobodyTakes) {
   EXPECT_EQ(loaded.take("f", 0, kThird), payload);
   EXPECT_FALSE(loaded.take("f", 0, kThird)) << "it was taken";
   for (const std::uint64_t at : {4, 5}) {
-    EXPECT_EQ(loaded.expect("f", at, kThird).size(), at == 4 ? kThird : 0u);
+    EXPECT_EQ(loaded.expect("f", at, kThird), at == 4);
     loaded.drop_old();
   }
-  EXPECT_EQ(loaded.expect("f", 6, kThird).size(), kThird) << "what was short is gone";
-  EXPECT_EQ(loaded.expect("f", 7, kThird).size(), 0u) << "what is on its way is not forgotten";
+  EXPECT_TRUE(loaded.expect("f", 6, kThird)) << "what was short is gone";
+  EXPECT_FALSE(loaded.expect("f", 7, kThird)) << "what is on its way is not forgotten";
 }
 
 TEST_F(KeptTest, WhatWasReplacedAfterDamageGoesWhenTheDoubtIsSettled) {
