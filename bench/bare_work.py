@@ -1,9 +1,12 @@
 """Bare programs that do only one part of a broker's work. They show what the machine allows for that part."""
+import fcntl
 import mmap
 import os
 import subprocess
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
 PIECE_BYTES = 4 << 20
@@ -16,6 +19,26 @@ def cipher_us(size: int) -> float:
     lines = subprocess.run(words, capture_output=True, text=True, check=True).stdout.splitlines()
     bytes_per_second = next(float(line.rpartition(":")[2]) for line in lines if line.startswith("+F:"))
     return size / bytes_per_second * 1e6
+
+
+def append_bytes_per_second(files: int, seconds: float) -> float:
+    """A thread for each file appends to it past the page cache, and flushes each piece. It receives nothing."""
+    begin = time.monotonic()
+
+    def append(_: int) -> tuple[int, float]:
+        written = 0
+        with tempfile.TemporaryFile() as log, mmap.mmap(-1, PIECE_BYTES) as piece:
+            piece.write(os.urandom(PIECE_BYTES))
+            with suppress(OSError):  # tmpfs has no direct writes
+                fcntl.fcntl(log, fcntl.F_SETFL, os.O_DIRECT)
+            while not written or time.monotonic() < begin + seconds:
+                written += os.write(log.fileno(), piece)
+                os.fdatasync(log.fileno())
+            return written, time.monotonic()
+
+    with ThreadPoolExecutor(files) as pool:
+        sizes, ends = zip(*pool.map(append, range(files)))
+    return float(sum(sizes) / (max(ends) - begin))
 
 
 def copy_bytes_per_second(folder: Path) -> float:

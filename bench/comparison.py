@@ -4,9 +4,10 @@ A scenario's `comparison` has, for each load and contender: rate, rate_min, rate
 """
 from typing import Any, Iterator
 
+from peers.contenders import BARE_KAFKA, KONTIKI
 from table import number, target
 
-OURS = "Kontiki"
+OURS = KONTIKI.name
 
 
 def contenders(comparison: dict[str, Any]) -> list[str]:
@@ -34,14 +35,17 @@ def targets_by_load(result: dict[str, Any]) -> dict[str, list[str]]:
             of_load = targets.setdefault(row["what"], [])
         elif row["is_met"] is not None:
             of_load.append(f"{row['what'].strip()} {target(row)}, {'met' if row['is_met'] else '**not met**'}")
+        elif row["what"].removeprefix("  to ") not in contenders(result["comparison"]):
+            of_load.append(f"{row['what'].strip()} ({rounded(row['limit'])}): {row['share']:.2f}")
     return targets
 
 
 def peers_ahead(comparison: dict[str, Any]) -> Iterator[str]:
     for load, figures in comparison.items():
         ours = figures[OURS]
-        by_rate = [f"{name} (rate)" for name, its in figures.items() if its["rate"] > ours["rate"]]
-        by_p99 = [f"{name} (p99)" for name, its in figures.items() if its["p99_ms"] < ours["p99_ms"]]
+        peers = {name: its for name, its in figures.items() if name != BARE_KAFKA.name}
+        by_rate = [f"{name} (rate)" for name, its in peers.items() if its["rate"] > ours["rate"]]
+        by_p99 = [f"{name} (p99)" for name, its in peers.items() if its["p99_ms"] < ours["p99_ms"]]
         if by_rate or by_p99:
             yield f"- {load}: {', '.join(by_rate + by_p99)}"
 

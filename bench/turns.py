@@ -41,10 +41,11 @@ class Load:
     written_before: int = 0  # messages of each partition; the consumers read them once, after the producers have ended
     to_redis: float | None = None
     has_p99_target: bool = False
+    fills_the_disk: bool = False  # the disk's bandwidth has a turn, too
 
     def applies_to(self, contender: Contender) -> bool:
         """Batches and consumers are Kafka's; the other protocols have none that compare."""
-        return contender.driver == "kafka" or (self.batch == 1 and not self.consumers)
+        return contender.is_kafka or (self.batch == 1 and not self.consumers)
 
     def flow(self, run: Run) -> Run:
         """The part of a run that the load is about."""
@@ -81,7 +82,7 @@ class Field:
         while rates:
             for one in list(rates):
                 mix_begin = time.monotonic()
-                runs = {load: self.try_run(one, load, 2 if one.driver == "kafka" else 0.4, is_warm_up=True)
+                runs = {load: self.try_run(one, load, 2 if one.is_kafka else 0.4, is_warm_up=True)
                         for load in loads if load.applies_to(one)}
                 now = time.monotonic()
                 java_seconds += now - mix_begin if one.is_java else 0
@@ -140,7 +141,7 @@ class Field:
         """Returns when each partition has taken a message: Kafka's followers begin to fetch up to a second late."""
         if (contender, load) not in self.topics:
             servers, name = self.servers[contender.servers], f"{load.name}{next(self.numbers)}"
-            if contender.driver == "kafka":
+            if contender.is_kafka:
                 self.command(servers, "create", name, "-p", str(load.partitions), "-r", str(servers.replicas),
                              *rig.flags({"config": contender.topic_settings}))
             checked(servers.light(topic=name, no_create=True, set=contender.set, partitions=load.partitions,

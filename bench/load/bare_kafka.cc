@@ -8,23 +8,27 @@
 #include "kafka/messages/end_txn.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/init_producer_id.h"
+#include "kafka/messages/list_offsets.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
 
 #include <fmt/format.h>
 
+#include <array>
 #include <list>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <utility>
 #include <vector>
 
 namespace kontiki::bench {
 namespace {
 
 constexpr std::size_t kBlockBytes = 1280;  // a request with one message of 1 KiB; larger ones take several
-constexpr std::size_t kBlocksAtOnce = 64;
-constexpr std::size_t kReceiveBytes = kBlockBytes * kBlocksAtOnce / 2;
-constexpr int kBacklog = 16;
+constexpr std::size_t kBlocksAtOnce = 256;
+constexpr std::size_t kReceiveBytes = 40 << 10;
+constexpr int kBacklog = 1024;
+constexpr std::int32_t kPartitions = 12;
 
 using Frame = std::vector<Slice>;
 
@@ -41,11 +45,15 @@ class BareKafka {
       std::vector<pollfd> ready{{listener_, POLLIN, 0}};
       for (const Client& client : clients_) ready.push_back({client.fd, POLLIN, 0});
       if (::poll(ready.data(), ready.size(), -1) < 0) fail_socket("poll");
+      std::string produced;
       auto client = clients_.begin();
       for (std::size_t i = 1; i < ready.size(); ++i) {
         const auto at = client++;
-        if (ready[i].revents != 0 && !serve(*at)) clients_.erase(at);
+        if (ready[i].revents != 0 && !receive(*at, produced)) clients_.erase(at);
       }
+      if (!produced.empty()) replicate(std::move(produced));
+      for (Client& one : clients_)
+        if (!one.answers.empty()) send_all(one.fd, std::exchange(one.answers, {}));
       if (ready.front().revents != 0) accept();
     }
   }
@@ -58,6 +66,8 @@ class BareKafka {
     Client& operator=(const Client&) = delete;
     int fd;
     std::string received = {};  // and not served yet
+    std::string answers = {};   // leave after the turn's flush
+    bool is_librdkafka = false;
   };
 
   int listen() const {
@@ -83,29 +93,24 @@ class BareKafka {
     ::setsockopt(fd, IPPROTO_TCP, option, &on, sizeof on);
   }
 
-  // All requests that are there: what they produce is written and flushed together. False at the end.
-  bool serve(Client& client) {
-    const std::size_t before = client.received.size();
-    client.received.resize(before + kReceiveBytes);
-    const ssize_t count = ::recv(client.fd, client.received.data() + before, kReceiveBytes, 0);
+  // Takes all requests that are there. Returns false at the end of the connection.
+  bool receive(Client& client, std::string& produced) {
+    const ssize_t count = ::recv(client.fd, input_.data(), input_.size(), 0);
     if (count <= 0) return false;
-    client.received.resize(before + static_cast<std::size_t>(count));
-    set(client.fd, TCP_QUICKACK);  // librdkafka holds its next small request back until then
+    client.received.append(input_.data(), static_cast<std::size_t>(count));
+    if (client.is_librdkafka)
+      set(client.fd, TCP_QUICKACK);  // it holds its next small request back until then
 
-    std::string produced;
-    std::string answers;
     while (const std::size_t bytes = frame_bytes(client.received)) {
       const std::string_view frame = std::string_view(client.received).substr(0, bytes);
-      for (const Slice& piece : answer(frame, produced))
-        answers.append(reinterpret_cast<const char*>(piece.bytes().data()), piece.size());
+      for (const Slice& piece : answer(frame, client, produced)) client.answers += piece.text();
       client.received.erase(0, bytes);
     }
-    if (!produced.empty()) replicate(produced);
-    send_all(client.fd, answers);
     return true;
   }
 
-  void replicate(std::string_view blocks) {
+  void replicate(std::string blocks) {
+    blocks.resize((blocks.size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes);
     followers_.forward(blocks);
     log_.append(blocks);
     followers_.await_first();
@@ -120,17 +125,17 @@ class BareKafka {
     return all <= received.size() ? all : 0;
   }
 
-  Frame answer(std::string_view frame, std::string& produced) const {
+  Frame answer(std::string_view frame, Client& client, std::string& produced) const {
     const Slice request = Slice::copy_of(std::as_bytes(std::span(frame)).subspan(kafka::kFrameSizeBytes));
     Slice body;
     const auto header = kafka::parse_header(request, body);
     if (!header) fail(kafka::to_string(header.error()));
     switch (header->api_key) {
       case kafka::ApiKey::kProduce:
-        add_blocks(produced, frame);
+        produced += frame;
         return encoded(*header, answer_to(decoded<kafka::ProduceRequest>(*header, body)));
       case kafka::ApiKey::kEndTxn:
-        add_blocks(produced, frame);
+        produced += frame;
         return encoded(*header, kafka::EndTxnResponse());
       case kafka::ApiKey::kAddPartitionsToTxn:
         return encoded(*header, answer_to(decoded<kafka::AddPartitionsToTxnRequest>(*header, body)));
@@ -140,16 +145,14 @@ class BareKafka {
         return encoded(*header, coordinator());
       case kafka::ApiKey::kMetadata:
         return encoded(*header, answer_to(decoded<kafka::MetadataRequest>(*header, body)));
+      case kafka::ApiKey::kListOffsets:
+        return encoded(*header, empty_log());
       case kafka::ApiKey::kApiVersions:
+        client.is_librdkafka = true;  // the light client does not ask
         return encoded(*header, versions());
       default:
         fail("the bare program only takes messages, not " + kafka::to_string(header->api_key));
     }
-  }
-
-  static void add_blocks(std::string& produced, std::string_view frame) {
-    produced += frame;
-    produced.resize((produced.size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes);
   }
 
   template <class Request>
@@ -188,10 +191,19 @@ class BareKafka {
     for (const auto& asked : *request.topics) {
       auto& topic = response.topics.emplace_back();
       topic.name = asked.name;
-      auto& partition = topic.partitions.emplace_back();
-      partition.leader_id = 1;
-      partition.replica_nodes = partition.isr_nodes = {1};
+      for (std::int32_t index = 0; index < kPartitions; ++index) {
+        auto& partition = topic.partitions.emplace_back();
+        partition.partition_index = index;
+        partition.leader_id = 1;
+        partition.replica_nodes = partition.isr_nodes = {1};
+      }
     }
+    return response;
+  }
+
+  static kafka::ListOffsetsResponse empty_log() {
+    kafka::ListOffsetsResponse response;
+    response.topics.emplace_back().partitions.emplace_back().offset = 0;
     return response;
   }
 
@@ -232,6 +244,7 @@ class BareKafka {
   Followers followers_;
   const int listener_;
   std::list<Client> clients_;
+  std::array<char, kReceiveBytes> input_{};
 };
 
 }  // namespace

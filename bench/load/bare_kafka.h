@@ -1,5 +1,5 @@
-// The least that librdkafka takes for a Kafka cluster: one broker that leads every topic's only partition,
-// and does nothing with a message but replicate it (bare_replicas.h). What a user of librdkafka can at best
+// The least that librdkafka takes for a Kafka cluster: one broker that leads all twelve partitions of every topic,
+// and does nothing with a message but replicate it (bare_replicas.h). One flush serves all requests of a turn. What a user of librdkafka can at best
 // have on this machine: a broker has more to do, and a client cannot do less. A transaction replicates its end, too.
 #pragma once
 

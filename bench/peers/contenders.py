@@ -33,6 +33,12 @@ class Contender:
     program: str = ""  # empty: it is built here
     set: list[str] = field(default_factory=list)  # settings of the client
     topic_settings: list[str] = field(default_factory=list)
+    is_bare: bool = False  # no queue: it shows the best that a queue which flushes can reach on this machine
+
+    @property
+    def is_kafka(self) -> bool:
+        """Has it Kafka's topics, batches and consumers?"""
+        return self.driver == "kafka" and not self.is_bare
 
     @property
     def is_java(self) -> bool:
@@ -46,8 +52,7 @@ class Contender:
 
 
 KONTIKI = Contender("Kontiki", "kafka", lambda: rig.kontiki(NODES))
-# It is no queue. It shows the best that a queue with librdkafka as its client can reach.
-BARE_KAFKA = Contender("The bare program, with librdkafka", "kafka", rig.bare_kafka)
+BARE_KAFKA = Contender("The bare program", "kafka", rig.bare_kafka, is_bare=True)
 
 # Kafka keeps the files of a deleted topic for a minute by default, which would fill the disk.
 KAFKA_SERVERS = peer_servers(lambda folder: Kafka(folder, log_segment_delete_delay_ms=100))

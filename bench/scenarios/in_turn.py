@@ -75,10 +75,10 @@ def in_turn(bench):
     p99 = take_turns(bench, [KONTIKI, BARE_KAFKA, *durable], result)
     for what in LATENCY_LOADS:
         bounds = {f"Kontiki, {what}, p99": p99[KONTIKI.name, what],
-                  f"{BARE_KAFKA.name}, {what}, p99": p99[BARE_KAFKA.name, what],
+                  f"{BARE_KAFKA.name} with librdkafka, {what}, p99": p99[BARE_KAFKA.name, what],
                   f"{BARE_NAME.capitalize()}, {what}, p99": p99[BARE_NAME, what]}
         ours, least, _ = bounds
-        result.rows.append(Row(ours, bounds[ours], "us", bounds[least], BARE_KAFKA.name))
+        result.rows.append(Row(ours, bounds[ours], "us", bounds[least], f"{BARE_KAFKA.name} with librdkafka"))
         best = min(durable, key=lambda one: p99[one.name, what], default=None)
         for row, value in bounds.items() if best else ():
             result.rows.append(Row(row, value, "us", p99[best.name, what], best.name, at_most=0.5 if row == ours else None))

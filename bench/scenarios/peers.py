@@ -4,14 +4,16 @@ import time
 from contextlib import ExitStack
 from typing import Any, Callable, Iterator
 
-from peers import programs
-from peers.contenders import FLUSHING_KAFKA, KAFKA, KONTIKI, NATS, REDIS, VALKEY, Contender
+from bare_work import append_bytes_per_second
+from peers import NODES, programs
+from peers.contenders import BARE_KAFKA, FLUSHING_KAFKA, KAFKA, KONTIKI, NATS, REDIS, VALKEY, Contender
 from peers.kafka import kafka_version
 from scenarios import Result, Row, Run, available
-from turns import STOLEN_SHARE_MAX, Field, Load, stolen_share
+from turns import STOLEN_SHARE_MAX, TURN_SECONDS, Field, Load, stolen_share
 
 LOADS = [
-    Load("large_batches", "batches of 250 KiB, 12 partitions, 24 connections", 2, producers=24, batch=250),
+    Load("large_batches", "batches of 250 KiB, 12 partitions, 24 connections", 2, producers=24, batch=250,
+         fills_the_disk=True),
     Load("small_batches", "batches of 16 KB, which is Java's default; 96 connections", 1.5, producers=96, batch=15,
          has_p99_target=True),
     Load("connections", "1,000 connections, each with one message of 100 bytes under way", 2.5, producers=1000,
@@ -30,9 +32,10 @@ REPEAT_SHARE_MAX = 0.1
 Turns = dict[tuple[Load, Contender], list[Run]]
 
 
-def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) -> Turns:
-    """One round at least, and more as long as they end before the deadline."""
+def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) -> tuple[Turns, list[float]]:
+    """Takes one round, and more as long as they end before the deadline. Also returns the disk's bytes per second."""
     turns: Turns = {}
+    disk = []
     for number in range(bench.repeats(ROUNDS_MAX)):
         begin, repeat_seconds = time.monotonic(), field.repeat_seconds
         for load in loads:
@@ -43,12 +46,15 @@ def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) ->
                 flow = load.flow(run)
                 print(f"  round {number + 1}, {load.name}, {one.name}: {flow['messages_per_second']:,.0f}/s, p99 "
                       f"{flow['latency_us']['p99'] / 1000:.1f} ms, hypervisor {stolen_share(run):.0%}", flush=True)
+            if load.fills_the_disk:
+                field.rest()
+                disk.append(append_bytes_per_second(NODES, min(TURN_SECONDS, bench.seconds)))
         now = time.monotonic()
         without_repeats = now - begin - (repeat_seconds - field.repeat_seconds)
         if now + without_repeats > deadline:
             break
         field.repeat_seconds = min(field.repeat_seconds, deadline - now - without_repeats)
-    return turns
+    return turns, disk
 
 
 def figures_of(load: Load, runs: list[Run]) -> dict[str, Any]:
@@ -80,17 +86,22 @@ def compare(bench: Any, loads: list[Load]) -> Result:
     for peer in others:
         version = kafka_version() if peer.is_java else programs.version(programs.path(peer.program))
         result.notes[peer.name] = f"version {version}"
+    others += [BARE_KAFKA] if any(load.applies_to(BARE_KAFKA) for load in loads) else []
     with ExitStack() as running:
         field = Field(bench, [KONTIKI, *others], running, REPEAT_SHARE_MAX * seconds)
         for one, took, is_level in field.warm(loads, 0 if bench.tiny else WARM_SHARE_MAX * seconds):
             note = f"warm-up of {took:.0f} s" + ("" if is_level else ", **which ended before its rate was level**")
             result.notes[one.name] = ", ".join(filter(None, [result.notes.get(one.name), note]))
-        turns = take_rounds(bench, field, loads, deadline)
+        turns, disk = take_rounds(bench, field, loads, deadline)
     for (load, one), runs in turns.items():
         result.comparison.setdefault(load.title, {})[one.name] = figures_of(load, runs)
         result.runs.update({f"{load.name}, {one.name}, round {i}": run for i, run in enumerate(runs, 1)})
     for load in loads:
         result.rows += rows_of(load, result.comparison[load.title])
+        if load.fills_the_disk:
+            result.rows.append(Row("  to a bare program that only appends and flushes three copies",
+                                   result.comparison[load.title][KONTIKI.name]["rate"], "1/s",
+                                   statistics.median(disk) / NODES / load.size))
     return result
 
 
