@@ -23,9 +23,13 @@ REASONS = {
 # In these files a consumer that takes messages in a loop is disconnected at once, and its disconnect now and then waits for
 # ever: librdkafka joins a broker's thread, which waits for references to it, with all connections closed. mocha gives the
 # file up at the hook around the test then, and its process does not end either. So each test has a process of its own, and
-# such a test is repeated.
-ONE_BY_ONE = ("both",)
+# such a test is repeated. So is a test whose process ends without a report.
+ONE_BY_ONE = ("both", "groups")
 ATTEMPTS = 8
+
+
+class NoReport(RuntimeError):
+    pass
 
 
 def run_mocha(addresses, name, *options):
@@ -48,7 +52,7 @@ def run_mocha(addresses, name, *options):
                 mocha.kill()
                 mocha.wait()
         if not report.exists():
-            raise RuntimeError(f"mocha said nothing about {name}: {said.read_text(errors='replace')[-1000:]}")
+            raise NoReport(f"mocha ended with {mocha.returncode} and said nothing about {name}: {said.read_text(errors='replace')[-1000:]}")
         found = json.loads(report.read_text())
     return ([(one["fullTitle"], None) for one in found["passes"]]
             + [(one["fullTitle"], one["err"].get("message", "failed")) for one in found["failures"]])
@@ -57,7 +61,12 @@ def run_mocha(addresses, name, *options):
 def run_test(addresses, name, title):
     """The same of one test. If it failed by itself it does not matter what comes after it."""
     for attempt in range(1, ATTEMPTS + 1):
-        outcomes = run_mocha(addresses, name, "--grep", f"^{re.escape(title)}$")
+        try:
+            outcomes = run_mocha(addresses, name, "--grep", f"^{re.escape(title)}$")
+        except NoReport as error:
+            print(f"node-rdkafka's own test: {title}: attempt {attempt}: {error}", flush=True)
+            outcomes = []
+            continue
         own = [one for one in outcomes if one[0] == title]
         if own and (len(outcomes) == 1 or own[0][1] is not None):
             return own
