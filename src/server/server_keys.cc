@@ -184,7 +184,7 @@ std::vector<ServerKey> oauth_keys() {
 
 std::vector<ServerKey> limit_keys() {
   constexpr NumberRange kBudget{kSize, kBudgetBytesMin, 1ll << 40};
-  constexpr std::string_view kBudgetDefault = "512MiB, at most an eighth of the memory";
+  constexpr std::string_view kBudgetDefault = "512MiB, at most an eighth of the memory; 16MiB or more";
   return {
       live_key({{"max.connections"}}),
       live_key({{"max.connections.per.ip"}}, kCount, "no limit"),
