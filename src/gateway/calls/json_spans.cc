@@ -9,8 +9,6 @@
 namespace kontiki::gateway {
 namespace {
 
-constexpr std::string_view kBlanks = " \t\r\n";
-
 bool is_blank(char c) {
   return c == ' ' || c == '\n' || c == '\r' || c == '\t';
 }
@@ -137,7 +135,7 @@ std::optional<KeyAndValue> key_and_value_of(std::string_view object) {
 // Of an object, this gives names and values in turn.
 std::vector<std::string_view> items_of(std::string_view array) {
   std::vector<std::string_view> items;
-  array.remove_prefix(array.find_first_not_of(kBlanks) + 1);
+  array.remove_prefix(array.find_first_of("[{") + 1);
   while (true) {
     array.remove_prefix(array.find_first_not_of(" \t\r\n,:"));
     if (array.front() == ']' || array.front() == '}') return items;
