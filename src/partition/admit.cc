@@ -67,6 +67,12 @@ struct TimestampRange {
   bool has(std::int64_t timestamp) const {
     return timestamp == -1 || (low <= timestamp && timestamp <= high);
   }
+  std::string why_not(std::int64_t timestamp) const {
+    const bool is_late = timestamp > high;
+    return fmt::format(
+        "timestamp {} is too far in the {}: the topic's message.timestamp.{}.max.ms allows {} now", timestamp,
+        is_late ? "future" : "past", is_late ? "after" : "before", is_late ? high : low);
+  }
 };
 
 std::int64_t saturated_sum(std::int64_t a, std::int64_t b) {
@@ -116,9 +122,7 @@ std::optional<Admission> refused_by_time(const RecordBatchView& batch, const Par
     }
   }
   if (!bad) return std::nullopt;
-  return refuse(std::move(places),
-                fmt::format("timestamp {} is outside of {} to {} that the topic allows now", *bad, range.low,
-                            range.high));
+  return refuse(std::move(places), range.why_not(*bad));
 }
 
 Admission duplicate_of(const ProducerBatch& original, Offset high_watermark, TimestampType type) {
