@@ -1,6 +1,7 @@
 """NATS JetStream: three servers, each a process of nats-server."""
 import http.client
 import json
+import shutil
 
 from . import programs
 from ._process import NODES, Peer, free_ports
@@ -36,8 +37,18 @@ class Nats(Peer):
             self.run(f"nats-{i}", [programs.path("nats-server"), "-c", config])
 
     def wait_ready(self):
-        for port in self.http:
-            self.wait_until("JetStream has a leader and knows its servers", lambda port=port: self.is_formed(port))
+        """The cluster forms within a second or, rarely, never. So it gets a second start."""
+        def wait():
+            self.wait_until("JetStream has a leader and knows its servers", lambda: all(map(self.is_formed, self.http)))
+        try:
+            wait()
+        except AssertionError as error:
+            print(f"  NATS starts anew, after: {error}", flush=True)
+            self.stop()
+            shutil.rmtree(self.folder)
+            self.folder.mkdir()
+            self.start()
+            wait()
 
     @staticmethod
     def is_formed(port):
