@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import comparison
-from table import lines, number, target
+from table import noise, number, target
 
 PAGE = Path(__file__).with_name("figures.md")
 
@@ -34,13 +34,10 @@ def section(report: dict[str, Any], name: str, has_plot: bool) -> Iterator[str]:
     if has_plot:
         yield f"![Messages per second of each contender]({name}.svg)\n"
     yield from comparison.markdown(result) if result.get("comparison") else rows(result)
-    for line in lines(name, result, machine["cores"]):
-        if line.startswith("  noise: "):
-            yield f"\n**The machine was not quiet:** {line.split(': ', 1)[1]}."
 
 
 def update(page: Path, report: dict[str, Any], folder: Path) -> None:
-    """Replaces the sections of the report's scenarios. Plots come from `folder`. A new comparison goes to the top."""
+    """Replaces the sections of the report's quiet scenarios. Plots are in `folder`. A new comparison comes first."""
     failed = [name for name, result in report["scenarios"].items() if "error" in result]
     if failed or report["tiny"]:
         why = f"these scenarios failed: {', '.join(failed)}" if failed else "the run had --tiny"
@@ -48,6 +45,9 @@ def update(page: Path, report: dict[str, Any], folder: Path) -> None:
     head, *old = re.split(r"^(?=## )", page.read_text(), flags=re.MULTILINE)
     sections = {text.split("\n", 1)[0].removeprefix("## "): text for text in old}
     for name, result in report["scenarios"].items():
+        if why := next(noise(result, report["machine"]["cores"]), ""):
+            print(f"{page.name} does not get this run of {name}: {why}.", file=sys.stderr)
+            continue
         plot = folder / f"{name}.svg"
         if plot.exists():
             # Matplotlib ends lines with spaces, which the house rules refuse.

@@ -70,6 +70,7 @@ def parse():
     parser.add_argument("--seconds", type=float, default=10, help="of each measurement (default 10)")
     parser.add_argument("--minutes", type=float, default=11, help="of the scenario peers, with its warm-up (default 11)")
     parser.add_argument("--figures", action="store_true", help="write the results into bench/figures.md")
+    parser.add_argument("--tries", type=int, default=1, help="a noisy scenario is repeated until it has had so many (default 1)")
     parser.add_argument("--limit-seconds", type=float, default=0.5, help="of each measurement of the machine's limits")
     parser.add_argument("--peer", action="append", metavar="NAME", help="only those with this in their name; may be given again")
     parser.add_argument("--tiny", action="store_true", help="small counts: only to see that everything runs")
@@ -135,8 +136,11 @@ def run_all(options, out, scratch):
     bench.limits = report["limits"] = rig.call("limits", "--folder", scratch, "--seconds", options.limit_seconds)
     print("\n".join(table.limit_lines(bench.limits)), flush=True)
     for name in options.scenario or SCENARIOS:
-        result = report["scenarios"][name] = measure(bench, name)
-        print("\n".join(["", *table.lines(name, result, bench.cores)]), flush=True)
+        for _ in range(max(1, options.tries)):
+            result = report["scenarios"][name] = measure(bench, name)
+            print("\n".join(["", *table.lines(name, result, bench.cores)]), flush=True)
+            if not any(table.noise(result, bench.cores)):
+                break
         (out / "results.json").write_text(json.dumps(report, indent=1) + "\n")
     if options.tiny:
         print("\ntiny counts: these numbers show that everything runs, and nothing else")

@@ -44,16 +44,21 @@ def lines(name, result, cores):
         yield ("  " + "  ".join(text)).rstrip()
     for limit in dict.fromkeys((row["limit_is"] for row in rows if row["limit_is"])):
         yield f"  limit: {limit}"
+    yield from (f"  noise: {why}" for why in noise(result, cores))
+
+
+def noise(result, cores):
+    """The reasons for which the figures of a scenario are worth nothing."""
     shares = [share for run in result["runs"].values() if (share := others_share(run, cores)) is not None]
     if result.get("comparison"):  # its figures are medians
         shares = [statistics.median(shares)]
     if max(shares, default=0) > OTHERS_SHARE_MAX:
-        yield f"  noise: other processes took up to {max(shares) * 100:.0f} % of the CPU; repeat this on a quiet machine"
+        yield f"other processes took up to {max(shares) * 100:.0f} % of the CPU; repeat this on a quiet machine"
     if result.get("comparison"):  # it repeats the turns that the hypervisor disturbed, and marks the cells that stay so
         return
     stolen = max((run["machine"]["stolen_seconds"] / (cores * run["seconds"]) for run in result["runs"].values()), default=0)
     if stolen > STOLEN_SHARE_MAX:
-        yield f"  noise: the hypervisor gave up to {stolen * 100:.0f} % of the CPU to others; repeat this at a quiet time"
+        yield f"the hypervisor gave up to {stolen * 100:.0f} % of the CPU to others; repeat this at a quiet time"
 
 
 def limit_lines(limits):

@@ -17,6 +17,7 @@ RETAINED_BYTES = 256 * MIB  # of each partition; three brokers then need about 2
 MINUTES = 10
 BATCH = 250
 FILL_SECONDS_MAX = 300
+LOOK_SECONDS = 0.25  # a look starts a command, which is noise
 PROBE_SECONDS = 1
 PROBES_AFTER = 5
 
@@ -72,7 +73,7 @@ def probes_beside(work: Callable[[], float], one_probe: Callable[[], Run]) -> tu
 def wait_until_filled(servers: Kontiki) -> float:
     """Returns the time at which all replicas were in step."""
     servers.brokers[-1].wait_ready(FILL_SECONDS_MAX)
-    servers.host.wait_in_step(servers.brokers, "full", servers.replicas, FILL_SECONDS_MAX)
+    servers.host.wait_in_step(servers.brokers, "full", servers.replicas, FILL_SECONDS_MAX, every=LOOK_SECONDS)
     return time.monotonic()
 
 

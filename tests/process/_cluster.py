@@ -298,13 +298,13 @@ class Brokers:
             return None not in found and found
         return wait_until(f"all partitions of {name} have leaders", ends)
 
-    def wait_in_step(self, brokers, name, replicas, seconds=READY_SECONDS):
+    def wait_in_step(self, brokers, name, replicas, seconds=READY_SECONDS, every=POLL_SECONDS):
         """Until every partition of the topic has a leader and so many replicas in step."""
         def holds():
             code, answer, _ = self.try_kontiki("topic", "describe", name, "--json", "-b", self.addresses(brokers))
             return code == 0 and all(one["leader"] >= 0 and len(one["in_step"]) >= replicas
                                      for one in json.loads(answer)[0]["partitions"])
-        wait_until(f"{replicas} replicas of each partition of {name} are in step", holds, seconds)
+        wait_until(f"{replicas} replicas of each partition of {name} are in step", holds, seconds, every)
 
 
 class ProcessTest(Brokers, unittest.TestCase):
