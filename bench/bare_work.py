@@ -5,11 +5,13 @@ import os
 import subprocess
 import tempfile
 import time
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 
 PIECE_BYTES = 4 << 20
+FILE_BYTES_MAX = 5 << 30
 TLS_RECORD_BYTES = 16384
 
 
@@ -21,24 +23,36 @@ def cipher_us(size: int) -> float:
     return size / bytes_per_second * 1e6
 
 
-def append_bytes_per_second(files: int, seconds: float) -> float:
-    """A thread for each file appends to it past the page cache, and flushes each piece. It receives nothing."""
+def append_times(files: int, seconds: float) -> list[float]:
+    """A thread for each file appends to it past the page cache, and flushes each piece. It receives nothing.
+
+    Returns the seconds after which each piece was durable. A full file is written over, as under retention."""
     begin = time.monotonic()
 
-    def append(_: int) -> tuple[int, float]:
-        written = 0
+    def append(_: int) -> list[float]:
+        times: list[float] = []
         with tempfile.TemporaryFile() as log, mmap.mmap(-1, PIECE_BYTES) as piece:
             piece.write(os.urandom(PIECE_BYTES))
             with suppress(OSError):  # tmpfs has no direct writes
                 fcntl.fcntl(log, fcntl.F_SETFL, os.O_DIRECT)
-            while not written or time.monotonic() < begin + seconds:
-                written += os.write(log.fileno(), piece)
+            while not times or times[-1] < seconds:
+                os.pwrite(log.fileno(), piece, len(times) * PIECE_BYTES % FILE_BYTES_MAX)
                 os.fdatasync(log.fileno())
-            return written, time.monotonic()
+                times.append(time.monotonic() - begin)
+        return times
 
     with ThreadPoolExecutor(files) as pool:
-        sizes, ends = zip(*pool.map(append, range(files)))
-    return float(sum(sizes) / (max(ends) - begin))
+        return [when for times in pool.map(append, range(files)) for when in times]
+
+
+def append_bytes_per_second(files: int, seconds: float) -> float:
+    times = append_times(files, seconds)
+    return len(times) * PIECE_BYTES / max(times)
+
+
+def appended_bytes_of_each_second(files: int, seconds: int) -> list[int]:
+    pieces = Counter(map(int, append_times(files, seconds)))
+    return [pieces[second] * PIECE_BYTES for second in range(seconds)]
 
 
 def copy_bytes_per_second(folder: Path) -> float:

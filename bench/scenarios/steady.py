@@ -1,4 +1,5 @@
 """A log that stays full: retention removes as much as comes in, and a broker that was away has to be filled."""
+import math
 import statistics
 import tempfile
 import time
@@ -7,7 +8,7 @@ from pathlib import Path
 from typing import Any, Callable
 
 import machine
-from bare_work import copy_bytes_per_second
+from bare_work import appended_bytes_of_each_second, copy_bytes_per_second
 from bounds import disk_bytes_per_second
 from rig import Kontiki, kontiki, series
 from scenarios import Result, Row, Run, checked, median_p99_us
@@ -38,17 +39,21 @@ def retention(bench: Any) -> Result:
     """Ten minutes at full speed into three brokers, while retention removes as much as comes in."""
     result = Result(plotted={"latency": []})
     used = []
+    minute_seconds = 1 if bench.tiny else math.ceil(6 * bench.seconds)
     with kontiki(3) as servers:
         create_full_log(servers, bench)
         for minute in range(1, 1 + (2 if bench.tiny else MINUTES)):
-            run = result.runs[f"minute {minute}"] = full_speed(servers, seconds=1 if bench.tiny else 6 * bench.seconds)
+            run = result.runs[f"minute {minute}"] = full_speed(servers, seconds=minute_seconds)
             used.append(machine.disk_bytes(tempfile.gettempdir()) / 1e9)
             print(f"  minute {minute}: {run['produced']['messages_per_second']:,.0f}/s, {used[-1]:.1f} GB", flush=True)
+    bare = [size / 3 / KIB for size in appended_bytes_of_each_second(3, minute_seconds)]
     first, *later = (run["produced"]["messages_per_second"] for run in result.runs.values())
     seconds = [second["messages"] for run in result.runs.values() for second in run["produced"]["per_second"]]
     result.rows += [Row("the slowest later minute", min(later), "1/s", first, "the first minute", at_least=0.9),
                     Row("the slowest second", min(seconds), "1/s", statistics.median(seconds), "the median second",
                         at_least=0.5),
+                    Row("  a bare program that only writes and flushes three copies, for a minute", min(bare), "1/s",
+                        statistics.median(bare), "its median second"),
                     Row("space of three brokers, at most", max(used), "GB")]
     return result
 
