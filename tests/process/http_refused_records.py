@@ -34,6 +34,13 @@ class RefusedRecords(ProcessTest):
             self.assertIn(f"Record 5000 has a timestamp too far in the {words}", answer["message"])
         self.assertEqual(self.http.values("t"), [])
 
+    def test_json_that_is_not_utf8_is_refused(self) -> None:
+        body = b'{"records":[{"key":1,"value":"good"},{"key":2,"value":{"name":"caf\xe9"}}]}'
+        status, answer = self.http.ask("POST", "/topics/t", body, Content_Type=v2_type("json"))
+        self.assertEqual(status, 422)
+        self.assertIn('in record 1, "value" must be UTF-8', answer["message"])
+        self.assertEqual(self.http.values("t"), [])
+
     def test_a_v3_record_fails_alone(self) -> None:
         good = {"key": DATA, "value": DATA}
         reports = self.stream([good, {**good, "timestamp": YEAR_2200_MS}, good, {"value": DATA}, good])

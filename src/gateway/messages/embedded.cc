@@ -31,6 +31,7 @@ std::optional<Embedded> embedded_named(std::string name) {
 Result<std::optional<std::string>, std::string> bytes_from(Embedded format, const json::value& value,
                                                            std::string_view text) {
   if (value.is_null()) return std::nullopt;
+  if (format == Embedded::kJson && !is_utf8(text)) return unexpected("must be UTF-8, as all JSON");
   if (format == Embedded::kJson) return without_blanks(text);
   const json::string* string = value.if_string();
   if (string == nullptr) return unexpected("must be a string");
