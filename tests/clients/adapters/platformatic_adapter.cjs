@@ -1,6 +1,7 @@
 // @platformatic/kafka, written in JavaScript throughout, the newest versions of most APIs.
 'use strict'
 
+const { once } = require('node:events')
 const { readFileSync } = require('node:fs')
 const path = require('node:path')
 const { Admin, Consumer, Producer, ConfigResourceTypes } = require('@platformatic/kafka')
@@ -23,6 +24,7 @@ const packageFile = () => path.join(path.dirname(require.resolve('@platformatic/
 let member // of a group
 let messages // its stream
 let memberTopic
+let brokerAssigns = false
 const position = new Map() // partition -> next offset
 
 async function using (client, action) {
@@ -71,6 +73,8 @@ async function leave () {
   const leaver = member
   member = undefined
   await messages?.close()
+  // It tells the coordinator that it knew last, and only once. A heartbeat finds the one of today.
+  if (brokerAssigns) await within(once(leaver, 'consumer:heartbeat:end'), 'a heartbeat')
   await leaver.close()
 }
 
@@ -196,6 +200,7 @@ run({
 
   async join ({ group, topic, strategy = 'eager', static: instance, reset = 'earliest', commit = 'none', session_ms: sessionTimeout = 6000 }) {
     memberTopic = topic
+    brokerAssigns = strategy === 'broker'
     member = new Consumer({
       ...COMMON, groupId: group, groupInstanceId: instance, sessionTimeout, heartbeatInterval: 500, rebalanceTimeout: Math.max(10000, sessionTimeout),
       metadataMaxAge: 2000, maxWaitTime: 50,
