@@ -1,7 +1,6 @@
 // A direct read of PosixDisk gives the file's bytes, and leaves none of them in the page cache.
 #include "base/prng.h"
 #include "posix/descriptor.h"
-#include "posix/direct_io.h"
 #include "posix/page_cache.h"
 #include "posix/posix_disk.h"
 #include "unit/posix/loop.h"
@@ -62,8 +61,8 @@ TEST_F(DirectReadsTest, AReadBeyondTheEndIsShort) {
 TEST_F(DirectReadsTest, ThePageCacheStaysEmpty) {
   ASSERT_TRUE(file->sync());
   file->drop_cache();
-  const Descriptor other(::open((folder + "/kept").c_str(), O_RDONLY | O_CLOEXEC));
-  if (cached_prefix(other.number(), 5000, 200'000) != 0 || !read_direct(other.number(), 0, 1))
+  const Descriptor other(::open((folder + "/kept").c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC));
+  if (other.number() < 0 || cached_prefix(other.number(), 5000, 200'000) != 0)
     GTEST_SKIP() << "this system has no direct reads, or does not tell what is in its page cache";
   EXPECT_TRUE(read(5000, 200'000) == text.substr(5000, 200'000));
   EXPECT_EQ(cached_prefix(other.number(), 5000, 200'000), 0U);
