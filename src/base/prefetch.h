@@ -8,12 +8,20 @@
 
 namespace kontiki {
 
+inline constexpr std::size_t kCacheLineBytes = 64;
+
 // Only the first bytes are asked for, because the processor follows a longer read by itself.
 inline void prefetch(Bytes bytes) {
-  constexpr std::size_t kLineBytes = 64;
   constexpr std::size_t kBytesMax = 2048;
-  for (std::size_t at = 0; at < std::min(bytes.size(), kBytesMax); at += kLineBytes)
+  for (std::size_t at = 0; at < std::min(bytes.size(), kBytesMax); at += kCacheLineBytes)
     __builtin_prefetch(&bytes[at]);
+}
+
+// With a thousand clients, the objects of a request leave the cache before its next step. Without this the code waits
+// for one of their cache lines after the other.
+template <class T>
+void prefetch_object(const T& object) {
+  prefetch(std::as_bytes(std::span(&object, 1)));
 }
 
 }  // namespace kontiki

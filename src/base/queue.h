@@ -6,12 +6,13 @@
 #include "base/check.h"
 
 #include <cstddef>
+#include <iterator>
 #include <utility>
 #include <vector>
 
 namespace kontiki {
 
-template <typename T>
+template <typename T, typename Vector = std::vector<T>>
 class Queue {
  public:
   Queue() = default;
@@ -42,6 +43,14 @@ class Queue {
   auto end() const { return items_.end(); }
 
   void push_back(T item) { items_.push_back(std::move(item)); }
+  void append(Vector items) {
+    if (empty()) {
+      items_ = std::move(items);
+    } else {
+      items_.insert(items_.end(), std::make_move_iterator(items.begin()),
+                    std::make_move_iterator(items.end()));
+    }
+  }
   void pop_front() {
     [[maybe_unused]] const T gone = std::exchange(front(), T());
     ++head_;
@@ -66,14 +75,14 @@ class Queue {
     if (empty()) {
       items_.clear();
       head_ = 0;
-      if (items_.capacity() * sizeof(T) > kKeptBytesMax) items_ = std::vector<T>();
+      if (items_.capacity() * sizeof(T) > kKeptBytesMax) items_ = Vector();
     } else if (head_ > kUnusedMin && head_ > items_.size() / 2) {
       items_.erase(items_.begin(), begin());
       head_ = 0;
     }
   }
 
-  std::vector<T> items_;  // Invariant: those before head_ are gone
+  Vector items_;  // Invariant: those before head_ are gone
   std::size_t head_ = 0;
 };
 

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -54,6 +55,8 @@ class Connection {
   virtual void read_exactly(std::size_t size, ReadDone done) = 0;
   // Between 1 and `size_max` bytes, as they come.
   virtual void read_some(std::size_t size_max, ReadDone done) = 0;
+  // The next `size` bytes, if they are at hand and no read is pending. It saves the task that a read takes.
+  virtual std::optional<Slice> take_received(std::size_t /*size*/) { return std::nullopt; }
   // Queues the pieces, in order, without copying them. They begin to leave before any task runs that the
   // shard posts after this call. A failure shows as kClosed at the pending or next read.
   virtual void send(std::vector<Slice> pieces) = 0;

@@ -1,13 +1,16 @@
 #include "posix/asio_connection.h"
 
 #include "base/check.h"
+#include "base/prefetch.h"
+#include "base/queue.h"
 #include "posix/asio_executor_impl.h"
+#include "posix/descriptor.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <cstring>
-#include <deque>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <optional>
@@ -33,15 +36,34 @@ constexpr std::size_t kDirectBytes = 8u
 constexpr std::size_t kSendPiecesPerCall = 64;  // of one sendmsg
 // That leave in one turn of the shard: what a fast reader takes could keep it busy for milliseconds.
 constexpr std::size_t kTurnBytes = 256u << 10;
-constexpr std::size_t kBusyTasks = 4;          // that wait in the loop
+constexpr std::size_t kBusyWork = 4;  // tasks and events of the loop
+// A receive stops before these, so it may return few bytes although the kernel has more to tell.
+constexpr std::uint32_t kMarks = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI;
 constexpr std::size_t kAnswersInTurnMin = 16;  // in a row, of a client that waits for each answer
 
-std::atomic<std::uint64_t> transferred{0};
-std::atomic<std::uint64_t> receives_done{0};
+// A counter of all threads together. Each adds to a cache line of its own.
+class Counter {
+ public:
+  void add(std::uint64_t amount) {
+    static std::atomic<std::size_t> threads{0};
+    thread_local const std::size_t thread = threads++;
+    parts_[thread % parts_.size()].sum.fetch_add(amount, std::memory_order_relaxed);
+  }
+  std::uint64_t sum() const {
+    std::uint64_t all = 0;
+    for (const Part& part : parts_) all += part.sum.load(std::memory_order_relaxed);
+    return all;
+  }
 
-void count(ssize_t bytes) {
-  transferred.fetch_add(static_cast<std::uint64_t>(bytes), std::memory_order_relaxed);
-}
+ private:
+  struct alignas(kCacheLineBytes) Part {
+    std::atomic<std::uint64_t> sum{0};
+  };
+  std::array<Part, 64> parts_;
+};
+
+Counter transferred;
+Counter receives_done;
 
 // A received piece that waits to be asked for. The one buffer that was given back last is kept per thread.
 class ReadBuffer {
@@ -93,20 +115,27 @@ std::string text_of(const tcp::socket& socket) {
 
 }  // namespace
 
-class Stream : public std::enable_shared_from_this<Stream> {
+class Stream final : private Watcher, public std::enable_shared_from_this<Stream> {
  public:
-  Stream(tcp::socket socket, std::string remote) : socket_(std::move(socket)), remote_(std::move(remote)) {}
+  // Takes the descriptor. It is watched from the first wait on, since another thread may make the stream.
+  Stream(LoopContext& context, int socket, std::string remote)
+      : context_(context), socket_(socket), over_(socket < 0), remote_(std::move(remote)) {}
+  ~Stream() override {
+    if (socket_ >= 0) ::close(release_socket());
+  }
+  Stream(const Stream&) = delete;
+  Stream& operator=(const Stream&) = delete;
 
-  void set_options() {
-    error_code ignored;
-    socket_.set_option(tcp::no_delay(true), ignored);
-    socket_.set_option(asio::socket_base::keep_alive(true), ignored);
+  void set_options() const {
+    const int on = 1;
+    ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    ::setsockopt(socket_, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     // The system's own times are hours: until then a firewall has forgotten a quiet connection, and who
     // writes to it next waits until that is found out.
     const std::pair<int, int> keep_alive[] = {
         {TCP_KEEPIDLE, 30}, {TCP_KEEPINTVL, 5}, {TCP_KEEPCNT, 4}};  // s, s, times
     for (const auto& [option, value] : keep_alive)
-      ::setsockopt(socket_.native_handle(), IPPROTO_TCP, option, &value, sizeof value);
+      ::setsockopt(socket_, IPPROTO_TCP, option, &value, sizeof value);
   }
 
   void read(std::size_t size, bool exact, env::Connection::ReadDone done) {
@@ -118,13 +147,18 @@ class Stream : public std::enable_shared_from_this<Stream> {
     wait_readable();
   }
 
+  std::optional<Slice> take_received(std::size_t size) {
+    if (read_ || over_ || buffer_.size() < size) return std::nullopt;
+    Buffer bytes(size);
+    buffer_.take(bytes.span());
+    return Slice(bytes);
+  }
+
   void send(std::vector<Slice> pieces) {
     if (over_) return;
-    for (Slice& piece : pieces) {
-      if (piece.empty()) continue;
-      unsent_bytes_ += piece.size();
-      queue_.push_back(std::move(piece));
-    }
+    std::erase_if(pieces, [](const Slice& piece) { return piece.empty(); });
+    for (const Slice& piece : pieces) unsent_bytes_ += piece.size();
+    queue_.append(std::move(pieces));
     if (queue_.empty() || std::exchange(writing_, true)) return;
     // At the end of the turn, so that all that the shard sends in it leaves in one call.
     post([this] { write_on(); });
@@ -142,8 +176,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   // No more I/O; a pending read gets kClosed later.
   void end() {
     if (std::exchange(over_, true)) return;
-    error_code ignored;
-    socket_.close(ignored);
+    if (socket_ >= 0) ::close(release_socket());
     queue_.clear();
     sent_of_first_ = unsent_bytes_ = 0;
     buffer_.release();
@@ -160,18 +193,9 @@ class Stream : public std::enable_shared_from_this<Stream> {
   }
 
   // What is buffered goes along; this one does nothing any more.
-  std::shared_ptr<Stream> move_to(asio::io_context& context) {
+  std::shared_ptr<Stream> move_to(LoopContext& context) {
     CHECK(!read_ && waiters_.empty(), "nothing may be pending");
-    tcp::socket socket(context);
-    error_code error;
-    const auto protocol = socket_.local_endpoint(error).protocol();
-    const int descriptor = error ? -1 : socket_.release(error);
-    if (!error) {
-      socket.assign(protocol, descriptor, error);
-      if (error) ::close(descriptor);  // nobody has it now
-    }
-    auto moved = std::make_shared<Stream>(std::move(socket), remote_);
-    moved->over_ = over_ || error;
+    auto moved = std::make_shared<Stream>(context, release_socket(), remote_);
     moved->peer_ended_ = peer_ended_;
     moved->acknowledges_at_once_ = acknowledges_at_once_;
     moved->unacknowledged_ = unacknowledged_;
@@ -187,7 +211,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   const std::string& remote() const { return remote_; }
 
   bool may_still_receive() {
-    pollfd broken{socket_.native_handle(), 0, 0};  // errors and hang-ups are always reported
+    pollfd broken{socket_, 0, 0};  // errors and hang-ups are always reported
     return !over_ && ::poll(&broken, 1, 0) <= 0;
   }
 
@@ -204,28 +228,50 @@ class Stream : public std::enable_shared_from_this<Stream> {
     env::Task done;
   };
 
-  LoopContext& context() { return static_cast<LoopContext&>(socket_.get_executor().context()); }
-
   template <typename Work>
   void post(Work work) {
-    context().post([self = shared_from_this(), work = std::move(work)]() mutable {
+    context_.post([self = shared_from_this(), work = std::move(work)]() mutable {
       if (!self->abandoned_) work();
     });
   }
 
+  int release_socket() {
+    if (std::exchange(is_watched_, false)) context_.readiness().remove(socket_, *this);
+    return std::exchange(socket_, -1);
+  }
+
+  void watch() {
+    if (is_watched_) return;
+    is_watched_ = context_.readiness().add(socket_, EPOLLIN | EPOLLOUT | kMarks, *this);
+    if (!is_watched_) end();
+  }
+
+  void prepare(std::uint32_t events) override {
+    has_mark_ |= (events & kMarks) != 0;
+    if ((events & (EPOLLIN | kMarks)) == 0) return;
+    may_have_bytes_ = true;
+    if (waits_for_bytes_ && buffer_.size() == 0 && read_->size <= kFewBytes) try_receive();
+  }
+
+  void ready(std::uint32_t events) override {
+    const auto self = shared_from_this();
+    if ((events & (EPOLLOUT | kMarks)) != 0 && std::exchange(waits_for_room_, false)) write_on();
+    if ((events & (EPOLLIN | kMarks)) != 0 && std::exchange(waits_for_bytes_, false)) read_on();
+  }
+
   void wait_readable() {
     // The packet costs a tenth of a small request. A client that waits for each answer does not need it.
-    const bool is_spared = answers_in_turn_ >= kAnswersInTurnMin && context().waiting_tasks() >= kBusyTasks;
+    const bool is_spared = answers_in_turn_ >= kAnswersInTurnMin && context_.work() >= kBusyWork;
     if (std::exchange(unacknowledged_, false) && !is_spared) acknowledge();
-    socket_.async_wait(tcp::socket::wait_read, [self = shared_from_this()](const error_code&) {
-      if (!self->abandoned_) self->read_on();
-    });
+    if (may_have_bytes_) return post([this] { read_on(); });
+    waits_for_bytes_ = true;
+    watch();
   }
 
   // Each time anew: with every answer the kernel goes back to acknowledging late.
-  void acknowledge() {
+  void acknowledge() const {
     const int on = 1;
-    ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);  // best effort
+    ::setsockopt(socket_, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);  // best effort
   }
 
   // Moves what the buffer holds into the result of the pending read. The result has its own bytes: a slice of
@@ -245,17 +291,20 @@ class Stream : public std::enable_shared_from_this<Stream> {
       if (!read_->exact && buffer_.size() > 0) read_->size = std::min(read_->size, buffer_.size());
       fill_from_buffer();
       if (read_->have == read_->size || (!read_->exact && read_->have > 0)) return finish_read(received());
-      const ssize_t n = receive();
-      if (n > 0) continue;
-      if (n < 0 && errno == EINTR) continue;
-      if (n < 0 && errno == EAGAIN) {
-        if (read_->have == 0) read_->into = {};
-        return wait_readable();
-      }
-      // A peer that has ended its side may still want its answers; after an error nobody is there.
-      if (n == 0) peer_ended_ = true;
-      if (n < 0) end();
+      if (try_receive()) continue;
+      if (read_->have == 0) read_->into = {};
+      return wait_readable();
     }
+  }
+
+  // Returns false if the kernel has nothing for the pending read.
+  bool try_receive() {
+    const ssize_t n = retried([this] { return receive(); });
+    if (n < 0 && errno == EAGAIN) return false;
+    // A peer that has ended its side may still want its answers; after an error nobody is there.
+    if (n == 0) peer_ended_ = true;
+    if (n < 0) end();
+    return true;
   }
 
   // Of the pending read. Who asked for much and got little gets no more memory than that.
@@ -271,10 +320,12 @@ class Stream : public std::enable_shared_from_this<Stream> {
     const bool direct = lacking >= (read_->exact ? kDirectBytes : kBufferBytes);
     if (direct && read_->into.size() == 0) read_->into = Buffer(read_->size);
     const auto space = direct ? read_->into.span().subspan(read_->have) : buffer_.free_space();
-    const ssize_t n = ::recv(socket_.native_handle(), space.data(), space.size(), MSG_DONTWAIT);
+    const ssize_t n = ::recv(socket_, space.data(), space.size(), MSG_DONTWAIT);
+    if (n < 0 && errno == EAGAIN) may_have_bytes_ = false;
     if (n <= 0) return n;
-    count(n);
-    receives_done.fetch_add(1, std::memory_order_relaxed);
+    may_have_bytes_ = has_mark_ || static_cast<std::size_t>(n) == space.size();
+    transferred.add(static_cast<std::uint64_t>(n));
+    receives_done.add(1);
     received_bytes_ += static_cast<std::uint64_t>(n);
     unacknowledged_ = acknowledges_at_once_;
     answers_in_turn_ = std::exchange(has_answered_, false) ? answers_in_turn_ + 1 : 0;
@@ -301,13 +352,12 @@ class Stream : public std::enable_shared_from_this<Stream> {
       }
       const ssize_t n = send_some(left);
       if (n >= 0) {
-        count(n);
+        transferred.add(static_cast<std::uint64_t>(n));
         sent(static_cast<std::size_t>(n));
         left -= static_cast<std::size_t>(n);
       } else if (errno == EAGAIN) {
-        socket_.async_wait(tcp::socket::wait_write, [self = shared_from_this()](const error_code&) {
-          if (!self->abandoned_) self->write_on();
-        });
+        waits_for_room_ = true;
+        watch();
         return wake_waiters();
       } else if (errno != EINTR) {
         end();
@@ -325,10 +375,12 @@ class Stream : public std::enable_shared_from_this<Stream> {
       parts[count] = {const_cast<std::byte*>(bytes.data()), std::min(bytes.size(), bytes_max)};
       bytes_max -= parts[count].iov_len;
     }
+    constexpr int kFlags = MSG_DONTWAIT | MSG_NOSIGNAL;
+    if (count == 1) return ::send(socket_, parts[0].iov_base, parts[0].iov_len, kFlags);
     msghdr message{};
     message.msg_iov = parts;
     message.msg_iovlen = count;
-    return ::sendmsg(socket_.native_handle(), &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+    return ::sendmsg(socket_, &message, kFlags);
   }
 
   void sent(std::size_t n) {
@@ -352,8 +404,13 @@ class Stream : public std::enable_shared_from_this<Stream> {
     }
   }
 
-  tcp::socket socket_;
-  const std::string remote_;
+  LoopContext& context_;
+  int socket_;  // -1 once it is over
+  bool is_watched_ = false;
+  bool may_have_bytes_ = false;  // false: an event will tell of the next ones
+  bool has_mark_ = false;        // one of kMarks was told
+  bool waits_for_bytes_ = false;
+  bool waits_for_room_ = false;
   bool acknowledges_at_once_ = false;
   bool unacknowledged_ = false;      // something was received, and is to be acknowledged at once
   bool peer_ended_ = false;          // nothing more comes in; what is queued may still go out
@@ -366,16 +423,19 @@ class Stream : public std::enable_shared_from_this<Stream> {
   ReadBuffer buffer_;
   std::optional<Read> read_;
 
-  std::deque<Slice> queue_;
+  Queue<Slice> queue_;
   std::size_t sent_of_first_ = 0;
   std::size_t unsent_bytes_ = 0;
   bool writing_ = false;  // write_on is posted or waits for the socket
   std::vector<Waiter> waiters_;
+  const std::string remote_;
 };
 
 AsioConnection::AsioConnection(tcp::socket socket) {
   std::string remote = text_of(socket);
-  stream_ = std::make_shared<Stream>(std::move(socket), std::move(remote));
+  auto& context = static_cast<LoopContext&>(socket.get_executor().context());
+  error_code ignored;  // the descriptor is -1 then, and the stream is over
+  stream_ = std::make_shared<Stream>(context, socket.release(ignored), std::move(remote));
   stream_->set_options();
 }
 AsioConnection::~AsioConnection() {
@@ -388,7 +448,11 @@ void AsioConnection::read_exactly(std::size_t size, ReadDone done) {
 void AsioConnection::read_some(std::size_t size_max, ReadDone done) {
   stream_->read(size_max, false, std::move(done));
 }
+std::optional<Slice> AsioConnection::take_received(std::size_t size) {
+  return stream_->take_received(size);
+}
 void AsioConnection::send(std::vector<Slice> pieces) {
+  prefetch_object(*stream_);
   stream_->send(std::move(pieces));
 }
 std::size_t AsioConnection::unsent_bytes() const {
@@ -417,11 +481,11 @@ std::unique_ptr<env::Connection> AsioConnection::move_to(env::Executor& executor
 }
 
 std::uint64_t AsioConnection::transferred_bytes() {
-  return transferred.load(std::memory_order_relaxed);
+  return transferred.sum();
 }
 
 std::uint64_t AsioConnection::receives() {
-  return receives_done.load(std::memory_order_relaxed);
+  return receives_done.sum();
 }
 
 }  // namespace kontiki::posix

@@ -22,6 +22,7 @@ class AsioConnection : public env::Connection {
 
   void read_exactly(std::size_t size, ReadDone done) override;
   void read_some(std::size_t size_max, ReadDone done) override;
+  std::optional<Slice> take_received(std::size_t size) override;
   void send(std::vector<Slice> pieces) override;
   std::size_t unsent_bytes() const override;
   void when_unsent_at_most(std::size_t bytes, env::Task done) override;

@@ -102,6 +102,12 @@ void AsioExecutor::join() {
   if (thread_.joinable()) thread_.join();
 }
 
+DurableWrites* durable_writes_of(env::Executor& executor) {
+  auto* own = dynamic_cast<AsioExecutor*>(&executor);
+  if (own == nullptr || !own->impl().context.get_executor().running_in_this_thread()) return nullptr;
+  return &own->impl().context.durable_writes();
+}
+
 LoopContext& context_of(env::Executor& executor) {
   auto* own = dynamic_cast<AsioExecutor*>(&executor);
   CHECK(own != nullptr, "the real network needs AsioExecutors");

@@ -12,6 +12,7 @@
 
 namespace kontiki::posix {
 
+class DurableWrites;
 struct AsioExecutorImpl;  // posix/asio_executor_impl.h
 
 class AsioExecutor : public env::Executor {
@@ -43,5 +44,8 @@ class AsioExecutor : public env::Executor {
   std::thread thread_;
   bool has_run_ = false;
 };
+
+// Returns null unless the calling thread runs the executor, and this module made it.
+DurableWrites* durable_writes_of(env::Executor& executor);
 
 }  // namespace kontiki::posix

@@ -14,6 +14,39 @@ constexpr std::chrono::microseconds kTimeInARow{200};
 
 }  // namespace
 
+// One thread runs it. Others may still post to it.
+LoopContext::LoopContext() : io_context(1), has_events_(*this, readiness_.descriptor()) {
+  await_events();
+}
+
+LoopContext::~LoopContext() {
+  has_events_.release();
+  shutdown();  // destroys Asio's handlers, whose connections need readiness_
+}
+
+DurableWrites& LoopContext::durable_writes() {
+  if (!durable_writes_)
+    durable_writes_.emplace(readiness_, [this](env::Task task) { post(std::move(task)); });
+  return *durable_writes_;
+}
+
+void LoopContext::await_events() {
+  has_events_.async_wait(boost::asio::posix::descriptor_base::wait_read,
+                         [this](const boost::system::error_code& error) {
+                           if (error) return;
+                           tell_events();
+                           await_events();
+                         });
+}
+
+void LoopContext::tell_events() {
+  const bool was_due = std::exchange(is_due_, true);
+  events_ = readiness_.look();
+  while (!stopped() && readiness_.tell_next()) {
+  }
+  if (!was_due) run_posted();
+}
+
 void LoopContext::post(env::Task task) {
   if (!get_executor().running_in_this_thread()) return boost::asio::post(*this, std::move(task));
   posted_.push_back(std::move(task));

@@ -5,26 +5,43 @@
 #pragma once
 
 #include "env/executor.h"
+#include "posix/durable_writes.h"
+#include "posix/readiness.h"
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 
 #include <deque>
+#include <optional>
 
 namespace kontiki::posix {
 
 class LoopContext : public boost::asio::io_context {
  public:
-  LoopContext() : io_context(1) {}  // run by one thread; still safe to post to from others
+  LoopContext();
+  ~LoopContext();
+  LoopContext(const LoopContext&) = delete;
+  LoopContext& operator=(const LoopContext&) = delete;
+
   void post(env::Task task);
-  std::size_t waiting_tasks() const { return posted_.size(); }
+  Readiness& readiness() { return readiness_; }
+  DurableWrites& durable_writes();
+  // The tasks that wait, and the events that the kernel reported last.
+  std::size_t work() const { return posted_.size() + events_; }
   // Takes out what was not run.
   std::deque<env::Task> empty();
 
  private:
+  void await_events();
+  void tell_events();
   void run_posted();
 
   std::deque<env::Task> posted_;  // by the loop's own thread
   bool is_due_ = false;           // they will be run
+  Readiness readiness_;
+  boost::asio::posix::stream_descriptor has_events_;  // borrows the descriptor of readiness_
+  std::size_t events_ = 0;
+  std::optional<DurableWrites> durable_writes_;
 };
 
 }  // namespace kontiki::posix

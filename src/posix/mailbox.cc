@@ -6,17 +6,10 @@
 #include <utility>
 
 namespace kontiki::posix {
-namespace {
 
-int new_bell() {
-  const int bell = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  CHECK(bell >= 0, "a process that starts has descriptors");
-  return bell;
+Mailbox::Mailbox(LoopContext& context) : context_(context), bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  CHECK(context_.readiness().add(bell_.number(), EPOLLIN, *this), "a process that starts has descriptors");
 }
-
-}  // namespace
-
-Mailbox::Mailbox(LoopContext& context) : context_(context), bell_(context, new_bell()) {}
 
 void Mailbox::put(env::Task task) {
   {
@@ -24,24 +17,17 @@ void Mailbox::put(env::Task task) {
     tasks_.push_back(std::move(task));
     if (std::exchange(has_rung_, true)) return;
   }
-  ::eventfd_write(bell_.native_handle(), 1);
+  ::eventfd_write(bell_.number(), 1);
 }
 
 void Mailbox::open() {
   // What was posted before the loop runs comes before anything that happens to it.
   hand_over();
-  wait();
 }
 
-void Mailbox::wait() {
-  bell_.async_wait(boost::asio::posix::descriptor_base::wait_read,
-                   [this](const boost::system::error_code& error) {
-                     if (error) return;
-                     eventfd_t rung = 0;
-                     ::eventfd_read(bell_.native_handle(), &rung);
-                     hand_over();
-                     wait();
-                   });
+// The bell is never read: each ring is an event of its own.
+void Mailbox::ready(std::uint32_t /*events*/) {
+  hand_over();
 }
 
 // Behind what the loop has posted to itself: an answer from another thread must not overtake what was posted

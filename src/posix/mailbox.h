@@ -10,14 +10,12 @@
 #include "env/executor.h"
 #include "posix/loop_context.h"
 
-#include <boost/asio/posix/stream_descriptor.hpp>
-
 #include <deque>
 #include <mutex>
 
 namespace kontiki::posix {
 
-class Mailbox {
+class Mailbox final : private Watcher {
  public:
   explicit Mailbox(LoopContext& context);
   void put(env::Task task);
@@ -27,11 +25,11 @@ class Mailbox {
   std::deque<env::Task> empty();
 
  private:
-  void wait();
+  void ready(std::uint32_t events) override;
   void hand_over();
 
   LoopContext& context_;
-  boost::asio::posix::stream_descriptor bell_;  // an eventfd
+  const Descriptor bell_;  // an eventfd
   std::mutex mutex_;
   std::deque<env::Task> tasks_;  // guarded by mutex_
   bool has_rung_ = false;        // guarded by mutex_; the loop will look

@@ -1,5 +1,6 @@
 #include "posix/posix_disk.h"
 
+#include "posix/asio_executor.h"
 #include "posix/descriptor.h"
 #include "posix/direct_writes.h"
 #include "posix/page_cache.h"
@@ -62,6 +63,7 @@ auto read_failed() {
 struct OpenFile : Descriptor {
   using Descriptor::Descriptor;
   std::atomic<bool> is_told = true;  // the system says what it has of the file in memory
+  std::atomic<int> open_syncs = 0;   // have begun, and have not succeeded
   std::mutex syncing;
   std::optional<DiskError> sync_error;  // of the first sync that failed; guarded by syncing
 };
@@ -75,7 +77,41 @@ DiskResult<void> flush(OpenFile& file, DirectWrites* direct) {
   if (!file.sync_error && retried([&] { return ::fdatasync(file.number()); }) != 0)
     file.sync_error = disk_error_of(errno);
   if (file.sync_error) return unexpected(*file.sync_error);
+  --file.open_syncs;
   return {};
+}
+
+// One call of sync_async.
+struct Sync {
+  std::shared_ptr<OpenFile> file;
+  std::shared_ptr<DirectWrites> direct;
+  // The next direct writes begin here. They cannot be submitted while the page cache has their pages.
+  std::optional<std::uint64_t> uncached_from;
+  Workers& threads;
+  LoadPacer& pacer;
+  env::Executor& executor;
+  std::move_only_function<void(DiskResult<void>)> done;
+};
+
+void sync_on_thread(const std::shared_ptr<Sync>& sync) {
+  sync->threads.add([sync] {
+    const auto result = flush(*sync->file, sync->direct.get());
+    sync->pacer.flushes(PosixClock().monotonic_us());
+    sync->executor.post([result, done = std::move(sync->done)]() mutable { done(result); });
+    if (sync->uncached_from)
+      ::posix_fadvise(sync->file->number(), static_cast<off_t>(*sync->uncached_from), 0, POSIX_FADV_DONTNEED);
+  });
+}
+
+// Requires: the waiting direct write is the only change of the file that is not durable.
+bool sync_on_loop(const std::shared_ptr<Sync>& sync) {
+  DurableWrites* writes = durable_writes_of(sync->executor);
+  return writes != nullptr && sync->direct->submit(*writes, [sync](bool is_durable) {
+    if (!is_durable) return sync_on_thread(sync);
+    --sync->file->open_syncs;
+    sync->pacer.flushes(PosixClock().monotonic_us());
+    sync->done({});
+  });
 }
 
 DiskResult<std::size_t> read_from(int file, std::uint64_t at, std::span<std::byte> into) {
@@ -128,8 +164,10 @@ class PosixFile : public env::File {
 
   DiskResult<void> write_direct(std::uint64_t at, std::span<const Slice> pieces) override {
     if (!std::exchange(has_tried_direct_, true)) direct_ = DirectWrites::of(file_->number());
-    if (direct_ != nullptr && direct_->add(at, pieces)) return {};
-    return write(at, pieces);
+    if (direct_ == nullptr || !direct_->add(at, pieces)) return write(at, pieces);
+    has_direct_changes_ = true;
+    ++changes_;
+    return {};
   }
 
   DiskResult<std::size_t> read(std::uint64_t at, std::span<std::byte> into) override {
@@ -200,18 +238,21 @@ class PosixFile : public env::File {
     return {};
   }
 
-  DiskResult<void> sync() override { return flush(*file_, direct_.get()); }
+  DiskResult<void> sync() override {
+    begin_sync();
+    return flush(*file_, direct_.get());
+  }
 
   void drop_cache() override { drop_full_pages(file_->number()); }
 
   void sync_async(env::Executor& executor, std::move_only_function<void(DiskResult<void>)> done) override {
     pacer_.flushes(PosixClock().monotonic_us());
-    syncs_.add(
-        [file = file_, direct = direct_, &pacer = pacer_, &executor, done = std::move(done)]() mutable {
-          const auto result = flush(*file, direct.get());
-          pacer.flushes(PosixClock().monotonic_us());
-          executor.post([result, done = std::move(done)]() mutable { done(result); });
-        });
+    const auto sync =
+        std::make_shared<Sync>(Sync{file_, direct_, {}, syncs_, pacer_, executor, std::move(done)});
+    if (has_direct_changes_) sync->uncached_from = direct_->added_end();
+    const bool is_lone = has_direct_changes_ && changes_ == 1 && file_->open_syncs == 0;
+    begin_sync();
+    if (!is_lone || !sync_on_loop(sync)) sync_on_thread(sync);
   }
 
  private:
@@ -223,8 +264,20 @@ class PosixFile : public env::File {
     });
   }
 
-  DiskResult<void> before_read() { return direct_ == nullptr ? DiskResult<void>() : direct_->finish(); }
+  void begin_sync() {
+    if (direct_ != nullptr) direct_->settle();
+    ++file_->open_syncs;
+    changes_ = 0;
+    has_direct_changes_ = false;
+  }
+
+  DiskResult<void> before_read() {
+    if (direct_ == nullptr) return {};
+    direct_->settle();
+    return direct_->finish();
+  }
   DiskResult<void> before_change(std::uint64_t at) {
+    ++changes_;
     return direct_ == nullptr ? DiskResult<void>() : direct_->before_change(at);
   }
 
@@ -251,6 +304,8 @@ class PosixFile : public env::File {
   const std::shared_ptr<OpenFile> file_;  // shared with what is under way in the background
   std::shared_ptr<DirectWrites> direct_;  // likewise; null without direct writes
   bool has_tried_direct_ = false;
+  std::uint64_t changes_ = 1;        // since the last sync began; a file may have some when it is opened
+  bool has_direct_changes_ = false;  // among them
   Workers& syncs_;
   Workers& loads_;
   LoadPacer& pacer_;

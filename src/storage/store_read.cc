@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kChunkBytesMin = 32u << 10;
 constexpr std::size_t kChunkBytesMax = 4u << 20;
 constexpr std::size_t kSearchChunkBytes = 64u << 10;
+constexpr std::size_t kReservedEntriesMax = 128;
 constexpr std::int64_t kNoTimestamp = std::numeric_limits<std::int64_t>::min();  // below any
 
 std::size_t chunk_for(std::size_t bytes_max) {
@@ -98,6 +99,8 @@ Result<std::vector<Entry>, Error> Store::read(LogId log_id, Index first, Index l
     if (!more) return unexpected(more.error());
     if (!*more) return std::move(out.entries);
   }
+  if (first <= out.last)
+    out.entries.reserve(std::min<std::size_t>(out.last - first + 1, kReservedEntriesMax));
   for (Index i = std::max(first, in_segments + 1); i <= out.last; ++i) {
     const Entry& entry = log.tail.at(i).entry;
     if (!out.add(entry.header, entry.payload)) break;

@@ -15,8 +15,8 @@ constexpr std::size_t kAheadBytesMin = 2u << 20;
 constexpr std::size_t kAheadBytes = 3u << 20;
 constexpr std::size_t kLengthenBytes = 128u << 10;  // in one go: pages that are new take the kernel a while
 constexpr std::size_t kPageBytes = 4096;
-constexpr std::size_t kDirectBytesMin = 32U << 10;  // of a batch; the page cache takes smaller ones as fast
-constexpr std::int64_t kRoomRetryUs = 100'000;      // of a flush that found no room on the disk
+constexpr std::size_t kLargeBatchBytes = 32U << 10;
+constexpr std::int64_t kRoomRetryUs = 100'000;  // of a flush that found no room on the disk
 
 std::uint64_t page_begin(std::uint64_t at) {
   return at / kPageBytes * kPageBytes;
@@ -225,7 +225,9 @@ bool Wal::write_batch(Batch& batch) {
   const std::uint64_t page_end = (end + kPageBytes - 1) / kPageBytes * kPageBytes;
   const std::uint64_t padding = end < file_bytes_held_ ? std::min(page_end, file_bytes_held_) - end : 0;
   batch.pieces.push_back(zeros_.sub(0, static_cast<std::size_t>(padding)));
-  const bool is_direct = bytes >= kDirectBytesMin && !gives_back_ && read_at_ < files_.begin()->first;
+  // No sync follows a seal, so only the page cache brings it to the disk. A small batch after it shares its page.
+  const bool suits = busy_ && (!sealed_ || bytes >= kLargeBatchBytes);
+  const bool is_direct = suits && !gives_back_ && read_at_ < files_.begin()->first;
   const auto written =
       is_direct ? file_->write_direct(file_end_, batch.pieces) : file_->write(file_end_, batch.pieces);
   batch.pieces.pop_back();
@@ -353,9 +355,12 @@ bool Wal::lengthen() {
   if (!is_last || file_bytes_held_ >= wanted_bytes_ || waits_for_room_) return false;
   const std::uint64_t end = std::min(page_begin(file_bytes_held_ + kLengthenBytes), wanted_bytes_);
   std::vector<Slice> pages;
-  for (std::uint64_t at = file_bytes_held_; at < end; at += kPageBytes)
+  // The flush under way may be writing the last page.
+  const std::uint64_t begin = busy_ ? page_begin(file_bytes_held_ + kPageBytes - 1) : file_bytes_held_;
+  if (begin >= end) return false;
+  for (std::uint64_t at = begin; at < end; at += kPageBytes)
     pages.push_back(zeros_.sub(0, static_cast<std::size_t>(std::min<std::uint64_t>(kPageBytes, end - at))));
-  const auto written = file_->write(file_bytes_held_, pages);
+  const auto written = file_->write(begin, pages);
   // Only what has to be written is worth ending the process for.
   if (!written && written.error() == env::DiskError::kNoSpace) {
     static_cast<void>(file_->truncate(file_bytes_held_));  // a part of it may have taken the last room

@@ -106,6 +106,13 @@ void NetworkWorld::start_read(const EndpointRef& end, std::size_t size, bool exa
   if (const EndpointRef peer = end->peer.lock()) transmit(peer);  // the read may have widened the window
 }
 
+std::optional<Slice> NetworkWorld::take_received(const EndpointRef& end, std::size_t size) {
+  if (end->read || end->closed || end->broken || end->received_bytes < size) return std::nullopt;
+  Slice bytes = take(*end, size);
+  if (const EndpointRef peer = end->peer.lock()) transmit(peer);
+  return bytes;
+}
+
 void NetworkWorld::wake_reader(const EndpointRef& end) {
   if (end->abandoned || !end->read || end->read_posted || !readable(*end)) return;
   end->read_posted = true;

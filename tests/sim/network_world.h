@@ -99,6 +99,7 @@ class NetworkWorld : public std::enable_shared_from_this<NetworkWorld> {
 
   // Used by the connections.
   void start_read(const EndpointRef& end, std::size_t size, bool exact, env::Connection::ReadDone done);
+  std::optional<Slice> take_received(const EndpointRef& end, std::size_t size);
   void send(const EndpointRef& end, std::vector<Slice> pieces);
   void wait_unsent(const EndpointRef& end, std::size_t bytes, env::Task done);
   void close(const EndpointRef& end);

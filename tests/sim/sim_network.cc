@@ -34,6 +34,7 @@ class SimConnection : public env::Connection {
   void read_some(std::size_t size_max, ReadDone done) override {
     world_->start_read(end_, size_max, false, std::move(done));
   }
+  std::optional<Slice> take_received(std::size_t size) override { return world_->take_received(end_, size); }
   void send(std::vector<Slice> pieces) override { world_->send(end_, std::move(pieces)); }
   std::size_t unsent_bytes() const override { return end_->queued_bytes + end_->on_the_way_bytes; }
   void when_unsent_at_most(std::size_t bytes, env::Task done) override {

@@ -5,6 +5,7 @@
 #include "posix/page_cache.h"
 #include "posix/posix_clock.h"
 #include "unit/posix/loop.h"
+#include "unit/posix/sync_calls.h"
 
 #include <gtest/gtest.h>
 
@@ -26,12 +27,9 @@
 #include <unistd.h>
 #include <utility>
 
-namespace {
-// Called once, instead of the next fdatasync().
-std::move_only_function<int()> next_sync;
-}  // namespace
-
 extern "C" int fdatasync(int file) {  // instead of the C library's
+  using kontiki::posix::next_sync;
+  ++kontiki::posix::sync_calls;
   if (next_sync != nullptr) return std::exchange(next_sync, nullptr)();
   return static_cast<int>(::syscall(SYS_fdatasync, file));
 }
