@@ -8,10 +8,13 @@
 #include "multiraft/raft_messages.h"
 #include "raft/quorum.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::multiraft {
 namespace {
+
+constexpr std::size_t kCopiedBytesMax = 512;  // a copy of so many costs less than one more piece
 
 enum class Type : std::uint8_t {
   kHello = 1,
@@ -263,6 +266,10 @@ std::vector<Slice> encode_frame(const Frame& frame) {
   head.fixed(static_cast<std::uint8_t>(type));
   head.fixed(static_cast<std::uint32_t>(meta.size()));
   head.raw(meta.bytes());
+  const auto large = std::find_if(pieces.begin() + 1, pieces.end(),
+                                  [](const Slice& piece) { return piece.size() > kCopiedBytesMax; });
+  for (auto small = pieces.begin() + 1; small != large; ++small) head.raw(small->bytes());
+  pieces.erase(pieces.begin() + 1, large);
 
   std::size_t length = head.size() - kFrameHeaderBytes;
   std::uint32_t crc = crc32c(head.bytes().subspan(kFrameHeaderBytes));

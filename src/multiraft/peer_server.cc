@@ -148,14 +148,16 @@ void PeerServer::read(Incoming& from) {
     if (!bytes) return close(from, env::to_string(bytes.error()));
     const auto header = decode_frame_header(*bytes);
     if (!header) return close(from, "frame length out of bounds");
-    from.connection->read_exactly(header->length, [this, &from, header = *header](auto body) {
+    auto take = [this, &from, header = *header](Result<Slice, env::NetworkError> body) {
       if (from.closed) return;
       if (!body) return close(from, env::to_string(body.error()));
       from.seen_bytes = from.connection->received_bytes();
       auto frame = decode_frame(header, *body);
       if (!frame) return close(from, to_string(frame.error()));
       if (handle(from, std::move(*frame))) read(from);
-    });
+    };
+    if (auto body = from.connection->take_received(header->length)) return take(std::move(*body));
+    from.connection->read_exactly(header->length, take);
   });
 }
 

@@ -20,8 +20,9 @@ void ReadyLoop::schedule_turn() {
 }
 
 void ReadyLoop::turn() {
-  turn_scheduled_ = false;
   if (shard_.closed) return;
+  shard_.sender.send_proposed();  // its steps need no further turn
+  turn_scheduled_ = false;
   shard_.applier.deliver_notices();
   shard_.sender.feed_peers();
   shard_.leaders.send_announcements();
@@ -129,7 +130,7 @@ bool ReadyLoop::step_now(Replica& replica, const raft::Event& event, std::span<c
   }
   filled_.clear();
   if (is_held && replica.is_leader()) shard_.leaders.refresh_in_sync(replica);  // no tick will
-  if (replica.core().needs_tick()) shard_.ticker.set_active(replica);
+  if (!replica.state.active && replica.core().needs_tick()) shard_.ticker.set_active(replica);
   shard_.links.introduce_members(replica);
   return !refused;
 }

@@ -72,9 +72,11 @@ Result<Index, ProposeError> Replica::propose(std::span<const Proposal> proposals
     bytes += proposal.payload.size();
   }
   const Index last_before = state.core.last_index();
-  shard_.loop.step(*this, raft::Propose{static_cast<std::uint32_t>(proposals.size())}, entries);
+  const raft::Propose propose{.count = static_cast<std::uint32_t>(proposals.size()), .expects_more = true};
+  shard_.loop.step(*this, propose, entries);
   if (state.core.last_index() == last_before)
     return unexpected(ProposeError::kNotLeader);  // handing its lead over
+  shard_.sender.send_proposed_later(*this);
   state.proposed.push_back({state.core.last_index(), bytes, shard_.clock.monotonic_us()});
   state.proposed_bytes += bytes;
   return first;

@@ -51,6 +51,7 @@ struct ReplicaState {
   bool active : 1 = false;               // the Ticker
   bool notified : 1 = false;             // the Applier
   bool unfed : 1 = false;                // the Sender
+  bool has_proposed : 1 = false;         // the Sender
   bool awaits_peer_changes : 1 = false;  // PeerChanges
 
   // PeerLinks

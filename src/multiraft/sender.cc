@@ -83,6 +83,21 @@ bool Sender::fill(Replica& replica, NodeId to, raft::AppendRequest& request, std
   return request.count > 0;
 }
 
+void Sender::send_proposed_later(Replica& replica) {
+  if (!replica.state.has_proposed) proposed_.push_back(replica.id());
+  replica.state.has_proposed = true;
+}
+
+void Sender::send_proposed() {
+  for (const LogId id : proposed_) {
+    Replica* replica = shard_.find(id);
+    if (replica == nullptr) continue;
+    replica->state.has_proposed = false;
+    shard_.loop.step(*replica, raft::Resume{});
+  }
+  proposed_.clear();
+}
+
 void Sender::feed_later(Replica& replica) {
   if (!replica.state.unfed) unfed_.push_back(replica.id());
   replica.state.unfed = true;

@@ -16,7 +16,10 @@ class Sender {
 
   // Drops the message if the link to its receiver is down.
   void send(Replica& replica, raft::Message message);
-  // Once a turn.
+  // All entries that the replica proposes until the next turn share their messages.
+  void send_proposed_later(Replica& replica);
+  // Both run once a turn.
+  void send_proposed();
   void feed_peers();
 
  private:
@@ -27,9 +30,10 @@ class Sender {
 
   ShardParts& shard_;
   LogReader reader_;
-  Queue<LogId> unfed_;     // replicas whose peers wait for entries from segments
-  Queue<LogId> unloaded_;  // replicas that wait until a load may begin
-  std::size_t loads_ = 0;  // under way
+  std::vector<LogId> proposed_;  // replicas with entries that wait for the turn
+  Queue<LogId> unfed_;           // replicas whose peers wait for entries from segments
+  Queue<LogId> unloaded_;        // replicas that wait until a load may begin
+  std::size_t loads_ = 0;        // under way
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // a load may end after the shard
 };
 

@@ -47,6 +47,7 @@ struct Receive {
 // Append `count` entries of the driver's; refused unless leader.
 struct Propose {
   std::uint32_t count = 1;
+  bool expects_more = false;  // the entries wait for Resume, so that one message carries those of many steps
 };
 // Change the members to `next`: by joint consensus if the voters change. Refused unless leader, while another
 // change is under way, before an entry of the own term is committed, and for an epoch below the current one.
@@ -68,7 +69,7 @@ struct Filled {
   // before PeerUp.
   bool is_held = false;
 };
-// There is room again for what was Filled with nothing.
+// There is room again for what was Filled with nothing, or no more proposals are expected.
 struct Resume {};
 // Consumers read at this peer. The leader sends it each new commit index at once, and not with the next entries or
 // the next tick, until it has sent `until`. Refused unless leader.

@@ -25,7 +25,7 @@ void Core::on(const Propose& event, Effects& effects) {
     return;
   }
   append_own(event.count, AppendRange::Source::kProposal, effects);
-  replicate_to_all(effects);
+  if (!event.expects_more) replicate_to_all(effects);
 }
 
 void Core::append_own(std::uint64_t count, AppendRange::Source source, Effects& effects) {

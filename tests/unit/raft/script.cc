@@ -72,6 +72,8 @@ void Script::execute(const Command& command) {
                                                            {"campaign", &Script::event},
                                                            {"tick", &Script::event},
                                                            {"propose", &Script::event},
+                                                           {"gather", &Script::event},
+                                                           {"resume", &Script::event},
                                                            {"read", &Script::event},
                                                            {"transfer", &Script::event},
                                                            {"down", &Script::event},
@@ -167,6 +169,8 @@ void Script::event(const Command& c) {
   const NodeId id = c.node(1);
   if (what == "campaign") cluster_->step(id, Campaign{});
   if (what == "propose") cluster_->propose(id, static_cast<std::uint32_t>(c.number(2, 1)));
+  if (what == "gather") cluster_->step(id, Propose{.count = 1, .expects_more = true});
+  if (what == "resume") cluster_->step(id, Resume{});
   if (what == "read") cluster_->read(id, c.number(2, 1));
   if (what == "transfer") cluster_->step(id, TransferLeader{c.node(2)});
   if (what == "down") cluster_->step(id, PeerDown{c.node(2)});

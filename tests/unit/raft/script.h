@@ -12,6 +12,7 @@
 //   A B the driver of A tells B that A does not lead persist N [K]            the next K writes (all) become
 //   durable, and the core is told sync N [K] | ack N NUMBER  the two halves of it: durable; told of one step
 //   fill N K no more than K entries fit into a message of N
+//   gather N | resume N      N proposes an entry and expects more; it expects no more
 //   full N P | room N P      the driver of N is told that P takes no entries; that it does again
 //   deliver [A->B | #ID...]  all packets until none
 //   is left; only those on a link; only these drop [A->B | #ID...] | duplicate [A->B | #ID...] | reverse cut
