@@ -3,7 +3,6 @@
 #include "base/limits.h"
 #include "broker/api/queues/share_run.h"
 #include "broker/api/records/fetch_run.h"
-#include "broker/api/records/produce_run.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/participants.h"
@@ -30,7 +29,7 @@ ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_
         submit(metadata::AllocateProducerIds{self(), limits::kProducerIdBlock}, kProducerIdsTimeoutUs,
                std::move(done));
       }),
-      produces_(&ProduceRun::finish),
+      produces_(deadlines_),
       fetches_(&FetchRun::leave_purgatories),
       share_runs_(&ShareRun::leave_purgatories),
       sessions_(limits::kFetchSessionsMax, number, shard_count(), Prng(prng_.next())),

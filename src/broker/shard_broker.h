@@ -8,6 +8,7 @@
 #include "broker/api/queues/share_sessions.h"
 #include "broker/api/quotas/quota_budgets.h"
 #include "broker/api/records/fetch_sessions.h"
+#include "broker/api/records/produce_runs.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/catch_up.h"
 #include "broker/cluster/elections.h"
@@ -68,7 +69,7 @@ class ShardBroker final : public ShardContext {
   HoldRequests& hold_requests() override { return hold_requests_; }
   ShareIndex& share_index() override { return share_index_; }
   ReadAheadBudget& read_ahead_budget() override { return read_ahead_budget_; }
-  RunTable<ProduceRun>& produces() override { return produces_; }
+  ProduceRuns& produces() override { return produces_; }
   RunTable<FetchRun>& fetches() override { return fetches_; }
   RunTable<ShareRun>& share_runs() override { return share_runs_; }
   GoneTopics& gone_topics() override { return gone_topics_; }
@@ -128,7 +129,7 @@ class ShardBroker final : public ShardContext {
   MetadataQuorum quorum_;
   ProducerIds producer_ids_;
   Elections elections_{*this};
-  RunTable<ProduceRun> produces_;
+  ProduceRuns produces_;
   RunTable<FetchRun> fetches_;
   RunTable<ShareRun> share_runs_;
   Queues queues_{*this};

@@ -1,6 +1,7 @@
 // Reply: the place of one answer in the order of its connection. Move-only; lives on the connection's shard.
 #pragma once
 
+#include "base/prefetch.h"
 #include "base/slice.h"
 #include "metadata/types.h"
 
@@ -29,11 +30,13 @@ class ReplySink {
 class Reply {
  public:
   Reply() = default;
-  Reply(std::weak_ptr<ReplySink> connection, std::uint64_t slot)
-      : connection_(std::move(connection)), slot_(slot) {}
+  Reply(std::weak_ptr<ReplySink> connection, std::uint64_t slot, Bytes memory = {})
+      : connection_(std::move(connection)), slot_(slot), memory_(memory) {}
   Reply(Reply&&) = default;
   Reply& operator=(Reply&&) = default;
 
+  // The answer follows soon.
+  void prefetch() const { kontiki::prefetch(memory_); }
   bool wanted() const { return !connection_.expired(); }
   // Whether the client has not taken its earlier answers yet.
   bool is_behind() const;
@@ -47,6 +50,7 @@ class Reply {
  private:
   std::weak_ptr<ReplySink> connection_;
   std::uint64_t slot_ = 0;
+  Bytes memory_;  // of the connection, which may be gone; it is never read
 };
 
 }  // namespace kontiki::broker

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/prefetch.h"
 #include "broker/api/brokers/api_versions.h"
 #include "broker/api/dispatch.h"
 #include "broker/api/queues/share_sessions.h"
@@ -32,7 +33,7 @@ constexpr std::size_t kSmallAnswerBytes = 16u << 10;
 constexpr std::size_t kProgressBytes = 1u << 20;
 constexpr std::int64_t kStalledUs = 5'000'000;
 constexpr std::int64_t kLittleStalledUs = 30'000'000;
-constexpr std::size_t kWorkToMove = 32;        // requests in a row
+constexpr std::size_t kWorkToMove = 8;         // requests in a row
 constexpr std::int64_t kLoginUs = 30'000'000;  // from the first byte of TLS on: others want the place
 
 // What a request may take in memory, per byte of it: a batch may be copied on its way to the log; what a
@@ -109,8 +110,7 @@ void Connection::close(std::string_view why) {
   if (const auto held = std::exchange(held_, std::nullopt)) shard_.connections().release(held->charge);
   if (incoming_ && std::exchange(incoming_->is_reserved, false))
     shard_.connections().release(incoming_->charge);
-  for (const auto& [place, request] : std::exchange(in_service_, {}))
-    shard_.connections().release(request.charge);
+  for (const InService& request : replies_.unanswered()) shard_.connections().release(request.charge);
   shard_.connections().owed_changed(std::exchange(owed_, 0), 0);
   // The network's object may be in the middle of a call to us.
   dead->close();
@@ -132,15 +132,14 @@ bool Connection::has_place() const {
          produce_bytes_ < limits::kConnectionProduceBytesMax;
 }
 
-env::Connection::ReadDone Connection::reader(void (Connection::*then)(const Slice&)) {
-  return [weak = weak_from_this(), then](Result<Slice, env::NetworkError> bytes) {
-    const auto self = weak.lock();
-    if (self == nullptr || self->connection_ == nullptr) return;
-    self->reading_ = false;
-    if (bytes) return (*self.*then)(*bytes);
-    self->shard_.share_sessions().connection_closed(self->id_, ShareSessions::ClosedBy::kClient);
-    self->close({});
-  };
+bool Connection::end_read(bool has_bytes) {
+  prefetch_object(*this);
+  if (connection_ == nullptr) return false;
+  reading_ = false;
+  if (has_bytes) return true;
+  shard_.share_sessions().connection_closed(id_, ShareSessions::ClosedBy::kClient);
+  close({});
+  return false;
 }
 
 void Connection::read_next() {
@@ -148,7 +147,7 @@ void Connection::read_next() {
   if (authenticator_ != nullptr) return read_login();
   if (incoming_) return read_rest();  // we had to stop between its start and its rest, or came here then
   reading_ = true;
-  connection_->read_exactly(kStartBytes, reader(&Connection::start_read));
+  connection_->read_exactly(kStartBytes, reader<&Connection::start_read>());
 }
 
 void Connection::start_read(const Slice& bytes) {
@@ -171,7 +170,9 @@ void Connection::start_read(const Slice& bytes) {
     return move_to_work(incoming);
   }
   incoming_ = incoming;
-  read_rest();
+  if (!reserve_rest()) return;
+  const auto rest = outline_ == nullptr ? connection_->take_received(incoming.bytes) : std::nullopt;
+  rest ? rest_read(*rest) : read_rest();
 }
 
 std::string Connection::why_refused(const Incoming& incoming) const {
@@ -194,20 +195,25 @@ bool Connection::meets_quotas() const {
   return throttle_ != nullptr || !shard_.cluster().quotas().empty();
 }
 
-void Connection::read_rest() {
-  if (!incoming_->is_reserved) {
-    if (meets_quotas() && waits_before_reading()) return;
-    if (!shard_.connections().reserve(incoming_->charge, shared_from_this())) {
-      starved_ = true;
-      return;
-    }
-    incoming_->is_reserved = true;
-    reserved_us_ = shard_.clock().monotonic_us();
+bool Connection::reserve_rest() {
+  if (incoming_->is_reserved) return true;
+  if (meets_quotas() && waits_before_reading()) return false;
+  if (!shard_.connections().reserve(incoming_->charge, shared_from_this())) {
+    starved_ = true;
+    return false;
   }
+  incoming_->is_reserved = true;
+  return true;
+}
+
+void Connection::read_rest() {
+  if (!reserve_rest()) return;
+  if (incoming_->skipped_bytes == 0) reserved_us_ = shard_.clock().monotonic_us();
   reading_ = true;
-  if (outline_ == nullptr) return connection_->read_exactly(incoming_->bytes, reader(&Connection::rest_read));
+  if (outline_ == nullptr)
+    return connection_->read_exactly(incoming_->bytes, reader<&Connection::rest_read>());
   connection_->read_exactly(std::min(incoming_->bytes - incoming_->skipped_bytes, kSkippedPieceBytes),
-                            reader(&Connection::skip_piece));
+                            reader<&Connection::skip_piece>());
 }
 
 void Connection::skip_piece(const Slice& piece) {
@@ -279,8 +285,7 @@ void Connection::enqueue(Request request) {
 }
 
 std::uint64_t Connection::begin_service(kafka::ApiKey key, std::size_t charge) {
-  const std::uint64_t place = replies_.open();
-  in_service_.emplace(place, InService{key, active_us_, charge});
+  const std::uint64_t place = replies_.open({key, active_us_, charge});
   if (key == kafka::ApiKey::kProduce) {
     ++produces_;
     produce_bytes_ += charge;
@@ -292,7 +297,8 @@ void Connection::serve(const Request& request) {
   const kafka::RequestHeader& header = request.header;
   const kafka::ApiInfo* api = kafka::find_api(header.api_key);
   const std::uint64_t place = begin_service(header.api_key, request.charge);
-  const std::int64_t since_us = shard_.clock().monotonic_us();
+  const bool is_timed = throttle_ != nullptr || !skips_the_queue(header.api_key);
+  const std::int64_t since_us = is_timed ? shard_.clock().monotonic_us() : 0;
   if (throttle_ != nullptr) throttle_->begin_service();
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
@@ -303,7 +309,8 @@ void Connection::serve(const Request& request) {
   std::size_t work_shard = shard_.number();
   const RequestContext context{shard_, header,  remote_,   request.buffer_bytes, work_shard,
                                id_,    caller_, throttle_, client_.user};
-  const auto done = find_handler(header.api_key)(context, request.body, Reply(weak_from_this(), place));
+  const auto done = find_handler(header.api_key)(
+      context, request.body, Reply(weak_from_this(), place, std::as_bytes(std::span(this, 1))));
   count_work(header.api_key, work_shard);
   if (throttle_ != nullptr) throttle_->worked(shard_.clock().monotonic_us() - since_us);
   if (!skips_the_queue(header.api_key))
@@ -328,9 +335,9 @@ void Connection::count_work(kafka::ApiKey key, std::size_t shard) {
 }
 
 bool Connection::should_move(const Incoming& incoming) const {
-  return !has_moved_ && !client_.is_relayed() && renewal_ == nullptr &&
+  return !client_.is_guest && !client_.is_relayed() && renewal_ == nullptr &&
          incoming.key == kafka::ApiKey::kProduce && work_shard_ != shard_.number() &&
-         work_in_a_row_ >= kWorkToMove && !shard_.share_sessions().has_any(id_);
+         work_in_a_row_ >= (kWorkToMove << client_.refused_moves) && !shard_.share_sessions().has_any(id_);
 }
 
 void Connection::move_to_work(const Incoming& incoming) {
@@ -345,23 +352,20 @@ void Connection::move_to_work(const Incoming& incoming) {
 
 void Connection::answer(std::uint64_t place, std::vector<Slice> pieces) {
   if (connection_ == nullptr) return;
-  const auto request = in_service_.find(place);
-  CHECK(request != in_service_.end(), "a request is answered once");
+  prefetch_object(*connection_);
+  held_bytes_ += kafka::total_bytes(pieces);
+  const InService request = replies_.fill(place, std::move(pieces));
   const std::int64_t now = shard_.clock().monotonic_us();
-  ApiMetrics& api = shard_.metrics().apis[static_cast<std::int16_t>(request->second.key)];
+  ApiMetrics& api = shard_.metrics().apis[static_cast<std::int16_t>(request.key)];
   ++api.requests;
-  api.latency.record(now - request->second.since_us);
-  const std::size_t charge = request->second.charge;
-  if (request->second.key == kafka::ApiKey::kProduce) {
+  api.latency.record(now - request.since_us);
+  if (request.key == kafka::ApiKey::kProduce) {
     --produces_;
-    produce_bytes_ -= charge;
+    produce_bytes_ -= request.charge;
   }
-  in_service_.erase(request);
-  shard_.connections().release(charge);
+  shard_.connections().release(request.charge);
   if (connection_ == nullptr) return;
 
-  held_bytes_ += kafka::total_bytes(pieces);
-  replies_.fill(place, std::move(pieces));
   std::vector<Slice> ready = replies_.take_ready();
   if (!ready.empty()) {
     active_us_ = now;
@@ -406,9 +410,9 @@ bool Connection::is_stalled() const {
   if (watching_ && now - progress_us_ > kStalledUs) return true;
   // Nor does it take what stands behind a request that is not answered yet, such as a fetch that waits for
   // records. That may be honest if it is little.
-  const auto first = in_service_.find(replies_.first());
-  if (!holds_answers() || first == in_service_.end()) return false;
-  return now - first->second.since_us > (held_bytes_ > kProgressBytes ? kStalledUs : kLittleStalledUs);
+  const InService* first = replies_.first();
+  if (!holds_answers() || first == nullptr) return false;
+  return now - first->since_us > (held_bytes_ > kProgressBytes ? kStalledUs : kLittleStalledUs);
 }
 
 bool Connection::holds_answers() const {
@@ -421,7 +425,7 @@ void Connection::watch_idle() {
   // A worker is quiet while it does a job, and most clients cannot acknowledge it by a new connection.
   const std::int64_t since_us = std::max(active_us_, shard_.share_sessions().locks_end_us(id_));
   const std::int64_t left_us = since_us + idle_us - shard_.clock().monotonic_us();
-  if (left_us <= 0 && in_service_.empty()) return close({});
+  if (left_us <= 0 && replies_.size() == 0) return close({});
   idle_ = shard_.deadlines().after(left_us > 0 ? left_us : idle_us, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->watch_idle();
   });

@@ -7,6 +7,7 @@
 // to that shard, where a new Connection goes on with the stream. That saves each request two hand-offs
 // between threads. For a client that keeps several under way, two threads are better than one; so they are
 // for many clients of one partition, and a shard takes only a few connections from others. Each moves once.
+// A connection that is sent back tries again after twice as many requests.
 //
 // Shared between the ShardBroker's table and, weakly, the replies under way; used only on its shard.
 #pragma once
@@ -27,7 +28,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace kontiki::kafka {
@@ -77,12 +78,6 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   metadata::Listener listener() const override { return client_.listener; }
 
  private:
-  struct InService {
-    kafka::ApiKey key;
-    std::int64_t since_us;
-    std::size_t charge;
-  };
-
   // A request that has been read.
   struct Request {
     kafka::RequestHeader header;
@@ -114,6 +109,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   bool has_place() const;  // for one more request
   void read_next();
   void start_read(const Slice& bytes);
+  bool reserve_rest();  // false: the connection waits
   void read_rest();
   void rest_read(const Slice& rest);
   // A Produce request that is too large for the memory is read in pieces, dropped and refused.
@@ -142,7 +138,14 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void watch_unsent();
   void watch_idle();
   // Runs a read's outcome if the connection is still there; closes it on an error.
-  env::Connection::ReadDone reader(void (Connection::*then)(const Slice&));
+  template <void (Connection::*Then)(const Slice&)>
+  env::Connection::ReadDone reader() {
+    return [weak = weak_from_this()](Result<Slice, env::NetworkError> bytes) {
+      const auto self = weak.lock();
+      if (self != nullptr && self->end_read(bytes.has_value())) (*self.*Then)(*bytes);
+    };
+  }
+  bool end_read(bool has_bytes);
 
   ShardContext& shard_;
   const std::uint64_t id_;
@@ -157,9 +160,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::unique_ptr<Authenticator> renewal_;        // while the client logs in again
 
   ReplyQueue replies_;
-  std::unordered_map<std::uint64_t, InService> in_service_;  // by place; those not answered yet
-  std::size_t produces_ = 0;                                 // of in_service_
-  std::size_t produce_bytes_ = 0;                            // that they are charged with
+  std::size_t produces_ = 0;       // of replies_, and not answered yet
+  std::size_t produce_bytes_ = 0;  // that they are charged with
   std::optional<Incoming> incoming_;
   std::unique_ptr<kafka::ProduceOutline> outline_;  // of incoming_, if that is too large
   std::int64_t reserved_us_ = 0;  // when memory was taken for it; meaningful while it is reserved

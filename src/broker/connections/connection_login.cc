@@ -32,7 +32,7 @@ bool belongs_to_login(kafka::ApiKey key) {
 void Connection::read_login() {
   reading_ = true;
   const std::size_t more = authenticator_->may_take_certificate() ? kafka::kHeaderStartBytes : 0;
-  connection_->read_exactly(kafka::kFrameSizeBytes + more, reader(&Connection::start_login));
+  connection_->read_exactly(kafka::kFrameSizeBytes + more, reader<&Connection::start_login>());
 }
 
 void Connection::start_login(const Slice& start) {
@@ -45,7 +45,7 @@ void Connection::start_login(const Slice& start) {
   if (!login_start_.empty() && *bytes <= login_start_.size())
     return close(fmt::format("a request of {} bytes", *bytes));
   reading_ = true;
-  connection_->read_exactly(*bytes - login_start_.size(), reader(&Connection::login_read));
+  connection_->read_exactly(*bytes - login_start_.size(), reader<&Connection::login_read>());
 }
 
 void Connection::log_in_by_certificate(const Slice& start) {

@@ -115,17 +115,21 @@ void Connections::send(env::Connection& stream, const ClientIdentity& client, co
   });
 }
 
-void Connections::take_over(std::unique_ptr<env::Connection> stream, const ClientIdentity& client,
+void Connections::take_over(std::unique_ptr<env::Connection> stream, ClientIdentity client,
                             const Incoming& incoming, Home home) {
   if (closed_) return release_quota(host_of(stream->remote()));
   const bool is_guest = home.shard != shard_.number();
   // The producers of one busy partition must not all end on its shard.
   const bool is_full =
       guests_.size() >= kGuestsMax && connections_.size() >= home.connections + home.connections / 2;
-  if (is_guest && is_full) return send(*stream, client, incoming, home.shard, home);
+  if (is_guest && is_full) {
+    ++client.refused_moves;
+    return send(*stream, client, incoming, home.shard, home);
+  }
+  client.is_guest = is_guest;
   const std::uint64_t id = next_id_++;
   if (is_guest) guests_.insert(id);
-  add(id, std::make_shared<Connection>(shard_, id, std::move(stream), client, incoming));
+  add(id, std::make_shared<Connection>(shard_, id, std::move(stream), std::move(client), incoming));
 }
 
 void Connections::count(Metrics& into) const {

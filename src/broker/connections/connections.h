@@ -84,8 +84,8 @@ class Connections final : public AnswerBudget {
   };
   void send(env::Connection& stream, const ClientIdentity& client, const Incoming& incoming, std::size_t to,
             Home home);
-  void take_over(std::unique_ptr<env::Connection> stream, const ClientIdentity& client,
-                 const Incoming& incoming, Home home);
+  void take_over(std::unique_ptr<env::Connection> stream, ClientIdentity client, const Incoming& incoming,
+                 Home home);
   void add(std::uint64_t id, const std::shared_ptr<Connection>& connection);
   void release_quota(const std::string& host);
   std::size_t request_bytes() const { return small_bytes_ + large_bytes_; }

@@ -5,16 +5,20 @@
 #include "env/clock.h"
 #include "env/executor.h"
 
+#include <compare>
 #include <cstdint>
 #include <map>
-#include <unordered_map>
-#include <utility>
 
 namespace kontiki::broker {
 
 class Deadlines {
  public:
-  enum class Id : std::uint64_t { kNone = 0 };
+  struct Id {
+    std::int64_t at_us = 0;  // on the monotonic clock
+    std::uint64_t number = 0;
+    static const Id kNone;
+    friend auto operator<=>(const Id&, const Id&) = default;
+  };
 
   Deadlines(env::Clock& clock, env::Executor& executor) : clock_(clock), executor_(executor) {}
   ~Deadlines() { executor_.cancel(timer_); }
@@ -29,18 +33,17 @@ class Deadlines {
   std::size_t size() const { return tasks_.size(); }
 
  private:
-  using Key = std::pair<std::int64_t, std::uint64_t>;  // time on the monotonic clock, id
   void arm();
   void run_due();
 
   env::Clock& clock_;
   env::Executor& executor_;
   std::uint64_t next_ = 1;
-  std::map<Key, env::Task> tasks_;
-  // Derived from the above.
-  std::unordered_map<std::uint64_t, std::int64_t> times_;
+  std::map<Id, env::Task> tasks_;
   env::TimerId timer_ = env::TimerId::kNone;
   std::int64_t timer_at_us_ = 0;  // meaningful while timer_ is set
 };
+
+inline constexpr Deadlines::Id Deadlines::Id::kNone{};
 
 }  // namespace kontiki::broker

@@ -44,7 +44,7 @@ class FetchSessions;
 class GoneTopics;
 class HoldRequests;
 class PartitionHost;
-class ProduceRun;
+class ProduceRuns;
 class ProducerIds;
 class QueueEvents;
 class Queues;
@@ -134,7 +134,7 @@ class ShardContext {
   virtual ReadAheadBudget& read_ahead_budget() = 0;
   // api:
   std::uint64_t new_run_id() { return next_run_id_++; }  // for any of the three tables
-  virtual RunTable<ProduceRun>& produces() = 0;
+  virtual ProduceRuns& produces() = 0;
   virtual RunTable<FetchRun>& fetches() = 0;  // the weight of a fetch is the number of its partitions
   virtual RunTable<ShareRun>& share_runs() = 0;
   virtual FetchSessions& sessions() = 0;

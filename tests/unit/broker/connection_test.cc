@@ -318,7 +318,7 @@ TEST(KafkaConnection, WhatHappensIsCounted) {
 // The first client of a broker starts on shard 0, the second on shard 1.
 class ConnectionsMove : public testing::Test {
  protected:
-  static constexpr int kFew = 20;
+  static constexpr int kFew = 5;
   static constexpr int kMany = 50;
 
   static World::Options options() {

@@ -5,14 +5,16 @@
 // the connection is closed, which is the only sign that the protocol leaves.
 
 #include "broker/api/handlers.h"
-#include "broker/api/records/produce_run.h"
+#include "broker/api/records/produce_runs.h"
 #include "broker/api/records/transactional_produce.h"
-#include "broker/api/run_table.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/gone_topics.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/names.h"
+
+#include <boost/container/flat_map.hpp>
+#include <boost/container/small_vector.hpp>
 
 #include <algorithm>
 #include <map>
@@ -52,6 +54,9 @@ void answer(ShardContext& shard, std::uint64_t run_id, std::size_t place, Produc
   if (run->complete()) shard.produces().end(run_id);
 }
 
+// Most requests have one batch, and need no memory for these.
+using Deliveries = boost::container::small_vector<Delivery, 1>;
+using DeliveriesByShard = boost::container::small_flat_map<std::size_t, Deliveries, 1>;
 using PlacesById = std::map<TopicId, std::vector<std::size_t>>;
 
 // A batch for a topic that turns out to be new is refused all the same: later batches may have passed it.
@@ -69,10 +74,12 @@ void refuse_unknown_ids(ShardContext& shard, std::uint64_t run_id, PlacesById un
 
 // On the shard of the partitions. `transactional`: null without a transactional id.
 void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::int64_t deadline_us,
-             std::vector<Delivery> deliveries, TransactionalProduce* transactional) {
+             Deliveries& deliveries, TransactionalProduce* transactional) {
   for (Delivery& delivery : deliveries) {
-    ProduceDone done = [&shard, home, run_id, place = delivery.place](ProduceResult result) {
-      shard.to_shard(home, [run_id, place, result = std::move(result)](ShardContext& at) mutable {
+    // With numbers of 32 bits the function needs no memory of its own.
+    ProduceDone done = [&shard, run_id, back = static_cast<std::uint32_t>(home),
+                        place = static_cast<std::uint32_t>(delivery.place)](ProduceResult result) {
+      shard.to_shard(back, [run_id, place, result = std::move(result)](ShardContext& at) mutable {
         answer(at, run_id, place, std::move(result));
       });
     };
@@ -106,16 +113,18 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
   ShardContext& shard = context.shard;
   if (is_far_too_wide(request, shard.cluster()))
     return respond.close("Produce for far more partitions than there are");
-  auto made = std::make_unique<ProduceRun>(shard, request.acks, context.remote, std::move(respond));
+  auto made = std::make_unique<ProduceRun>(shard, request.acks, std::move(respond));
   ProduceRun& run = *made;
   const std::uint64_t run_id = shard.new_run_id();
   const std::int16_t version = context.version();
   shard.produces().add(run_id, std::move(made));
 
-  std::map<std::size_t, std::vector<Delivery>> by_shard;
+  DeliveriesByShard by_shard;
   std::vector<std::pair<std::size_t, kafka::ErrorCode>> refused;
   PlacesById unknown;
   const bool acks_known = request.acks >= -1 && request.acks <= 1;
+  const bool is_one_batch =
+      request.topic_data.size() == 1 && request.topic_data.front().partition_data.size() == 1;
   std::set<LogId> seen;
   std::size_t places = 0;
   for (auto& topic : request.topic_data) {
@@ -134,7 +143,7 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
       if (metadata::is_internal_topic(topic.name)) error = kafka::ErrorCode::kInvalidTopicException;
       if (!acks_known) error = kafka::ErrorCode::kInvalidRequiredAcks;
       // One batch per partition and request: the protocol says so since version 3.
-      if (error == kafka::ErrorCode::kNone && !seen.insert(info->log_id).second)
+      if (error == kafka::ErrorCode::kNone && !is_one_batch && !seen.insert(info->log_id).second)
         error = kafka::ErrorCode::kInvalidRecord;
       if (error != kafka::ErrorCode::kNone)
         refused.emplace_back(place, error);
@@ -150,16 +159,17 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
   // as in Kafka; others would send again what is written, and only takes its time.
   const std::int64_t wait_us = timeout_us(request.timeout_ms);
   const std::int64_t answer_us = request.acks == -1 ? wait_us : timeout_us(kTimeoutMsMax);
-  run.set_timer(shard.deadlines().after(answer_us, [&shard, run_id] { shard.produces().end(run_id); }));
+  const std::int64_t now_us = shard.clock().monotonic_us();
+  run.keep_deadline(shard.produces().end_after(run_id, now_us, answer_us));
 
   // From here on the run may end at any answer.
   for (const auto& [place, why] : refused) answer(shard, run_id, place, {.error = why, .message = {}});
   if (!unknown.empty()) refuse_unknown_ids(shard, run_id, std::move(unknown));
-  const std::int64_t deadline_us = shard.clock().monotonic_us() + wait_us;
+  const std::int64_t deadline_us = now_us + wait_us;
   for (auto& [number, deliveries] : by_shard)
     shard.to_shard(number, [home = shard.number(), run_id, deadline_us, batches = std::move(deliveries),
                             transactional = transactional_of(request, version)](ShardContext& at) mutable {
-      deliver(at, home, run_id, deadline_us, std::move(batches), transactional.get());
+      deliver(at, home, run_id, deadline_us, batches, transactional.get());
     });
 }
 

@@ -1,5 +1,6 @@
 #include "broker/api/records/produce_run.h"
 
+#include "base/prefetch.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/shard/shard_context.h"
 
@@ -44,58 +45,38 @@ kafka::ProduceResponse refusal_of(ShardContext& shard, const kafka::ProduceReque
   return response;
 }
 
-ProduceRun::ProduceRun(ShardContext& shard, std::int16_t acks, std::string remote,
-                       Respond<kafka::ProduceResponse> respond)
-    : shard_(shard), acks_(acks), remote_(std::move(remote)), respond_(std::move(respond)) {}
+ProduceRun::ProduceRun(ShardContext& shard, std::int16_t acks, Respond<kafka::ProduceResponse> respond)
+    : shard_(shard), acks_(acks), respond_(std::move(respond)) {}
 
 std::size_t ProduceRun::add(const kafka::ProduceRequest::Topic& topic, bool new_topic, std::int32_t partition,
                             const std::optional<Slice>& batch) {
-  auto& topics = response_.responses;
-  if (new_topic)
-    topics.push_back({.name = topic.name, .partition_responses = {}, .topic_id = topic.topic_id});
-  auto& partitions = topics.back().partition_responses;
-  auto& added = partitions.emplace_back();
-  added.index = partition;
-  added.error_code = kafka::ErrorCode::kRequestTimedOut;  // unless somebody answers
-  added.base_offset = -1;
+  if (new_topic) topics_.push_back({topic.name, topic.topic_id});
   const Bytes bytes = batch ? batch->bytes() : Bytes{};
   const auto view = RecordBatchView::parse(bytes);
-  places_.push_back({topics.size() - 1, partitions.size() - 1,
-                     static_cast<std::uint32_t>(view ? std::max(view->record_count(), 1) : 1),
-                     static_cast<std::uint32_t>(bytes.size())});
+  places_.push_back({.topic = static_cast<std::uint32_t>(topics_.size() - 1),
+                     .partition = partition,
+                     .messages = static_cast<std::uint32_t>(view ? std::max(view->record_count(), 1) : 1),
+                     .bytes = static_cast<std::uint32_t>(bytes.size())});
   return places_.size() - 1;
 }
 
 void ProduceRun::answer(std::size_t place, ProduceResult result) {
-  Place& answered = places_[place];
-  if (std::exchange(answered.answered, true)) return;
+  prefetch_object(*this);
+  respond_.prefetch();
+  if (places_[place].result) return;
   --open_;
-  auto& partition = at(answered);
-  partition.error_code = result.error;
-  partition.base_offset = result.base_offset;
-  partition.log_append_time_ms = result.log_append_time_ms;
-  partition.log_start_offset = result.log_start_offset;
-  partition.records = std::move(result.records);
-  for (const std::int32_t record : result.bad_records)
-    partition.record_errors.push_back({record, result.message});
-  if (!result.message.empty()) partition.error_message = std::move(result.message);
-  if (result.leader != kNoNode) partition.current_leader = {result.leader.value, result.leader_epoch};
+  places_[place].result = std::move(result);
 }
 
 void ProduceRun::finish() {
-  shard_.deadlines().cancel(timer_);
   count_by_topic();
   kafka::ErrorCode worst = kafka::ErrorCode::kNone;
-  for (const auto& topic : response_.responses)
-    for (const auto& partition : topic.partition_responses) {
-      shard_.count_error(partition.error_code);
-      const bool timed_out = partition.error_code == kafka::ErrorCode::kRequestTimedOut;
-      if (partition.error_code != kafka::ErrorCode::kNone && !timed_out) worst = partition.error_code;
-    }
-  if (acks_ != 0) {
-    name_leaders();
-    return respond_(response_);
+  for (const Place& place : places_) {
+    const kafka::ErrorCode error = place.error();
+    shard_.count_error(error);
+    if (error != kafka::ErrorCode::kNone && error != kafka::ErrorCode::kRequestTimedOut) worst = error;
   }
+  if (acks_ != 0) return respond_(take_response());
   if (worst == kafka::ErrorCode::kNone) return respond_.none();
   respond_.close("a message produced with acks=0 was refused: " + kafka::to_string(worst));
 }
@@ -103,13 +84,14 @@ void ProduceRun::finish() {
 // A redirection to the leader is no refusal, and a batch that timed out may still be written.
 void ProduceRun::count_by_topic() {
   TopicMetrics* counted = nullptr;
+  std::size_t topics = 0;
   for (const Place& place : places_) {
-    if (place.partition == 0) {
-      const metadata::Topic* topic = shard_.cluster().topic(response_.responses[place.topic].name);
+    if (place.topic == topics) {
+      const metadata::Topic* topic = shard_.cluster().topic(topics_[topics++].name);
       counted = topic == nullptr ? nullptr : &shard_.topic_metrics()[topic->id];
     }
     if (counted == nullptr) continue;
-    const kafka::ErrorCode error = at(place).error_code;
+    const kafka::ErrorCode error = place.error();
     if (error == kafka::ErrorCode::kNone) {
       shard_.metrics().produce_messages += place.messages;
       counted->produced_messages += place.messages;
@@ -121,11 +103,30 @@ void ProduceRun::count_by_topic() {
   }
 }
 
-void ProduceRun::name_leaders() {
-  for (const auto& topic : response_.responses)
-    for (const auto& partition : topic.partition_responses)
-      name_leader(shard_.cluster(), respond_.listener(), partition.current_leader.leader_id,
-                  response_.node_endpoints);
+kafka::ProduceResponse ProduceRun::take_response() {
+  kafka::ProduceResponse response;
+  for (Topic& topic : topics_)
+    response.responses.push_back(
+        {.name = std::move(topic.name), .partition_responses = {}, .topic_id = topic.id});
+  for (Place& place : places_) {
+    auto& partition = response.responses[place.topic].partition_responses.emplace_back();
+    partition.index = place.partition;
+    partition.error_code = place.error();
+    partition.base_offset = -1;
+    if (!place.result) continue;
+    ProduceResult& result = *place.result;
+    partition.base_offset = result.base_offset;
+    partition.log_append_time_ms = result.log_append_time_ms;
+    partition.log_start_offset = result.log_start_offset;
+    partition.records = std::move(result.records);
+    for (const std::int32_t record : result.bad_records)
+      partition.record_errors.push_back({record, result.message});
+    if (!result.message.empty()) partition.error_message = std::move(result.message);
+    if (result.leader == kNoNode) continue;
+    partition.current_leader = {result.leader.value, result.leader_epoch};
+    name_leader(shard_.cluster(), respond_.listener(), result.leader.value, response.node_endpoints);
+  }
+  return response;
 }
 
 }  // namespace kontiki::broker

@@ -5,14 +5,16 @@
 
 #include "broker/api/request.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/shard/deadlines.h"
 #include "kafka/messages/produce.h"
+
+#include <boost/container/small_vector.hpp>
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
-#include <vector>
+#include <utility>
 
 namespace kontiki::broker {
 
@@ -33,15 +35,14 @@ kafka::ProduceResponse refusal_of(ShardContext& shard, const kafka::ProduceReque
 
 class ProduceRun {
  public:
-  ProduceRun(ShardContext& shard, std::int16_t acks, std::string remote,
-             Respond<kafka::ProduceResponse> respond);
+  ProduceRun(ShardContext& shard, std::int16_t acks, Respond<kafka::ProduceResponse> respond);
 
   // The places of the answer, in the order of the request; the number is that of the place.
   std::size_t add(const kafka::ProduceRequest::Topic& topic, bool new_topic, std::int32_t partition,
                   const std::optional<Slice>& batch);
   // All places are added: from now on the last answer ends the run.
   void set_places(std::size_t open) { open_ = open; }
-  void set_timer(Deadlines::Id timer) { timer_ = timer; }
+  void keep_deadline(std::shared_ptr<void> deadline) { deadline_ = std::move(deadline); }
 
   void answer(std::size_t place, ProduceResult result);
   bool complete() const { return open_ == 0; }
@@ -49,26 +50,28 @@ class ProduceRun {
   void finish();
 
  private:
+  struct Topic {
+    std::string name;
+    TopicId id;
+  };
   struct Place {
-    std::size_t topic;
-    std::size_t partition;
+    std::uint32_t topic = 0;  // in topics_
+    std::int32_t partition = 0;
     std::uint32_t messages = 0;
     std::uint32_t bytes = 0;
-    bool answered = false;
+    std::optional<ProduceResult> result = {};
+    kafka::ErrorCode error() const { return result ? result->error : kafka::ErrorCode::kRequestTimedOut; }
   };
-  kafka::ProduceResponse::Partition& at(const Place& place) {
-    return response_.responses[place.topic].partition_responses[place.partition];
-  }
-  void name_leaders();
+  kafka::ProduceResponse take_response();
   void count_by_topic();
 
   ShardContext& shard_;
   const std::int16_t acks_;
-  const std::string remote_;
   Respond<kafka::ProduceResponse> respond_;
-  Deadlines::Id timer_ = Deadlines::Id::kNone;
-  kafka::ProduceResponse response_;
-  std::vector<Place> places_;
+  std::shared_ptr<void> deadline_;  // of ProduceRuns
+  // Most requests have one batch, and their run is then one piece of memory.
+  boost::container::small_vector<Topic, 1> topics_;
+  boost::container::small_vector<Place, 1> places_;
   std::size_t open_ = 0;
 };
 
