@@ -18,7 +18,7 @@ namespace kontiki::http {
 class Session;
 
 struct BodyPiece {
-  std::string bytes;
+  Slice bytes;
   bool is_last = false;
 };
 

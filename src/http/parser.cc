@@ -97,7 +97,7 @@ class Parser::Message final : public beast::http::basic_parser<true> {
     if (!is_header_done()) request.fields.emplace_back(in_small_letters(name), value);
   }
   std::size_t on_body_impl(Text bytes, Error&) override {
-    body->append(bytes.data(), bytes.size());
+    if (body != nullptr) body->append(bytes.data(), bytes.size());
     return bytes.size();
   }
   std::size_t on_chunk_body_impl(std::uint64_t, Text bytes, Error& error) override {
@@ -149,6 +149,17 @@ Result<std::optional<Request>, Status> Parser::next() {
   if (message->chunked()) request.body_bytes.reset();
   if (!message->is_done()) message_ = std::move(message);
   return request;
+}
+
+std::optional<Slice> Parser::pass_body(const Slice& bytes) {
+  if (!is_inside_body() || message_->chunked() || !unread().empty()) return std::nullopt;
+  beast::error_code error;
+  message_->body = nullptr;
+  const std::size_t taken = message_->put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
+  CHECK(!error, "any bytes fit into a body with a length");
+  if (message_->is_done()) message_.reset();
+  feed(bytes.bytes().subspan(taken));
+  return bytes.sub(0, taken);
 }
 
 Result<void, Status> Parser::take_body(std::string& into) {

@@ -32,6 +32,9 @@ class Parser {
   Result<std::optional<Request>, Status> next();
   // Appends the bytes of the body that have come.
   Result<void, Status> take_body(std::string& into);
+  // Takes the place of feed() and take_body(), without a copy: returns the part of `bytes` that belongs to the body, and
+  // keeps the rest. Returns nothing, and takes nothing, unless the next bytes are those of a body with a length.
+  std::optional<Slice> pass_body(const Slice& bytes);
   bool is_inside_body() const { return message_ != nullptr; }
   // Whether part of a request has come, so that the peer owes the rest.
   bool is_inside_request() const { return !unread().empty() || is_inside_body(); }

@@ -49,6 +49,7 @@ void Session::received(Result<Slice, env::NetworkError> bytes) {
   if (state_ == State::kEnded) return;
   if (!bytes) return input_ended();
   if (state_ == State::kLingering) return read();
+  if (auto body = body_done_ ? parser_.pass_body(*bytes) : std::nullopt) return give_body(std::move(*body));
   parser_.feed(bytes->bytes());
   if (state_ == State::kWaiting) return serve_next();
   if (body_done_) return serve_body();
@@ -110,16 +111,18 @@ void Session::read_body(std::size_t bytes_max, Exchange::BodyDone done) {
 }
 
 void Session::serve_body() {
-  BodyPiece piece;
-  piece.bytes.reserve(parser_.unread_bytes());
-  const auto taken = parser_.take_body(piece.bytes);
-  piece.is_last = !parser_.is_inside_body();
-  if (taken && piece.bytes.empty() && !piece.is_last) return read();
+  std::string bytes;
+  bytes.reserve(parser_.unread_bytes());
+  const auto taken = parser_.take_body(bytes);
+  if (taken) return bytes.empty() && parser_.is_inside_body() ? read() : give_body(Slice::copy_of(bytes));
   wait_for_handler();
-  auto done = std::exchange(body_done_, nullptr);
-  if (taken) return done(std::move(piece));
   has_unread_input_ = true;
-  done(unexpected(taken.error()));
+  std::exchange(body_done_, nullptr)(unexpected(taken.error()));
+}
+
+void Session::give_body(Slice bytes) {
+  wait_for_handler();
+  std::exchange(body_done_, nullptr)(BodyPiece{std::move(bytes), !parser_.is_inside_body()});
 }
 
 // The connection goes on if the rest of the body has come already.

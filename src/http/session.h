@@ -66,6 +66,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void watch_client(std::int64_t after_us);
   void serve_next();
   void serve_body();
+  void give_body(Slice bytes);
   void skip_body();
   Slice head_of(const Response& response, Framing framing);
   void finish();

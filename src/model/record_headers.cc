@@ -61,11 +61,12 @@ Slice RecordRoom::take(std::size_t bytes) {
   constexpr std::size_t kPartsOfBlockMin = 8;
   const std::size_t block_bytes = std::min(taken_ / 2, kBlockBytesMax);
   taken_ += bytes;
-  if (bytes > rest_.size()) {
+  if (bytes > block_.size() - used_) {
     if (bytes > block_bytes / kPartsOfBlockMin) return Buffer(bytes);
-    rest_ = Buffer(block_bytes);
+    block_ = Buffer(block_bytes);
+    used_ = 0;
   }
-  return std::exchange(rest_, rest_.sub(bytes)).sub(0, bytes);
+  return block_.sub(std::exchange(used_, used_ + bytes), bytes);
 }
 
 NewRecord::NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value,

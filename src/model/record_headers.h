@@ -26,7 +26,8 @@ class RecordRoom {
   Slice take(std::size_t bytes);
 
  private:
-  Slice rest_;             // of the newest block
+  Slice block_;            // the newest
+  std::size_t used_ = 0;   // of it
   std::size_t taken_ = 0;  // in all; a new block has a part of that, so little stays unused
 };
 

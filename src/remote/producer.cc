@@ -93,11 +93,13 @@ Task<> Outbox::divide(Client& client) {
     if (one.key && !partitioner) partitioner = co_await client.partitioner_of(*topic_);
     if (one.key)
       one.partition = kafka::partition_of_key(*partitioner, as_bytes(*one.key), topic_->partitions.size());
-    Part& part = parts_[one.partition];
-    part.records.push_back(std::move(one.record));
-    part.places.push_back(outcomes_.size());
-    outcomes_.emplace_back();
+    parts_[one.partition].places.push_back(static_cast<std::size_t>(&one - added_.data()));
   }
+  for (auto& [partition, part] : parts_) {
+    part.records.reserve(part.places.size());
+    for (const std::size_t place : part.places) part.records.push_back(std::move(added_[place].record));
+  }
+  outcomes_.resize(added_.size());
   std::vector<Added>().swap(added_);
 }
 

@@ -94,8 +94,13 @@ std::string to_base64(std::string_view bytes) {
   return out;
 }
 
-// OpenSSL's decoder is slower, and producing by HTTP spends much of its time here.
 std::optional<std::string> from_base64(std::string_view text) {
+  std::string bytes;
+  return decode_base64(text, bytes) ? std::optional(std::move(bytes)) : std::nullopt;
+}
+
+// OpenSSL's decoder is slower, and producing by HTTP spends much of its time here.
+bool decode_base64(std::string_view text, std::string& out) {
   static_assert(std::endian::native == std::endian::little);
   static constexpr auto kValues = [] {
     constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -107,20 +112,20 @@ std::optional<std::string> from_base64(std::string_view text) {
     }
     return values;
   }();
-  if (text.size() % 4 != 0) return std::nullopt;
-  if (text.empty()) return "";
+  out.clear();
+  if (text.size() % 4 != 0) return false;
+  if (text.empty()) return true;
   const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  std::string last(text.substr(text.size() - 4));
-  last.replace(4 - padding, padding, padding, 'A');
+  std::array<char, 4> last{'A', 'A', 'A', 'A'};
+  text.copy(last.data(), 4 - padding, text.size() - 4);
   std::uint32_t all = 0;
-  std::string out;
   // Each group stores four bytes at once, of which the next group replaces the last.
   out.resize_and_overwrite(text.size() / 4 * 3 + 1, [&](char* to, std::size_t) {
     const std::size_t decoded = decode_base64_blocks(text.substr(0, text.size() - 4), to);
     to += decoded / 4 * 3;
     std::uint32_t seen = 0;
     for (const std::string_view part :
-         {text.substr(decoded, text.size() - 4 - decoded), std::string_view(last)})
+         {text.substr(decoded, text.size() - 4 - decoded), std::string_view(last.data(), last.size())})
       for (const unsigned char *at = bytes_of(part), *end = at + part.size(); at != end; at += 4, to += 3) {
         const std::uint32_t group =
             kValues[0][at[0]] | kValues[1][at[1]] | kValues[2][at[2]] | kValues[3][at[3]];
@@ -130,8 +135,7 @@ std::optional<std::string> from_base64(std::string_view text) {
     all = seen;
     return text.size() / 4 * 3 - padding;
   });
-  if (all == UINT32_MAX) return std::nullopt;
-  return out;
+  return all != UINT32_MAX;
 }
 
 }  // namespace kontiki::sasl

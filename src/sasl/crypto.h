@@ -25,5 +25,7 @@ std::string random_bytes(std::size_t count);
 std::string to_hex(std::string_view bytes);  // in small letters
 std::string to_base64(std::string_view bytes);
 std::optional<std::string> from_base64(std::string_view text);
+// The same into a string whose memory is used again. Returns false if `text` is not base64.
+bool decode_base64(std::string_view text, std::string& out);
 
 }  // namespace kontiki::sasl

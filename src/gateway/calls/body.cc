@@ -71,8 +71,8 @@ void Body::refuse_rest(Problem problem) {
 
 Task<http::BodyPiece> Body::unpack() {
   if (inflater_->needs_input()) {
-    http::BodyPiece packed = co_await receive(kPieceBytesMin);
-    inflater_->feed(std::move(packed.bytes));
+    const http::BodyPiece packed = co_await receive(kPieceBytesMin);
+    inflater_->feed(std::string(packed.bytes.text()));
   } else {
     co_await loop_.pause(0);  // a few bytes may unpack to many, and other requests wait
   }
@@ -82,7 +82,7 @@ Task<http::BodyPiece> Body::unpack() {
   if (!bytes)
     co_await refuse(Code::kBadRequest,
                     fmt::format("The body does not fit its Content-Encoding: {}.", bytes.error()));
-  http::BodyPiece unpacked{std::move(*bytes), is_last};
+  http::BodyPiece unpacked{Slice::copy_of(*bytes), is_last};
   co_return unpacked;
 }
 
@@ -91,7 +91,7 @@ Task<http::BodyPiece> Body::next() {
   http::BodyPiece read = co_await reading;
   piece_bytes_ = std::clamp(2 * read.bytes.size(), kPieceBytesMin, kPieceBytesMax);
   const std::size_t objects_before = count_.wholes();
-  count_.add(read.bytes);
+  count_.add(read.bytes.text());
   piece_objects_ = count_.wholes() - objects_before;
   co_return read;
 }
@@ -141,7 +141,7 @@ Task<std::string> Body::whole(std::size_t bytes_max) {
     co_await check_size(bytes + count_.values() * kMemoryPerValue / kMemoryPerBodyByte, SIZE_MAX);
     co_await hold_text(bytes);
     if (loop_.now_us() > deadline_us) co_await refuse(Code::kBodyLate, "A body must arrive within a minute.");
-    all += read.bytes;
+    all += read.bytes.text();
     is_last = read.is_last;
   }
   if (all.starts_with(kByteOrderMark)) all.erase(0, kByteOrderMark.size());

@@ -37,8 +37,8 @@ void skip_blanks(std::string_view& text) {
   while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
 }
 
-// Takes `word`, and the blanks around it, from the start of `text`.
-bool skip_word(std::string_view& text, std::string_view word) {
+// Takes `word`, and the blanks around it, from the start of `text`. Inlined, it compares a few bytes without a call.
+[[gnu::always_inline]] inline bool skip_word(std::string_view& text, std::string_view word) {
   skip_blanks(text);
   if (!text.starts_with(word)) return false;
   text.remove_prefix(word.size());
@@ -47,7 +47,8 @@ bool skip_word(std::string_view& text, std::string_view word) {
 }
 
 // Takes `"name": "string"` from the start of `text`. The string ends at the first quote.
-std::optional<std::string_view> take_string_member(std::string_view& text, std::string_view quoted_name) {
+[[gnu::always_inline]] inline std::optional<std::string_view> take_string_member(
+    std::string_view& text, std::string_view quoted_name) {
   std::string_view rest = text;
   if (!skip_word(rest, quoted_name) || !skip_word(rest, ":") || !rest.starts_with('"')) return std::nullopt;
   const std::size_t end = rest.find('"', 1);
@@ -114,22 +115,25 @@ std::optional<std::string_view> ArrayItems::next() {
   if (size == 0) return std::nullopt;
   is_first_ = false;
   rest_ = text.substr(size);
-  prefetch(as_bytes(rest_.substr(0, size)));  // the next item is probably as long
   return text.substr(0, size);
+}
+
+std::optional<KeyAndValue> ArrayItems::next_key_and_value() {
+  std::string_view text = rest_;
+  if ((!is_first_ && !skip_word(text, ",")) || !skip_word(text, "{")) return std::nullopt;
+  const auto key = take_string_member(text, R"("key")");
+  if (key && !skip_word(text, ",")) return std::nullopt;
+  const auto value = take_string_member(text, R"("value")");
+  if (!value || !skip_word(text, "}")) return std::nullopt;
+  prefetch(as_bytes(text.substr(0, rest_.size() - text.size())));  // the next item is probably as long
+  is_first_ = false;
+  rest_ = text;
+  return KeyAndValue{key, *value};
 }
 
 bool ArrayItems::ends_object() const {
   std::string_view text = rest_;
   return skip_word(text, "]") && skip_word(text, "}") && text.empty();
-}
-
-std::optional<KeyAndValue> key_and_value_of(std::string_view object) {
-  if (!skip_word(object, "{")) return std::nullopt;
-  const auto key = take_string_member(object, R"("key")");
-  if (key && !skip_word(object, ",")) return std::nullopt;
-  const auto value = take_string_member(object, R"("value")");
-  if (!value || !skip_word(object, "}") || !object.empty()) return std::nullopt;
-  return KeyAndValue{key, *value};
 }
 
 // Of an object, this gives names and values in turn.

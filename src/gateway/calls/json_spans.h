@@ -44,6 +44,12 @@ class ValueCount {
   bool is_escaped_ = false;
 };
 
+// The texts between the quotes of {"key":"...","value":"..."}, whose key may be missing. They are not checked or unescaped.
+struct KeyAndValue {
+  std::optional<std::string_view> key = {};
+  std::string_view value = {};
+};
+
 // Finds the items of the array in `{"name": [...]}` one after the other, in text that may be wrong.
 class ArrayItems {
  public:
@@ -54,6 +60,8 @@ class ArrayItems {
 
   // None after the last item, and where the text is no list. The item itself is not checked.
   std::optional<std::string_view> next();
+  // Returns none if the next item is anything else. A caller that cannot use the texts goes on with an earlier copy.
+  std::optional<KeyAndValue> next_key_and_value();
   // After the last item: do the array and then the object end, with nothing else?
   bool ends_object() const;
 
@@ -61,14 +69,6 @@ class ArrayItems {
   std::string_view rest_;
   bool is_first_ = true;
 };
-
-// The texts between the quotes of {"key":"...","value":"..."}, whose key may be missing. They are not checked or unescaped.
-struct KeyAndValue {
-  std::optional<std::string_view> key = {};
-  std::string_view value = {};
-};
-// None for any other object.
-std::optional<KeyAndValue> key_and_value_of(std::string_view object);
 
 // These require valid JSON.
 std::vector<std::string_view> items_of(std::string_view array);

@@ -12,10 +12,10 @@
 #include "sasl/crypto.h"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <array>
-#include <iterator>
 #include <memory>
 
 namespace kontiki::gateway {
@@ -103,21 +103,23 @@ struct V2Record {
   std::string unique_id = {};  // empty: none
 };
 
-// Text that is base64 is also a valid JSON string, so the usual binary record needs no parser.
-std::optional<V2Record> usual_binary_record(const V2Request& request, std::string_view text) {
-  const auto texts = request.format == Embedded::kBinary ? key_and_value_of(text) : std::nullopt;
-  if (!texts) return std::nullopt;
-  V2Record record{.key = texts->key.and_then(sasl::from_base64),
-                  .value = sasl::from_base64(texts->value),
-                  .partition = request.partition,
-                  .time_ms = request.now_ms};
-  if (!record.value || (texts->key && !record.key)) return std::nullopt;
-  return record;
+// Text that is base64 is also a valid JSON string, so the usual binary record needs no parser. Returns false, and takes
+// nothing, if the next item is another. `into` keeps its memory from record to record.
+bool take_usual_binary_record(ArrayItems& items, V2Record& into) {
+  ArrayItems behind = items;
+  const auto texts = behind.next_key_and_value();
+  const auto decode = [](std::string_view text, std::optional<std::string>& bytes) {
+    return sasl::decode_base64(text, bytes ? *bytes : bytes.emplace());
+  };
+  if (!texts || !decode(texts->value, into.value) || (texts->key && !decode(*texts->key, into.key)))
+    return false;
+  if (!texts->key) into.key.reset();
+  items = behind;
+  return true;
 }
 
 Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size_t place,
                                  std::string_view text) {
-  if (auto usual = usual_binary_record(request, text)) return std::move(*usual);
   constexpr std::size_t kRoomBytes = 8192;  // most records need no other memory
   std::array<unsigned char, kRoomBytes> room;
   json::monotonic_resource memory(room.data(), room.size());
@@ -181,8 +183,15 @@ Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view 
   }
   Outcome<> added;
   std::size_t count = 0;
-  for (auto text = items->next(); text && added; text = items->next()) {
-    const auto record = read_v2_record(call, request, count++, *text);
+  V2Record usual{.partition = request.partition, .time_ms = request.now_ms};
+  for (; added; ++count) {
+    if (request.format == Embedded::kBinary && take_usual_binary_record(*items, usual)) {
+      added = add_v2_record(usual, request.delay, outbox, screening);
+      continue;
+    }
+    const auto text = items->next();
+    if (!text) break;
+    const auto record = read_v2_record(call, request, count, *text);
     added = record ? add_v2_record(*record, request.delay, outbox, screening) : unexpected(record.error());
   }
   if (is_checked || (added && count > 0 && items->ends_object())) return added;
@@ -194,26 +203,25 @@ Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view 
 // here the status is that of the first failure.
 Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
   constexpr int kMayRetry = 50003;
-  std::string text = R"({"offsets":[)";
+  fmt::memory_buffer offsets;
+  const fmt::appender out(offsets);
+  fmt::format_to(out, R"({{"offsets":[)");
   const Problem* first = nullptr;
   for (const auto& one : outcomes) {
     if (one) {
-      text.append(R"({"partition":)").append(std::to_string(one->partition));
-      text.append(R"(,"offset":)")
-          .append(std::to_string(one->offset))
-          .append(one->is_repeat ? R"(,"is_repeat":true)" : "")
-          .append(R"(,"error_code":null,"error":null},)");
+      fmt::format_to(out, FMT_COMPILE(R"({{"partition":{},"offset":{}{},"error_code":null,"error":null}},)"),
+                     one->partition, one->offset, one->is_repeat ? R"(,"is_repeat":true)" : "");
       continue;
     }
     const Code code = one.error().code;
     const int number = code == Code::kUnavailable || code == Code::kTooMany
                            ? kMayRetry
                            : static_cast<int>(code == Code::kForbidden ? code : Code::kKafka);
-    fmt::format_to(std::back_inserter(text),
-                   R"({{"partition":null,"offset":null,"error_code":{},"error":{}}},)", number,
+    fmt::format_to(out, R"({{"partition":null,"offset":null,"error_code":{},"error":{}}},)", number,
                    json_text(json::string(one.error().message)));
     if (first == nullptr) first = &one.error();
   }
+  std::string text = fmt::to_string(offsets);
   text.back() = ']';
   text += R"(,"key_schema_id":null,"value_schema_id":null)";
   text += first == nullptr ? "}" : "," + json_text(problem_json(*first)).substr(1);

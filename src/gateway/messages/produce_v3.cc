@@ -133,7 +133,7 @@ Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
                       bytes_max));
     co_await call.hold_for_body(bytes * kWeightOfRecords);
     std::vector<std::string> texts;
-    std::string_view rest = piece.bytes;
+    std::string_view rest = piece.bytes.text();
     if (is_first && rest.starts_with(kByteOrderMark)) rest.remove_prefix(kByteOrderMark.size());
     bool is_garbage = false;  // no later record can be told from it
     while (const auto size = is_garbage ? std::nullopt : ends.find(rest)) {
