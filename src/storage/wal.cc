@@ -318,10 +318,12 @@ void Wal::write_and_sync(env::Task done) {
 void Wal::sync_ended() {
   if (--syncs_left_ > 0) return;
   busy_ = false;
+  if (std::exchange(lengthens_after_flush_, false)) lengthen();
   std::exchange(flush_done_, nullptr)();
 }
 
 bool Wal::flush_now() {
+  lengthens_after_flush_ = false;
   if (!write_staged()) return false;
   if (synced_below_ == sequence_) return true;
   require(file_->sync(), "sync", wal_path(dir_, file_number_));
@@ -353,14 +355,14 @@ void Wal::look_ahead() {
 bool Wal::lengthen() {
   const bool is_last = staging_file_ == file_number_;  // or no more will be written to it
   if (!is_last || file_bytes_held_ >= wanted_bytes_ || waits_for_room_) return false;
+  // The write would wait for the direct write of the flush, and a stalled device would then stop the shard.
+  lengthens_after_flush_ = busy_;
+  if (busy_) return true;
   const std::uint64_t end = std::min(page_begin(file_bytes_held_ + kLengthenBytes), wanted_bytes_);
   std::vector<Slice> pages;
-  // The flush under way may be writing the last page.
-  const std::uint64_t begin = busy_ ? page_begin(file_bytes_held_ + kPageBytes - 1) : file_bytes_held_;
-  if (begin >= end) return false;
-  for (std::uint64_t at = begin; at < end; at += kPageBytes)
+  for (std::uint64_t at = file_bytes_held_; at < end; at += kPageBytes)
     pages.push_back(zeros_.sub(0, static_cast<std::size_t>(std::min<std::uint64_t>(kPageBytes, end - at))));
-  const auto written = file_->write(begin, pages);
+  const auto written = file_->write(file_bytes_held_, pages);
   // Only what has to be written is worth ending the process for.
   if (!written && written.error() == env::DiskError::kNoSpace) {
     static_cast<void>(file_->truncate(file_bytes_held_));  // a part of it may have taken the last room

@@ -75,7 +75,7 @@ class Wal {
   // Called now and then: the file is to be lengthened, if it was written to since the last time and its end
   // is near.
   void look_ahead();
-  // By a piece of zeros, if it is to be; true if there is more to do.
+  // By a piece of zeros, if it is to be; true if there is more to do. The piece waits for the end of a flush under way.
   bool lengthen();
 
   // A reader is behind the tails, and may soon want the newest files. Their bytes go through the system's memory
@@ -153,6 +153,7 @@ class Wal {
   std::uint64_t synced_bytes_at_look_ = 0;
   std::uint64_t read_at_ = 0;       // staging_file_ at the last cold read
   std::uint64_t wanted_bytes_ = 0;  // the file is to be lengthened until there
+  bool lengthens_after_flush_ = false;
   bool has_spare_ = false;
   Slice spare_header_;  // that is durable in the spare, if any
   bool gives_back_ = false;
