@@ -17,6 +17,15 @@ namespace {
 
 constexpr std::size_t kWritesMax = 4;  // a shard has one log, and one flush at a time
 
+// Returns 0 if the system has none left, or forbids a call that it needs.
+aio_context_t new_context() {
+  aio_context_t context = 0;
+  if (::syscall(SYS_io_setup, kWritesMax, &context) != 0) return 0;
+  io_event event{};
+  timespec no_wait{};
+  return ::syscall(SYS_io_getevents, context, 0L, 1L, &event, &no_wait) == 0 ? context : 0;
+}
+
 // The kernel takes tens of milliseconds to destroy a context, but destroys all of an ending process at once. So a loop
 // leaves its context to later loops.
 class Contexts {
@@ -27,9 +36,8 @@ class Contexts {
   }
   aio_context_t take() {
     const std::lock_guard lock(mutex_);
-    aio_context_t context = 0;
-    if (unused_.empty()) return ::syscall(SYS_io_setup, kWritesMax, &context) == 0 ? context : 0;
-    context = unused_.back();
+    if (unused_.empty()) return new_context();
+    const aio_context_t context = unused_.back();
     unused_.pop_back();
     return context;
   }
