@@ -21,7 +21,7 @@ inline void prefetch(Bytes bytes) {
 // for one of their cache lines after the other.
 template <class T>
 void prefetch_object(const T& object) {
-  prefetch(std::as_bytes(std::span(&object, 1)));
+  prefetch({static_cast<const std::byte*>(static_cast<const void*>(&object)), sizeof object});
 }
 
 }  // namespace kontiki
