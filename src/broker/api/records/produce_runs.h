@@ -1,5 +1,5 @@
 // ProduceRuns: the Produce requests under way on a shard. Requests that begin together with the same timeout share one
-// deadline, since one for each would take a tenth of the shard's own time for a small request.
+// deadline, since one for each would take a twentieth of the shard's own time for a small request.
 #pragma once
 
 #include "broker/api/records/produce_run.h"
