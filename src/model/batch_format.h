@@ -1,5 +1,5 @@
-// The bytes of a record batch: the places of its header's fields, and the reader of its records. Only the .cc files
-// of this module include it. A Record is a RecordBatchView::Record.
+// The bytes of a record batch: the places of its header's fields, its varints, and the reader of its records.
+// Only the .cc files of this module include it. A Record is a RecordBatchView::Record.
 #pragma once
 
 #include "base/slice.h"
@@ -32,6 +32,21 @@ template <typename T>
 void store(std::span<std::byte> bytes, std::size_t at, T v) {
   v = std::byteswap(v);
   std::memcpy(bytes.data() + at, &v, sizeof(T));
+}
+
+inline std::uint64_t zigzag_of(std::int64_t v) {
+  return (static_cast<std::uint64_t>(v) << 1) ^ static_cast<std::uint64_t>(v >> 63);
+}
+
+inline std::size_t varint_bytes(std::int64_t v) {
+  return (static_cast<std::size_t>(std::bit_width(zigzag_of(v) | 1)) + 6) / 7;
+}
+
+inline std::byte* put_varint(std::byte* out, std::int64_t v) {
+  std::uint64_t n = zigzag_of(v);
+  for (; n >= 0x80; n >>= 7) *out++ = static_cast<std::byte>(n | 0x80);
+  *out++ = static_cast<std::byte>(n);
+  return out;
 }
 
 // Reads the zigzag varints that stand inside records. Produce reads every record with it, so its functions are

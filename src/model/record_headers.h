@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -20,22 +21,12 @@ struct RecordHeader {
 void for_each_header(const RecordBatchView::Record& record,
                      const std::function<void(const RecordHeader&)>& visit);
 
-// Memory for the NewRecords of one request. They lie behind each other, and few allocations serve them all.
-class RecordRoom {
- public:
-  Slice take(std::size_t bytes);
-
- private:
-  Slice block_;            // the newest
-  std::size_t used_ = 0;   // of it
-  std::size_t taken_ = 0;  // in all; a new block has a part of that, so little stays unused
-};
-
 // A record that has no place in a batch yet.
 class NewRecord {
  public:
-  NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value,
-            RecordRoom* room = nullptr);
+  NewRecord(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value);
+  // Becomes another record without headers, and keeps its memory.
+  void assign(std::int64_t timestamp_ms, std::optional<Bytes> key, std::optional<Bytes> value);
   void add(const RecordHeader& header);
   std::int64_t timestamp_ms() const { return timestamp_ms_; }
   void set_timestamp_ms(std::int64_t timestamp_ms) { timestamp_ms_ = timestamp_ms; }
@@ -45,8 +36,8 @@ class NewRecord {
   std::size_t written_size() const;
 
  private:
-  std::int64_t timestamp_ms_;
-  Slice key_and_value_;
+  std::int64_t timestamp_ms_ = 0;
+  std::string key_and_value_;
   std::vector<std::byte> headers_;
   std::int64_t header_count_ = 0;
 };

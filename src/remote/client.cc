@@ -237,9 +237,14 @@ Task<std::optional<kafka::Partitioner>> Client::key_rule_of(const std::string& t
   co_return std::nullopt;
 }
 
+std::optional<kafka::Partitioner> Client::known_partitioner_of(
+    const kafka::MetadataResponse::Topic& topic) const {
+  const auto known = partitioners_.find(topic.topic_id);
+  return known == partitioners_.end() ? std::nullopt : std::optional(known->second);
+}
+
 Task<kafka::Partitioner> Client::partitioner_of(const kafka::MetadataResponse::Topic& topic) {
-  if (const auto known = partitioners_.find(topic.topic_id); known != partitioners_.end())
-    co_return known->second;
+  if (const auto known = known_partitioner_of(topic)) co_return *known;
   const auto rule = co_await key_rule_of(*topic.name);
   co_return partitioners_[topic.topic_id] = rule.value_or(kafka::Partitioner::kMurmur2);
 }

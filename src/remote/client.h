@@ -134,6 +134,8 @@ class Client {
   Task<std::string> cluster_id();
   // The rule for the keys of a topic that topic() has given.
   Task<kafka::Partitioner> partitioner_of(const kafka::MetadataResponse::Topic& topic);
+  // None unless partitioner_of() has asked for it.
+  std::optional<kafka::Partitioner> known_partitioner_of(const kafka::MetadataResponse::Topic& topic) const;
   // None if the topic leaves the choice to each writer. It asks each time.
   Task<std::optional<kafka::Partitioner>> key_rule_of(const std::string& topic);
   void forget_topics();

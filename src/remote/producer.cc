@@ -7,8 +7,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <deque>
-#include <span>
+#include <iterator>
 #include <utility>
 
 namespace kontiki::remote {
@@ -16,7 +17,6 @@ namespace {
 
 using Produced = kafka::ProduceResponse::Partition;
 
-constexpr std::size_t kRecordFramingBytes = 12;  // about; a batch that is too large is sent in halves
 constexpr std::size_t kPartsAtOnce = 16;
 constexpr std::size_t kSequencesMax = 10'000;  // a producer that has written to more partitions is replaced
 constexpr std::int32_t kProduceMs = 5000;
@@ -42,20 +42,10 @@ Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse:
   co_return co_await client.insist(step);
 }
 
-std::size_t count_that_fits(std::span<const NewRecord> records, std::size_t count_max) {
-  std::size_t bytes = RecordBatchView::kHeaderBytes;
-  std::size_t count = 0;
-  for (; count < std::min(records.size(), count_max); ++count) {
-    bytes += records[count].size() + kRecordFramingBytes;
-    if (count > 0 && bytes > limits::kMessageBytesMax) break;
-  }
-  return count;
-}
-
-Outbox::Written written_at(std::size_t place, const Produced& answer, const NewRecord& record) {
+Outbox::Written written_at(std::size_t place, const Produced& answer, std::int64_t timestamp_ms) {
   Outbox::Written written{answer.index, answer.base_offset, answer.log_append_time_ms};
   if (written.offset >= 0) written.offset += static_cast<std::int64_t>(place);
-  if (written.timestamp_ms < 0) written.timestamp_ms = record.timestamp_ms();
+  if (written.timestamp_ms < 0) written.timestamp_ms = timestamp_ms;
   if (place >= answer.records.size()) return written;
   written.offset = answer.records[place].offset;
   written.is_repeat = answer.records[place].is_repeat;
@@ -64,7 +54,8 @@ Outbox::Written written_at(std::size_t place, const Produced& answer, const NewR
 
 }  // namespace
 
-Outbox::Outbox(TopicRef topic, std::size_t turn) : topic_(std::move(topic)) {
+Outbox::Outbox(const Client& client, TopicRef topic, std::size_t turn)
+    : topic_(std::move(topic)), partitioner_(client.known_partitioner_of(*topic_)) {
   const auto& partitions = topic_->partitions;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     unkeyed_partition_ = static_cast<std::int32_t>((turn + i) % partitions.size());
@@ -81,36 +72,41 @@ Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int6
     if (!named) return unexpected(named.error());
     number = named->partition;
   }
-  added_.push_back({NewRecord(timestamp_ms, key.transform(as_bytes), value.transform(as_bytes), &room_),
-                    number, std::nullopt});
-  if (key && !partition && topic_->partitions.size() > 1) added_.back().key = *key;
-  return &added_.back().record;
+  if (lacks_partitioner_ || added_.empty()) {
+    added_.push_back({NewRecord(0, std::nullopt, std::nullopt), 0, std::nullopt});
+  } else {
+    pack(added_.back());  // the next record takes its memory
+  }
+  Added& added = added_.back();
+  added.record.assign(timestamp_ms, key.transform(as_bytes), value.transform(as_bytes));
+  added.partition = number;
+  added.key = partition || topic_->partitions.size() == 1 ? std::nullopt : key;
+  lacks_partitioner_ |= added.key && !partitioner_;
+  return &added.record;
 }
 
-Task<> Outbox::divide(Client& client) {
-  std::optional<kafka::Partitioner> partitioner;
-  for (Added& one : added_) {
-    if (one.key && !partitioner) partitioner = co_await client.partitioner_of(*topic_);
-    if (one.key)
-      one.partition = kafka::partition_of_key(*partitioner, as_bytes(*one.key), topic_->partitions.size());
-    parts_[one.partition].places.push_back(static_cast<std::size_t>(&one - added_.data()));
+void Outbox::pack(const Added& added) {
+  const std::size_t partitions = topic_->partitions.size();
+  Part& part = parts_[added.key ? kafka::partition_of_key(*partitioner_, as_bytes(*added.key), partitions)
+                                : added.partition];
+  if (part.batches.empty() || part.batches.back().bytes_with(added.record) > limits::kMessageBytesMax) {
+    const std::size_t shares = added.key || parts_.size() > 1 ? partitions : 1;
+    part.batches.emplace_back(std::min(bytes_expected_ / shares, limits::kMessageBytesMax));
   }
-  for (auto& [partition, part] : parts_) {
-    part.records.reserve(part.places.size());
-    for (const std::size_t place : part.places) part.records.push_back(std::move(added_[place].record));
-  }
-  outcomes_.resize(added_.size());
-  std::vector<Added>().swap(added_);
+  part.batches.back().add(added.record);
+  part.places.push_back(outcomes_.size());
+  outcomes_.emplace_back(Written{.timestamp_ms = added.record.timestamp_ms()});
+  bytes_expected_ -= std::min(bytes_expected_, added.record.size());
 }
 
 Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill) {
-  std::optional<Outbox> outbox(std::in_place, topic, turn);
+  std::optional<Outbox> outbox(std::in_place, client, topic, turn);
   Task<> filling = fill(*outbox);
   Outcome<> outcome = co_await attempt(filling);
   if (outbox->lacks_partition_) {
     const TopicRef current = co_await client.current_topic(*topic->name);
     if (current->partitions.size() > topic->partitions.size()) {
-      filling = fill(outbox.emplace(current, turn));
+      filling = fill(outbox.emplace(client, current, turn));
       outcome = co_await attempt(filling);
     }
   }
@@ -166,21 +162,26 @@ Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, const 
 }
 
 // False: the producer's sequence for the partition is not known any more.
-Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32_t partition,
-                             const Part& part) {
+Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part) {
   std::int32_t& sequence = producer.sequences[{topic_->topic_id, partition}];
-  std::size_t count_max = part.records.size();
-  for (std::size_t first = 0; first < part.records.size();) {
-    const auto rest = std::span(part.records).subspan(first);
-    std::size_t count = count_that_fits(rest, count_max);
+  std::vector<RecordBatchBuilder>& unsent = part.batches;
+  std::ranges::reverse(unsent);  // the next one is the last
+  std::size_t count_max = part.places.size();
+  for (std::size_t first = 0; first < part.places.size();) {
+    if (unsent.back().count() > count_max) {
+      std::vector<RecordBatchBuilder> smaller = unsent.back().split(count_max);
+      unsent.pop_back();
+      std::move(smaller.rbegin(), smaller.rend(), std::back_inserter(unsent));
+    }
+    std::size_t count = unsent.back().count();
     const Slice batch = kafka::compressed(
-        batch_from(rest.first(count), {ProducerId(producer.id), producer.epoch, sequence}), options_.codec);
+        unsent.back().finish({ProducerId(producer.id), producer.epoch, sequence}), options_.codec);
     bool may_be_written = false;
     auto step = [&] { return send_batch(client, partition, batch, may_be_written); };
     const Task<Produced> sending = client.insist(step, options_.patience_us);
     const Outcome<Produced> written = co_await attempt(sending);
     if (!written && may_be_written) {
-      for (; first < part.records.size(); ++first)
+      for (; first < part.places.size(); ++first)
         outcomes_[part.places[first]] = refuse(Code::kUnavailable, written.error().message);
       co_return false;
     }
@@ -188,23 +189,25 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
       count_max = count / 2;
       continue;
     }
-    if (!written && options_.leaves_no_gap) count = rest.size();
+    if (!written && options_.leaves_no_gap) count = part.places.size() - first;
     for (std::size_t i = 0; i < count; ++i) {
       Outcome<Written>& outcome = outcomes_[part.places[first + i]];
       if (written)
-        outcome = written_at(i, *written, rest[i]);
+        outcome = written_at(i, *written, outcome->timestamp_ms);
       else
         outcome = unexpected(written.error());
     }
     if (written)
       sequence = static_cast<std::int32_t>((static_cast<std::size_t>(sequence) + count) & INT32_MAX);
     first += count;
+    unsent.pop_back();
   }
   co_return true;
 }
 
 Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
-  co_await divide(client);
+  if (lacks_partitioner_) partitioner_ = co_await client.partitioner_of(*topic_);
+  for (const Added& added : std::exchange(added_, {})) pack(added);
   if (parts_.empty()) co_return std::move(outcomes_);
   ProducerState producer = co_await take_producer(client, *topic_);
   producer.topics[*topic_->name] = topic_->topic_id;

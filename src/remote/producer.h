@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/messages/produce.h"
-#include "model/record_headers.h"
+#include "model/record_batch_builder.h"
 #include "remote/client.h"
 
 #include <cstdint>
@@ -33,8 +33,10 @@ class Outbox {
   };
 
   // Records without a key and a partition all go to one partition; `turn` chooses it.
-  Outbox(TopicRef topic, std::size_t turn);
+  Outbox(const Client& client, TopicRef topic, std::size_t turn);
   void set_options(const Options& options) { options_ = options; }
+  // The records will have at most about so many bytes. Their batches then need not be copied as they grow.
+  void expect(std::size_t bytes) { bytes_expected_ = bytes; }
 
   // A key chooses the partition by the topic's key.partitioner. The record stays valid until the next call.
   Outcome<NewRecord*> add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
@@ -47,16 +49,16 @@ class Outbox {
 
  private:
   struct Part {
-    std::vector<NewRecord> records;
+    std::vector<RecordBatchBuilder> batches;
     std::vector<std::size_t> places;  // of each record, among all
   };
   struct Added {
     NewRecord record;
     std::int32_t partition = 0;
-    std::optional<std::string> key;  // if it has yet to choose the partition
+    std::optional<std::string> key;  // if it chooses the partition
   };
-  Task<> divide(Client& client);
-  Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, const Part& part);
+  void pack(const Added& added);
+  Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part);
   Task<kafka::ProduceResponse::Partition> send_batch(Client& client, std::int32_t partition,
                                                      const Slice& batch, bool& may_be_written);
   Task<kafka::ProduceResponse::Partition> call_within_quota(Client& client, std::int32_t leader,
@@ -65,8 +67,11 @@ class Outbox {
   const TopicRef topic_;
   Options options_ = {};
   std::int32_t unkeyed_partition_ = 0;
-  RecordRoom room_;
-  std::vector<Added> added_;  // until send() divides them into parts
+  std::optional<kafka::Partitioner> partitioner_;  // none: send() asks for it if a key needs it
+  bool lacks_partitioner_ = false;
+  // The newest record, whose headers may follow. Without the partitioner, all records from the first key on.
+  std::vector<Added> added_;
+  std::size_t bytes_expected_ = 0;  // of the records that no batch has yet
   bool lacks_partition_ = false;
   std::map<std::int32_t, Part> parts_;
   std::vector<Outcome<Written>> outcomes_;

@@ -14,6 +14,7 @@ namespace kontiki::sasl {
 namespace {
 
 constexpr std::size_t kBlockDigits = 32;
+constexpr std::size_t kAheadBytes = 4096;  // the next texts of a body lie there; a prefetch never faults
 
 // The tables are indexed by half a byte. Each half of a register has its own copy.
 using NibbleTable = std::array<std::int8_t, 16>;
@@ -38,6 +39,7 @@ constexpr NibbleTable kValueLessCharacter{0, 63 - '/', 62 - '+', 52 - '0', -'A',
   std::size_t at = 0;
   // A block stores 28 bytes, of which 24 count. So the last block of the text is left to the caller.
   for (; at + 2 * kBlockDigits <= text.size(); at += kBlockDigits, out += 24) {
+    _mm_prefetch(text.data() + at + kAheadBytes, _MM_HINT_T0);
     const __m256i block = _mm256_loadu_si256(reinterpret_cast<const __m256i_u*>(text.data() + at));
     const __m256i low = block & _mm256_set1_epi8(15);
     const __m256i high = _mm256_srli_epi32(block, 4) & _mm256_set1_epi8(15);

@@ -40,7 +40,7 @@ Outcome<void> RecordLoader::open_outbox() {
   auto find = [&] { return session_.client().topic(topic_); };
   const auto topic = session_.wait(session_.client().insist(find, kLoaderPatienceUs), "find the topic");
   if (!topic) return not_loaded(topic.error());
-  outbox_.emplace(*topic, 0);
+  outbox_.emplace(session_.client(), *topic, 0);
   outbox_->set_options({.codec = Codec::kLz4,
                         .patience_us = kLoaderPatienceUs,
                         .leaves_no_gap = true,

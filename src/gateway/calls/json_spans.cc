@@ -1,6 +1,5 @@
 #include "gateway/calls/json_spans.h"
 
-#include "base/prefetch.h"
 #include "records/json_fields.h"
 
 #include <algorithm>
@@ -10,7 +9,7 @@ namespace kontiki::gateway {
 namespace {
 
 bool is_blank(char c) {
-  return c == ' ' || c == '\n' || c == '\r' || c == '\t';
+  return c <= ' ' && (c == ' ' || c == '\n' || c == '\r' || c == '\t');
 }
 
 std::size_t size_of_first(std::string_view text) {
@@ -22,7 +21,7 @@ std::size_t size_of_first(std::string_view text) {
 // The bytes of a string up to its closing quote, which is not counted; all of `text` if the string goes on. `is_escaped`
 // tells whether the next byte follows a backslash, before and after. Most bytes of a body are in strings, so the search
 // for quotes is the C library's.
-std::size_t rest_of_string(std::string_view text, bool& is_escaped) {
+[[gnu::always_inline]] inline std::size_t rest_of_string(std::string_view text, bool& is_escaped) {
   for (std::size_t from = 0; from < text.size();) {
     if (std::exchange(is_escaped, false)) ++from;
     const std::size_t quote = std::min(text.find('"', from), text.size());
@@ -33,7 +32,7 @@ std::size_t rest_of_string(std::string_view text, bool& is_escaped) {
   return text.size();
 }
 
-void skip_blanks(std::string_view& text) {
+[[gnu::always_inline]] inline void skip_blanks(std::string_view& text) {
   while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
 }
 
@@ -77,6 +76,12 @@ std::optional<std::size_t> ValueEnd::find(std::string_view text) {
 }
 
 void ValueCount::add(std::string_view text) {
+  ValueCount count = *this;  // a copy stays in registers
+  count.count_in(text);
+  *this = count;
+}
+
+[[gnu::always_inline]] inline void ValueCount::count_in(std::string_view text) {
   for (std::size_t at = 0; at < text.size(); ++at) {
     if (is_in_string_) {
       const std::size_t inside = rest_of_string(text.substr(at), is_escaped_);
@@ -125,7 +130,6 @@ std::optional<KeyAndValue> ArrayItems::next_key_and_value() {
   if (key && !skip_word(text, ",")) return std::nullopt;
   const auto value = take_string_member(text, R"("value")");
   if (!value || !skip_word(text, "}")) return std::nullopt;
-  prefetch(as_bytes(text.substr(0, rest_.size() - text.size())));  // the next item is probably as long
   is_first_ = false;
   rest_ = text;
   return KeyAndValue{key, *value};

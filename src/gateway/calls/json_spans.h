@@ -35,6 +35,8 @@ class ValueCount {
   std::size_t unfinished_bytes() const { return unfinished_bytes_; }  // after the last of those
 
  private:
+  void count_in(std::string_view text);
+
   std::size_t values_ = 0;
   std::size_t wholes_ = 0;
   std::size_t unfinished_bytes_ = 0;

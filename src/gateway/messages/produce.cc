@@ -12,7 +12,6 @@
 #include "sasl/crypto.h"
 
 #include <boost/json/monotonic_resource.hpp>
-#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <array>
@@ -203,25 +202,29 @@ Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view 
 // here the status is that of the first failure.
 Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
   constexpr int kMayRetry = 50003;
-  fmt::memory_buffer offsets;
-  const fmt::appender out(offsets);
-  fmt::format_to(out, R"({{"offsets":[)");
+  const auto digits = [](const fmt::format_int& number) {
+    return std::string_view(number.data(), number.size());
+  };
+  constexpr std::size_t kUsualBytes = 80;  // of a record's report
+  std::string text = R"({"offsets":[)";
+  text.reserve((outcomes.size() + 1) * kUsualBytes);
   const Problem* first = nullptr;
   for (const auto& one : outcomes) {
     if (one) {
-      fmt::format_to(out, FMT_COMPILE(R"({{"partition":{},"offset":{}{},"error_code":null,"error":null}},)"),
-                     one->partition, one->offset, one->is_repeat ? R"(,"is_repeat":true)" : "");
+      text.append(R"({"partition":)").append(digits(fmt::format_int(one->partition)));
+      text.append(R"(,"offset":)").append(digits(fmt::format_int(one->offset)));
+      if (one->is_repeat) text += R"(,"is_repeat":true)";
+      text += R"(,"error_code":null,"error":null},)";
       continue;
     }
     const Code code = one.error().code;
     const int number = code == Code::kUnavailable || code == Code::kTooMany
                            ? kMayRetry
                            : static_cast<int>(code == Code::kForbidden ? code : Code::kKafka);
-    fmt::format_to(out, R"({{"partition":null,"offset":null,"error_code":{},"error":{}}},)", number,
-                   json_text(json::string(one.error().message)));
+    text += fmt::format(R"({{"partition":null,"offset":null,"error_code":{},"error":{}}},)", number,
+                        json_text(json::string(one.error().message)));
     if (first == nullptr) first = &one.error();
   }
-  std::string text = fmt::to_string(offsets);
   text.back() = ']';
   text += R"(,"key_schema_id":null,"value_schema_id":null)";
   text += first == nullptr ? "}" : "," + json_text(problem_json(*first)).substr(1);
@@ -243,6 +246,7 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   std::optional<Screening> screening;
   const Outbox::Fill fill = [&](Outbox& empty) {
     screening.emplace(settings, request.now_ms);
+    empty.expect(body.size());
     return call.work_on_body(body.size(),
                              [&] { return add_v2_records(call, request, body, empty, *screening); });
   };
@@ -264,7 +268,7 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
     const auto settings = co_await applied_settings(*call.client, call.arguments[0]);
     co_await check_is_unique(settings);
   }
-  Outbox outbox(topic, turn);
+  Outbox outbox(*call.client, topic, turn);
   std::optional<std::int64_t> partition;
   if (message->partition >= 0) partition = message->partition;
   const std::int64_t time_ms =

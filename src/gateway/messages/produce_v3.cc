@@ -82,6 +82,7 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   for (const std::string& text : texts) bytes += text.size();
   const Outbox::Fill fill = [&](Outbox& empty) {
     added.clear();
+    empty.expect(bytes);
     return call.work_on_body(bytes, [&] {
       for (const std::string& text : texts)
         added.push_back(add_v3_record(call, settings, delay, empty, text));

@@ -94,7 +94,7 @@ Outcome<Results> fill_outbox(Outbox& outbox, const Entries& entries, const Queue
 
 Task<Results> send_entries(Request& request, const Entries& entries) {
   const Queue queue = co_await queue_of(request);
-  Outbox outbox(queue.topic, static_cast<std::size_t>(request.call.services.loop.now_us()));
+  Outbox outbox(request.client(), queue.topic, static_cast<std::size_t>(request.call.services.loop.now_us()));
   Results results = co_await fill_outbox(outbox, entries, queue, request.now_ms());
   const auto all_written = co_await outbox.send(request.client());
   auto next = all_written.begin();
