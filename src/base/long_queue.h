@@ -27,7 +27,10 @@ class LongQueue {
   }
 
   void push_back(T item) {
-    if (empty() || blocks_.back().size() == kBlockSize) blocks_.push_back({});
+    if (empty() || blocks_.back().size() == kBlockSize) {
+      blocks_.push_back({});
+      if (blocks_.size() > 1) blocks_.back().reserve(kBlockSize);
+    }
     blocks_.back().push_back(std::move(item));
   }
   void pop_front() {

@@ -42,6 +42,7 @@ class Queue {
   auto begin() const { return items_.begin() + static_cast<std::ptrdiff_t>(head_); }
   auto end() const { return items_.end(); }
 
+  void reserve(std::size_t count) { items_.reserve(head_ + count); }
   void push_back(T item) { items_.push_back(std::move(item)); }
   void append(Vector items) {
     if (empty()) {

@@ -64,7 +64,8 @@ void Mover::begin() {
     fresh_bytes_ = fresh;
     return;
   }
-  todo_.assign(oldest->second.logs.begin(), oldest->second.logs.end());
+  todo_.clear();
+  for (const auto& [log_id, highest] : oldest->second.logs) todo_.push_back(log_id);
   std::ranges::sort(todo_, std::greater{});
   released_ = false;
   ++run_;
@@ -140,7 +141,8 @@ bool Mover::write_log(Log& log, std::size_t& budget) {
   const bool fixed = log.damage || log.cleaning;  // no segment may be written
   Index to;
   if (!fixed && !log.tail.empty()) {
-    for (Index i = std::min(log.committed, log.tail.last()); i >= log.tail.first(); i = i - 1) {
+    const Index highest = wal_.files().at(file_).logs.at(log.id);
+    for (Index i = std::min({highest, log.committed, log.tail.last()}); i >= log.tail.first(); i = i - 1) {
       if (log.tail.at(i).file > file_) continue;
       to = i;
       break;

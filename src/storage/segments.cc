@@ -1,6 +1,7 @@
 // Segments, the writing side. The reading side is segment_reader.cc, recovery segment_recovery.cc.
 #include "storage/segments.h"
 
+#include "base/prefetch.h"
 #include "storage/codec.h"
 
 #include <algorithm>
@@ -205,24 +206,41 @@ Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsyn
   return {total, true};
 }
 
-// From byte `at` of the last segment on. The heads stand in one buffer, and the payloads are written from where
-// they are. A kept payload has only its place written, and perhaps a hole behind it.
+// From byte `at` of the last segment on. The heads and the small payloads stand in one buffer, and the other payloads
+// are written from where they are. A kept payload has only its place written, and perhaps a hole behind it.
 bool Segments::write_entries(const Log& log, std::uint64_t at, const Places& places, env::File& to,
                              const std::string& path) {
-  constexpr std::size_t kHeadBytesMax = kSegmentEntryBytes + kKeptPlaceBytes;
-  Buffer heads(places.size() * kHeadBytesMax);
+  constexpr std::size_t kGatheredBytesMax =
+      1024;                                 // of a payload; a piece costs the kernel more than such a copy
+  constexpr std::size_t kEntriesAhead = 8;  // a payload has long left the processor's cache
+  const auto entry_at = [&](std::size_t i) -> const TailEntry& { return log.tail.at(log.tail.first() + i); };
+  const auto gathered_of = [&](std::size_t i) {
+    const Bytes payload = entry_at(i).entry.payload.bytes();
+    return places[i] || payload.size() > kGatheredBytesMax ? Bytes() : payload;
+  };
+  std::size_t own_bytes = 0;
+  for (std::size_t i = 0; i < places.size(); ++i)
+    own_bytes += kSegmentEntryBytes + (places[i] ? kKeptPlaceBytes : gathered_of(i).size());
+  Buffer own(own_bytes);
+  std::size_t filled = 0;
+  std::size_t in_pieces = 0;  // of `own`
   std::vector<Slice> pieces;
+  const auto end_piece = [&] {
+    if (filled > in_pieces) pieces.emplace_back(own, in_pieces, filled - in_pieces);
+    in_pieces = filled;
+  };
   bool ends_with_hole = false;
   std::uint64_t end = at;  // of the entries so far
   const auto write_pieces = [&] {
+    end_piece();
     if (!pieces.empty() && !finds_room(to.write(at, pieces), "write", path)) return false;
     pieces.clear();
     at = end;
     return true;
   };
   for (std::size_t i = 0; i < places.size(); ++i) {
-    const std::size_t head = i * kHeadBytesMax;
-    const TailEntry& item = log.tail.at(log.tail.first() + i);
+    if (i + kEntriesAhead < places.size()) prefetch(gathered_of(i + kEntriesAhead));
+    const TailEntry& item = entry_at(i);
     const Slice& payload = item.entry.payload;
     const auto& place = places[i];
     end += bytes_in_segment(item.entry, place);
@@ -230,14 +248,18 @@ bool Segments::write_entries(const Log& log, std::uint64_t at, const Places& pla
     if (place) {
       const std::uint32_t crc =
           item.kept_crc ? *item.kept_crc : kept_entry_crc(log.id, item.entry.header, payload);
-      encode_kept_entry(item.entry.header, payload.size(), crc, *place, heads.data() + head);
-      pieces.emplace_back(heads, head, kHeadBytesMax);
+      encode_kept_entry(item.entry.header, payload.size(), crc, *place, own.data() + filled);
+      filled += kSegmentEntryBytes + kKeptPlaceBytes;
       if (ends_with_hole && !write_pieces()) return false;
-    } else {
-      encode_segment_entry(log.id, item.entry.header, payload, heads.data() + head);
-      pieces.emplace_back(heads, head, kSegmentEntryBytes);
-      if (!payload.empty()) pieces.push_back(payload);
+      continue;
     }
+    encode_segment_entry(log.id, item.entry.header, payload, own.data() + filled);
+    const Bytes gathered = gathered_of(i);
+    std::ranges::copy(gathered, own.data() + filled + kSegmentEntryBytes);
+    filled += kSegmentEntryBytes + gathered.size();
+    if (gathered.size() == payload.size()) continue;
+    end_piece();
+    pieces.push_back(payload);
   }
   return write_pieces() && (!ends_with_hole || finds_room(to.truncate(end), "lengthen", path));
 }

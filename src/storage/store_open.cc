@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <unordered_set>
 #include <utility>
 
 namespace kontiki::storage {
@@ -94,8 +95,9 @@ Result<void, Error> StoreParts::recover() {
   Replay replayed;
   std::map<std::uint64_t, WalFile> seen;
   const auto visit = [&](std::uint64_t file, WalRecord&& record) {
-    seen[file].logs.insert(record.log_id);
-    if (record.type == RecordType::kAppend || record.type == RecordType::kCarry) ++seen[file].entries;
+    seen[file].logs.try_emplace(record.log_id);
+    if (record.type == RecordType::kAppend || record.type == RecordType::kCarry)
+      seen[file].count_entry(record.log_id, record.entry.header.index);
     const std::size_t bytes = record.entry.payload.size();
     if (bytes >= options.kept_payload_bytes_min) {
       seen[file].large.push_back(

@@ -98,9 +98,7 @@ void Wal::count_staged(std::size_t before) {
 }
 
 void Wal::stage_append(RecordType type, LogId log_id, const EntryHeader& header, const Slice& payload) {
-  WalFile& file = files_[staging_file_];
-  file.logs.insert(log_id);
-  ++file.entries;
+  files_[staging_file_].count_entry(log_id, header.index);
   ++entries_;
   Staged& to = staging();
   const std::size_t before = to.batch.body_bytes();
@@ -111,7 +109,7 @@ void Wal::stage_append(RecordType type, LogId log_id, const EntryHeader& header,
 }
 
 void Wal::stage_state(RecordType type, LogId log_id, const LogState& state) {
-  files_[staging_file_].logs.insert(log_id);
+  files_[staging_file_].logs.try_emplace(log_id);
   BatchBuilder& to = staging().batch;
   const std::size_t before = to.body_bytes();
   to.state(type, log_id, state);
@@ -119,7 +117,7 @@ void Wal::stage_state(RecordType type, LogId log_id, const LogState& state) {
 }
 
 void Wal::stage_remove(LogId log_id) {
-  files_[staging_file_].logs.insert(log_id);
+  files_[staging_file_].logs.try_emplace(log_id);
   BatchBuilder& to = staging().batch;
   const std::size_t before = to.body_bytes();
   to.plain(RecordType::kRemove, log_id);

@@ -16,23 +16,31 @@
 #include "storage/store_types.h"
 #include "storage/wal_format.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_set>
+#include <unordered_map>
 #include <vector>
 
 namespace kontiki::storage {
 
 struct WalFile {
   std::uint64_t bytes = 0;
-  std::unordered_set<LogId> logs;   // that have a record in it
+  std::unordered_map<LogId, Index>
+      logs;                         // that have a record in it, with the highest index of their entries there
   std::vector<WalPayload> large{};  // payloads that are worth to be left where they are, in order
   bool is_kept = false;             // it has a list, and segments may point to it (kept_files.h)
   std::uint64_t entries = 0;
+
+  void count_entry(LogId log_id, Index index) {
+    Index& highest = logs[log_id];
+    highest = std::max(highest, index);
+    ++entries;
+  }
 };
 
 // Where writing goes on after recovery, or begins.
