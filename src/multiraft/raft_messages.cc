@@ -199,7 +199,8 @@ void write_raft_messages(ByteWriter& meta, const RaftMessages& f, std::vector<Sl
   }
 }
 
-bool read_raft_messages(ByteReader& in, Slice payload, RaftMessages& f) {
+bool read_raft_messages(ByteReader& in, const Slice& payload, RaftMessages& f) {
+  std::size_t taken = 0;  // of the payload
   f.messages.resize(in.count(8 + 4 + 4 + 8 + 1 + 4));
   for (RaftMessage& m : f.messages) {
     m.log_id = take_log_id(in);
@@ -211,13 +212,14 @@ bool read_raft_messages(ByteReader& in, Slice payload, RaftMessages& f) {
     for (Entry& entry : m.entries) {
       const auto size = in.fixed<std::uint32_t>();
       entry.header = take_entry_header(in);
-      if (!in.ok() || size > payload.size() || entry.header.kind > EntryKind::kConfiguration) return false;
-      entry.payload = payload.sub(0, size);
-      payload = payload.sub(size);
+      if (!in.ok() || size > payload.size() - taken || entry.header.kind > EntryKind::kConfiguration)
+        return false;
+      entry.payload = payload.sub(taken, size);
+      taken += size;
     }
     if (!in.ok() || !entries_fit(m)) return false;
   }
-  return payload.empty();
+  return taken == payload.size();
 }
 
 }  // namespace kontiki::multiraft

@@ -24,6 +24,6 @@ struct RaftMessages {
 // Appends to `meta`, and the entries' payloads, without a copy, to `payload`.
 void write_raft_messages(ByteWriter& meta, const RaftMessages& messages, std::vector<Slice>& payload);
 // False if that is not what write_raft_messages() makes, or a message does not fit its entries.
-bool read_raft_messages(ByteReader& in, Slice payload, RaftMessages& messages);
+bool read_raft_messages(ByteReader& in, const Slice& payload, RaftMessages& messages);
 
 }  // namespace kontiki::multiraft

@@ -4,6 +4,7 @@
 #include "multiraft/configuration_codec.h"
 #include "multiraft/shard_parts.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::multiraft {
@@ -69,7 +70,7 @@ void ReadyLoop::release_persisted() {
       if (Peer* peer = shard_.peers.of(due.snapshot->to))
         shard_.transport.send_frame(peer->slot, *due.snapshot);
     }
-    if (due.number != 0) step(*replica, raft::Persisted{due.number});
+    if (due.number != 0) step(*replica, raft::Persisted{due.number, due.earlier});
   }
   schedule_turn();
   if (!persisted_.empty()) shard_.executor.post([this] { release_persisted(); });
@@ -138,10 +139,7 @@ bool ReadyLoop::step_now(Replica& replica, const raft::Event& event, std::span<c
 void ReadyLoop::carry_out(Replica& replica, raft::Effects& effects, std::span<const Entry> entries) {
   if (effects.hard_state) shard_.store->set_hard_state(replica.id(), *effects.hard_state);
   if (effects.append) stage_append(replica, *effects.append, entries);
-  if (effects.needs_persist() || !effects.send_after_persist.empty()) {
-    staged_.push_back(
-        {replica.id(), effects.number, std::exchange(effects.send_after_persist, {}), std::nullopt, false});
-  }
+  if (effects.needs_persist() || !effects.send_after_persist.empty()) await_flush(replica.id(), effects);
   for (raft::Message& message : effects.send_now) shard_.sender.send(replica, std::move(message));
   for (NodeId peer : effects.snapshot_needed) shard_.transfers.send(replica, peer);
   if (effects.role) {
@@ -163,6 +161,19 @@ void ReadyLoop::carry_out(Replica& replica, raft::Effects& effects, std::span<co
   for (const raft::ReadState& read : effects.read_states) replica.state.notices.push_back(read);
   if (!replica.state.notices.empty()) shard_.applier.notify(replica);
   schedule_turn();
+}
+
+// A leader's proposals are steps without messages. Those of one flush share one Persisted.
+void ReadyLoop::await_flush(LogId id, raft::Effects& effects) {
+  constexpr std::size_t kLookedAtMax = 32;
+  const auto newest = std::span(staged_).last(std::min(staged_.size(), kLookedAtMax));
+  const auto last = std::ranges::find(newest.rbegin(), newest.rend(), id, &AfterPersist::log_id);
+  if (last != newest.rend() && last->number != 0 && last->messages.empty() &&
+      effects.send_after_persist.empty()) {
+    last->earlier += effects.number - std::exchange(last->number, effects.number);
+    return;
+  }
+  staged_.push_back({id, effects.number, std::exchange(effects.send_after_persist, {}), std::nullopt, false});
 }
 
 void ReadyLoop::stage_append(Replica& replica, const raft::AppendRange& range,

@@ -30,7 +30,8 @@ struct AfterPersist {
   std::uint64_t number = 0;  // of the core's step; 0: none
   std::vector<raft::Message> messages;
   std::optional<SnapshotDone> snapshot;
-  bool removed = false;  // the flush removes the replica
+  bool removed = false;       // the flush removes the replica
+  std::uint64_t earlier = 0;  // it also stands for so many steps before `number`
 };
 
 class ReadyLoop {
@@ -63,6 +64,7 @@ class ReadyLoop {
   void flushed();
   void release_persisted();
   void carry_out(Replica& replica, raft::Effects& effects, std::span<const Entry> entries);
+  void await_flush(LogId id, raft::Effects& effects);
   void stage_append(Replica& replica, const raft::AppendRange& range, std::span<const Entry> entries);
 
   ShardParts& shard_;

@@ -91,7 +91,7 @@ void Core::on(const Receive& event, Effects& effects) {
 }
 
 void Core::on(const Persisted& event, Effects& effects) {
-  if (!durability_.done(event.number) || role_ != Role::kLeader) return;
+  if (!durability_.done(event.number, event.earlier) || role_ != Role::kLeader) return;
   advance_commit(effects);
   if (role_ == Role::kLeader) replicate_to_all(effects);  // a term that was not durable held everything back
 }

@@ -57,6 +57,7 @@ struct ProposeConfiguration {
 // What step `number` wrote is durable. May come in any order; counts once all before it came.
 struct Persisted {
   std::uint64_t number = 0;
+  std::uint64_t earlier = 0;  // so many steps right before it are durable, too
 };
 // How much of an AppendRequest with entries the driver put into the message. To be stepped right after the
 // step that planned it. Nothing: it was not sent, since there is no room now.

@@ -1,6 +1,7 @@
 #include "raft/durability.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::raft {
 
@@ -21,11 +22,12 @@ void Durability::covers(Index index) {
   persisted_ = std::max(persisted_, index);
 }
 
-bool Durability::done(std::uint64_t number) {
-  const auto write = std::lower_bound(writes_.begin(), writes_.end(), number,
-                                      [](const Write& w, std::uint64_t n) { return w.number < n; });
-  if (write == writes_.end() || write->number != number || write->done) return false;
-  write->done = true;
+bool Durability::done(std::uint64_t number, std::uint64_t earlier) {
+  bool is_news = false;
+  for (auto write = std::ranges::lower_bound(writes_, number - earlier, {}, &Write::number);
+       write != writes_.end() && write->number <= number; ++write)
+    is_news |= !std::exchange(write->done, true);
+  if (!is_news) return false;
   const auto first_open =
       std::find_if(writes_.begin(), writes_.end(), [](const Write& w) { return !w.done; });
   for (auto w = writes_.begin(); w != first_open; ++w) persisted_ = std::max(persisted_, w->last);

@@ -29,8 +29,9 @@ class Durability {
   void truncated_after(Index index);
   // Everything up to `index` is durable by other means (a snapshot).
   void covers(Index index);
-  // The write of step `number` is durable. False if it is unknown (acknowledged twice, or it wrote nothing).
-  bool done(std::uint64_t number);
+  // The writes of step `number` and of `earlier` steps before it are durable. False if none of them is known
+  // (acknowledged twice, or they wrote nothing).
+  bool done(std::uint64_t number, std::uint64_t earlier = 0);
   // Gives the state as numbers, without the absolute numbers of the steps; see Core::fingerprint.
   void fingerprint(const std::function<void(std::uint64_t)>& out) const;
 
