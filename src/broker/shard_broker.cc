@@ -29,7 +29,7 @@ ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_
         submit(metadata::AllocateProducerIds{self(), limits::kProducerIdBlock}, kProducerIdsTimeoutUs,
                std::move(done));
       }),
-      produces_(deadlines_),
+      produces_(executor(), deadlines_),
       fetches_(&FetchRun::leave_purgatories),
       share_runs_(&ShareRun::leave_purgatories),
       sessions_(limits::kFetchSessionsMax, number, shard_count(), Prng(prng_.next())),

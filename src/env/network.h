@@ -69,6 +69,10 @@ class Connection {
   // after a delay: who holds small pieces back until then (Nagle's algorithm, RFC 896) sends its next
   // request.
   virtual void acknowledge_at_once() = 0;
+  // These two change only the speed. With a thousand clients, the objects of one leave the processor's cache between
+  // its requests. The first loads this object. The second names bytes that are loaded before each callback of a read.
+  virtual void prefetch() const {}
+  virtual void prefetch_for_reads(Bytes /*reader*/) {}
   // The pending read gets kClosed; nothing further is sent.
   virtual void close() = 0;
   // That have come so far, also of a read that is not done yet: a sign of life.

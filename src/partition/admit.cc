@@ -186,6 +186,7 @@ Admission Partition::admit(const Slice& bytes, std::int64_t now_ms) const {
   admission.last_offset = admission.base_offset + batch->last_offset_delta();
   admission.offset_count = static_cast<std::uint32_t>(batch->record_count());
   admission.max_timestamp = admission.log_append_time_ms >= 0 ? now_ms : newest;
+  admission.admitted_ms = now_ms;
   return admission;
 }
 
@@ -195,7 +196,7 @@ Admission Partition::admit_end(std::int64_t now_ms) const {
   admission.verdict = Admission::Verdict::kAppend;
   admission.base_offset = admission.last_offset = log_end_offset();
   admission.offset_count = 1;
-  admission.max_timestamp = now_ms;
+  admission.max_timestamp = admission.admitted_ms = now_ms;
   return admission;
 }
 
@@ -210,6 +211,7 @@ Admission Partition::admit_moved(const RecordBatchView& batch, std::int64_t now_
   // Retention counts from now, however long the records have waited.
   admission.max_timestamp =
       admission.log_append_time_ms >= 0 ? now_ms : std::max(now_ms, batch.max_timestamp());
+  admission.admitted_ms = now_ms;
   return admission;
 }
 

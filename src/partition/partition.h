@@ -91,6 +91,7 @@ struct Admission {
   bool pending = false;             // kDuplicate: the original is not committed yet
   std::uint32_t offset_count = 0;   // kAppend: for the entry header
   std::int64_t max_timestamp = -1;  // kAppend: for the entry header
+  std::int64_t admitted_ms = 0;     // kAppend: the time by which it was judged
   // For the answer: now, or the original's; -1 when the topic keeps create time.
   std::int64_t log_append_time_ms = -1;
   // An earlier batch of the producer is missing, and may be on its way, as the producer wrote to another

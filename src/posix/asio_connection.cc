@@ -172,6 +172,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   }
 
   void acknowledge_at_once() { acknowledges_at_once_ = true; }
+  void prefetch_for_reads(Bytes owner, Bytes reader) { readers_ = {owner, reader}; }
 
   // No more I/O; a pending read gets kClosed later.
   void end() {
@@ -199,6 +200,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     moved->peer_ended_ = peer_ended_;
     moved->acknowledges_at_once_ = acknowledges_at_once_;
     moved->unacknowledged_ = unacknowledged_;
+    moved->answers_in_turn_ = answers_in_turn_;
     moved->received_bytes_ = received_bytes_;
     moved->buffer_.swap(buffer_);
     if (sent_of_first_ > 0) queue_.front() = queue_.front().sub(sent_of_first_);
@@ -250,6 +252,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     has_mark_ |= (events & kMarks) != 0;
     if ((events & (EPOLLIN | kMarks)) == 0) return;
     may_have_bytes_ = true;
+    for (const Bytes reader : readers_) prefetch(reader);
     if (waits_for_bytes_ && buffer_.size() == 0 && read_->size <= kFewBytes) try_receive();
   }
 
@@ -422,6 +425,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
 
   ReadBuffer buffer_;
   std::optional<Read> read_;
+  std::array<Bytes, 2> readers_{};  // these bytes are prefetched, and never read
 
   Queue<Slice> queue_;
   std::size_t sent_of_first_ = 0;
@@ -452,7 +456,6 @@ std::optional<Slice> AsioConnection::take_received(std::size_t size) {
   return stream_->take_received(size);
 }
 void AsioConnection::send(std::vector<Slice> pieces) {
-  prefetch_object(*stream_);
   stream_->send(std::move(pieces));
 }
 std::size_t AsioConnection::unsent_bytes() const {
@@ -463,6 +466,12 @@ void AsioConnection::when_unsent_at_most(std::size_t bytes, env::Task done) {
 }
 void AsioConnection::acknowledge_at_once() {
   stream_->acknowledge_at_once();
+}
+void AsioConnection::prefetch() const {
+  prefetch_object(*stream_);
+}
+void AsioConnection::prefetch_for_reads(Bytes reader) {
+  stream_->prefetch_for_reads(bytes_of_object(*this), reader);
 }
 void AsioConnection::close() {
   stream_->end();

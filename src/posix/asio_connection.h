@@ -27,6 +27,8 @@ class AsioConnection : public env::Connection {
   std::size_t unsent_bytes() const override;
   void when_unsent_at_most(std::size_t bytes, env::Task done) override;
   void acknowledge_at_once() override;
+  void prefetch() const override;
+  void prefetch_for_reads(Bytes reader) override;
   void close() override;
   std::uint64_t received_bytes() const override;
   std::string remote() const override;

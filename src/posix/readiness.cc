@@ -8,7 +8,7 @@
 namespace kontiki::posix {
 namespace {
 
-constexpr std::size_t kWatcherBytes = 256;  // about
+constexpr std::size_t kWatcherBytes = 384;  // about
 
 Watcher* watcher_of(const epoll_event& event) {
   return static_cast<Watcher*>(event.data.ptr);

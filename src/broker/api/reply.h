@@ -1,7 +1,6 @@
 // Reply: the place of one answer in the order of its connection. Move-only; lives on the connection's shard.
 #pragma once
 
-#include "base/prefetch.h"
 #include "base/slice.h"
 #include "metadata/types.h"
 
@@ -16,10 +15,14 @@ namespace kontiki::broker {
 // The part of a connection that a Reply uses.
 class ReplySink {
  public:
+  enum class Depth : std::uint8_t { kSink, kSocket };
+
   virtual ~ReplySink() = default;
   virtual void answer(std::uint64_t place, std::vector<Slice> pieces) = 0;
   // Ends the connection. A reason that is not empty says what the client did wrong.
   virtual void close(std::string_view why) = 0;
+  // Loads objects into the processor's cache for an answer. The sink leads to its socket, so kSink goes first.
+  virtual void prefetch(Depth depth) const = 0;
   // Whether the client has yet to take earlier answers.
   virtual bool owes() const = 0;
   // Whether answers that take memory wait behind one that is not ready.
@@ -30,13 +33,15 @@ class ReplySink {
 class Reply {
  public:
   Reply() = default;
-  Reply(std::weak_ptr<ReplySink> connection, std::uint64_t slot, Bytes memory = {})
-      : connection_(std::move(connection)), slot_(slot), memory_(memory) {}
+  Reply(const std::shared_ptr<ReplySink>& connection, std::uint64_t slot)
+      : connection_(connection), sink_(connection.get()), slot_(slot) {}
   Reply(Reply&&) = default;
   Reply& operator=(Reply&&) = default;
 
   // The answer follows soon.
-  void prefetch() const { kontiki::prefetch(memory_); }
+  void prefetch(ReplySink::Depth depth) const {
+    if (wanted()) sink_->prefetch(depth);
+  }
   bool wanted() const { return !connection_.expired(); }
   // Whether the client has not taken its earlier answers yet.
   bool is_behind() const;
@@ -49,8 +54,8 @@ class Reply {
 
  private:
   std::weak_ptr<ReplySink> connection_;
+  const ReplySink* sink_ = nullptr;  // the same, while it lives; a lock would wait for its cache line
   std::uint64_t slot_ = 0;
-  Bytes memory_;  // of the connection, which may be gone; it is never read
 };
 
 }  // namespace kontiki::broker

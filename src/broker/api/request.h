@@ -62,7 +62,7 @@ class Respond {
       };
     amend_ = std::make_unique<std::function<void(Response&)>>(std::move(change));
   }
-  void prefetch() const { reply_.prefetch(); }
+  void prefetch(ReplySink::Depth depth) const { reply_.prefetch(depth); }
   void end_unless_answered(std::string_view why) { end_ = why; }
   void none() { end_.empty() ? reply_.none() : reply_.close(end_); }
   void close(std::string_view why) { reply_.close(why); }

@@ -87,6 +87,7 @@ Connection::~Connection() = default;
 void Connection::start() {
   if (connection_ == nullptr || std::exchange(started_, true)) return;
   connection_->acknowledge_at_once();
+  connection_->prefetch_for_reads(bytes_of_object(*this));
   active_us_ = shard_.clock().monotonic_us();
   // Who has moved has produced, and so had logged in.
   if (shard_.options().must_log_in(client_.listener) && !has_moved_ && !client_.is_relayed())
@@ -133,7 +134,6 @@ bool Connection::has_place() const {
 }
 
 bool Connection::end_read(bool has_bytes) {
-  prefetch_object(*this);
   if (connection_ == nullptr) return false;
   reading_ = false;
   if (has_bytes) return true;
@@ -309,8 +309,7 @@ void Connection::serve(const Request& request) {
   std::size_t work_shard = shard_.number();
   const RequestContext context{shard_, header,  remote_,   request.buffer_bytes, work_shard,
                                id_,    caller_, throttle_, client_.user};
-  const auto done = find_handler(header.api_key)(
-      context, request.body, Reply(weak_from_this(), place, std::as_bytes(std::span(this, 1))));
+  const auto done = find_handler(header.api_key)(context, request.body, Reply(shared_from_this(), place));
   count_work(header.api_key, work_shard);
   if (throttle_ != nullptr) throttle_->worked(shard_.clock().monotonic_us() - since_us);
   if (!skips_the_queue(header.api_key))
@@ -352,7 +351,6 @@ void Connection::move_to_work(const Incoming& incoming) {
 
 void Connection::answer(std::uint64_t place, std::vector<Slice> pieces) {
   if (connection_ == nullptr) return;
-  prefetch_object(*connection_);
   held_bytes_ += kafka::total_bytes(pieces);
   const InService request = replies_.fill(place, std::move(pieces));
   const std::int64_t now = shard_.clock().monotonic_us();
@@ -377,6 +375,11 @@ void Connection::answer(std::uint64_t place, std::vector<Slice> pieces) {
   }
   count_owed();
   read_next();
+}
+
+void Connection::prefetch(Depth depth) const {
+  if (depth == Depth::kSink) return prefetch_object(*this);
+  if (connection_ != nullptr) connection_->prefetch();
 }
 
 void Connection::count_owed() {

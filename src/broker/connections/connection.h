@@ -73,6 +73,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   // ReplySink
   void answer(std::uint64_t place, std::vector<Slice> pieces) override;
   void close(std::string_view why) override;
+  void prefetch(Depth depth) const override;
   bool owes() const override { return owed_ > 0; }
   bool holds_answers() const override;
   metadata::Listener listener() const override { return client_.listener; }

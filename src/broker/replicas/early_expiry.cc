@@ -23,9 +23,10 @@ std::string date_of(std::int64_t ms) {
 
 }  // namespace
 
-void EarlyExpiry::note(const std::string& topic, std::int64_t dated_ms, std::int64_t retention_ms) {
+void EarlyExpiry::note(const std::string& topic, std::int64_t dated_ms, std::int64_t now_ms,
+                       std::int64_t retention_ms) {
   if (retention_ms < 0 || dated_ms < 0) return;
-  const std::int64_t age_ms = shard_.dating_ms() - dated_ms;
+  const std::int64_t age_ms = now_ms - dated_ms;
   if (age_ms < kMinuteMs || age_ms < retention_ms - kMinuteMs) return;
   if (shard_.number() != 0 && is_told(topic)) return;
   shard_.to_shard(0, [topic, dated_ms, retention_ms](ShardContext& first) {

@@ -16,7 +16,7 @@ class EarlyExpiry {
   explicit EarlyExpiry(ShardContext& shard) : shard_(shard) {}
 
   // A batch was taken whose newest record has this date; -1: none.
-  void note(const std::string& topic, std::int64_t dated_ms, std::int64_t retention_ms);
+  void note(const std::string& topic, std::int64_t dated_ms, std::int64_t now_ms, std::int64_t retention_ms);
 
  private:
   bool is_told(const std::string& topic);

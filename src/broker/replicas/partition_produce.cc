@@ -240,7 +240,8 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   const Index of_batch = *index + (proposals.size() - 1);
   pending_.push_back({of_batch, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),
                       std::move(done)});
-  shard_.early_expiry().note(name_.topic, admission.max_timestamp, replica_->retention().time_ms);
+  shard_.early_expiry().note(name_.topic, admission.max_timestamp, admission.admitted_ms,
+                             replica_->retention().time_ms);
   shard_.metrics().produce_bytes += batch.size();
   ++shard_.metrics().produce_batches;
   shard_.queue_events().appended(*this, batch);

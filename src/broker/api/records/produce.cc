@@ -47,13 +47,6 @@ kafka::ErrorCode check_batch(const std::optional<Slice>& records, std::int16_t v
   return kafka::ErrorCode::kNone;
 }
 
-void answer(ShardContext& shard, std::uint64_t run_id, std::size_t place, ProduceResult result) {
-  ProduceRun* run = shard.produces().find(run_id);
-  if (run == nullptr) return;
-  run->answer(place, std::move(result));
-  if (run->complete()) shard.produces().end(run_id);
-}
-
 // Most requests have one batch, and need no memory for these.
 using Deliveries = boost::container::small_vector<Delivery, 1>;
 using DeliveriesByShard = boost::container::small_flat_map<std::size_t, Deliveries, 1>;
@@ -67,7 +60,8 @@ void refuse_unknown_ids(ShardContext& shard, std::uint64_t run_id, PlacesById un
     for (const auto& [id, places] : unknown) {
       const auto error = shard.gone_topics().has(id) ? kafka::ErrorCode::kUnknownTopicId
                                                      : kafka::ErrorCode::kNotLeaderOrFollower;
-      for (const std::size_t place : places) answer(shard, run_id, place, {.error = error, .message = {}});
+      for (const std::size_t place : places)
+        shard.produces().answer(run_id, place, {.error = error, .message = {}});
     }
   });
 }
@@ -80,7 +74,7 @@ void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::i
     ProduceDone done = [&shard, run_id, back = static_cast<std::uint32_t>(home),
                         place = static_cast<std::uint32_t>(delivery.place)](ProduceResult result) {
       shard.to_shard(back, [run_id, place, result = std::move(result)](ShardContext& at) mutable {
-        answer(at, run_id, place, std::move(result));
+        at.produces().answer_later(run_id, place, std::move(result));
       });
     };
     PartitionHost* host = shard.host(delivery.log_id);
@@ -163,7 +157,8 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
   run.keep_deadline(shard.produces().end_after(run_id, now_us, answer_us));
 
   // From here on the run may end at any answer.
-  for (const auto& [place, why] : refused) answer(shard, run_id, place, {.error = why, .message = {}});
+  for (const auto& [place, why] : refused)
+    shard.produces().answer(run_id, place, {.error = why, .message = {}});
   if (!unknown.empty()) refuse_unknown_ids(shard, run_id, std::move(unknown));
   const std::int64_t deadline_us = now_us + wait_us;
   for (auto& [number, deliveries] : by_shard)

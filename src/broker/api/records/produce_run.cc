@@ -1,6 +1,5 @@
 #include "broker/api/records/produce_run.h"
 
-#include "base/prefetch.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/shard/shard_context.h"
 
@@ -61,8 +60,6 @@ std::size_t ProduceRun::add(const kafka::ProduceRequest::Topic& topic, bool new_
 }
 
 void ProduceRun::answer(std::size_t place, ProduceResult result) {
-  prefetch_object(*this);
-  respond_.prefetch();
   if (places_[place].result) return;
   --open_;
   places_[place].result = std::move(result);

@@ -1,8 +1,17 @@
 #include "broker/api/records/produce_runs.h"
 
+#include "base/prefetch.h"
+
 #include <algorithm>
+#include <array>
+#include <utility>
 
 namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kAnswersAtOnce = 16;  // their objects fit into the first cache of the processor
+
+}  // namespace
 
 // The deadline of all runs from `first_id` to `last_id`.
 struct ProduceRuns::Shared {
@@ -36,6 +45,40 @@ std::shared_ptr<void> ProduceRuns::end_after(std::uint64_t id, std::int64_t now_
   });
   newest_ = shared;
   return shared;
+}
+
+void ProduceRuns::answer(std::uint64_t id, std::size_t place, ProduceResult result) {
+  ProduceRun* run = find(id);
+  if (run == nullptr) return;
+  run->answer(place, std::move(result));
+  if (run->complete()) end(id);
+}
+
+void ProduceRuns::answer_later(std::uint64_t id, std::size_t place, ProduceResult result) {
+  if (answers_.empty()) executor_.post([this] { give_answers(); });
+  answers_.push_back({id, place, std::move(result)});
+}
+
+void ProduceRuns::give_answers() {
+  std::vector<Answer> answers = std::exchange(answers_, {});
+  for (std::span<Answer> rest = answers; !rest.empty();) {
+    const auto some = rest.first(std::min(rest.size(), kAnswersAtOnce));
+    prefetch_for(some);
+    for (Answer& one : some) answer(one.id, one.place, std::move(one.result));
+    rest = rest.subspan(some.size());
+  }
+}
+
+// A run leads to its connection, and the connection to its socket. Each loop waits for the memory of all runs at once.
+void ProduceRuns::prefetch_for(std::span<const Answer> answers) const {
+  std::array<const ProduceRun*, kAnswersAtOnce> runs{};
+  std::size_t count = 0;
+  for (const Answer& one : answers)
+    if (const ProduceRun* run = find(one.id)) runs.at(count++) = run;
+  const auto found = std::span(runs).first(count);
+  for (const ProduceRun* run : found) prefetch_object(*run);
+  for (const ProduceRun* run : found) run->prefetch(ReplySink::Depth::kSink);
+  for (const ProduceRun* run : found) run->prefetch(ReplySink::Depth::kSocket);
 }
 
 }  // namespace kontiki::broker

@@ -8,6 +8,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
+#include <vector>
 
 namespace kontiki::broker {
 
@@ -16,16 +18,32 @@ class ProduceRuns : public RunTable<ProduceRun> {
   // A run may end so much later than its timeout says.
   static constexpr std::int64_t kLateUsMax = 10'000;
 
-  explicit ProduceRuns(Deadlines& deadlines) : RunTable(&ProduceRun::finish), deadlines_(deadlines) {}
+  ProduceRuns(env::Executor& executor, Deadlines& deadlines)
+      : RunTable(&ProduceRun::finish), executor_(executor), deadlines_(deadlines) {}
 
   // The run ends after `timeout_us`, unless the result is dropped before. Requires: the ids of the calls rise.
   std::shared_ptr<void> end_after(std::uint64_t id, std::int64_t now_us, std::int64_t timeout_us);
 
+  // The last answer ends the run. An answer for a run that has ended does nothing.
+  void answer(std::uint64_t id, std::size_t place, ProduceResult result);
+  // The same in a later task, together with the other answers of this turn.
+  void answer_later(std::uint64_t id, std::size_t place, ProduceResult result);
+
  private:
   struct Shared;
+  struct Answer {
+    std::uint64_t id;
+    std::size_t place;
+    ProduceResult result;
+  };
 
+  void give_answers();
+  void prefetch_for(std::span<const Answer> answers) const;
+
+  env::Executor& executor_;
   Deadlines& deadlines_;
   std::weak_ptr<Shared> newest_;
+  std::vector<Answer> answers_;  // a task is posted unless it is empty
 };
 
 }  // namespace kontiki::broker
