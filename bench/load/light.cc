@@ -1,5 +1,6 @@
 #include "light.h"
 
+#include "base/prefetch.h"
 #include "clock.h"
 #include "process_use.h"
 
@@ -30,7 +31,7 @@ struct Line {
   std::string_view unsent = {};           // the rest of the last request
   bool waits_for_room = false;
   std::uint64_t messages_sent = 0;
-  Buffer input = Buffer(kInputBytesFirst);
+  Buffer input = {};  // a line has its own once an answer has come in parts
   std::size_t input_bytes = 0;
 };
 
@@ -94,6 +95,9 @@ class LightRun {
     for (int i = 0; i < count; ++i) {
       const epoll_event& event = events_[static_cast<std::size_t>(i)];
       Line& line = *static_cast<Line*>(event.data.ptr);
+      if (i + 1 < count)
+        prefetch_object(*static_cast<Line*>(events_[static_cast<std::size_t>(i) + 1].data.ptr));
+      prefetch_object(*line.connection.conversation);
       if (event.events != EPOLLOUT) receive(line);
       send(line);
     }
@@ -125,6 +129,13 @@ class LightRun {
   }
 
   void receive(Line& line) {
+    const bool borrows = line.input.size() == 0;
+    if (borrows) line.input = std::exchange(spare_input_, {});
+    receive_into_input(line);
+    if (borrows && line.input_bytes == 0) spare_input_ = std::exchange(line.input, {});
+  }
+
+  void receive_into_input(Line& line) {
     if (line.input_bytes == line.input.size()) grow(line);
     const auto room = line.input.span().subspan(line.input_bytes);
     const ssize_t got = ::recv(line.connection.fd, room.data(), room.size(), MSG_DONTWAIT);
@@ -150,8 +161,8 @@ class LightRun {
 
   static void grow(Line& line) {
     if (line.input.size() >= kInputBytesMax) fail("an answer is larger than 128 MiB");
-    Buffer larger(2 * line.input.size());
-    std::memcpy(larger.span().data(), line.input.span().data(), line.input_bytes);
+    Buffer larger(std::max(2 * line.input.size(), kInputBytesFirst));
+    std::copy_n(line.input.data(), line.input_bytes, larger.data());
     line.input = std::move(larger);
   }
 
@@ -179,6 +190,7 @@ class LightRun {
   const int epoll_;
   std::vector<Line> lines_;
   std::array<epoll_event, kEventsMax> events_{};
+  Buffer spare_input_;  // for the other lines, since it stays in the processor's cache
   Schedule schedule_;
   bool is_draining_ = false;
   std::uint64_t unanswered_ = 0;  // requests of all producers

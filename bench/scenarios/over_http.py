@@ -4,34 +4,49 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from rig import Kontiki, kontiki, wait_until
-from scenarios import Result, Row, Run, brokers_of, checked, cpu_us_per_message, median_p99_us
+from scenarios import Result, Row, Run, checked, median_p99_us
+from scenarios.builds import FIGURES
 from scenarios.reading import KIB, PARTITIONS, produce
 
 BATCH = 1000
 REQUESTS = 6  # under way
+TURNS = 11
+WARMING_TURNS = 3
+TURN_SECONDS = 1.5
+KEPT = {"retention.bytes": 64 << 20, "segment.bytes": 32 << 20}  # the turns write tens of gigabytes
 LISTENERS = 1000
 FOLLOWED_RATE = 10
 
 
+def produce_in_turns(bench: Any, servers: Kontiki) -> list[tuple[Run, Run]]:
+    """The runs of librdkafka and of HTTP in each turn. The first turns warm the brokers, and are left out."""
+    batch = bench.count(BATCH)
+    servers.create_topic("full", PARTITIONS, **KEPT)
+    both = {"topic": "full", "partitions": PARTITIONS, "size": KIB, "warmup": bench.warmup(0.5),
+            "seconds": min(TURN_SECONDS, bench.seconds)}
+    counted = bench.repeats(TURNS)
+    turns = [(checked(servers.load(window=bench.count(50_000), linger_ms=5, no_create=True, **both)),
+              checked(servers.load_by_http(window=REQUESTS * batch, set=[f"batch={batch}"], **both)))
+             for _ in range(counted + (0 if bench.tiny else WARMING_TURNS))]
+    return turns[-counted:]
+
+
 def http_produce(bench: Any) -> Result:
     """Binary records of 1 KiB in batches of 1,000 by the REST Proxy's v2, into 12 partitions: beside librdkafka."""
-    result = Result()
-    batch = bench.count(BATCH)
-    both = {"topic": "full", "partitions": PARTITIONS, "size": KIB, "warmup": bench.warmup(5), "seconds": bench.seconds}
+    result = Result(plotted={"latency": [], "time": []})
     for count in (3,) if bench.tiny else (3, 1):
         with kontiki(count) as servers:
-            kafka = checked(servers.load(window=bench.count(50_000), linger_ms=5, **both))
-        with kontiki(count) as servers:
-            servers.create_topic("full", PARTITIONS)
-            http = checked(servers.load_by_http(window=REQUESTS * batch, set=[f"batch={batch}"], **both))
+            turns = produce_in_turns(bench, servers)
+        kafka, http = zip(*turns)
+        rates, costs = ([statistics.median(map(FIGURES[what][1], runs)) for runs in (http, kafka)]
+                        for what in ("messages", "CPU of brokers"))
+        cores = [sum(one["cpu_seconds"] for one in run["processes"][1:]) / run["seconds"] for run in http]
         name = f"{count} broker{'s' if count > 1 else ''}"
-        result.rows += [Row(f"{name}, messages", http["produced"]["messages_per_second"], "1/s",
-                            kafka["produced"]["messages_per_second"], "librdkafka", at_least=0.5),
-                        Row(f"{name}, CPU of brokers", cpu_us_per_message(http, brokers_of(http)), "us/message",
-                            cpu_us_per_message(kafka, brokers_of(kafka)), "librdkafka", at_most=2),
-                        Row(f"{name}, cores that the brokers use",
-                            sum(one["cpu_seconds"] for one in http["processes"][1:]) / http["seconds"], "cores")]
-        result.runs.update({f"{name}, librdkafka": kafka, f"{name}, HTTP": http})
+        result.rows += [Row(f"{name}, messages", rates[0], "1/s", rates[1], "librdkafka", at_least=0.5),
+                        Row(f"{name}, CPU of brokers", costs[0], "us/message", costs[1], "librdkafka", at_most=2),
+                        Row(f"{name}, cores that the brokers use", statistics.median(cores), "cores")]
+        for turn, runs in enumerate(turns, 1):
+            result.runs.update({f"{name}, {side}, turn {turn}": run for side, run in zip(("librdkafka", "HTTP"), runs)})
     return result
 
 
