@@ -48,7 +48,7 @@ TEST_F(MovedEntries, ACarriedEntryHidesNoLaterEntryOfItsNewFile) {
         one.store().append(kBusyLog, std::span(&entry, 1));
         one.flush();
         one.store().set_committed(kBusyLog, entry.header.index);
-        one.settle();
+        if (others + 1 < last) one.settle();  // the caller may come before the mover's first step
       }
     };
     const std::vector<Entry> both{data_entry(1, 1, 0, "early"), data_entry(2, 1, 1, "late")};
