@@ -42,6 +42,7 @@ unexpected<Failure> holds_other_messages(const std::string& topic) {
 }
 
 // A restore changes headers, and gives a record without a timestamp the current time.
+// Earlier versions did that for a timestamp of 0, too, and their restores may be continued.
 struct RecordPrint {
   std::int64_t timestamp_ms = 0;
   std::optional<std::size_t> key;
@@ -165,7 +166,7 @@ class RestorePlanner {
     auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
       plan_.offsets.add(record);
       if (is_begun) compare(topic.name, record);
-      if (retention_ms >= 0 && record.timestamp_ms > 0 && now_ms - record.timestamp_ms > retention_ms)
+      if (retention_ms >= 0 && record.timestamp_ms >= 0 && now_ms - record.timestamp_ms > retention_ms)
         ++expired;
       return true;
     });

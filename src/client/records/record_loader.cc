@@ -15,7 +15,7 @@ Outcome<void> RecordLoader::add(const RecordView& record) {
   if (!outbox_)
     if (auto opened = open_outbox(); !opened) return opened;
   const std::int64_t timestamp_ms =
-      record.timestamp_ms > 0 ? record.timestamp_ms : session_.loop().clock.wall_ms();
+      record.timestamp_ms >= 0 ? record.timestamp_ms : session_.loop().clock.wall_ms();
   const auto added = outbox_->add(record.partition, timestamp_ms, record.key, record.value);
   if (!added) return not_loaded(added.error());
   for (const auto& [name, value] : record.headers) (*added)->add({name, value.transform(as_bytes)});
