@@ -22,8 +22,6 @@ struct PeerServer::Incoming {
   Uuid folder = {};
   Uuid cluster_id = {};
   env::TimerId greeting_timer = env::TimerId::kNone;
-  std::uint64_t peer_shard = 0;
-  std::int64_t greeted_us = 0;
   std::int64_t reported_us = 0;  // when Liveness was last told
   std::uint64_t seen_bytes = 0;  // that had come with the last frame, or at the last look for signs
   bool closed = false;
@@ -168,13 +166,7 @@ void PeerServer::close(Incoming& from, std::string_view why) {
   from.closed = true;
   log(LogLevel::kInfo, "connection of peer {} closed: {}", from.connection->remote(), why);
   node_.executors_[from.executor]->cancel(from.greeting_timer);
-  // The end of a connection may arrive after the peer's next one. The peer would not learn that it counts as down, and a
-  // learner would forget its leader until the next entry.
-  const auto is_successor = [&](const auto& other) {
-    return !other->closed && other->slot == from.slot && other->peer_shard == from.peer_shard &&
-           other->greeted_us > from.greeted_us;
-  };
-  if (from.slot != kNoNode && std::ranges::none_of(places_[from.executor].connections, is_successor))
+  if (from.slot != kNoNode)
     node_.executors_[0]->post([this, slot = from.slot] { node_.liveness_->lost(slot); });
   forget(from);
 }
@@ -256,8 +248,7 @@ bool PeerServer::greet(Incoming& from, const Hello& hello) {
   });
   for (auto& shard : node_.shards_)
     shard->executor().post([&shard = *shard, slot = hello.slot] { shard.parts().links.reconnected(slot); });
-  from.peer_shard = hello.shard;
-  from.greeted_us = from.reported_us = node_.clock_.monotonic_us();
+  from.reported_us = node_.clock_.monotonic_us();
   const std::size_t home = hello.shard % places_.size();
   if (home == from.executor) return true;
   move(from, home);
@@ -287,8 +278,6 @@ void PeerServer::move(Incoming& from, std::size_t executor) {
   moved->address = from.address;
   moved->folder = from.folder;
   moved->cluster_id = from.cluster_id;
-  moved->peer_shard = from.peer_shard;
-  moved->greeted_us = from.greeted_us;
   moved->reported_us = from.reported_us;
   from.closed = true;
   forget(from);

@@ -110,7 +110,7 @@ void Core::on(const PeerDown& event, Effects& effects) {
 
 void Core::on(const PeerUp& event, Effects& effects) {
   std::erase(down_, event.peer);
-  if (role_ != Role::kLeader) return;
+  if (role_ != Role::kLeader) return look_for_leader(event.peer, effects);
   if (Progress* peer = find(event.peer)) reconnect(*peer, effects);
 }
 

@@ -259,6 +259,7 @@ class Core {
   void on(const Campaign&, Effects&);
   void tick_without_leader(Effects&);
   void campaign_soon(Effects&);
+  void look_for_leader(NodeId peer, Effects&);
   void pre_campaign(Effects&);
   void campaign(bool transfer, Effects&);
   void request_votes(std::vector<Message>& out, const VoteRequest&, Term);

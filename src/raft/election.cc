@@ -52,6 +52,16 @@ void Core::campaign_soon(Effects& effects) {
   if (timeout_ticks_ == 0 && may_campaign()) pre_campaign(effects);
 }
 
+// A learner forgets a leader that is down, and the leader may not have noticed the loss. A voter's pre-vote makes such a
+// leader send again. So a learner sends one too, for its present term: it cannot win that.
+void Core::look_for_leader(NodeId peer, Effects& effects) {
+  const bool is_learner = Configuration::has(configuration().learners, options_.self);
+  if (leader_ != kNoNode || !is_learner || !configuration().is_voter(peer)) return;
+  const VoteRequest request{
+      .pre_vote = true, .transfer = false, .last_index = log_.last(), .last_term = log_.last_term()};
+  send(effects.send_now, peer, hard_.term, request);
+}
+
 void Core::pre_campaign(Effects& effects) {
   become_follower(hard_.term, kNoNode);
   role_ = Role::kPreCandidate;

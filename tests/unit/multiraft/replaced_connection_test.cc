@@ -1,0 +1,37 @@
+// A connection may deliver its last frames after the peer has connected again.
+#include "world.h"
+
+#include <gtest/gtest.h>
+
+namespace kontiki::multiraft::test {
+namespace {
+
+TEST(ReplacedConnection, ALateAppendOfAnEndedProcessLeavesNoLeaderBehind) {
+  World world(5, {7, 11, 42}, 1);
+  world.start_all({kLog});
+  const int leader = world.wait_for_leader(kLog);
+  world.simulation.run_for(500'000);
+  std::vector<int> followers = world.ids();
+  std::erase(followers, leader);
+  const std::string from = World::name(leader);
+  const std::string to = World::name(followers[0]);
+  sim::SimNetwork& network = world.simulation.network();
+
+  network.cut(to, World::name(followers[1]));  // no election ends before the late append arrives
+  network.set_link(from, to, {.latency_min_us = 300'000, .latency_max_us = 300'000});
+  ASSERT_TRUE(world.propose(leader, kLog, "late"));
+  world.simulation.run_for(10'000);
+  world.crash(leader);
+  network.set_link(from, to, {});
+  world.leave(leader, kLog);  // like a replica with a new disk, the new process does not campaign
+  world.restart(leader);
+  const Replica& follower = *world.host(followers[0]).replicas.at(kLog);
+  const Index before = follower.core().last_index();
+  ASSERT_TRUE(world.simulation.run_until([&] { return follower.core().last_index() > before; }, 400'000));
+
+  network.heal_all();
+  EXPECT_NE(world.wait_for_leader(kLog), 0);
+}
+
+}  // namespace
+}  // namespace kontiki::multiraft::test
