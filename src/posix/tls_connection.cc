@@ -87,6 +87,11 @@ BIO* bio_over(TlsWire& wire) {
   return bio;
 }
 
+// SSL_get_error needs an empty queue. ERR_clear_error frees all its slots, also if they are empty.
+void clear_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 // The same only once a second: a broker with the wrong certificate tries more often than that.
 bool may_tell(const std::string& reason) {
   static std::atomic<std::size_t> told = 0;
@@ -134,7 +139,7 @@ void TlsConnection::post(void (TlsConnection::*what)()) {
 
 bool TlsConnection::is_open() {
   if (SSL_is_init_finished(ssl_.get()) == 1) return true;
-  ERR_clear_error();
+  clear_errors();
   const int returned = SSL_do_handshake(ssl_.get());
   flush();
   if (returned == 1) return true;
@@ -222,7 +227,7 @@ void TlsConnection::read_on() {
 bool TlsConnection::decrypt() {
   std::size_t n = 0;
   int returned = 1;
-  ERR_clear_error();
+  clear_errors();
   if (read_->into.size() == 0) {
     // Memory is taken once there is something for it.
     std::byte first{};
@@ -303,7 +308,7 @@ std::size_t TlsConnection::write_record() {
     }
     record = Bytes(gathered).first(size);
   }
-  ERR_clear_error();
+  clear_errors();
   std::size_t written = 0;
   if (SSL_write_ex(ssl_.get(), record.data(), record.size(), &written) != 1) return 0;
   CHECK(written == record.size(), "nothing keeps OpenSSL from writing");
