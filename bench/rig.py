@@ -22,6 +22,7 @@ from _cluster import Brokers, die_with_parent, free_ports, wait_until  # noqa: E
 from _metrics import series  # noqa: E402
 
 LOAD_GRACE_SECONDS = 400  # creating topics, warming up and draining, before a load counts as stuck
+CLIENT_CONFIG = "KONTIKI_CLIENT_CONFIG"
 COUNTERS = ("kontiki_wal_flushes_total", "kontiki_wal_flushed_bytes_total", "kontiki_produced_batches_total",
             "kontiki_produced_bytes_total")
 
@@ -30,10 +31,12 @@ def program():
     return os.environ.get("KONTIKI_BENCH", str(Path(os.environ["KONTIKI"]).parent / "kontiki_bench"))
 
 
-def call(*words, seconds=LOAD_GRACE_SECONDS, yields=False):
+def call(*words, seconds=LOAD_GRACE_SECONDS, yields=False, client_config=None):
     """The JSON that the load generator prints. `yields`: it gets a core only while nobody else wants it."""
+    env = {name: value for name, value in {**os.environ, CLIENT_CONFIG: client_config}.items() if value is not None}
     command = [*(["chrt", "--idle", "0"] if yields else []), program(), *map(str, words)]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=seconds, preexec_fn=die_with_parent, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=seconds, preexec_fn=die_with_parent, check=False,
+                          env=env)
     if done.returncode != 0:
         raise RuntimeError(f"kontiki_bench {' '.join(map(str, words))}: exit code {done.returncode}: {done.stderr.strip()}")
     return json.loads(done.stdout)
@@ -63,13 +66,15 @@ class Servers:
     driver: str = "kafka"
     replicas: int = 1
     settings: list = field(default_factory=list)  # KEY=VALUE of the driver
+    client_config: str | None = field(default_factory=lambda: os.environ.get(CLIENT_CONFIG))  # at their start
 
     def load(self, yields=False, **options):
         """One run of the load generator against it; options as in `kontiki_bench load --help`."""
         options = {"driver": self.driver, "servers": self.addresses, "replicas": self.replicas, "watch": self.pids,
                    "set": self.settings, **options}
         before = self.counters()
-        result = call("load", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS, yields=yields)
+        result = call("load", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS, yields=yields,
+                      client_config=self.client_config)
         after = self.counters()
         result["counters"] = {name: after[name] - before.get(name, 0) for name in after}
         return result
@@ -152,15 +157,15 @@ def locked_kontiki(count):
         made.make("broker", "ca")
         users = Path(folder) / "users"
         users.write_text("bench:secret\n")
-        os.environ["KONTIKI_CLIENT_CONFIG"] = write_settings(Path(folder) / "client.conf",
-                                                             client_settings(made.file("ca"), "bench", "secret"))
+        os.environ[CLIENT_CONFIG] = write_settings(Path(folder) / "client.conf",
+                                                   client_settings(made.file("ca"), "bench", "secret"))
         pair = made.file("broker"), made.key("broker")
         try:
             with kontiki(count, "--users", str(users), "--tls-certificate", pair[0], "--tls-key", pair[1],
                          "--peer-tls-certificate", pair[0], "--peer-tls-key", pair[1], "--peer-tls-ca", made.file("ca")) as servers:
                 yield servers
         finally:
-            del os.environ["KONTIKI_CLIENT_CONFIG"]
+            del os.environ[CLIENT_CONFIG]
 
 
 @contextmanager
@@ -170,12 +175,12 @@ def kontiki_with_login(count: int, user: str, password: str) -> Iterator[Kontiki
         users = Path(folder) / "users"
         users.write_text(f"{user}:{password}\n")
         settings = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "sasl.username": user, "sasl.password": password}
-        os.environ["KONTIKI_CLIENT_CONFIG"] = write_settings(Path(folder) / "client.conf", settings)
+        os.environ[CLIENT_CONFIG] = write_settings(Path(folder) / "client.conf", settings)
         try:
             with kontiki(count, "--users", str(users)) as servers:
                 yield servers
         finally:
-            del os.environ["KONTIKI_CLIENT_CONFIG"]
+            del os.environ[CLIENT_CONFIG]
 
 
 @contextmanager

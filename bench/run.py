@@ -21,10 +21,10 @@ import machine
 import plots
 import rig
 import table
-from scenarios import builds, cluster, in_turn, jobs, nearest, over_http, peers, producing, queues, quotas, reading, shards, steady
+from scenarios import builds, cluster, features, in_turn, jobs, nearest, over_http, peers, producing, queues, quotas, reading, shards, steady
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
-                                            producing.transactions, producing.tls, reading.catch_up, reading.cold,
+                                            features.transactions, features.tls, reading.catch_up, reading.cold,
                                             reading.compaction, nearest.nearest, cluster.idle, cluster.failover, cluster.clean_stop,
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
                                             jobs.ordered, jobs.backlog, jobs.http_rounds, jobs.idle_worker, jobs.sqs,

@@ -1,11 +1,10 @@
 // The light client's Kafka protocol: Produce with acks=all and without idempotence, and Fetch without sessions.
 #include "clock.h"
-#include "kafka/codec.h"
-#include "kafka/frame.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
+#include "kafka_frames.h"
 #include "light.h"
 #include "message.h"
 #include "model/record_batch.h"
@@ -28,43 +27,13 @@ constexpr std::int16_t kLightOffsetsVersion = 6;
 constexpr std::int64_t kLeadersWaitNs = 30 * kSecondNs;
 constexpr std::int64_t kLeadersPauseNs = 50'000'000;
 
-template <class Request>
-std::string frame_of(const Request& request, std::int16_t version) {
-  std::string frame;
-  for (const Slice& piece : kafka::encode_request(1, "kontiki_bench", request, version))
-    frame += piece.text();
-  return frame;
-}
-
-// The length of the frame at the start of `received`, with its size field, if all of it is there.
-std::optional<std::size_t> whole_frame(const Slice& received) {
-  if (received.size() < kafka::kFrameSizeBytes) return std::nullopt;
-  const auto size = kafka::frame_size(received.bytes().first(kafka::kFrameSizeBytes));
-  if (!size) fail("a broker's answer is no frame of Kafka's protocol");
-  const std::size_t whole = kafka::kFrameSizeBytes + *size;
-  return whole <= received.size() ? std::optional(whole) : std::nullopt;
-}
-
-template <class Response>
-Response response_of(const Slice& received, std::size_t frame_bytes, std::int16_t version) {
-  Slice body;
-  const Slice frame = received.sub(kafka::kFrameSizeBytes, frame_bytes - kafka::kFrameSizeBytes);
-  if (!kafka::parse_response_header(frame, kafka::MessageOf<Response>::kKey, version, body))
-    fail("the header of a broker's answer cannot be read");
-  auto response = kafka::decode<Response>(body, version);
-  if (!response) fail("a broker's answer cannot be read");
-  return std::move(*response);
-}
-
 // Waits for the answer, on a connection of its own.
 template <class Response, class Request>
 Response ask_broker(const std::string& address, const Request& request, std::int16_t version) {
   const int fd = connect_tcp(address);
-  send_text(fd, frame_of(request, version));
-  std::string text;
-  while (!whole_frame(Slice::copy_of(text))) receive_text(fd, text);
+  auto response = ask_on<Response>(fd, request, version);
   ::close(fd);
-  return response_of<Response>(Slice::copy_of(text), text.size(), version);
+  return response;
 }
 
 void require_no_error(kafka::ErrorCode error, std::int32_t partition) {

@@ -1,7 +1,6 @@
 """How fast messages are taken: latency, throughput, small messages, many partitions."""
-from bare_work import cipher_us
 from bounds import Throughput, disk_bytes_per_second, flush_us, replicated_bytes_per_second, replicated_us, round_trip_us
-from rig import bare_kafka, kontiki, locked_kontiki
+from rig import bare_kafka, kontiki
 from scenarios import Result, Row, brokers_of, checked, cpu_us_per_message
 
 KIB = 1024
@@ -83,54 +82,6 @@ def small(bench):
             Row(f"{name}, CPU of brokers", cpu_us_per_message(run, brokers_of(run)), "us/message"),
             Row(f"{name}, CPU of the client", client, "us/message")]
         result.runs[name] = run
-    return result
-
-
-def transactions(bench):
-    """1 KiB messages into 12 partitions of three brokers, in transactions of one and of 1,000; and the same without."""
-    alone = {"size": KIB, "window": 1, "warmup": bench.warmup(2), "seconds": bench.seconds / 2}
-    many = {**alone, "partitions": PARTITIONS, "window": 1000, "linger_ms": 5, "set": ["enable.idempotence=true"]}
-    with kontiki(3) as servers:
-        runs = {"1 message": checked(servers.load(topic="one", **alone)),
-                "1 message, a transaction": checked(servers.load(topic="one", transaction=1, **alone)),
-                "1,000 messages": checked(servers.load(topic="many", **many)),
-                "1,000 messages, a transaction": checked(servers.load(topic="many", transaction=bench.count(1000), **many))}
-    with bare_kafka() as servers:
-        runs["bare program, a transaction"] = checked(servers.load(topic="one", transaction=1, **alone))
-    rate = {name: run["produced"]["messages_per_second"] for name, run in runs.items()}
-    return Result([Row("of 1 message", 1e6 / rate["1 message, a transaction"], "us", 1e6 / rate["1 message"], "the message alone",
-                       at_most=4),
-                   Row("  a bare program that replicates the message and the end", 1e6 / rate["bare program, a transaction"], "us",
-                       1e6 / rate["1 message"], "the message alone"),
-                   Row("of 1,000 messages, messages", rate["1,000 messages, a transaction"], "1/s", rate["1,000 messages"],
-                       "as many under way, without transactions")], runs)
-
-
-def tls(bench):
-    """1 KiB messages into 12 partitions of three brokers, and one at a time, with TLS everywhere and a login; and the same without."""
-    alone = {"size": KIB, "window": 1, "warmup": bench.warmup(2), "seconds": bench.seconds / 2}
-    many = {**alone, "partitions": PARTITIONS, "window": bench.count(50_000), "linger_ms": 5, "warmup": bench.warmup(STEADY_SECONDS)}
-    runs = {}
-    for name, cluster in (("plain", kontiki(3)), ("TLS", locked_kontiki(3))):
-        with cluster as servers:
-            runs[f"{name}, one at a time"] = checked(servers.load(topic="one", **alone))
-            runs[f"{name}, many"] = checked(servers.load(topic="many", **many))
-    result = Result(runs=runs)
-    rate = {name: run["produced"]["messages_per_second"] for name, run in runs.items()}
-    latency_us = {name: run["produced"]["latency_us"]["p50"] for name, run in runs.items()}
-    cost = {name: cpu_us_per_message(run, brokers_of(run)) for name, run in runs.items()}
-    without = "without TLS"
-    # The leader decrypts a byte and encrypts it twice, and each follower decrypts it. The client encrypts it once more.
-    cipher = cipher_us(KIB)
-    plain_us = cpu_us_per_message(runs["plain, many"], range(len(runs["plain, many"]["processes"])))
-    result.rows += [
-        Row("one at a time, median", latency_us["TLS, one at a time"], "us", latency_us["plain, one at a time"], without),
-        Row("many, messages", rate["TLS, many"], "1/s", rate["plain, many"], without, at_least=0.8),
-        Row("  if only the time of `openssl speed` came on top", rate["plain, many"] * plain_us / (plain_us + 6 * cipher), "1/s",
-            rate["plain, many"], without),
-        Row("many, CPU of brokers", cost["TLS, many"], "us/message", cost["plain, many"], without, at_most=1.4),
-        Row("  if only the time of `openssl speed` came on top", cost["plain, many"] + 5 * cipher, "us/message",
-            cost["plain, many"], without)]
     return result
 
 
