@@ -49,7 +49,7 @@ def brokers_us(run: Run) -> float:
 
 def transactions(bench: Any) -> Result:
     """1 KiB messages into three brokers, in transactions of one and of 1,000; and the same without."""
-    alone = {"topic": "one", "window": 1}
+    alone: dict[str, Any] = {"topic": "one", "window": 1}
     light = {**alone, "driver": "requests"}
     many = {"topic": "many", "partitions": PARTITIONS, "window": 1000, "linger_ms": 5,
             "set": ["enable.idempotence=true"]}
@@ -74,7 +74,7 @@ def transactions(bench: Any) -> Result:
 
 def tls(bench: Any) -> Result:
     """1 KiB messages into three brokers, many and one at a time, with TLS everywhere and a login; and without."""
-    alone = {"topic": "one", "window": 1}
+    alone: dict[str, Any] = {"topic": "one", "window": 1}
     many = {"topic": "many", "no_create": True, "partitions": PARTITIONS, "window": bench.count(50_000), "linger_ms": 5}
     with kontiki(3) as plain:
         plain.create_topic("many", PARTITIONS, **KEPT)
