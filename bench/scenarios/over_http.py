@@ -5,49 +5,40 @@ from typing import Any
 
 from rig import Kontiki, kontiki, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
-from scenarios.builds import FIGURES
 from scenarios.reading import KIB, PARTITIONS, produce
+from scenarios.sides import KEPT, Turns, brokers_us, rate, take_turns
 
 BATCH = 1000
 REQUESTS = 6  # under way
 TURNS = 11
-WARMING_TURNS = 3
-TURN_SECONDS = 1.5
-KEPT = {"retention.bytes": 64 << 20, "segment.bytes": 32 << 20}  # the turns write tens of gigabytes
 LISTENERS = 1000
 FOLLOWED_RATE = 10
 
 
-def produce_in_turns(bench: Any, servers: Kontiki) -> list[tuple[Run, Run]]:
-    """The runs of librdkafka and of HTTP in each turn. The first turns warm the brokers, and are left out."""
-    batch = bench.count(BATCH)
-    servers.create_topic("full", PARTITIONS, **KEPT)
-    both = {"topic": "full", "partitions": PARTITIONS, "size": KIB, "warmup": bench.warmup(0.5),
-            "seconds": min(TURN_SECONDS, bench.seconds)}
-    counted = bench.repeats(TURNS)
-    turns = [(checked(servers.load(window=bench.count(50_000), linger_ms=5, no_create=True, **both)),
-              checked(servers.load_by_http(window=REQUESTS * batch, set=[f"batch={batch}"], **both)))
-             for _ in range(counted + (0 if bench.tiny else WARMING_TURNS))]
-    return turns[-counted:]
+def brokers_cores(run: Run) -> float:
+    return float(sum(one["cpu_seconds"] for one in run["processes"][1:]) / run["seconds"])
 
 
 def http_produce(bench: Any) -> Result:
     """Binary records of 1 KiB in batches of 1,000 by the REST Proxy's v2, into 12 partitions: beside librdkafka."""
-    result = Result(plotted={"latency": [], "time": []})
+    batch = bench.count(BATCH)
+    topic = {"topic": "full", "partitions": PARTITIONS}
+    by_kafka = {**topic, "window": bench.count(50_000), "linger_ms": 5, "no_create": True}
+    by_http = {**topic, "window": REQUESTS * batch, "set": [f"batch={batch}"]}
+    turns, rows = Turns({}), []
     for count in (3,) if bench.tiny else (3, 1):
-        with kontiki(count) as servers:
-            turns = produce_in_turns(bench, servers)
-        kafka, http = zip(*turns)
-        rates, costs = ([statistics.median(map(FIGURES[what][1], runs)) for runs in (http, kafka)]
-                        for what in ("messages", "CPU of brokers"))
-        cores = [sum(one["cpu_seconds"] for one in run["processes"][1:]) / run["seconds"] for run in http]
         name = f"{count} broker{'s' if count > 1 else ''}"
-        result.rows += [Row(f"{name}, messages", rates[0], "1/s", rates[1], "librdkafka", at_least=0.5),
-                        Row(f"{name}, CPU of brokers", costs[0], "us/message", costs[1], "librdkafka", at_most=2),
-                        Row(f"{name}, cores that the brokers use", statistics.median(cores), "cores")]
-        for turn, runs in enumerate(turns, 1):
-            result.runs.update({f"{name}, {side}, turn {turn}": run for side, run in zip(("librdkafka", "HTTP"), runs)})
-    return result
+        kafka, http = f"{name}, librdkafka", f"{name}, HTTP"
+        with kontiki(count) as servers:
+            servers.create_topic("full", PARTITIONS, **KEPT)
+            sides = {kafka: (servers.load, by_kafka), http: (servers.load_by_http, by_http)}
+            turns.runs |= take_turns(bench, TURNS, sides).runs
+        rows += [Row(f"{name}, messages", turns.median(http, rate), "1/s", turns.median(kafka, rate), "librdkafka",
+                     at_least=0.5),
+                 Row(f"{name}, CPU of brokers", turns.median(http, brokers_us), "us/message",
+                     turns.median(kafka, brokers_us), "librdkafka", at_most=2),
+                 Row(f"{name}, cores that the brokers use", turns.median(http, brokers_cores), "cores")]
+    return turns.result(rows)
 
 
 def produce_beside_listeners(servers: Kontiki, bench: Any, count: int) -> Run:
