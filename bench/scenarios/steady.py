@@ -35,6 +35,17 @@ def full_speed(servers: Kontiki, **options: Any) -> Run:
                                       size=KIB, batch=BATCH, warmup=0, **options)))
 
 
+def slowest_minute(name: str, minutes: list[list[float]], at_least: float | None = None) -> Row:
+    """A minute has the messages of each of its seconds."""
+    first, *later = [statistics.mean(minute) for minute in minutes]
+    return Row(name, min(later), "1/s", first, "its first minute", at_least=at_least)
+
+
+def slowest_second(name: str, minutes: list[list[float]], at_least: float | None = None) -> Row:
+    seconds = [messages for minute in minutes for messages in minute]
+    return Row(name, min(seconds), "1/s", statistics.median(seconds), "its median second", at_least=at_least)
+
+
 def retention(bench: Any) -> Result:
     """Ten minutes at full speed into three brokers, while retention removes as much as comes in."""
     result = Result(plotted={"latency": []})
@@ -46,14 +57,12 @@ def retention(bench: Any) -> Result:
             run = result.runs[f"minute {minute}"] = full_speed(servers, seconds=minute_seconds)
             used.append(machine.disk_bytes(tempfile.gettempdir()) / 1e9)
             print(f"  minute {minute}: {run['produced']['messages_per_second']:,.0f}/s, {used[-1]:.1f} GB", flush=True)
-    bare = [size / 3 / KIB for size in appended_bytes_of_each_second(3, minute_seconds)]
-    first, *later = (run["produced"]["messages_per_second"] for run in result.runs.values())
-    seconds = [second["messages"] for run in result.runs.values() for second in run["produced"]["per_second"]]
-    result.rows += [Row("the slowest later minute", min(later), "1/s", first, "the first minute", at_least=0.9),
-                    Row("the slowest second", min(seconds), "1/s", statistics.median(seconds), "the median second",
-                        at_least=0.5),
-                    Row("  a bare program that only writes and flushes three copies, for a minute", min(bare), "1/s",
-                        statistics.median(bare), "its median second"),
+    ours = [[second["messages"] for second in run["produced"]["per_second"]] for run in result.runs.values()]
+    bare = [size / 3 / KIB for size in appended_bytes_of_each_second(3, len(ours) * minute_seconds)]
+    bare_minutes = [bare[begin:begin + minute_seconds] for begin in range(0, len(bare), minute_seconds)]
+    same = "  a bare program that only writes and flushes three copies"
+    result.rows += [slowest_minute("the slowest later minute", ours, at_least=0.9), slowest_minute(same, bare_minutes),
+                    slowest_second("the slowest second", ours, at_least=0.5), slowest_second(same, bare_minutes),
                     Row("space of three brokers, at most", max(used), "GB")]
     return result
 
