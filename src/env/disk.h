@@ -30,6 +30,11 @@ const char* to_string(DiskError error);
 template <typename T>
 using DiskResult = Result<T, DiskError>;
 
+struct ByteRange {
+  std::uint64_t at = 0;
+  std::uint64_t bytes = 0;
+};
+
 class File {
  public:
   virtual ~File() = default;  // closes, does not sync
@@ -64,9 +69,11 @@ class File {
   // fdatasync off the shard; `done` runs on `executor`. Covers every write() that returned before the call.
   // The File must stay open until then.
   virtual void sync_async(Executor& executor, std::move_only_function<void(DiskResult<void>)> done) = 0;
-  // The bytes are not needed any more: they read as zeros, or as before where the file system cannot give the
-  // space back. The size stays.
-  virtual DiskResult<void> punch(std::uint64_t at, std::uint64_t bytes) = 0;
+  // Gives back the space of these bytes, off the shard, since each hole may wait for the device. They then read as
+  // zeros, or as before where the file system has no holes. The size stays. `done` runs on `executor`; the File may
+  // be closed before. Requires: the file is not written to any more.
+  virtual void punch_async(std::vector<ByteRange> holes, Executor& executor,
+                           std::move_only_function<void(DiskResult<void>)> done) = 0;
   // A hint: what was synced of this file will hardly be read soon, so the system need not keep it in memory.
   virtual void drop_cache() = 0;
 };

@@ -135,8 +135,12 @@ Slice load_and_copy(OpenFile& file, std::uint64_t at, std::size_t bytes, Buffer 
 
 class PosixFile : public env::File {
  public:
-  PosixFile(int descriptor, Workers& syncs, Workers& loads, LoadPacer& pacer)
-      : file_(std::make_shared<OpenFile>(descriptor)), syncs_(syncs), loads_(loads), pacer_(pacer) {}
+  PosixFile(int descriptor, Workers& syncs, Workers& loads, LoadPacer& pacer, SlowRemoval& removal)
+      : file_(std::make_shared<OpenFile>(descriptor)),
+        syncs_(syncs),
+        loads_(loads),
+        pacer_(pacer),
+        removal_(removal) {}
 
   DiskResult<void> write(std::uint64_t at, std::span<const Slice> pieces) override {
     if (auto ready = before_change(at); !ready) return ready;
@@ -228,14 +232,13 @@ class PosixFile : public env::File {
     return {};
   }
 
-  DiskResult<void> punch(std::uint64_t at, std::uint64_t bytes) override {
-    if (auto ready = before_change(at); !ready) return ready;
-    const auto call = [&] {
-      return ::fallocate(file_->number(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(at),
-                         static_cast<off_t>(bytes));
-    };
-    if (bytes != 0 && retried(call) != 0 && errno != EOPNOTSUPP && errno != ENOSYS) return failed();
-    return {};
+  void punch_async(std::vector<env::ByteRange> holes, env::Executor& executor,
+                   std::move_only_function<void(DiskResult<void>)> done) override {
+    removal_.punch(file_, std::move(holes), [&executor, done = std::move(done)](int error) mutable {
+      executor.post([error, done = std::move(done)]() mutable {
+        done(error == 0 ? DiskResult<void>() : unexpected(disk_error_of(error)));
+      });
+    });
   }
 
   DiskResult<void> sync() override {
@@ -309,6 +312,7 @@ class PosixFile : public env::File {
   Workers& syncs_;
   Workers& loads_;
   LoadPacer& pacer_;
+  SlowRemoval& removal_;
   bool read_ahead_ = true;
 };
 
@@ -344,7 +348,7 @@ DiskResult<std::unique_ptr<env::File>> PosixDisk::open(const std::string& path, 
   }
   const int descriptor = retried([&] { return ::open(path.c_str(), flags, 0644); });
   if (descriptor < 0) return failed();
-  return std::make_unique<PosixFile>(descriptor, syncs_, loads_, pacer_);
+  return std::make_unique<PosixFile>(descriptor, syncs_, loads_, pacer_, removal_);
 }
 
 DiskResult<void> PosixDisk::remove(const std::string& path) {
@@ -360,11 +364,7 @@ DiskResult<void> PosixDisk::remove_all(const std::string& path) {
 }
 
 void PosixDisk::empty_async(const std::string& dir) {
-  ++removal_state_.waiting;
-  removals_.add([this, dir] {
-    --removal_state_.waiting;
-    empty_slowly(dir, removal_state_);
-  });
+  removal_.empty(dir);
 }
 
 DiskResult<void> PosixDisk::rename(const std::string& from, const std::string& to) {

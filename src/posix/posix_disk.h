@@ -8,7 +8,6 @@
 #include "posix/slow_removal.h"
 #include "posix/workers.h"
 
-#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -27,8 +26,6 @@ class PosixDisk : public env::Disk {
   ~PosixDisk() override {
     loads_.drop_waiting();
     pacer_.end();
-    removals_.drop_waiting();
-    removal_state_.is_over = true;
   }
 
   env::DiskResult<std::unique_ptr<env::File>> open(const std::string& path, env::OpenMode mode) override;
@@ -42,11 +39,10 @@ class PosixDisk : public env::Disk {
   env::DiskResult<env::DiskSpace> space(const std::string& dir) override;
 
  private:
-  Removals removal_state_;
   LoadPacer pacer_;
   Workers syncs_;
   Workers loads_{1, "disk-load"};  // apart, since a flush must not wait for what somebody reads
-  Workers removals_{1, "disk-remove"};
+  SlowRemoval removal_;
 };
 
 }  // namespace kontiki::posix

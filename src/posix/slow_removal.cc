@@ -1,7 +1,6 @@
 #include "posix/slow_removal.h"
 
 #include "base/log.h"
-#include "posix/descriptor.h"
 #include "posix/posix_clock.h"
 
 #include <algorithm>
@@ -15,7 +14,7 @@
 #include <system_error>
 #include <thread>
 #include <unistd.h>
-#include <vector>
+#include <utility>
 
 namespace kontiki::posix {
 namespace {
@@ -23,24 +22,66 @@ namespace {
 constexpr off_t kPieceBytes = 8 << 20;
 constexpr std::int64_t kRestPerWork = 3;
 
+}  // namespace
+
+SlowRemoval::~SlowRemoval() {
+  thread_.drop_waiting();
+  is_over_ = true;
+}
+
+void SlowRemoval::empty(const std::string& dir) {
+  add([this, dir] { empty_now(dir); });
+}
+
+void SlowRemoval::punch(std::shared_ptr<const Descriptor> file, std::vector<env::ByteRange> holes,
+                        std::move_only_function<void(int)> done) {
+  add([this, file = std::move(file), holes = std::move(holes), done = std::move(done)]() mutable {
+    done(punch_now(file->number(), holes));
+  });
+}
+
+void SlowRemoval::add(std::move_only_function<void()> work) {
+  ++waiting_;
+  thread_.add([this, work = std::move(work)]() mutable {
+    --waiting_;
+    work();
+  });
+}
+
+void SlowRemoval::rest(std::int64_t work_begun_us) const {
+  const std::int64_t work_us = PosixClock().monotonic_us() - work_begun_us;
+  const std::int64_t rests = std::max<std::int64_t>(kRestPerWork - waiting_, 0);
+  std::this_thread::sleep_for(std::chrono::microseconds(rests * work_us));
+}
+
+int SlowRemoval::punch_now(int file, const std::vector<env::ByteRange>& holes) const {
+  for (const env::ByteRange& hole : holes) {
+    if (is_over_) break;
+    const std::int64_t begun_us = PosixClock().monotonic_us();
+    const auto call = [&] {
+      return ::fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(hole.at),
+                         static_cast<off_t>(hole.bytes));
+    };
+    if (retried(call) != 0) return errno == EOPNOTSUPP || errno == ENOSYS ? 0 : errno;
+    rest(begun_us);
+  }
+  return 0;
+}
+
 // Down to what can be removed in one go. If that fails it goes as a whole.
-void shrink(const std::string& path, const Removals& removals) {
+void SlowRemoval::shrink(const std::string& path) const {
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC));
   struct stat info{};
   if (file.number() < 0 || ::fstat(file.number(), &info) != 0) return;
-  for (off_t size = info.st_size; size > kPieceBytes && !removals.is_over;) {
+  for (off_t size = info.st_size; size > kPieceBytes && !is_over_;) {
     const std::int64_t begun_us = PosixClock().monotonic_us();
     size -= kPieceBytes;
     if (retried([&] { return ::ftruncate(file.number(), size); }) != 0) return;
-    const std::int64_t work_us = PosixClock().monotonic_us() - begun_us;
-    const std::int64_t rests = std::max<std::int64_t>(kRestPerWork - removals.waiting, 0);
-    std::this_thread::sleep_for(std::chrono::microseconds(rests * work_us));
+    rest(begun_us);
   }
 }
 
-}  // namespace
-
-void empty_slowly(const std::string& dir, const Removals& removals) {
+void SlowRemoval::empty_now(const std::string& dir) const {
   std::error_code error;
   std::vector<std::filesystem::directory_entry> entries;
   for (auto it = std::filesystem::directory_iterator(dir, error);
@@ -49,11 +90,11 @@ void empty_slowly(const std::string& dir, const Removals& removals) {
   for (const auto& entry : entries) {
     const std::string path = entry.path().string();
     if (entry.symlink_status(error).type() == std::filesystem::file_type::directory) {
-      empty_slowly(path, removals);
+      empty_now(path);
     } else {
-      shrink(path, removals);
+      shrink(path);
     }
-    if (removals.is_over) return;
+    if (is_over_) return;
     if (std::remove(path.c_str()) != 0 && errno != ENOENT)
       log(LogLevel::kWarning, "cannot remove the unused file {}: {}", path,
           std::generic_category().message(errno));

@@ -1,19 +1,44 @@
-// Removes files piece by piece, with pauses, so that flushes of other files do not wait: to remove a file of
-// 1 GiB at once takes ext4 0.3 s. Called by PosixDisk, on a thread of its own.
+// SlowRemoval: a thread that gives back the space of files piece by piece, with pauses, so that flushes of other
+// files do not wait: to remove a file of 1 GiB at once takes ext4 0.3 s. Owned by PosixDisk; may be called from any
+// thread. Its end leaves the remaining work undone.
 #pragma once
 
+#include "env/disk.h"
+#include "posix/descriptor.h"
+#include "posix/workers.h"
+
 #include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
+#include <vector>
 
 namespace kontiki::posix {
 
-// Shared between the thread that removes and those that give it work.
-struct Removals {
-  std::atomic<bool> is_over = false;
-  std::atomic<int> waiting = 0;  // calls that have not begun; each shortens the pauses
-};
+class SlowRemoval {
+ public:
+  SlowRemoval() = default;
+  SlowRemoval(const SlowRemoval&) = delete;
+  SlowRemoval& operator=(const SlowRemoval&) = delete;
+  ~SlowRemoval();
 
-// Removes all that is in the folder, until `is_over`. What cannot be removed stays, and the log says so.
-void empty_slowly(const std::string& dir, const Removals& removals);
+  // Removes all that is in the folder. What cannot be removed stays, and the log says so.
+  void empty(const std::string& dir);
+  // `done` runs on the thread. It gets errno of the first hole that failed, or 0.
+  void punch(std::shared_ptr<const Descriptor> file, std::vector<env::ByteRange> holes,
+             std::move_only_function<void(int)> done);
+
+ private:
+  void add(std::move_only_function<void()> work);
+  void rest(std::int64_t work_begun_us) const;
+  void shrink(const std::string& path) const;
+  void empty_now(const std::string& dir) const;
+  int punch_now(int file, const std::vector<env::ByteRange>& holes) const;
+
+  std::atomic<bool> is_over_ = false;
+  std::atomic<int> waiting_ = 0;  // calls that have not begun; each shortens the pauses
+  Workers thread_{1, "disk-remove"};
+};
 
 }  // namespace kontiki::posix

@@ -250,36 +250,47 @@ void KeptFiles::offer_unused(const std::function<bool(const std::string&)>& take
 }
 
 // The logs of a file reach their retention one after the other. Holes would spoil the file for its next use.
-bool KeptFiles::shrink_one() {
+void KeptFiles::shrink_one(env::Executor& executor, env::Task done) {
   auto& next = wasteful_.size() > wanted_ ? wasteful_ : found_wasteful_;
-  if (next.empty()) return false;
-  shrink(next.extract(next.begin()).value());
-  return true;
-}
-
-void KeptFiles::shrink(std::uint64_t number) {
+  if (next.empty() || *is_shrinking_) return;
+  const std::uint64_t number = next.extract(next.begin()).value();
   File& file = files_.at(number);
   file.bytes_held = file.bytes_alive;
-  file.is_whole = false;
+  file.is_whole = false;  // so it never becomes the spare, which a late hole would damage
   const std::string path = kept_path(dir_, number);
   const auto payloads = read_list(number);
   const auto opened = cache_.get(path, env::OpenMode::kWrite);
-  const auto size = opened ? (*opened)->size() : env::DiskResult<std::uint64_t>(0);
-  if (!payloads || !size) return;    // it stays as large as it is; who reads the file says what is wrong
+  const auto size = opened ? (*opened)->size() : unexpected(opened.error());
+  // The file stays as large as it is. Its next reader says what is wrong.
+  if (!payloads || !size) return executor.post(std::move(done));
+  *is_shrinking_ = true;
+  auto punched = [is_shrinking = is_shrinking_, path,
+                  done = std::move(done)](env::DiskResult<void> result) mutable {
+    *is_shrinking = false;
+    if (!result) log(LogLevel::kWarning, "cannot free the unused parts of {}; the file keeps its size", path);
+    done();
+  };
+  (*opened)->punch_async(dead_ranges(number, *payloads, *size), executor, std::move(punched));
+}
+
+// The whole blocks between the payloads that are alive.
+std::vector<env::ByteRange> KeptFiles::dead_ranges(std::uint64_t number,
+                                                   const std::vector<WalPayload>& payloads,
+                                                   std::uint64_t file_bytes) const {
+  std::vector<env::ByteRange> ranges;
   std::uint64_t from = kBlockBytes;  // the first block names the file
-  const auto punch_to = [&](std::uint64_t to) {
+  const auto add_to = [&](std::uint64_t to) {
     from = (from + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
     to = to / kBlockBytes * kBlockBytes;
-    return from >= to || (*opened)->punch(from, to - from).has_value();
+    if (from < to) ranges.push_back({from, to - from});
   };
-  bool is_done = true;
-  for (const auto& payload : *payloads) {
+  for (const auto& payload : payloads) {
     if (!is_alive(payload.log_id, number)) continue;
-    is_done = is_done && punch_to(payload.at);
+    add_to(payload.at);
     from = payload.at + payload.bytes;
   }
-  if (!is_done || !punch_to(*size))
-    log(LogLevel::kWarning, "cannot free the unused parts of {}; the file keeps its size", path);
+  add_to(file_bytes);
+  return ranges;
 }
 
 }  // namespace kontiki::storage

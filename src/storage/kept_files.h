@@ -20,6 +20,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -60,8 +61,9 @@ class KeptFiles {
   void release(LogId log_id, Index to);
   // What it had in files before `number` is.
   void release_files(LogId log_id, std::uint64_t number);
-  // Gives back the space of what is not alive, of one file. False if there is none of which that is worth it.
-  bool shrink_one();
+  // Gives back the space of what is not alive, of one file, off the shard. Then `done` runs. Does nothing if no file
+  // is worth it, or while another one is under way.
+  void shrink_one(env::Executor& executor, env::Task done);
   // Once a second. Removes the unused files that the next seconds will not need; all of them unless `may_hold`.
   void upkeep(bool may_hold);
   bool has_unused() const { return !unused_.empty(); }
@@ -92,7 +94,8 @@ class KeptFiles {
   }
   bool is_alive(LogId log_id, std::uint64_t number) const;
   void remove(std::uint64_t number);
-  void shrink(std::uint64_t number);
+  std::vector<env::ByteRange> dead_ranges(std::uint64_t number, const std::vector<WalPayload>& payloads,
+                                          std::uint64_t file_bytes) const;
   Result<std::vector<WalPayload>, Error> read_list(std::uint64_t number);
 
   env::Disk& disk_;
@@ -105,6 +108,7 @@ class KeptFiles {
   // Invariant: all files that are wasteful. Those of earlier processes come last: most were shrunk by them,
   // which is not known any more.
   std::set<std::uint64_t> wasteful_, found_wasteful_;
+  std::shared_ptr<bool> is_shrinking_ = std::make_shared<bool>(false);  // the answer may outlive this
   std::deque<std::size_t> kept_by_second_{0};            // numbers of files; the present second is the last
   std::size_t wanted_ = 0;                               // unused files that may wait for their next use
   std::deque<std::uint64_t> unused_;                     // they have no list any more. Bound: wanted_

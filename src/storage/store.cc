@@ -13,7 +13,7 @@ namespace {
 // close() moves what would make the next start slow; a few entries stay in the WAL, or a clean stop of a
 // hundred thousand quiet logs would take minutes.
 constexpr std::size_t kCloseMovesBytesMin = 256u << 10;
-constexpr std::int64_t kShrinkUs = 5'000;
+constexpr std::int64_t kShrinkUs = 100'000;        // of each upkeep; the disk has flushes to serve
 constexpr std::int64_t kCloseMovesUs = 3'000'000;  // then the next start reads the rest from the WAL
 // Between two pieces by which the log is lengthened: what comes meanwhile waits for one of them at most.
 constexpr std::int64_t kLengthenPauseUs = 40'000;
@@ -225,15 +225,18 @@ void Store::upkeep() {
   if (parts_->lengthening == env::TimerId::kNone) parts_->lengthen_wal();
   parts_->kept.upkeep(!parts_->is_nearly_full);
   parts_->discarded.empty();
-  // As many as a second of full speed makes, but the shard has others to serve.
-  const std::int64_t until_us = parts_->clock.monotonic_us() + kShrinkUs;
-  while (parts_->kept.shrink_one() && parts_->clock.monotonic_us() < until_us) {
-  }
+  parts_->shrink_kept_files(parts_->clock.monotonic_us() + kShrinkUs);
   parts_->segments.loaded().drop_old();
   parts_->segments.read_cache().drop_old();
   parts_->mover.go_on_idle(parts_->holds_too_much());
   parts_->mover.start_if_due(parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2);
   if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->mover.start_if_due(0, 0);
+}
+
+void StoreParts::shrink_kept_files(std::int64_t until_us) {
+  kept.shrink_one(executor, [this, weak = std::weak_ptr(alive), until_us] {
+    if (!weak.expired() && !closed && clock.monotonic_us() < until_us) shrink_kept_files(until_us);
+  });
 }
 
 void StoreParts::lengthen_wal() {

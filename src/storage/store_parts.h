@@ -67,7 +67,8 @@ struct StoreParts {
   bool holds_too_much() const;
   bool has_room_to_move() const;
   bool is_wal_wasteful() const;
-  void lengthen_wal();  // piece by piece, with pauses
+  void shrink_kept_files(std::int64_t until_us);  // one after the other
+  void lengthen_wal();                            // piece by piece, with pauses
 
   // store_read.cc
   void note_cold_read(Log& log);

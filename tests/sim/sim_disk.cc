@@ -101,12 +101,22 @@ class SimFile : public env::File {
     return {};
   }
 
-  DiskResult<void> punch(std::uint64_t at, std::uint64_t bytes) override {
-    if (auto error = refused(DiskOp::kWrite)) return unexpected(*error);
-    const std::uint64_t size = inode_->content().size();
-    if (at >= size) return {};
-    inode_->punch(at, std::min(bytes, size - at));
-    return {};
+  void punch_async(std::vector<env::ByteRange> holes, env::Executor& executor,
+                   std::move_only_function<void(DiskResult<void>)> done) override {
+    if (dead()) return;
+    auto punch = [error = refused(DiskOp::kWrite), inode = inode_, holes = std::move(holes), &executor,
+                  done = std::move(done)]() mutable {
+      const std::uint64_t size = inode->content().size();
+      for (const env::ByteRange& hole : holes)
+        if (!error && hole.at < size) inode->punch(hole.at, std::min(hole.bytes, size - hole.at));
+      executor.post([error, done = std::move(done)]() mutable {
+        done(error ? unexpected(*error) : DiskResult<void>());
+      });
+    };
+    if (disk_.hold_punches_)
+      disk_.held_punches_.emplace_back(std::move(punch));
+    else
+      disk_.answer_later(std::move(punch));
   }
 
   DiskResult<void> sync() override {
@@ -278,6 +288,7 @@ DiskResult<env::DiskSpace> SimDisk::space(const std::string& dir) {
 void SimDisk::close_all() {
   ++life_;
   held_syncs_.clear();
+  held_punches_.clear();
   counters_.files_open = 0;
 }
 
@@ -378,6 +389,11 @@ void SimDisk::answer_later(env::Task answer) {
                        answer();
                      }
                    });
+}
+
+void SimDisk::release_punches() {
+  hold_punches_ = false;
+  for (env::Task& punch : std::exchange(held_punches_, {})) answer_later(std::move(punch));
 }
 
 void SimDisk::release_syncs() {

@@ -80,12 +80,15 @@ class SimDisk : public env::Disk {
   // since.
   void set_cold(std::uint64_t numerator, std::uint64_t denominator) { cold_ = {numerator, denominator}; }
 
-  // sync_async and cache_async answer, and empty_async removes the next name, after a delay drawn evenly from
-  // here.
+  // sync_async, cache_async and punch_async answer, and empty_async removes the next name, after a delay drawn
+  // evenly from here.
   void set_sync_delay_us(std::int64_t min, std::int64_t max);
   // A stalled device: none of these does anything until release_syncs().
   void hold_syncs() { hold_syncs_ = true; }
   void release_syncs();
+  // The thread that gives back space is busy: no hole is punched until release_punches().
+  void hold_punches() { hold_punches_ = true; }
+  void release_punches();
 
   const Counters& counters() const { return counters_; }
   std::uint64_t bytes_used() const { return image_.bytes(); }
@@ -124,6 +127,8 @@ class SimDisk : public env::Disk {
   std::optional<std::uint64_t> capacity_;
   std::int64_t sync_delay_min_us_ = 100, sync_delay_max_us_ = 300;
   bool hold_syncs_ = false;
+  bool hold_punches_ = false;
+  std::vector<env::Task> held_punches_;
   std::vector<env::Task> held_syncs_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -126,8 +126,7 @@ TEST_F(DurableWritesTest, AnyOtherChangeNeedsASyncOfTheWholeFile) {
   const std::vector<std::function<void()>> changes = {
       [&] { file = *disk->open(path(), env::OpenMode::kWrite); },
       [&] { write(model.size() + 20'000, 10, false); },
-      [&] { EXPECT_TRUE(file->truncate(model.size() + 50'000)); },
-      [&] { EXPECT_TRUE(file->punch(model.size() + 20'000, 4096)); }, [&] { append(); }};
+      [&] { EXPECT_TRUE(file->truncate(model.size() + 50'000)); }, [&] { append(); }};
   for (std::size_t i = 0; i < changes.size(); ++i) {
     ASSERT_TRUE(sync_between([&] { write(0, 4096, true); }));
     const int calls = sync_calls;

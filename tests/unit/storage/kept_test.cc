@@ -309,6 +309,7 @@ TEST_F(KeptTest, SpaceIsGivenBackAsFastAsItIsTaken) {
   retain(1, 110);
   retain(2, 110);
   store.upkeep();
+  world.settle();
   EXPECT_LT(store.stats().kept_bytes, held / 2);
   check(3, 10'000);
 }
