@@ -5,15 +5,16 @@ import statistics
 from typing import Any, Callable
 
 from rig import Kontiki, kontiki
-from scenarios import Result, Row, brokers_of, checked, cpu_us_per_message
+from scenarios import Result, Row, checked
 from scenarios.producing import KIB, PARTITIONS
+from scenarios.sides import brokers_us, rate
 
 Run = dict[str, Any]
 TURNS = 15
 TURN = {"warmup": 0.3, "seconds": 0.7}
 FIGURES: dict[str, tuple[str, Callable[[Run], float]]] = {
-    "messages": ("1/s", lambda run: run["produced"]["messages_per_second"]),
-    "CPU of brokers": ("us/message", lambda run: cpu_us_per_message(run, brokers_of(run))),
+    "messages": ("1/s", rate),
+    "CPU of brokers": ("us/message", brokers_us),
 }
 
 
