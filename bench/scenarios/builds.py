@@ -2,14 +2,15 @@
 import math
 import os
 import statistics
+from functools import partial
 from typing import Any, Callable
 
-from rig import Kontiki, kontiki
-from scenarios import Result, Row, checked
+from rig import kontiki
+from scenarios import Result, Row, Run
 from scenarios.producing import KIB, PARTITIONS
-from scenarios.sides import brokers_us, rate
+from scenarios.sides import brokers_us, rate, without_plots
+from turns import Turns, take_turns
 
-Run = dict[str, Any]
 TURNS = 15
 TURN = {"warmup": 0.3, "seconds": 0.7}
 FIGURES: dict[str, tuple[str, Callable[[Run], float]]] = {
@@ -26,14 +27,6 @@ def row_of(what: str, unit: str, ours: list[float], others: list[float], other_n
                statistics.median(others), other_name, statistics.median(ratios))
 
 
-def take_turns(sides: tuple[Kontiki, Kontiki], turns: int, load: Run) -> tuple[list[Run], list[Run]]:
-    runs: tuple[list[Run], list[Run]] = ([], [])
-    for turn in range(turns):
-        for side in (1, 0) if turn % 2 else (0, 1):
-            runs[side].append(checked(sides[side].load(**TURN, **load)))
-    return runs
-
-
 def other_build(bench: Any) -> Result:
     """Three brokers beside three of the binary $KONTIKI_OTHER, in turns of a second; without it, beside themselves."""
     many = {"partitions": PARTITIONS, "linger_ms": 5}
@@ -41,14 +34,13 @@ def other_build(bench: Any) -> Result:
              "100 bytes": {"size": 100, "window": bench.count(200_000), **many},
              "1 KiB with a consumer": {"size": KIB, "window": bench.count(20_000), "consumers": 1, **many}}
     other_name = os.environ.get("KONTIKI_OTHER_NAME", "the other build")
-    result = Result()
+    turns, rows = Turns(), []
     for name, load in loads.items():
+        sides = f"{name}, this build", f"{name}, {other_name}"
         with kontiki(3) as ours, kontiki(3, binary=os.environ.get("KONTIKI_OTHER")) as other:
-            our_runs, other_runs = take_turns((ours, other), bench.repeats(TURNS), load)
+            turns.runs |= take_turns(bench, TURNS, {side: partial(servers.load, **TURN, **load)
+                                                    for side, servers in zip(sides, (ours, other))}).runs
         for what, (unit, figure) in FIGURES.items():
-            values = [[figure(run) for run in runs] for runs in (our_runs, other_runs)]
-            result.rows.append(row_of(f"{name}, {what}", unit, values[0], values[1], other_name))
-        for side, runs in (("this build", our_runs), (other_name, other_runs)):
-            result.runs.update({f"{name}, {side}, turn {turn}": run for turn, run in enumerate(runs, 1)})
-    result.plotted = {"latency": [], "time": []}
-    return result
+            values = [[figure(run) for run in turns.runs[side]] for side in sides]
+            rows.append(row_of(f"{name}, {what}", unit, values[0], values[1], other_name))
+    return without_plots(turns, rows)

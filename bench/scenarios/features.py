@@ -5,7 +5,7 @@ from bare_work import cipher_us
 from rig import bare_kafka, kontiki, locked_kontiki
 from scenarios import Result, Row, Run, cpu_us_per_message
 from scenarios.producing import KIB, PARTITIONS
-from scenarios.sides import KEPT, brokers_us, rate, take_turns
+from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
 
 TURNS = 7
 
@@ -22,7 +22,7 @@ def transactions(bench: Any) -> Result:
             "set": ["enable.idempotence=true"]}
     each: dict[str, Any] = {"transaction": 1}
     with kontiki(3) as servers, bare_kafka() as bare:
-        turns = take_turns(bench, TURNS, {
+        turns = warm_turns(bench, TURNS, {
             "light": (servers.load, light), "light, transaction": (servers.load, light | each),
             "alone": (servers.load, alone), "transaction": (servers.load, alone | each),
             "bare program, transaction": (bare.load, alone | each),
@@ -33,7 +33,7 @@ def transactions(bench: Any) -> Result:
     def beside_alone(name: str, side: str, plain: str, at_most: float | None = None) -> Row:
         return Row(name, 1e6 / rates[side], "us", 1e6 / rates[plain], "the message alone", at_most=at_most)
 
-    return turns.result([
+    return without_plots(turns, [
         beside_alone("of 1 message, without a library", "light, transaction", "light", at_most=4),
         beside_alone("of 1 message, with librdkafka", "transaction", "alone", at_most=4),
         beside_alone("  a bare program that replicates the message and the end", "bare program, transaction", "alone"),
@@ -49,7 +49,7 @@ def tls(bench: Any) -> Result:
         plain.create_topic("many", PARTITIONS, **KEPT)
         with locked_kontiki(3) as locked:
             locked.create_topic("many", PARTITIONS, **KEPT)
-            turns = take_turns(bench, TURNS, {"plain, many": (plain.load, many), "TLS, many": (locked.load, many),
+            turns = warm_turns(bench, TURNS, {"plain, many": (plain.load, many), "TLS, many": (locked.load, many),
                                               "plain, alone": (plain.load, alone), "TLS, alone": (locked.load, alone)})
 
     def without(side: str, figure: Callable[[Run], float]) -> tuple[float, str]:
@@ -60,7 +60,7 @@ def tls(bench: Any) -> Result:
     all_us = turns.median("plain, many", lambda run: cpu_us_per_message(run, range(len(run["processes"]))))
     plain_rate, plain_us = without("many", rate), without("many", brokers_us)
     only_cipher = "  if only the time of `openssl speed` came on top"
-    return turns.result([
+    return without_plots(turns, [
         Row("one at a time, median", turns.median("TLS, alone", median_us), "us", *without("alone", median_us)),
         Row("many, messages", turns.median("TLS, many", rate), "1/s", *plain_rate, at_least=0.8),
         Row(only_cipher, plain_rate[0] * all_us / (all_us + 6 * cipher), "1/s", *plain_rate),

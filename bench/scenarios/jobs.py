@@ -1,9 +1,11 @@
 """Queues of `kontiki queue create`: order by key, the cost of a take, and workers that speak HTTP or SQS."""
+import itertools
 import json
 import socket
 import statistics
 import time
 from contextlib import ExitStack
+from functools import partial
 from typing import Any, Callable
 
 from peers.contenders import RABBITMQ
@@ -12,6 +14,7 @@ from scenarios import Result, Row, Run, checked
 from scenarios.in_turn import TURN_SECONDS, installed, warm_servers
 from scenarios.queues import BATCH, WORK_MS, WORKERS
 from scenarios.reading import KIB
+from turns import take_turns
 
 TURNS = 3
 KEYS = 1000
@@ -26,13 +29,17 @@ Load = Callable[[str], Run]  # gets a name for a new queue
 
 def in_turns(bench: Any, result: Result, loads: dict[str, Load], figure: Callable[[Run], float]) -> dict[str, float]:
     """The median figure of each load."""
-    for turn in range(1, bench.repeats(TURNS) + 1):
-        for number, (name, load) in enumerate(loads.items()):
-            run = result.runs[f"{name}, turn {turn}"] = checked(load(f"q{number}-{turn}"))
-            if not run["consumed"]["messages"]:
-                raise RuntimeError(f"{name}: the workers got no job")
-    return {name: statistics.median(figure(run) for its, run in result.runs.items() if its.startswith(f"{name}, turn"))
-            for name in loads}
+    numbers = itertools.count()
+
+    def turn(name: str) -> Run:
+        run = loads[name](f"q{next(numbers)}")
+        if not run["consumed"]["messages"]:
+            raise RuntimeError(f"{name}: the workers got no job")
+        return run
+
+    turns = take_turns(bench, TURNS, {name: partial(turn, name) for name in loads})
+    turns.add_to(result)
+    return {name: turns.median(name, figure) for name in loads}
 
 
 def done_per_second(run: Run) -> float:

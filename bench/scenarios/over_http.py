@@ -6,7 +6,8 @@ from typing import Any
 from rig import Kontiki, kontiki, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
 from scenarios.reading import KIB, PARTITIONS, produce
-from scenarios.sides import KEPT, Turns, brokers_us, rate, take_turns
+from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
+from turns import Turns
 
 BATCH = 1000
 REQUESTS = 6  # under way
@@ -25,20 +26,20 @@ def http_produce(bench: Any) -> Result:
     topic = {"topic": "full", "partitions": PARTITIONS}
     by_kafka = {**topic, "window": bench.count(50_000), "linger_ms": 5, "no_create": True}
     by_http = {**topic, "window": REQUESTS * batch, "set": [f"batch={batch}"]}
-    turns, rows = Turns({}), []
+    turns, rows = Turns(), []
     for count in (3,) if bench.tiny else (3, 1):
         name = f"{count} broker{'s' if count > 1 else ''}"
         kafka, http = f"{name}, librdkafka", f"{name}, HTTP"
         with kontiki(count) as servers:
             servers.create_topic("full", PARTITIONS, **KEPT)
             sides = {kafka: (servers.load, by_kafka), http: (servers.load_by_http, by_http)}
-            turns.runs |= take_turns(bench, TURNS, sides).runs
+            turns.runs |= warm_turns(bench, TURNS, sides).runs
         rows += [Row(f"{name}, messages", turns.median(http, rate), "1/s", turns.median(kafka, rate), "librdkafka",
                      at_least=0.5),
                  Row(f"{name}, CPU of brokers", turns.median(http, brokers_us), "us/message",
                      turns.median(kafka, brokers_us), "librdkafka", at_most=2),
                  Row(f"{name}, cores that the brokers use", turns.median(http, brokers_cores), "cores")]
-    return turns.result(rows)
+    return without_plots(turns, rows)
 
 
 def produce_beside_listeners(servers: Kontiki, bench: Any, count: int) -> Run:

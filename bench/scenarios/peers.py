@@ -5,11 +5,12 @@ from contextlib import ExitStack
 from typing import Any, Callable, Iterator
 
 from bare_work import append_bytes_per_second
+from field import TURN_SECONDS, Field, Load
 from peers import NODES, programs
 from peers.contenders import BARE_KAFKA, FLUSHING_KAFKA, KAFKA, KONTIKI, NATS, REDIS, VALKEY, Contender
 from peers.kafka import kafka_version
 from scenarios import Result, Row, Run, available
-from turns import STOLEN_SHARE_MAX, TURN_SECONDS, Field, Load, stolen_share
+from turns import STOLEN_SHARE_MAX, order_in_round, stolen_share
 
 LOADS = [
     Load("large_batches", "batches of 250 KiB, 12 partitions, 24 connections", 2, producers=24, batch=250,
@@ -39,8 +40,7 @@ def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) ->
     for number in range(bench.repeats(ROUNDS_MAX)):
         begin, repeat_seconds = time.monotonic(), field.repeat_seconds
         for load in loads:
-            contenders = [one for one in field.contenders if load.applies_to(one)]
-            for one in contenders[::-1] if number % 2 else contenders:
+            for one in order_in_round(number, [one for one in field.contenders if load.applies_to(one)]):
                 run = field.turn(one, load)
                 turns.setdefault((load, one), []).append(run)
                 flow = load.flow(run)

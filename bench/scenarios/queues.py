@@ -1,14 +1,17 @@
 """Kontiki as a queue: many workers on one partition, rounds beside other queues, and records that wait."""
-import statistics
+import itertools
 import time
 from contextlib import ExitStack
+from functools import partial
 from typing import Any
 
 from peers.contenders import KONTIKI
-from rig import Kontiki, kontiki, wait_until
+from rig import Kontiki, Servers, kontiki, wait_until
 from scenarios import Result, Row, Run, brokers_of, checked, median_p99_us
 from scenarios.in_turn import TURN_SECONDS, installed, warm_servers
 from scenarios.reading import KIB, produce
+from scenarios.sides import rate
+from turns import take_turns
 
 WORKERS = 100
 WORK_MS = 5
@@ -43,22 +46,21 @@ def rounds(bench: Any) -> Result:
     """Put in, take, acknowledge, one at a time, 1 KiB: beside RabbitMQ's quorum queue and Redis Streams, in turns."""
     result = Result()
     others = list(installed(bench, result))
-    runs: dict[str, list[Run]] = {one.name: [] for one in (KONTIKI, *others)}
+    numbers = itertools.count()
+
+    def turn(servers: Servers, settings: Any) -> Run:
+        return dict(servers.load(topic=f"turn{next(numbers)}", size=KIB, window=1, rounds=True, consumers=1, take=1,
+                                 set=settings, warmup=bench.warmup(0.5), seconds=min(TURN_SECONDS, bench.seconds)))
+
     with ExitStack() as running:
         servers = [(one, running.enter_context(warm_servers(bench, one))) for one in (KONTIKI, *others)]
         servers[0][1].wait_for_queues()
-        for turn in range(1, bench.repeats(ROUND_TURNS) + 1):
-            for one, its in servers:
-                run = checked(its.load(topic=f"turn{turn}", size=KIB, window=1, rounds=True, consumers=1, take=1,
-                                       set=one.set, warmup=bench.warmup(0.5), seconds=min(TURN_SECONDS, bench.seconds)))
-                runs[one.name].append(run)
-                result.runs[f"{one.name}, turn {turn}"] = run
-    rate = {name: statistics.median(run["produced"]["messages_per_second"] for run in its)
-            for name, its in runs.items()}
-    ours, our_p99 = rate[KONTIKI.name], median_p99_us(runs[KONTIKI.name])
+        turns = take_turns(bench, ROUND_TURNS, {one.name: partial(turn, its, one.set) for one, its in servers})
+    turns.add_to(result)
+    ours, our_p99 = turns.median(KONTIKI.name, rate), median_p99_us(turns.runs[KONTIKI.name])
     for peer in others:
-        result.rows += [Row("rounds", ours, "1/s", rate[peer.name], peer.name, at_least=1),
-                        Row("a round, p99", our_p99, "us", median_p99_us(runs[peer.name]), peer.name, at_most=1)]
+        result.rows += [Row("rounds", ours, "1/s", turns.median(peer.name, rate), peer.name, at_least=1),
+                        Row("a round, p99", our_p99, "us", median_p99_us(turns.runs[peer.name]), peer.name, at_most=1)]
     if not others:
         result.rows += [Row("rounds", ours, "1/s"), Row("a round, p99", our_p99, "us")]
     return result

@@ -1,12 +1,10 @@
-"""Two or more ways to use warm Kontiki brokers, which take short turns, so that a noisy machine meets them alike."""
-import statistics
-from dataclasses import dataclass
+"""Two or more ways to use Kontiki brokers, which are warmed first and then take turns."""
 from functools import partial
 from typing import Any, Callable
 
 from scenarios import Result, Row, Run, brokers_of, checked, cpu_us_per_message
 from scenarios.producing import KIB
-from turns import STOLEN_SHARE_MAX, TRIES, stolen_share
+from turns import Turn, Turns, take_turns
 
 WARMING_TURNS = 3
 TURN_SECONDS = 1.5
@@ -15,38 +13,18 @@ KEPT = {"retention.bytes": 64 << 20, "segment.bytes": 32 << 20}  # the turns wri
 Side = tuple[Callable[..., Run], dict[str, Any]]  # starts a load, and has its options
 
 
-@dataclass
-class Turns:
-    """The runs of each side."""
-
-    runs: dict[str, list[Run]]
-
-    def median(self, side: str, figure: Callable[[Run], float]) -> float:
-        return statistics.median(map(figure, self.runs[side]))
-
-    def result(self, rows: list[Row]) -> Result:
-        named = {f"{side}, turn {turn}": run for side, runs in self.runs.items() for turn, run in enumerate(runs, 1)}
-        return Result(rows, named, plotted={"latency": [], "time": []}, has_turns=True)
-
-
-def quietest(load: Callable[[], Run], tries: int) -> Run:
-    runs = [checked(load())]
-    while stolen_share(runs[-1]) > STOLEN_SHARE_MAX and len(runs) < tries:
-        runs.append(checked(load()))
-    return min(runs, key=stolen_share)
-
-
-def take_turns(bench: Any, counted: int, sides: dict[str, Side]) -> Turns:
+def warm_turns(bench: Any, rounds: int, sides: dict[str, Side]) -> Turns:
     """Messages have 1 KiB. The first turns warm the servers, and are left out."""
     times = {"size": KIB, "warmup": bench.warmup(0.5), "seconds": min(TURN_SECONDS, bench.seconds)}
-
-    def turn(tries: int) -> dict[str, Run]:
-        return {side: quietest(partial(load, **times, **options), tries) for side, (load, options) in sides.items()}
-
+    loads: dict[str, Turn] = {side: partial(load, **times, **options) for side, (load, options) in sides.items()}
     for _ in range(0 if bench.tiny else WARMING_TURNS):
-        turn(1)
-    turns = [turn(bench.repeats(TRIES)) for _ in range(bench.repeats(counted))]
-    return Turns({side: [one[side] for one in turns] for side in sides})
+        for turn in loads.values():
+            checked(turn())
+    return take_turns(bench, rounds, loads)
+
+
+def without_plots(turns: Turns, rows: list[Row]) -> Result:
+    return turns.add_to(Result(rows, plotted={"latency": [], "time": []}))
 
 
 def rate(run: Run) -> float:
