@@ -2,7 +2,6 @@
 import fcntl
 import mmap
 import os
-import subprocess
 import tempfile
 import time
 from collections import Counter
@@ -12,15 +11,6 @@ from pathlib import Path
 
 PIECE_BYTES = 4 << 20
 FILE_BYTES_MAX = 5 << 30
-TLS_RECORD_BYTES = 16384
-
-
-def cipher_us(size: int) -> float:
-    """The CPU time in which OpenSSL encrypts so many bytes with its default cipher of TLS 1.3."""
-    words = ["openssl", "speed", "-mr", "-seconds", "1", "-bytes", str(TLS_RECORD_BYTES), "-evp", "aes-256-gcm"]
-    lines = subprocess.run(words, capture_output=True, text=True, check=True).stdout.splitlines()
-    bytes_per_second = next(float(line.rpartition(":")[2]) for line in lines if line.startswith("+F:"))
-    return size / bytes_per_second * 1e6
 
 
 def append_times(files: int, seconds: float) -> list[float]:

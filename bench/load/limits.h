@@ -36,6 +36,11 @@ struct BandwidthLimit {
   double cpu_ns_per_byte = 0;
 };
 
+struct StreamCost {
+  double send_cpu_ns_per_byte = 0;
+  double receive_cpu_ns_per_byte = 0;
+};
+
 struct NetworkLimit {
   std::size_t message_bytes = 0;
   Latencies round_trip;  // of a message and its echo, two blocking threads, TCP over the loopback
@@ -69,6 +74,7 @@ std::vector<BandwidthLimit> measure_bandwidths(const LimitOptions& options);
 NetworkLimit measure_network(const LimitOptions& options);
 ReplicatedLimit measure_replicated_latency(const LimitOptions& options);  // no bandwidths
 ReplicatedLimit measure_replicated(const LimitOptions& options);
+StreamCost measure_tls_overhead(const LimitOptions& options);  // beside the same stream without TLS
 Limits measure_limits(const LimitOptions& options);
 
 double thread_cpu_seconds();  // of the calling thread
@@ -76,5 +82,6 @@ double process_cpu_seconds();
 
 std::string report(const Limits& limits);
 std::string report(const ReplicatedLimit& limit);
+std::string report(const StreamCost& cost);
 
 }  // namespace kontiki::bench

@@ -164,6 +164,8 @@ int main(int argc, char** argv) {
     one->add_option("--folder", limits.folder, "on the file system to measure");
     one->add_option("--seconds", limits.seconds, "of each measurement");
   }
+  CLI::App* tls = app.add_subcommand("tls", "measure the CPU time that OpenSSL adds to a bare stream");
+  tls->add_option("--seconds", limits.seconds, "with TLS, and as many without");
   CLI::App* bare = app.add_subcommand(
       "bare-kafka", "be a broker for producers that does nothing but replicate, until it is killed");
   std::uint16_t port = 0;
@@ -181,6 +183,10 @@ int main(int argc, char** argv) {
   if (light->parsed()) return load.run(kontiki::bench::run_light);
   if (creating->parsed()) return load.create_topic();
   if (bare->parsed()) kontiki::bench::serve_bare_kafka(limits.folder, port);
+  if (tls->parsed()) {
+    fmt::print("{}\n", report(measure_tls_overhead(limits)));
+    return 0;
+  }
   if (listing->parsed()) {
     fmt::print("[\"{}\"]\n", fmt::join(kontiki::bench::driver_names(), "\", \""));
     return 0;

@@ -1,13 +1,13 @@
 """What TLS and transactions cost beside Kontiki's plain mode. Both sides take turns on warm brokers."""
 from typing import Any, Callable
 
-from bare_work import cipher_us
-from rig import bare_kafka, kontiki, locked_kontiki
+from rig import bare_kafka, call, kontiki, locked_kontiki
 from scenarios import Result, Row, Run, cpu_us_per_message
 from scenarios.producing import KIB, PARTITIONS
 from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
 
 TURNS = 7
+BARE_SECONDS = 3
 
 
 def median_us(run: Run) -> float:
@@ -56,13 +56,14 @@ def tls(bench: Any) -> Result:
         return turns.median(f"plain, {side}", figure), "without TLS"
 
     # The leader decrypts a byte and encrypts it twice, and each follower decrypts it. The client encrypts it once more.
-    cipher = cipher_us(KIB)
+    added = call("tls", "--seconds", min(BARE_SECONDS, bench.seconds))
+    send_us, receive_us = (added[f"{way}_cpu_ns_per_byte"] * KIB / 1000 for way in ("send", "receive"))
     all_us = turns.median("plain, many", lambda run: cpu_us_per_message(run, range(len(run["processes"]))))
     plain_rate, plain_us = without("many", rate), without("many", brokers_us)
-    only_cipher = "  if only the time of `openssl speed` came on top"
+    only_bare = "  if TLS cost only as much as in a bare stream"
     return without_plots(turns, [
         Row("one at a time, median", turns.median("TLS, alone", median_us), "us", *without("alone", median_us)),
         Row("many, messages", turns.median("TLS, many", rate), "1/s", *plain_rate, at_least=0.8),
-        Row(only_cipher, plain_rate[0] * all_us / (all_us + 6 * cipher), "1/s", *plain_rate),
+        Row(only_bare, plain_rate[0] * all_us / (all_us + 3 * send_us + 3 * receive_us), "1/s", *plain_rate),
         Row("many, CPU of brokers", turns.median("TLS, many", brokers_us), "us/message", *plain_us, at_most=1.4),
-        Row(only_cipher, plain_us[0] + 5 * cipher, "us/message", *plain_us)])
+        Row(only_bare, plain_us[0] + 2 * send_us + 3 * receive_us, "us/message", *plain_us)])
