@@ -10,7 +10,7 @@ from typing import Any, Callable
 import machine
 from bare_work import appended_bytes_of_each_second, copy_bytes_per_second
 from bounds import disk_bytes_per_second
-from rig import Kontiki, kontiki, series
+from rig import Kontiki, kontiki, series, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
 from scenarios.reading import KIB, MIB, PARTITIONS
 
@@ -18,7 +18,7 @@ RETAINED_BYTES = 256 * MIB  # of each partition; three brokers then need about 2
 MINUTES = 10
 BATCH = 250
 FILL_SECONDS_MAX = 300
-LOOK_SECONDS = 0.25  # a look starts a command, which is noise
+LOOK_SECONDS = 0.25
 PROBE_SECONDS = 1
 PROBES_AFTER = 5
 
@@ -85,10 +85,14 @@ def probes_beside(work: Callable[[], float], one_probe: Callable[[], Run]) -> tu
 
 
 def wait_until_filled(servers: Kontiki) -> float:
-    """Returns the time at which all replicas were in step."""
+    """Returns the time at which all replicas were in step. It reads a metric first, since each command is noise."""
+    others = servers.brokers[:-1]
+    wait_until("no replica is behind", lambda: not any(series(others, "kontiki_partitions_under_replicated").values()),
+               FILL_SECONDS_MAX, LOOK_SECONDS)
+    servers.host.wait_in_step(others, "full", servers.replicas, FILL_SECONDS_MAX, every=LOOK_SECONDS)
+    filled_at = time.monotonic()
     servers.brokers[-1].wait_ready(FILL_SECONDS_MAX)
-    servers.host.wait_in_step(servers.brokers, "full", servers.replicas, FILL_SECONDS_MAX, every=LOOK_SECONDS)
-    return time.monotonic()
+    return filled_at
 
 
 def returning(bench: Any) -> Result:
