@@ -6,6 +6,7 @@
 #include "model/ids.h"
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 namespace kontiki {
@@ -32,7 +33,11 @@ struct EntryHeader {
 struct Entry {
   EntryHeader header;
   Slice payload;
-  friend bool operator==(const Entry&, const Entry&) = default;
+  // The CRC-32C of a large payload, from its frame or from Store::append(). Later checksums are joined from it.
+  std::optional<std::uint32_t> payload_crc = std::nullopt;
+  friend bool operator==(const Entry& a, const Entry& b) {
+    return a.header == b.header && a.payload == b.payload;
+  }
 };
 
 // What a raft member must never forget: durable before any answer that follows from it. (Raft paper,

@@ -14,7 +14,8 @@
 namespace kontiki::multiraft {
 namespace {
 
-constexpr std::size_t kCopiedBytesMax = 512;  // a copy of so many costs less than one more piece
+constexpr std::size_t kCopiedBytesMax = 512;       // a copy of so many costs less than one more piece
+constexpr std::size_t kOwnCrcBytesMin = 8u << 10;  // of a payload; a smaller one is read again faster
 
 enum class Type : std::uint8_t {
   kHello = 1,
@@ -33,7 +34,7 @@ enum class Type : std::uint8_t {
 // Writes a frame's meta section and collects the payload pieces that follow it.
 struct FrameWriter {
   ByteWriter& meta;
-  std::vector<Slice>& payload;
+  FramePayload& payload;
 
   Type operator()(const Hello& f) const {
     meta.fixed(f.magic);
@@ -89,7 +90,7 @@ struct FrameWriter {
     meta.fixed(f.number);
     meta.fixed(f.bytes);
     meta.fixed(f.at);
-    payload.push_back(f.state);
+    payload.add(f.state);
     return Type::kSnapshotTransfer;
   }
   Type operator()(const SnapshotWanted& f) const {
@@ -110,12 +111,12 @@ struct FrameWriter {
   }
   Type operator()(const Call& f) const {
     meta.fixed(f.id);
-    payload.push_back(f.request);
+    payload.add(f.request);
     return Type::kCall;
   }
   Type operator()(const Answer& f) const {
     meta.fixed(f.id);
-    payload.push_back(f.answer);
+    payload.add(f.answer);
     return Type::kAnswer;
   }
   Type operator()(const Relay& f) const {
@@ -241,6 +242,34 @@ Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& pay
   return unexpected(FrameError::kUnknownType);
 }
 
+Result<Frame, FrameError> take_whole_frame(const Slice& body) {
+  ByteReader in(body.bytes());
+  const auto type = static_cast<Type>(in.fixed<std::uint8_t>());
+  const auto meta_bytes = in.fixed<std::uint32_t>();
+  ByteReader meta(in.raw(meta_bytes));
+  if (!in.ok()) return unexpected(FrameError::kMalformed);
+  auto frame = take_frame(type, meta, body.sub(body.size() - in.left()));
+  // What a newer node adds to its greeting is no reason not to tell it why it is refused.
+  const auto* hello = frame ? std::get_if<Hello>(&*frame) : nullptr;
+  const bool is_foreign = hello != nullptr && hello->version != kPeerVersion;
+  if (frame && !meta.at_end() && !is_foreign) return unexpected(FrameError::kMalformed);
+  return frame;
+}
+
+// The CRC of the body that holds these messages. Large entries keep their part of it for the log.
+std::uint32_t crc_by_entries(Bytes body, RaftMessages& frame) {
+  std::uint32_t crc = 0;
+  for (RaftMessage& message : frame.messages)
+    for (Entry& entry : message.entries) {
+      if (entry.payload.size() < kOwnCrcBytesMin) continue;
+      const auto before = static_cast<std::size_t>(entry.payload.data() - body.data());
+      entry.payload_crc = crc32c(entry.payload.bytes());
+      crc = crc32c(entry.payload.bytes(), crc32c(body.first(before), crc), entry.payload_crc);
+      body = body.subspan(before + entry.payload.size());
+    }
+  return crc32c(body, crc);
+}
+
 }  // namespace
 
 const char* to_string(FrameError error) {
@@ -257,8 +286,8 @@ const char* to_string(FrameError error) {
 
 std::vector<Slice> encode_frame(const Frame& frame) {
   ByteWriter meta;
-  std::vector<Slice> pieces(1);
-  const Type type = std::visit(FrameWriter{meta, pieces}, frame);
+  FramePayload payload{.pieces = std::vector<Slice>(1)};  // the first is for the head
+  const Type type = std::visit(FrameWriter{meta, payload}, frame);
 
   ByteWriter head;
   head.fixed(std::uint32_t{0});  // length and CRC, patched below
@@ -266,17 +295,16 @@ std::vector<Slice> encode_frame(const Frame& frame) {
   head.fixed(static_cast<std::uint8_t>(type));
   head.fixed(static_cast<std::uint32_t>(meta.size()));
   head.raw(meta.bytes());
+  const std::size_t length = head.size() - kFrameHeaderBytes + payload.bytes;
+  const std::uint32_t crc =
+      crc32c_join(crc32c(head.bytes().subspan(kFrameHeaderBytes)), payload.crc, payload.bytes);
+
+  std::vector<Slice> pieces = std::move(payload.pieces);
   const auto large = std::find_if(pieces.begin() + 1, pieces.end(),
                                   [](const Slice& piece) { return piece.size() > kCopiedBytesMax; });
   for (auto small = pieces.begin() + 1; small != large; ++small) head.raw(small->bytes());
   pieces.erase(pieces.begin() + 1, large);
 
-  std::size_t length = head.size() - kFrameHeaderBytes;
-  std::uint32_t crc = crc32c(head.bytes().subspan(kFrameHeaderBytes));
-  for (std::size_t i = 1; i < pieces.size(); ++i) {
-    length += pieces[i].size();
-    crc = crc32c(pieces[i].bytes(), crc);
-  }
   CHECK(length <= limits::kPeerFrameBytesMax, "a frame outgrew its bound");
   const auto length32 = static_cast<std::uint32_t>(length);
   std::memcpy(head.data(), &length32, sizeof length32);
@@ -297,18 +325,12 @@ std::optional<FrameHeader> decode_frame_header(const Slice& bytes) {
 }
 
 Result<Frame, FrameError> decode_frame(const FrameHeader& header, const Slice& body) {
-  if (body.size() != header.length || crc32c(body.bytes()) != header.crc)
-    return unexpected(FrameError::kBadCrc);
-  ByteReader in(body.bytes());
-  const auto type = static_cast<Type>(in.fixed<std::uint8_t>());
-  const auto meta_bytes = in.fixed<std::uint32_t>();
-  ByteReader meta(in.raw(meta_bytes));
-  if (!in.ok()) return unexpected(FrameError::kMalformed);
-  auto frame = take_frame(type, meta, body.sub(body.size() - in.left()));
-  // What a newer node adds to its greeting is no reason not to tell it why it is refused.
-  const auto* hello = frame ? std::get_if<Hello>(&*frame) : nullptr;
-  const bool is_foreign = hello != nullptr && hello->version != kPeerVersion;
-  if (frame && !meta.at_end() && !is_foreign) return unexpected(FrameError::kMalformed);
+  if (body.size() != header.length) return unexpected(FrameError::kBadCrc);
+  auto frame = take_whole_frame(body);
+  auto* messages = frame ? std::get_if<RaftMessages>(&*frame) : nullptr;
+  const std::uint32_t crc =
+      messages == nullptr ? crc32c(body.bytes()) : crc_by_entries(body.bytes(), *messages);
+  if (crc != header.crc) return unexpected(FrameError::kBadCrc);
   return frame;
 }
 

@@ -36,7 +36,7 @@ Compactor::Copy::Copy(const Segment& original, std::size_t index_interval_bytes)
 
 void Compactor::Copy::add(LogId log_id, const EntryHeader& header, const Slice& payload) {
   Buffer head(kSegmentEntryBytes);
-  encode_segment_entry(log_id, header, payload, head.data());
+  encode_segment_entry(log_id, {header, payload}, head.data());
   pieces.emplace_back(head);
   if (!payload.empty()) pieces.push_back(payload);
   indexer.add(header, payload.size(), kSegmentEntryBytes + payload.size());

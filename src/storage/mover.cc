@@ -167,7 +167,7 @@ void Mover::carry(Log& log, bool all) {
   for (Index i = first; i <= log.tail.last(); ++i) {
     TailEntry& item = log.tail.at(i);
     if (item.file > file_) continue;
-    wal_.stage_append(RecordType::kCarry, log.id, item.entry.header, item.entry.payload);
+    wal_.stage_append(RecordType::kCarry, log.id, item.entry);
     item.file = wal_.staging_file();
   }
 }

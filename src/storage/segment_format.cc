@@ -31,11 +31,14 @@ EntryHead head_of(const EntryHeader& header, std::size_t payload_bytes, std::uin
   return head;
 }
 
-std::uint32_t crc_of(LogId log_id, Bytes head, const Slice& payload) {
-  return crc32c(payload.bytes(), crc32c(head, seed_of(log_id)));
+std::uint32_t crc_of(LogId log_id, Bytes head, const Slice& payload,
+                     std::optional<std::uint32_t> payload_crc) {
+  return crc32c(payload.bytes(), crc32c(head, seed_of(log_id)), payload_crc);
 }
 
-void encode_entry(std::uint32_t crc, const EntryHead& head, std::byte* out) {
+void encode_entry(LogId log_id, const Entry& entry, std::uint32_t flags, std::byte* out) {
+  const EntryHead head = head_of(entry.header, entry.payload.size(), flags);
+  const std::uint32_t crc = crc_of(log_id, head, entry.payload, entry.payload_crc);
   std::memcpy(out, &crc, 4);
   std::memcpy(out + 4, head.data(), head.size());
 }
@@ -95,19 +98,13 @@ std::optional<KeptPlace> decode_kept_place(Bytes bytes, std::uint32_t version, s
   return place;
 }
 
-void encode_segment_entry(LogId log_id, const EntryHeader& header, const Slice& payload, std::byte* out) {
-  const EntryHead head = head_of(header, payload.size(), 0);
-  encode_entry(crc_of(log_id, head, payload), head, out);
+void encode_segment_entry(LogId log_id, const Entry& entry, std::byte* out) {
+  encode_entry(log_id, entry, 0, out);
 }
 
-void encode_kept_entry(const EntryHeader& header, std::size_t payload_bytes, std::uint32_t crc,
-                       const KeptPlace& place, std::byte* out) {
-  encode_entry(crc, head_of(header, payload_bytes, kIsKept), out);
+void encode_kept_entry(LogId log_id, const Entry& entry, const KeptPlace& place, std::byte* out) {
+  encode_entry(log_id, entry, kIsKept, out);
   encode_kept_place(place, out + kSegmentEntryBytes);
-}
-
-std::uint32_t kept_entry_crc(LogId log_id, const EntryHeader& header, const Slice& payload) {
-  return crc_of(log_id, head_of(header, payload.size(), kIsKept), payload);
 }
 
 std::optional<SegmentEntry> decode_segment_entry(Bytes bytes) {
@@ -127,7 +124,7 @@ std::optional<SegmentEntry> decode_segment_entry(Bytes bytes) {
 bool is_intact(LogId log_id, Bytes entry, const Slice& payload) {
   std::uint32_t crc = 0;
   std::memcpy(&crc, entry.data(), 4);
-  return crc == crc_of(log_id, entry.subspan(4, kSegmentEntryBytes - 4), payload);
+  return crc == crc_of(log_id, entry.subspan(4, kSegmentEntryBytes - 4), payload, std::nullopt);
 }
 
 std::uint16_t command_share(std::uint64_t command_bytes, std::uint64_t all_bytes) {

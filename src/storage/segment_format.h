@@ -49,12 +49,9 @@ struct KeptPlace {
 std::optional<KeptPlace> decode_kept_place(Bytes bytes, std::uint32_t version, std::size_t payload_bytes);
 
 // The fixed part of an entry; the payload follows. The checksum covers log, length, header and payload.
-void encode_segment_entry(LogId log_id, const EntryHeader& header, const Slice& payload, std::byte* out);
+void encode_segment_entry(LogId log_id, const Entry& entry, std::byte* out);
 // That of an entry whose payload is kept elsewhere, and its place.
-// `crc`: kept_entry_crc(), which is not that of an entry with its payload behind it.
-void encode_kept_entry(const EntryHeader& header, std::size_t payload_bytes, std::uint32_t crc,
-                       const KeptPlace& place, std::byte* out);
-std::uint32_t kept_entry_crc(LogId log_id, const EntryHeader& header, const Slice& payload);
+void encode_kept_entry(LogId log_id, const Entry& entry, const KeptPlace& place, std::byte* out);
 struct SegmentEntry {
   std::uint32_t crc = 0;
   std::uint32_t payload_bytes = 0;

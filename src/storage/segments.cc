@@ -246,14 +246,12 @@ bool Segments::write_entries(const Log& log, std::uint64_t at, const Places& pla
     end += bytes_in_segment(item.entry, place);
     ends_with_hole = place && place->hole_bytes != 0;
     if (place) {
-      const std::uint32_t crc =
-          item.kept_crc ? *item.kept_crc : kept_entry_crc(log.id, item.entry.header, payload);
-      encode_kept_entry(item.entry.header, payload.size(), crc, *place, own.data() + filled);
+      encode_kept_entry(log.id, item.entry, *place, own.data() + filled);
       filled += kSegmentEntryBytes + kKeptPlaceBytes;
       if (ends_with_hole && !write_pieces()) return false;
       continue;
     }
-    encode_segment_entry(log.id, item.entry.header, payload, own.data() + filled);
+    encode_segment_entry(log.id, item.entry, own.data() + filled);
     const Bytes gathered = gathered_of(i);
     std::ranges::copy(gathered, own.data() + filled + kSegmentEntryBytes);
     filled += kSegmentEntryBytes + gathered.size();

@@ -1,5 +1,6 @@
 #include "storage/store.h"
 
+#include "base/crc32c.h"
 #include "storage/codec.h"
 #include "storage/store_parts.h"
 
@@ -96,17 +97,15 @@ void Store::append(LogId log_id, std::span<const Entry> entries) {
     to.cut_terms(first);
   }
   Index next = first;
-  for (const auto& entry : entries) {
+  for (Entry entry : entries) {
     CHECK(entry.header.index == next, "indexes follow on one by one");
-    parts_->wal.stage_append(RecordType::kAppend, log_id, entry.header, entry.payload);
+    // The payload is in the processor's cache now. For its frames and files it would have to come from memory again.
+    if (!entry.payload_crc && entry.payload.size() >= parts_->options.kept_payload_bytes_min)
+      entry.payload_crc = crc32c(entry.payload.bytes());
+    parts_->wal.stage_append(RecordType::kAppend, log_id, entry);
     parts_->mover.count_fresh(kEntryHeaderBytes + parts_->options.entry_memory_bytes + entry.payload.size());
     to.push_term(entry.header.term, next);
-    // Now, while the payload is in the processor's cache: when its file is emptied it would have to come
-    // from memory once more, only for this.
-    std::optional<std::uint32_t> kept_crc;
-    if (entry.payload.size() >= parts_->options.kept_payload_bytes_min)
-      kept_crc = kept_entry_crc(log_id, entry.header, entry.payload);
-    to.tail.push({entry, parts_->wal.staging_file(), kept_crc});
+    to.tail.push({std::move(entry), parts_->wal.staging_file()});
     ++next;
   }
 }

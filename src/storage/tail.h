@@ -7,15 +7,12 @@
 #include "model/entry.h"
 
 #include <cstdint>
-#include <optional>
 
 namespace kontiki::storage {
 
 struct TailEntry {
   Entry entry;
   std::uint64_t file = 0;  // WAL file of its newest record
-  // What kept_entry_crc() gives, if it was asked when the payload was at hand.
-  std::optional<std::uint32_t> kept_crc = std::nullopt;
 };
 
 class Tail {

@@ -97,14 +97,14 @@ void Wal::count_staged(std::size_t before) {
   staged_bytes_ += staged_.back().batch.body_bytes() - before;
 }
 
-void Wal::stage_append(RecordType type, LogId log_id, const EntryHeader& header, const Slice& payload) {
-  files_[staging_file_].count_entry(log_id, header.index);
+void Wal::stage_append(RecordType type, LogId log_id, const Entry& entry) {
+  files_[staging_file_].count_entry(log_id, entry.header.index);
   ++entries_;
   Staged& to = staging();
   const std::size_t before = to.batch.body_bytes();
-  const std::size_t at = to.batch.append(type, log_id, header, payload);
-  if (payload.size() >= large_bytes_min_)
-    to.large.push_back({log_id, header.index, at, static_cast<std::uint32_t>(payload.size())});
+  const std::size_t at = to.batch.append(type, log_id, entry);
+  if (entry.payload.size() >= large_bytes_min_)
+    to.large.push_back({log_id, entry.header.index, at, static_cast<std::uint32_t>(entry.payload.size())});
   count_staged(before);
 }
 

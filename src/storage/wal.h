@@ -63,7 +63,7 @@ class Wal {
   static std::string spare_path(const std::string& dir) { return dir + "/" + kSpareName; }
   static constexpr const char* kSpareName = "spare";
 
-  void stage_append(RecordType type, LogId log_id, const EntryHeader& header, const Slice& payload);
+  void stage_append(RecordType type, LogId log_id, const Entry& entry);
   void stage_state(RecordType type, LogId log_id, const LogState& state);
   void stage_remove(LogId log_id);
   void stage_seal();  // only to have something to flush

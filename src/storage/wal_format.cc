@@ -124,13 +124,13 @@ void BatchBuilder::own(Bytes bytes) {
   body_bytes_ += bytes.size();
 }
 
-std::size_t BatchBuilder::append(RecordType type, LogId log_id, const EntryHeader& header,
-                                 const Slice& payload) {
+std::size_t BatchBuilder::append(RecordType type, LogId log_id, const Entry& entry) {
+  const Slice& payload = entry.payload;
   CHECK(payload.size() <= kPayloadBytesMax, "an entry's payload is larger than the log takes");
   std::array<std::byte, 9 + kEntryHeaderBytes + 4> head;
   head[0] = static_cast<std::byte>(type);
   std::memcpy(head.data() + 1, &log_id.value, 8);
-  encode_entry_header(header, head.data() + 9);
+  encode_entry_header(entry.header, head.data() + 9);
   const auto length = static_cast<std::uint32_t>(payload.size());
   std::memcpy(head.data() + 9 + kEntryHeaderBytes, &length, 4);
   own(head);
@@ -139,7 +139,7 @@ std::size_t BatchBuilder::append(RecordType type, LogId log_id, const EntryHeade
   if (payload.size() <= kCopiedPayloadBytesMax) {
     own(payload.bytes());
   } else {
-    cuts_.push_back({own_.size(), payload});
+    cuts_.push_back({own_.size(), payload, entry.payload_crc});
     body_bytes_ += payload.size();
   }
   return at;
@@ -173,17 +173,19 @@ std::vector<Slice> BatchBuilder::finish(WalBatchHeader& header, const Uuid& stor
   std::vector<Slice> pieces;
   pieces.emplace_back();  // the header, known last
   const Slice own_bytes = Slice::copy_of(Bytes(own_));
+  header.body_crc = 0;
+  const auto add = [&](Slice piece, std::optional<std::uint32_t> crc) {
+    header.body_crc = crc32c(piece.bytes(), header.body_crc, crc);
+    pieces.push_back(std::move(piece));
+  };
   std::size_t at = 0;
   for (auto& cut : cuts_) {
-    if (cut.own_end > at) pieces.push_back(own_bytes.sub(at, cut.own_end - at));
+    if (cut.own_end > at) add(own_bytes.sub(at, cut.own_end - at), std::nullopt);
     at = cut.own_end;
-    pieces.push_back(std::move(cut.payload));
+    add(std::move(cut.payload), cut.payload_crc);
   }
-  if (at < own_bytes.size()) pieces.push_back(own_bytes.sub(at));
+  if (at < own_bytes.size()) add(own_bytes.sub(at), std::nullopt);
 
-  header.body_crc = 0;
-  for (std::size_t i = 1; i < pieces.size(); ++i)
-    header.body_crc = crc32c(pieces[i].bytes(), header.body_crc);
   header.body_bytes = static_cast<std::uint32_t>(body_bytes_);
   header.records = records_;
   ByteWriter out;

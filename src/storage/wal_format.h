@@ -97,7 +97,7 @@ inline std::size_t batch_bytes(const WalBatchHeader& header) {  // on disk, with
 class BatchBuilder {
  public:
   // Gives the byte of the body at which the payload begins.
-  std::size_t append(RecordType type, LogId log_id, const EntryHeader& header, const Slice& payload);
+  std::size_t append(RecordType type, LogId log_id, const Entry& entry);
   void state(RecordType type, LogId log_id, const LogState& state);
   void plain(RecordType type, LogId log_id);  // kRemove, kSeal
 
@@ -111,6 +111,7 @@ class BatchBuilder {
   struct Cut {
     std::size_t own_end;  // bytes of own_ that stand before the payload
     Slice payload;
+    std::optional<std::uint32_t> payload_crc;
   };
   void own(Bytes bytes);
   std::vector<std::byte> own_;  // record heads and small payloads

@@ -54,7 +54,7 @@ void add_record(ByteReader& in, storage::BatchBuilder& out) {
     header.base_offset = Offset{static_cast<std::int64_t>(number(in))};
     header.offset_count = static_cast<std::uint32_t>(number(in));
     header.kind = static_cast<EntryKind>(in.fixed<std::uint8_t>() % 5);
-    out.append(type, log_id, header, Slice::copy_of(std::string(in.fixed<std::uint8_t>() % 32, 'x')));
+    out.append(type, log_id, {header, Slice::copy_of(std::string(in.fixed<std::uint8_t>() % 32, 'x'))});
   } else {
     out.plain(type, log_id);
   }

@@ -309,7 +309,7 @@ TEST_F(DamageTest, ABatchThatNamesAnotherPredecessorIsNotTheNext) {
   for (const std::uint32_t twist : {0u, 1u}) {
     BatchBuilder builder;
     const Entry entry = data_entry(1, 1, 0, "of another life");
-    builder.append(RecordType::kAppend, kLog, entry.header, entry.payload);
+    builder.append(RecordType::kAppend, kLog, entry);
     WalBatchHeader header{.sequence = last->sequence + 1,
                           .synced_below = last->sequence + 1,
                           .first_file = 1,
@@ -362,7 +362,7 @@ TEST_F(DamageTest, LiesBehindRightChecksumsDoNotCrash) {
       if (type <= RecordType::kCarry) {
         Entry entry = data_entry(odd(), odd(), static_cast<std::int64_t>(odd()), filler(prng.below(40), 1),
                                  static_cast<std::uint32_t>(odd()), static_cast<std::int64_t>(odd()));
-        builder.append(type, log_id, entry.header, entry.payload);
+        builder.append(type, log_id, entry);
       } else if (type <= RecordType::kReset) {
         builder.state(type, log_id,
                       {{Term(odd()), NodeId(static_cast<std::int32_t>(odd()))},
