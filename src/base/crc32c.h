@@ -12,7 +12,7 @@ namespace kontiki {
 // crc32c(b, crc32c(a)) == crc32c(a followed by b).
 std::uint32_t crc32c(Bytes bytes, std::uint32_t previous = 0);
 
-// crc32c(a followed by b), from crc32c(a), crc32c(b) and the size of b. It takes about as long as 2 KiB of crc32c().
+// crc32c(a followed by b), from crc32c(a), crc32c(b) and the size of b.
 std::uint32_t crc32c_join(std::uint32_t first, std::uint32_t second, std::size_t second_bytes);
 
 // The same as crc32c(bytes, previous). It does not read the bytes if `known` has their own CRC.
