@@ -40,7 +40,7 @@ struct StoreParts {
     std::vector<Entry> entries{};
     std::size_t bytes = 0;
     bool is_full(const EntryHeader& header, std::size_t payload_bytes) const;  // for this entry
-    bool add(const EntryHeader& header, const Slice& payload);                 // false if it is
+    bool add(Entry entry);                                                     // false if it is
     // Only the device has the next entry, and the read has others to return.
     bool ends_before(const Result<void, Error>& read) const;
   };

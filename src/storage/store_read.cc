@@ -34,10 +34,10 @@ bool StoreParts::Collect::is_full(const EntryHeader& header, std::size_t payload
   return header.index > last || (!entries.empty() && bytes + payload_bytes > bytes_max);
 }
 
-bool StoreParts::Collect::add(const EntryHeader& header, const Slice& payload) {
-  if (is_full(header, payload.size())) return false;
-  bytes += payload.size();
-  entries.push_back({header, payload});
+bool StoreParts::Collect::add(Entry entry) {
+  if (is_full(entry.header, entry.payload.size())) return false;
+  bytes += entry.payload.size();
+  entries.push_back(std::move(entry));
   return true;
 }
 
@@ -59,7 +59,7 @@ Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& ou
     bool full = false;
     const std::size_t had = out.entries.size();
     const auto visit = [&](const EntryHeader& header, const Slice& payload) {
-      if (header.index >= first) out.add(header, payload);
+      if (header.index >= first) out.add({header, payload});
       next_offset = header.next_offset();
       return true;
     };
@@ -103,7 +103,7 @@ Result<std::vector<Entry>, Error> Store::read(LogId log_id, Index first, Index l
     out.entries.reserve(std::min<std::size_t>(out.last - first + 1, kReservedEntriesMax));
   for (Index i = std::max(first, in_segments + 1); i <= out.last; ++i) {
     const Entry& entry = log.tail.at(i).entry;
-    if (!out.add(entry.header, entry.payload)) break;
+    if (!out.add(entry)) break;
   }
   return std::move(out.entries);
 }
@@ -130,7 +130,7 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
   const auto cached =
       is_in_segments ? parts_->segments.read_cache().from_offset(log_id, from) : std::span<const Entry>();
   for (const Entry& entry : cached)
-    if (!out.add(entry.header, entry.payload)) return std::move(out.entries);
+    if (!out.add(entry)) return std::move(out.entries);
   if (is_in_segments && cached.empty()) {
     if (log.damage) return unexpected(broken(log));
     parts_->note_cold_read(log);
@@ -140,7 +140,7 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
       bool visited = false;
       Offset next_offset = from;
       const auto visit = [&](const EntryHeader& header, const Slice& payload) {
-        if (wanted(header)) out.add(header, payload);
+        if (wanted(header)) out.add({header, payload});
         visited = true;
         next_offset = header.next_offset();
         return true;
@@ -179,7 +179,7 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
   for (; low <= out.last; ++low) {
     const Entry& entry = log.tail.at(low).entry;
     if (passes_too_much(entry.header, entry.payload.size())) break;
-    if (wanted(entry.header) && !out.add(entry.header, entry.payload)) break;
+    if (wanted(entry.header) && !out.add(entry)) break;
   }
   return std::move(out.entries);
 }
