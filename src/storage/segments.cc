@@ -12,12 +12,11 @@ namespace {
 
 constexpr std::size_t kWriteBytesMax = 4u << 20;  // of one write
 constexpr std::size_t kWriteEntriesMax = 4096;
-constexpr std::size_t kKeptBytesPerCounted = 4;  // of what is kept only its place is written
-// Each hole costs a write and a block of the file system, so smaller payloads share one.
-constexpr std::size_t kHoleBytesMin = 1u << 20;
+constexpr std::size_t kKeptBytesPerCounted = 16;  // of what is kept only its place is written
 
 // The holes of a write are as long as its kept payloads together, less their places. A command ends a hole, since the
-// index holds the bytes of commands as a share of the position.
+// index holds the bytes of commands as a share of the position. All other payloads share one hole: each costs a block
+// of the file system, a write of the device, and a discard when the segment goes.
 void place_holes(const Tail& tail, std::vector<std::optional<KeptPlace>>& places) {
   KeptPlace* newest = nullptr;
   std::size_t hole_bytes = 0;
@@ -26,7 +25,7 @@ void place_holes(const Tail& tail, std::vector<std::optional<KeptPlace>>& places
     const Entry& entry = tail.at(tail.first() + i).entry;
     newest = &*places[i];
     hole_bytes += entry.payload.size() - kKeptPlaceBytes;
-    if (hole_bytes >= kHoleBytesMin || entry.header.kind != EntryKind::kData)
+    if (entry.header.kind != EntryKind::kData)
       newest->hole_bytes = static_cast<std::uint32_t>(std::exchange(hole_bytes, 0));
   }
   if (hole_bytes != 0) newest->hole_bytes = static_cast<std::uint32_t>(hole_bytes);

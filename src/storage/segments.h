@@ -68,7 +68,7 @@ class Segments {
 
   // ---- writing
   struct Moved {
-    std::size_t bytes = 0;   // those that are kept where they are count a quarter
+    std::size_t bytes = 0;   // those that are kept where they are count a sixteenth
     bool finds_room = true;  // false: the disk is full, and the rest may be tried again
   };
   // Moves entries from the front of the tail, up to `to` and about `bytes_max`, into segments.

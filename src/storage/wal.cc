@@ -217,6 +217,14 @@ Wal::Batch Wal::finish(Staged& staged, std::uint64_t first_file) {
   return batch;
 }
 
+// Readers take only large payloads from these files. A direct write would drop their last page from the cache.
+bool Wal::may_be_read(const Batch& batch) const {
+  if (read_at_ < files_.begin()->first) return false;
+  if (!batch.large.empty()) return true;
+  const std::vector<WalPayload>& large = files_.at(file_number_).large;
+  return !large.empty() && large.back().at + large.back().bytes > page_begin(file_end_);
+}
+
 bool Wal::write_batch(Batch& batch) {
   const std::size_t bytes = batch_bytes(batch.header);
   const std::uint64_t end = file_end_ + bytes;
@@ -225,7 +233,7 @@ bool Wal::write_batch(Batch& batch) {
   batch.pieces.push_back(zeros_.sub(0, static_cast<std::size_t>(padding)));
   // No sync follows a seal, so only the page cache brings it to the disk. A small batch after it shares its page.
   const bool suits = busy_ && (!sealed_ || bytes >= kLargeBatchBytes);
-  const bool is_direct = suits && !gives_back_ && read_at_ < files_.begin()->first;
+  const bool is_direct = suits && !gives_back_ && !may_be_read(batch);
   const auto written =
       is_direct ? file_->write_direct(file_end_, batch.pieces) : file_->write(file_end_, batch.pieces);
   batch.pieces.pop_back();

@@ -86,7 +86,7 @@ class Wal {
   // By a piece of zeros, if it is to be; true if there is more to do. The piece waits for the end of a flush under way.
   bool lengthen();
 
-  // A reader is behind the tails, and may soon want the newest files. Their bytes go through the system's memory
+  // A reader is behind the tails, and may soon want the newest files. Their large payloads go through the system's memory
   // until the present file is emptied.
   void note_cold_read() { read_at_ = staging_file_; }
 
@@ -124,6 +124,7 @@ class Wal {
     std::vector<Slice> pieces;
     std::vector<WalPayload> large;  // at: in the body
   };
+  bool may_be_read(const Batch& batch) const;
   // These are false if the disk has no room for all of it: the rest is for the next call.
   bool write_staged();
   bool write_batch(Batch& batch);

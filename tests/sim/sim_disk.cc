@@ -87,6 +87,11 @@ class SimFile : public env::File {
     cache_async(at, 0, Buffer(bytes), executor, std::move(done));
   }
 
+  DiskResult<void> write_direct(std::uint64_t at, std::span<const Slice> pieces) override {
+    if (!dead()) ++disk_.counters_.direct_writes;
+    return write(at, pieces);
+  }
+
   void drop_cache() override { ++disk_.counters_.cache_drops; }
 
   DiskResult<std::uint64_t> size() override {
