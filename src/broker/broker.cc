@@ -269,8 +269,8 @@ void Broker::nodes_changed() {
   controller_->nodes_changed();
 }
 
-void Broker::call(NodeId, const Slice& request, Reply reply) {
-  answer_peer_call(*shards_[0], request, std::move(reply));
+void Broker::call(std::size_t shard, const Slice& request, Reply reply) {
+  answer_peer_call(*shards_[shard], request, std::move(reply));
 }
 
 void Broker::relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,

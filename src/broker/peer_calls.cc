@@ -26,10 +26,11 @@ namespace {
 using PeerReply = multiraft::NodeEvents::Reply;
 
 template <class Call>
-bool answer_if_it_is(ShardContext& first, const Slice& request, PeerReply& reply) {
+bool answer_if_it_is(ShardContext& at, const Slice& request, PeerReply& reply) {
+  if (!IsForAnyShard<Call> && at.number() != 0) return false;
   auto call = decode_call<Call>(request.bytes());
   if (!call) return false;
-  serve_here(first, std::move(*call), [reply = std::move(reply)](const CallResult<Call>& result) mutable {
+  serve_here(at, std::move(*call), [reply = std::move(reply)](const CallResult<Call>& result) mutable {
     reply(encode_answer<Call>(result));
   });
   return true;
@@ -37,7 +38,7 @@ bool answer_if_it_is(ShardContext& first, const Slice& request, PeerReply& reply
 
 }  // namespace
 
-void answer_peer_call(ShardContext& first, const Slice& request, PeerReply reply) {
+void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
   static constexpr std::array kCalls{
       &answer_if_it_is<ProposeCall>,          &answer_if_it_is<HandOverCall>,
       &answer_if_it_is<QuorumCall>,           &answer_if_it_is<PresenceCall>,
@@ -50,7 +51,7 @@ void answer_peer_call(ShardContext& first, const Slice& request, PeerReply reply
       &answer_if_it_is<MovedBatchCall>,       &answer_if_it_is<ReadRecordsCall>,
   };
   for (const auto answer : kCalls)
-    if (answer(first, request, reply)) return;
+    if (answer(at, request, reply)) return;
   reply(encode_status(CallStatus::kNotUnderstood));
 }
 

@@ -8,7 +8,7 @@ namespace kontiki::broker {
 
 class ShardContext;
 
-// On shard 0. A call that is unknown or damaged is answered with kNotUnderstood.
-void answer_peer_call(ShardContext& first, const Slice& request, multiraft::NodeEvents::Reply reply);
+// A call that is unknown, damaged, or not for this shard is answered with kNotUnderstood.
+void answer_peer_call(ShardContext& at, const Slice& request, multiraft::NodeEvents::Reply reply);
 
 }  // namespace kontiki::broker

@@ -12,6 +12,8 @@ class Clock {
   virtual std::int64_t monotonic_us() const = 0;
   // Wall clock, may jump. Milliseconds since the Unix epoch; for record timestamps and retention only.
   virtual std::int64_t wall_ms() const = 0;
+  // The time for which the calling thread has been ready to run without a core. It stays 0 if the system does not tell.
+  virtual std::int64_t core_wait_us() const = 0;
 };
 
 }  // namespace kontiki::env

@@ -8,9 +8,6 @@
 #include <utility>
 
 namespace kontiki::multiraft {
-namespace {
-constexpr std::size_t kCallsMax = 4096;
-}
 
 Node::Node(env::Clock& clock, env::Network& network, std::vector<env::Executor*> executors,
            const NodeOptions& options, NodeEvents& events)
@@ -144,17 +141,7 @@ NodeId Node::broker_of(NodeId member) const {
 // ---- calls between nodes --------------------------------------------------------------------------------
 
 void Node::call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done) {
-  const NodeId slot = liveness_->slot_of(node);
-  const std::uint64_t id = next_call_++;
-  if (slot == kNoNode || calls_.size() >= kCallsMax ||
-      !shards_[0]->parts().transport.send_frame(slot, Call{id, request})) {
-    executors_[0]->post([done = std::move(done)]() mutable { done(std::nullopt); });
-    return;
-  }
-  Waiting& waiting = calls_[id];
-  waiting.slot = slot;
-  waiting.done = std::move(done);
-  waiting.timer = executors_[0]->schedule(timeout_us, [this, id] { finish_call(id, std::nullopt); });
+  shards_[0]->parts().calls.call(liveness_->slot_of(node), request, timeout_us, std::move(done));
 }
 
 std::vector<Slice> Node::relay_frame(NodeId node, const std::string& user,
@@ -163,32 +150,10 @@ std::vector<Slice> Node::relay_frame(NodeId node, const std::string& user,
   return encode_frame(Relay{cluster_id_, options_.seeds_hash, node, user, remote, groups});
 }
 
-void Node::called(NodeId slot, const Call& call) {
-  const NodeId from = liveness_->broker_of(slot);
-  events_.call(from, call.request, [this, slot, id = call.id](const Slice& answer) {
-    shards_[0]->parts().transport.send_frame(slot, Answer{id, answer});
-  });
-}
-
-void Node::answered(const Answer& answer) {
-  finish_call(answer.id, answer.answer);
-}
-
 void Node::fail_calls(NodeId slot) {
-  std::vector<std::uint64_t> ids;
-  for (const auto& [id, waiting] : calls_)
-    if (waiting.slot == slot) ids.push_back(id);
-  std::sort(ids.begin(), ids.end());
-  for (std::uint64_t id : ids) finish_call(id, std::nullopt);
-}
-
-void Node::finish_call(std::uint64_t id, std::optional<Slice> answer) {
-  const auto at = calls_.find(id);
-  if (at == calls_.end()) return;
-  CallDone done = std::move(at->second.done);
-  executors_[0]->cancel(at->second.timer);
-  calls_.erase(at);
-  done(std::move(answer));
+  shards_[0]->parts().calls.fail(slot);
+  for (const auto& shard : std::span(shards_).subspan(1))
+    shard->executor().post([&shard = *shard, slot] { shard.parts().calls.fail(slot); });
 }
 
 }  // namespace kontiki::multiraft

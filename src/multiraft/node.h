@@ -22,7 +22,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 namespace kontiki::multiraft {
@@ -70,7 +69,6 @@ class Node {
 
   // Asks another node: `request` arrives at its NodeEvents::call; `done` gets the answer, or nothing when the
   // node cannot be reached, its connection breaks, or it does not answer within `timeout_us`.
-  using CallDone = std::move_only_function<void(std::optional<Slice> answer)>;
   void call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done);
 
   // The first bytes of a connection to the peer address of `node` that goes on in the Kafka protocol.
@@ -98,17 +96,8 @@ class Node {
   Node(env::Clock& clock, env::Network& network, std::vector<env::Executor*> executors,
        const NodeOptions& options, NodeEvents& events);
 
-  // A call of ours that waits for its answer.
-  struct Waiting {
-    NodeId slot;
-    env::TimerId timer = env::TimerId::kNone;
-    CallDone done;
-  };
   Introduction introduction(std::size_t shard) const;
-  void called(NodeId slot, const Call& call);
-  void answered(const Answer& answer);
   void fail_calls(NodeId slot);
-  void finish_call(std::uint64_t id, std::optional<Slice> answer);
 
   env::Clock& clock_;
   env::Network& network_;
@@ -122,8 +111,6 @@ class Node {
   std::uint64_t process_ = 0;  // differs for every start
   Uuid cluster_id_;
   Uuid incarnation_;
-  std::uint64_t next_call_ = 1;
-  std::unordered_map<std::uint64_t, Waiting> calls_;
 };
 
 }  // namespace kontiki::multiraft

@@ -63,6 +63,8 @@ struct NodeOptions {
   std::size_t replicas_at_once = 256;
   // Unsent to one peer by one shard; raft messages beyond are dropped.
   std::size_t link_bytes_max = 64u << 20;
+  std::size_t catch_up_bytes_max = 2u << 20;      // to one peer by one shard; see catch_up_window.h
+  std::size_t paced_entries_min = 48;             // of a flush; see flush_pacer.h
   std::size_t uncommitted_bytes_max = 64u << 20;  // per replica; proposals beyond get kBusy
   // To replicas that are being filled, all together; what is written meanwhile comes on top.
   std::size_t learner_bytes_per_second = 64u << 20;
@@ -72,6 +74,8 @@ struct NodeOptions {
   std::size_t snapshot_piece_bytes = 512u << 10;
 };
 
+using CallDone = std::move_only_function<void(std::optional<Slice> answer)>;  // see Node::call()
+
 // Told to the broker. Each function says on which shard it runs; none may block.
 class NodeEvents {
  public:
@@ -80,9 +84,9 @@ class NodeEvents {
   virtual void leadership_changed(std::size_t shard, const Leadership& leadership) = 0;
   // On shard 0: a node came or went, or its broker id became known.
   virtual void nodes_changed() = 0;
-  // On shard 0: another node calls. `reply` may be used later, once, on shard 0.
+  // On `shard`: another node calls. `reply` may be used later, once, on that shard.
   using Reply = std::move_only_function<void(const Slice& answer)>;
-  virtual void call(NodeId from, const Slice& request, Reply reply) = 0;
+  virtual void call(std::size_t shard, const Slice& request, Reply reply) = 0;
   // On `shard`: another node has opened a Kafka connection for one of its clients (frame.h, Relay).
   virtual void relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,
                        std::vector<std::string> groups, std::string remote) = 0;

@@ -325,10 +325,12 @@ bool PeerServer::handle(Incoming& from, Frame&& frame) {
     Shard& shard = node_.shard(node_.shard_of(done->log_id));
     shard.executor().post([&shard, done = *done] { shard.parts().transfers.answered(done); });
   } else if (auto* call = std::get_if<Call>(&frame)) {
-    node_.executors_[0]->post(
-        [this, slot = from.slot, call = std::move(*call)] { node_.called(slot, call); });
+    Shard& shard = node_.shard(from.executor);
+    shard.executor().post(
+        [&shard, slot = from.slot, call = std::move(*call)] { shard.parts().calls.receive(slot, call); });
   } else if (auto* answer = std::get_if<Answer>(&frame)) {
-    node_.executors_[0]->post([this, answer = std::move(*answer)] { node_.answered(answer); });
+    Shard& shard = node_.shard(Calls::shard_of(*answer, node_.shard_count()));
+    shard.executor().post([&shard, answer = std::move(*answer)] { shard.parts().calls.receive(answer); });
   } else if (const auto* heartbeat = std::get_if<Heartbeat>(&frame)) {
     node_.executors_[0]->post(
         [this, slot = from.slot, token = heartbeat->founding] { node_.founding_->told(slot, token); });

@@ -14,6 +14,13 @@ constexpr std::int64_t kStalledUs = 1'000'000;  // a disk that has not finished 
 
 }  // namespace
 
+ReadyLoop::ReadyLoop(ShardParts& shard)
+    : shard_(shard), pacer_(shard.clock, shard.options.paced_entries_min) {}
+
+ReadyLoop::~ReadyLoop() {
+  shard_.executor.cancel(pause_);
+}
+
 void ReadyLoop::schedule_turn() {
   if (turn_scheduled_ || shard_.closed) return;
   turn_scheduled_ = true;
@@ -22,7 +29,7 @@ void ReadyLoop::schedule_turn() {
 
 void ReadyLoop::turn() {
   if (shard_.closed) return;
-  shard_.sender.send_proposed();  // its steps need no further turn
+  if (!is_paused()) shard_.sender.send_proposed();  // its steps need no further turn
   turn_scheduled_ = false;
   shard_.applier.deliver_notices();
   shard_.sender.feed_peers();
@@ -33,6 +40,7 @@ void ReadyLoop::turn() {
 }
 
 bool ReadyLoop::may_flush() const {
+  if (is_paused()) return false;
   return !shard_.closed && !shard_.store->in_flight() && (!staged_.empty() || shard_.store->has_staged());
 }
 
@@ -42,11 +50,21 @@ void ReadyLoop::flush() {
   flushing_bytes_ = std::exchange(proposed_bytes_, 0);
   shard_.rooms.flush_begins();
   if (!shard_.store->has_staged()) return flushed();
+  pause();
   flush_began_us_ = shard_.clock.monotonic_us();
   shard_.store->flush([this] {
     flush_times_.record(flush_us());
     flush_began_us_.reset();
     flushed();
+  });
+}
+
+void ReadyLoop::pause() {
+  const std::int64_t pause_us = pacer_.pause_us();
+  if (pause_us == 0) return;
+  pause_ = shard_.executor.schedule(pause_us, [this] {
+    pause_ = env::TimerId::kNone;
+    schedule_turn();
   });
 }
 
@@ -196,8 +214,10 @@ void ReadyLoop::stage_append(Replica& replica, const raft::AppendRange& range,
   const auto skip = static_cast<std::size_t>(range.first - entries.front().header.index);
   const auto count = static_cast<std::size_t>(range.last - range.first) + 1;
   entries = entries.subspan(skip, count);
+  pacer_.count_entries(count);
   if (range.source == Source::kProposal) {
     shard_.learners.add_proposed(replica, entries);
+    shard_.sender.count_proposed(payload_bytes(entries));
     proposed_bytes_ += payload_bytes(entries);
   }
   shard_.rooms.count_appended(payload_bytes(entries));

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "base/histogram.h"
+#include "multiraft/flush_pacer.h"
 #include "multiraft/frame.h"
 #include "multiraft/replica.h"
 
@@ -36,7 +37,10 @@ struct AfterPersist {
 
 class ReadyLoop {
  public:
-  explicit ReadyLoop(ShardParts& shard) : shard_(shard) {}
+  explicit ReadyLoop(ShardParts& shard);
+  ~ReadyLoop();
+  ReadyLoop(const ReadyLoop&) = delete;
+  ReadyLoop& operator=(const ReadyLoop&) = delete;
 
   void receive(std::vector<RaftMessage> messages);
   // Returns false if the core refuses the event. step() first delivers the PeerChanges that the core lacks.
@@ -61,6 +65,8 @@ class ReadyLoop {
   void turn();
   bool may_flush() const;
   void flush();
+  void pause();
+  bool is_paused() const { return pause_ != env::TimerId::kNone; }
   void flushed();
   void release_persisted();
   void carry_out(Replica& replica, raft::Effects& effects, std::span<const Entry> entries);
@@ -68,13 +74,15 @@ class ReadyLoop {
   void stage_append(Replica& replica, const raft::AppendRange& range, std::span<const Entry> entries);
 
   ShardParts& shard_;
-  raft::Effects effects_;               // scratch of step(), reused
-  std::vector<raft::Filled> filled_;    // scratch of step(), reused
-  std::vector<AfterPersist> staged_;    // waits for the next flush
-  std::vector<AfterPersist> flushing_;  // waits for the running flush
-  std::deque<AfterPersist> persisted_;  // is due, in order
-  std::size_t proposed_bytes_ = 0;      // wait for the next flush
-  std::size_t flushing_bytes_ = 0;      // wait for the running flush
+  FlushPacer pacer_;
+  env::TimerId pause_ = env::TimerId::kNone;  // the next flush and its proposals wait for it
+  raft::Effects effects_;                     // scratch of step(), reused
+  std::vector<raft::Filled> filled_;          // scratch of step(), reused
+  std::vector<AfterPersist> staged_;          // waits for the next flush
+  std::vector<AfterPersist> flushing_;        // waits for the running flush
+  std::deque<AfterPersist> persisted_;        // is due, in order
+  std::size_t proposed_bytes_ = 0;            // wait for the next flush
+  std::size_t flushing_bytes_ = 0;            // wait for the running flush
   std::optional<std::int64_t> flush_began_us_;
   bool turn_scheduled_ = false;
   Histogram flush_times_;

@@ -2,6 +2,7 @@
 
 #include "multiraft/shard_parts.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::multiraft {
@@ -33,6 +34,8 @@ void Sender::send(Replica& replica, raft::Message message) {
       has_room = false;
       feed_later(replica);
     }
+    CatchUpWindow* window = has_room && takes_all ? window_for(replica, out.message.to, *request) : nullptr;
+    if (window != nullptr) has_room = is_admitted(replica, *window, request->prev_index + 1);
     if (!has_room || !shard_.repairs.may_fill_from(replica, request->prev_index + 1)) {
       shard_.loop.report({out.message.to, request->prev_index, 0, 0});
       return;
@@ -45,10 +48,39 @@ void Sender::send(Replica& replica, raft::Message message) {
     if (!takes_all) DiskRooms::drop_messages(*request, out.entries);
     const std::uint64_t bytes = payload_bytes(out.entries);
     shard_.learners.charge(replica, out.message.to, bytes);
+    if (window != nullptr) window->add({replica.id(), request->prev_index + request->count, bytes, now()});
     const bool is_held = !takes_all && request->count == 0;
     shard_.loop.report({out.message.to, request->prev_index, request->count, bytes, is_held});
   }
   shard_.transport.send(peer->slot, std::move(out));
+}
+
+CatchUpWindow::Now Sender::now() const {
+  return {shard_.clock.monotonic_us(), proposed_bytes_};
+}
+
+// Null unless the member catches up. A node that starts can do nothing without the metadata, so those never wait.
+CatchUpWindow* Sender::window_for(const Replica& replica, NodeId to, const raft::AppendRequest& request) {
+  if (replica.id() == kMetadataLog || request.prev_index >= request.commit) return nullptr;
+  return &windows_.try_emplace(to, shard_.options.catch_up_bytes_max).first->second;
+}
+
+// A replica that has loaded its entries has had its turn. The loaded bytes might be gone before its next one.
+bool Sender::is_admitted(const Replica& replica, CatchUpWindow& window, Index first) const {
+  const bool has_loaded = replica.state.loads > 0 && shard_.may_wait_for_device(replica, first);
+  return has_loaded || window.admit(replica.id(), now());
+}
+
+void Sender::move_window(NodeId to, CatchUpWindow& window) {
+  window.release(now(), [&](const CatchUpWindow::Sent& sent) {
+    const Replica* replica = shard_.find(sent.log_id);
+    const auto lacks = [&](const raft::PeerStatus& one) { return one.peer == to && one.match < sent.last; };
+    return replica == nullptr || std::ranges::none_of(replica->core().peers(), lacks);
+  });
+  for (std::size_t left = shard_.options.replicas_at_once; window.has_next(now()); --left) {
+    if (left == 0 || !reader_.has_budget()) return shard_.loop.schedule_turn();
+    if (Replica* replica = shard_.find(window.next())) shard_.loop.step(*replica, raft::Resume{});
+  }
 }
 
 // Reads the entries that a message names, as many as fit, and trims the message to them.
@@ -140,6 +172,8 @@ void Sender::feed_peers() {
     replica->state.unfed = false;
     shard_.loop.step(*replica, raft::Resume{});
   }
+  for (auto& [to, window] : windows_) move_window(to, window);
+  std::erase_if(windows_, [](const auto& one) { return one.second.is_idle(); });
   if (!unfed_.empty()) shard_.loop.schedule_turn();
 }
 

@@ -61,6 +61,16 @@ Replica* Shard::find(LogId id) {
   return parts_->find(id);
 }
 
+bool Shard::reaches(NodeId node) const {
+  const Peer* peer = parts_->peers.of(node);
+  return peer != nullptr && peer->up();
+}
+
+void Shard::call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done) {
+  const Peer* peer = parts_->peers.of(node);
+  parts_->calls.call(peer == nullptr ? kNoNode : peer->slot, request, timeout_us, std::move(done));
+}
+
 std::vector<LogId> Shard::orphans() const {
   std::vector<LogId> ids;
   for (const auto& [id, found] : parts_->recovered) ids.push_back(id);

@@ -9,6 +9,7 @@
 #include "env/clock.h"
 #include "env/executor.h"
 #include "multiraft/leader_table.h"
+#include "multiraft/options.h"
 #include "multiraft/replica.h"
 #include "storage/store.h"
 
@@ -59,6 +60,11 @@ class Shard {
   // Replicas whose data was found at start and that nobody has created yet, e.g. of topics deleted meanwhile.
   std::vector<LogId> orphans() const;
   bool is_orphan(LogId id) const;
+
+  // This shard's own link to the node stands.
+  bool reaches(NodeId node) const;
+  // As Node::call(), over that link. `done` runs on this shard.
+  void call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done);
 
   // Replaces NodeOptions::learner_bytes_per_second, the rate of all shards together.
   void set_learner_bytes_per_second(std::size_t rate);

@@ -7,6 +7,7 @@
 #include "env/clock.h"
 #include "env/executor.h"
 #include "multiraft/applier.h"
+#include "multiraft/calls.h"
 #include "multiraft/disk_rooms.h"
 #include "multiraft/early_messages.h"
 #include "multiraft/leaders.h"
@@ -55,6 +56,7 @@ struct ShardParts {
   Ticker ticker{*this};
   PeerTable peers{options};
   PeerLinks links{*this};
+  Calls calls{*this};
   Leaders leaders{*this};
   EarlyMessages early{};
   LearnerBudget learners{clock, shard_count, options.learner_bytes_per_second};

@@ -10,7 +10,7 @@ namespace kontiki::posix {
 class BatchScheduling {
  public:
   static constexpr std::int64_t kLookUs = 200'000;
-  static constexpr std::uint64_t kManyReceives = 2400;  // between two looks
+  static constexpr std::uint64_t kManyReceives = 2000;  // between two looks
   static constexpr int kCalmLooks = 5;                  // in a row with fewer, until the usual policy returns
 
   // Does nothing from now on if the operator has chosen a policy for the process.

@@ -9,6 +9,7 @@ class PosixClock : public env::Clock {
  public:
   std::int64_t monotonic_us() const override;
   std::int64_t wall_ms() const override;
+  std::int64_t core_wait_us() const override;
 };
 
 }  // namespace kontiki::posix

@@ -21,6 +21,16 @@ class SimClock : public env::Clock {
     return base_us_ + elapsed + elapsed * drift_ppm_ / 1'000'000;
   }
   std::int64_t wall_ms() const override { return wall_base_ms_ + monotonic_us() / 1000; }
+  std::int64_t core_wait_us() const override {
+    return waited_us_ + (scheduler_.now_us() - waits_since_us_) * wait_percent_ / 100;
+  }
+
+  // From now on the node's threads report that they wait for a core for this share of the time.
+  void set_core_wait_percent(std::int64_t percent) {
+    waited_us_ = core_wait_us();
+    waits_since_us_ = scheduler_.now_us();
+    wait_percent_ = percent;
+  }
 
   // From now on; what has passed stays as it was read.
   void set_drift_ppm(std::int64_t drift_ppm) {
@@ -44,6 +54,9 @@ class SimClock : public env::Clock {
   std::int64_t base_us_ = 1;  // never 0, so that "no time yet" shows
   std::int64_t drift_ppm_;
   std::int64_t wall_base_ms_ = kWallStartMs;
+  std::int64_t waited_us_ = 0;  // until waits_since_us_
+  std::int64_t waits_since_us_ = 0;
+  std::int64_t wait_percent_ = 0;
 };
 
 }  // namespace kontiki::sim

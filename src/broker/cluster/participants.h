@@ -19,6 +19,7 @@ void run(ShardContext& home, std::shared_ptr<ParticipantNotice> notice);
 // Tells logs that the broker should lead.
 struct TellParticipantsCall {
   static constexpr PeerCall kKind = PeerCall::kTellParticipants;
+  static constexpr bool kIsForAnyShard = true;
   struct Answer {
     std::vector<std::uint8_t> told = {};  // for each log: 1 if the event stands in it
     static void fields(auto& io, auto& self) { io.rest(self.told); }

@@ -17,7 +17,7 @@ CallStatus status_of(Bytes answer) {
 }
 
 void send_call(ShardContext& home, NodeId node, Slice call, std::int64_t timeout_us, CallReturn answered,
-               std::move_only_function<void(const std::optional<Slice>&)> done) {
+               multiraft::CallDone done) {
   home.to_shard(0, [from = home.number(), node, call = std::move(call), timeout_us, answered,
                     done = std::move(done)](ShardContext& first) mutable {
     first.node().call(

@@ -2,7 +2,7 @@
 // and a function that answers it:
 //   void serve(ShardContext& at, XCall call, CallDone<XCall> done);
 // A call with a field `partition` is served on that partition's shard, in a task of its own. Any other is served on
-// shard 0, or on the caller's shard if a broker asks itself. broker/peer_calls.cc lists all calls.
+// shard 0, unless it IsForAnyShard, or on the caller's shard if a broker asks itself. broker/peer_calls.cc lists all calls.
 //
 // A call's bytes: u8 version, u8 kind, its fields. An answer's: u8 version, u8 status, and if that is kTaken, its
 // fields. See docs/format/peer.md.
@@ -53,6 +53,10 @@ enum class CallStatus : std::uint8_t {
   kNotUnderstood = 3,  // also for an answer that cannot be read
   kNoAnswer = 255,     // never sent: the broker cannot be reached, or is too slow
 };
+
+// Such a call is frequent. It takes the link of its caller's shard, and is served from the shard that reads the link.
+template <class Call>
+concept IsForAnyShard = Call::kIsForAnyShard;
 
 // Of a call that has no fields, or an answer that has none.
 struct NoFields {
@@ -127,22 +131,24 @@ void serve_here(ShardContext& home, Call call, CallDone<Call> done) {
   }
 }
 
-// Carries the bytes by way of shard 0, which has the links. `done` runs on `home`; with nothing if no answer came.
+// Carries the bytes by way of shard 0. `done` runs on `home`; with nothing if no answer came.
 enum class CallReturn : std::uint8_t { kAtOnce, kInOwnTask };
 void send_call(ShardContext& home, NodeId node, Slice call, std::int64_t timeout_us, CallReturn answered,
-               std::move_only_function<void(const std::optional<Slice>&)> done);
+               multiraft::CallDone done);
 
 // Takes the call to a broker, which may be this one. `done` runs once on `home`.
 template <class Call>
 void ask_broker(ShardContext& home, NodeId node, Call call, CallDone<Call> done,
                 std::int64_t timeout_us = kPeerCallTimeoutUs) {
   if (node == home.self()) return serve_here(home, std::move(call), std::move(done));
+  multiraft::CallDone answered = [done = std::move(done)](const std::optional<Slice>& answer) mutable {
+    done(decode_answer<Call>(answer));
+  };
+  if (IsForAnyShard<Call> && home.number() != 0 && home.raft().reaches(node))
+    return home.raft().call(node, encode_call(call), timeout_us, std::move(answered));
   constexpr bool kIsForPartition = requires { call.partition; };
   send_call(home, node, encode_call(call), timeout_us,
-            kIsForPartition ? CallReturn::kInOwnTask : CallReturn::kAtOnce,
-            [done = std::move(done)](const std::optional<Slice>& answer) mutable {
-              done(decode_answer<Call>(answer));
-            });
+            kIsForPartition ? CallReturn::kInOwnTask : CallReturn::kAtOnce, std::move(answered));
 }
 
 // Takes the call to the leader of `call.partition`. While no other leader is known, this broker serves it, so serve()

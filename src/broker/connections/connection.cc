@@ -89,7 +89,7 @@ void Connection::start() {
   connection_->acknowledge_at_once();
   connection_->prefetch_for_reads(bytes_of_object(*this));
   active_us_ = shard_.clock().monotonic_us();
-  // Who has moved has produced, and so had logged in.
+  // A connection that has moved was served before, so it has logged in.
   if (shard_.options().must_log_in(client_.listener) && !has_moved_ && !client_.is_relayed())
     authenticator_ = std::make_unique<Authenticator>(shard_, client_, remote_);
   watch_idle();
@@ -328,15 +328,18 @@ bool Connection::is_quiet() const {
 
 // Others, such as Metadata, come now and then from every client and say nothing about where it should be.
 void Connection::count_work(kafka::ApiKey key, std::size_t shard) {
-  if (key != kafka::ApiKey::kProduce && key != kafka::ApiKey::kFetch) return;
+  const bool is_of_records = key == kafka::ApiKey::kProduce || key == kafka::ApiKey::kFetch;
+  has_records_ |= is_of_records;
+  if (has_records_ ? !is_of_records : key != kafka::ApiKey::kEndTxn) return;
   if (std::exchange(work_shard_, shard) != shard) work_in_a_row_ = 0;
   ++work_in_a_row_;
 }
 
 bool Connection::should_move(const Incoming& incoming) const {
   return !client_.is_guest && !client_.is_relayed() && renewal_ == nullptr &&
-         incoming.key == kafka::ApiKey::kProduce && work_shard_ != shard_.number() &&
-         work_in_a_row_ >= (kWorkToMove << client_.refused_moves) && !shard_.share_sessions().has_any(id_);
+         incoming.key == (has_records_ ? kafka::ApiKey::kProduce : kafka::ApiKey::kEndTxn) &&
+         work_shard_ != shard_.number() && work_in_a_row_ >= (kWorkToMove << client_.refused_moves) &&
+         !shard_.share_sessions().has_any(id_);
 }
 
 void Connection::move_to_work(const Incoming& incoming) {

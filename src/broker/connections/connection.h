@@ -185,6 +185,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
 
   std::size_t work_shard_ = 0;     // where the last request to produce or fetch was carried out
   std::size_t work_in_a_row_ = 0;  // so many there, each of which found the connection quiet
+  bool has_records_ = false;       // it has produced or fetched; until then EndTxn counts as its work
 };
 
 }  // namespace kontiki::broker

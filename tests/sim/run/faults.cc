@@ -417,6 +417,7 @@ bool Faults::strike_clock(FaultKind kind) {
     const auto ppm =
         static_cast<std::int64_t>(prng_.below(2 * kDriftMaxPpm)) - static_cast<std::int64_t>(kDriftMaxPpm);
     cluster_.node(i).clock().set_drift_ppm(ppm);
+    cluster_.node(i).clock().set_core_wait_percent(ppm < 0 ? 90 : 0);  // a slow node also paces its flushes
     note(fmt::format("fault: the clock of n{} drifts by {} ppm", i, ppm));
     return true;
   }
@@ -472,6 +473,7 @@ void Faults::heal() {
     node.disk().set_sync_delay_us(100, 300);
     jump(i, -nodes_[i].wall_jumped_ms);
     node.clock().set_drift_ppm(0);
+    node.clock().set_core_wait_percent(0);
     if (nodes_[i].state == State::kPaused) node.resume();
     if (nodes_[i].state == State::kPaused || nodes_[i].state == State::kIsolated)
       nodes_[i].state = State::kWell;

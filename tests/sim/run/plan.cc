@@ -37,6 +37,8 @@ void draw_sizes(Prng& prng, multiraft::NodeOptions& node) {
   node.uncommitted_bytes_max = one_of<std::size_t>(prng, {32u << 10, 1u << 20, 64u << 20});
   node.snapshot_bytes = one_of<std::size_t>(prng, {8u << 10, 128u << 10, 64u << 20});
   node.tick_us = one_of<std::int64_t>(prng, {25'000, 25'000, 50'000});
+  node.catch_up_bytes_max = node.link_bytes_max / 32;
+  node.paced_entries_min = 1;
   node.clock_window_ms = 10'000;
 }
 

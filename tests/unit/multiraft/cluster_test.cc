@@ -355,7 +355,7 @@ TEST(Cluster, CallsReachOtherNodesAndEndWhenTheyDie) {
                            [&](auto got) { answer = std::move(got); });
   world.simulation.run_for(100'000);
   ASSERT_TRUE(answer && *answer);
-  EXPECT_EQ((*answer)->text(), "hello from 7");
+  EXPECT_EQ((*answer)->text(), "hello on shard 0");
   answer.reset();
   world.crash(42);
   world.host(7).node->call(NodeId(42), Slice::copy_of("hello"), 1'000'000,

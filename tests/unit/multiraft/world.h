@@ -77,8 +77,8 @@ class Host : public NodeEvents {
     leaders[shard][leadership.log_id] = leadership;
   }
   void nodes_changed() override { ++node_changes; }
-  void call(NodeId from, const Slice& request, Reply reply) override {
-    reply(Slice::copy_of(fmt::format("{} from {}", request.text(), from.value)));
+  void call(std::size_t shard, const Slice& request, Reply reply) override {
+    reply(Slice::copy_of(fmt::format("{} on shard {}", request.text(), shard)));
   }
   void relayed(std::size_t, std::unique_ptr<env::Connection>, std::string user, std::vector<std::string>,
                std::string remote) override {

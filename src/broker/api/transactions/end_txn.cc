@@ -16,6 +16,9 @@ void handle(const RequestContext& context, kafka::EndTxnRequest request,
             Respond<kafka::EndTxnResponse> respond) {
   constexpr std::int16_t kRaisesEpochSince = 5;
   ShardContext& shard = context.shard;
+  if (const auto coordinator =
+          coordinator_of(shard.cluster(), request.transactional_id, metadata::kTransactionsTopic))
+    context.work_shard = shard.shard_of(*coordinator);
   transaction::EndRequest end{.id = std::move(request.transactional_id),
                               .producer = ProducerId(request.producer_id),
                               .epoch = request.producer_epoch,

@@ -15,6 +15,7 @@ namespace kontiki::broker {
 
 struct JoinTransactionCall {
   static constexpr PeerCall kKind = PeerCall::kJoinTransaction;
+  static constexpr bool kIsForAnyShard = true;
   enum class Purpose : std::uint8_t {  // never renumber
     kCheckPartitions = 1,              // AddPartitionsToTxn must have added them
     kAddPartitions = 2,
