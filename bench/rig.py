@@ -83,7 +83,8 @@ class Servers:
         """One run of the light client against it; options as in `kontiki_bench light --help`."""
         options = {"driver": self.driver, "servers": self.addresses, "replicas": self.replicas, "watch": self.pids,
                    "set": self.settings, **options}
-        return call("light", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS)
+        return call("light", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS,
+                    client_config=self.client_config)
 
     def counters(self):
         return {}
@@ -158,7 +159,7 @@ def locked_kontiki(count):
         users = Path(folder) / "users"
         users.write_text("bench:secret\n")
         os.environ[CLIENT_CONFIG] = write_settings(Path(folder) / "client.conf",
-                                                   client_settings(made.file("ca"), "bench", "secret"))
+                                                   client_settings(made.file("ca"), "bench", "secret", "PLAIN"))
         pair = made.file("broker"), made.key("broker")
         try:
             with kontiki(count, "--users", str(users), "--tls-certificate", pair[0], "--tls-key", pair[1],

@@ -29,7 +29,8 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
                                             jobs.ordered, jobs.backlog, jobs.http_rounds, jobs.idle_worker, jobs.sqs,
                                             over_http.http_produce, over_http.listeners, peers.peers, in_turn.in_turn,
-                                            steady.retention, steady.returning, shards.shards, quotas.quota, builds.other_build)}
+                                            steady.retention, steady.returning, steady.own_disk, shards.shards, quotas.quota,
+                                            builds.other_build)}
 NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12

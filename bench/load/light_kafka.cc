@@ -1,10 +1,12 @@
 // The light client's Kafka protocol: Produce with acks=all and without idempotence, and Fetch without sessions.
+#include "client/connection/client_config.h"
 #include "clock.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
 #include "kafka_frames.h"
+#include "kafka_tls.h"
 #include "light.h"
 #include "message.h"
 #include "model/record_batch.h"
@@ -31,7 +33,8 @@ constexpr std::int64_t kLeadersPauseNs = 50'000'000;
 template <class Response, class Request>
 Response ask_broker(const std::string& address, const Request& request, std::int16_t version) {
   const int fd = connect_tcp(address);
-  auto response = ask_on<Response>(fd, request, version);
+  const auto tls = KafkaTls::begin(fd, address);
+  auto response = tls ? tls->ask<Response>(request, version) : ask_on<Response>(fd, request, version);
   ::close(fd);
   return response;
 }
@@ -123,6 +126,33 @@ class LightProduce : public Conversation {
   const std::uint64_t messages_;
 };
 
+class EncryptedProduce : public Conversation {
+ public:
+  EncryptedProduce(std::unique_ptr<Conversation> plain, std::unique_ptr<KafkaTls> tls)
+      : plain_(std::move(plain)), tls_(std::move(tls)) {}
+
+  std::string_view request() override { return tls_->encrypt(plain_->request()); }
+
+  std::optional<Answer> answer(const Slice& received) override {
+    const auto frame = tls_->decrypt(received.text().substr(std::exchange(decrypted_, received.size())));
+    auto whole = frame ? plain_->answer(*frame) : std::nullopt;
+    if (whole) whole->bytes = std::exchange(decrypted_, 0);
+    return whole;
+  }
+
+ private:
+  const std::unique_ptr<Conversation> plain_;
+  const std::unique_ptr<KafkaTls> tls_;
+  std::size_t decrypted_ = 0;  // received bytes of the next answer
+};
+
+LightConnection connect_producer(const std::string& leader, std::unique_ptr<Conversation> produce) {
+  const int fd = connect_tcp(leader);
+  if (auto tls = KafkaTls::begin(fd, leader))
+    return {fd, std::make_unique<EncryptedProduce>(std::move(produce), std::move(tls)), false};
+  return {fd, std::move(produce), false};
+}
+
 // Reads the headers of batches only. The limits of a request are the defaults of Java's consumer.
 class LightFetch : public Conversation {
  public:
@@ -176,6 +206,8 @@ class LightFetch : public Conversation {
 }  // namespace
 
 std::vector<LightConnection> connect_light_kafka(const LoadOptions& options) {
+  if (client::client_config().is_encrypted && (options.consumers > 0 || options.queue.window > 1))
+    fail("with TLS the light client takes no --consumers, and only --window 1");
   if (options.creates)
     make_driver("kafka", options.queue)->create_topic(options.topic, options.partitions, options.replicas);
   const std::vector<Led> partitions = wait_for_leaders(options);
@@ -184,8 +216,8 @@ std::vector<LightConnection> connect_light_kafka(const LoadOptions& options) {
   for (int i = 0; i < options.producers; ++i) {
     const auto place = static_cast<std::size_t>(i % options.partitions);
     if (!frames[place]) frames[place] = std::make_shared<std::string>(produce_frame(options, i));
-    connections.push_back({connect_tcp(partitions[place].leader),
-                           std::make_unique<LightProduce>(frames[place], options.batch_messages), false});
+    connections.push_back(connect_producer(
+        partitions[place].leader, std::make_unique<LightProduce>(frames[place], options.batch_messages)));
   }
   for (int i = 0; i < options.consumers; ++i) {
     const Led& led = partitions[static_cast<std::size_t>(i % options.partitions)];

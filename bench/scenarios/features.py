@@ -2,7 +2,7 @@
 from typing import Any, Callable
 
 from rig import bare_kafka, call, kontiki, locked_kontiki
-from scenarios import Result, Row, Run, cpu_us_per_message
+from scenarios import Result, Row, Run
 from scenarios.producing import KIB, PARTITIONS
 from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
 
@@ -44,26 +44,32 @@ def transactions(bench: Any) -> Result:
 def tls(bench: Any) -> Result:
     """1 KiB messages into three brokers, many and one at a time, with TLS everywhere and a login; and without."""
     alone: dict[str, Any] = {"topic": "one", "window": 1}
-    many = {"topic": "many", "no_create": True, "partitions": PARTITIONS, "window": bench.count(50_000), "linger_ms": 5}
+    full = {"topic": "many", "no_create": True, "partitions": PARTITIONS}
+    large = {**full, "producers": 2 * PARTITIONS, "batch": bench.count(250)}
+    many = {**full, "window": bench.count(50_000), "linger_ms": 5}
     with kontiki(3) as plain:
         plain.create_topic("many", PARTITIONS, **KEPT)
         with locked_kontiki(3) as locked:
             locked.create_topic("many", PARTITIONS, **KEPT)
-            turns = warm_turns(bench, TURNS, {"plain, many": (plain.load, many), "TLS, many": (locked.load, many),
-                                              "plain, alone": (plain.load, alone), "TLS, alone": (locked.load, alone)})
+            turns = warm_turns(bench, TURNS, {
+                "plain, large": (plain.light, large), "TLS, large": (locked.light, large),
+                "plain, many": (plain.load, many), "TLS, many": (locked.load, many),
+                "plain, alone": (plain.load, alone), "TLS, alone": (locked.load, alone)})
 
     def without(side: str, figure: Callable[[Run], float]) -> tuple[float, str]:
         return turns.median(f"plain, {side}", figure), "without TLS"
 
-    # The leader decrypts a byte and encrypts it twice, and each follower decrypts it. The client encrypts it once more.
+    def beside_plain(name: str, side: str) -> list[Row]:
+        return [Row(f"{name}, messages", turns.median(f"TLS, {side}", rate), "1/s", *without(side, rate), at_least=0.8),
+                Row(f"{name}, CPU of brokers", turns.median(f"TLS, {side}", brokers_us), "us/message",
+                    *without(side, brokers_us), at_most=1.4)]
+
+    # The leader decrypts a byte and encrypts it twice, and each follower decrypts it.
     added = call("tls", "--seconds", min(BARE_SECONDS, bench.seconds))
-    send_us, receive_us = (added[f"{way}_cpu_ns_per_byte"] * KIB / 1000 for way in ("send", "receive"))
-    all_us = turns.median("plain, many", lambda run: cpu_us_per_message(run, range(len(run["processes"]))))
-    plain_rate, plain_us = without("many", rate), without("many", brokers_us)
-    only_bare = "  if TLS cost only as much as in a bare stream"
+    added_us = (2 * added["send_cpu_ns_per_byte"] + 3 * added["receive_cpu_ns_per_byte"]) * KIB / 1000
+    plain_us = without("large", brokers_us)
     return without_plots(turns, [
         Row("one at a time, median", turns.median("TLS, alone", median_us), "us", *without("alone", median_us)),
-        Row("many, messages", turns.median("TLS, many", rate), "1/s", *plain_rate, at_least=0.8),
-        Row(only_bare, plain_rate[0] * all_us / (all_us + 3 * send_us + 3 * receive_us), "1/s", *plain_rate),
-        Row("many, CPU of brokers", turns.median("TLS, many", brokers_us), "us/message", *plain_us, at_most=1.4),
-        Row(only_bare, plain_us[0] + 2 * send_us + 3 * receive_us, "us/message", *plain_us)])
+        *beside_plain("batches of 250 KiB without a library", "large"),
+        Row("  if TLS cost only as much as in a bare stream", plain_us[0] + added_us, "us/message", *plain_us),
+        *beside_plain("with librdkafka", "many")])

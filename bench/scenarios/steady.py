@@ -1,16 +1,18 @@
 """A log that stays full: retention removes as much as comes in, and a broker that was away has to be filled."""
 import math
+import shutil
 import statistics
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, Callable
 
 import machine
-from bare_work import appended_bytes_of_each_second, copy_bytes_per_second
+from bare_work import append_bytes_per_second, appended_bytes_of_each_second, copy_bytes_per_second
 from bounds import disk_bytes_per_second
-from rig import Kontiki, kontiki, series, wait_until
+from rig import Kontiki, kontiki, series, use_folder, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
 from scenarios.reading import KIB, MIB, PARTITIONS
 
@@ -21,6 +23,8 @@ FILL_SECONDS_MAX = 300
 LOOK_SECONDS = 0.25
 PROBE_SECONDS = 1
 PROBES_AFTER = 5
+MEMORY_FOLDER = "/dev/shm"
+MEMORY_BYTES = 14e9
 
 
 def create_full_log(servers: Kontiki, bench: Any) -> int:
@@ -95,16 +99,17 @@ def wait_until_filled(servers: Kontiki) -> float:
     return filled_at
 
 
-def returning(bench: Any) -> Result:
-    """A broker returns after retention has replaced the whole log: how fast is it filled, and do producers notice?"""
-    with kontiki(3) as servers:
-        retained = create_full_log(servers, bench)
-        servers.create_topic("probe", PARTITIONS)
-        away = servers.brokers[-1]
-        away.stop()
-        others = Kontiki(servers.host, servers.brokers[:-1])
-        # Each of a partition's two producers sends as much as the partition retains.
-        full_speed(others, messages=retained // KIB, seconds=FILL_SECONDS_MAX)
+def refill(bench: Any, servers: Kontiki, bare: str, bare_bytes_per_second: Callable[[], float]) -> Result:
+    """The last broker is away while retention replaces the whole log. It returns to the disk that is measured."""
+    retained = create_full_log(servers, bench)
+    servers.create_topic("probe", PARTITIONS)
+    away = servers.brokers[-1]
+    away.stop()
+    others = Kontiki(servers.host, servers.brokers[:-1])
+    # Each of a partition's two producers sends as much as the partition retains.
+    full_speed(others, messages=retained // KIB, seconds=FILL_SECONDS_MAX)
+    with tempfile.TemporaryDirectory() as folder:
+        away.data = Path(shutil.move(away.data, folder))
         bench.settle()
         away.start()
         begin = time.monotonic()
@@ -113,15 +118,35 @@ def returning(bench: Any) -> Result:
         received = sum(series([away], "kontiki_wal_flushed_bytes_total").values())
         bench.settle()
         after = [probe(servers, bench, servers) for _ in range(bench.repeats(PROBES_AFTER))]
-        copy_rate, beside_copy = probes_beside(lambda: copy_bytes_per_second(Path(others.brokers[0].data)),
-                                               lambda: probe(servers, bench, servers))
+        bare_rate, beside_bare = probes_beside(bare_bytes_per_second, lambda: probe(servers, bench, servers))
+        away.kill()
     runs = {f"{name} {i}": run for name, some in (("during", during), ("after", after))
             for i, run in enumerate(some, 1)}
     disk = disk_bytes_per_second(bench.limits) / 1e6, "the disk, appending"
     calm = median_p99_us(after), "afterwards; medians of seconds"
-    bare = "  a bare program that copies the files"
     return Result([Row(f"filling with {received / 1e9:.1f} GB", received / (filled_at - begin) / 1e6, "MB/s", *disk,
                        at_least=0.8),
-                   Row(bare, copy_rate / 1e6, "MB/s", *disk),
+                   Row(f"  {bare}", bare_rate / 1e6, "MB/s", *disk),
                    Row("producers' p99 (1,000/s) meanwhile", median_p99_us(during), "us", *calm, at_most=1.5),
-                   Row(f"  beside {bare.strip()}", median_p99_us(beside_copy), "us", *calm)], runs)
+                   Row(f"  beside {bare}", median_p99_us(beside_bare), "us", *calm)], runs)
+
+
+def returning(bench: Any) -> Result:
+    """A broker returns after retention has replaced the whole log: how fast is it filled, and do producers notice?"""
+    with kontiki(3) as servers:
+        return refill(bench, servers, "a bare program that copies the files",
+                      lambda: copy_bytes_per_second(Path(servers.brokers[0].data)))
+
+
+def own_disk(bench: Any) -> Result:
+    """As `returning`, but the broker has the disk to itself: the other two keep their files in memory."""
+    disk = tempfile.gettempdir()
+    if not bench.tiny and shutil.disk_usage(MEMORY_FOLDER).free < MEMORY_BYTES:
+        raise OSError(f"{MEMORY_FOLDER} needs {MEMORY_BYTES / 1e9:.0f} GB of free space; mount it with a larger size")
+    with ExitStack() as running:
+        running.callback(use_folder, disk)
+        use_folder(disk if bench.tiny else MEMORY_FOLDER)
+        servers = running.enter_context(kontiki(3))
+        use_folder(disk)
+        return refill(bench, servers, "a bare program that only appends and flushes",
+                      lambda: append_bytes_per_second(bench.cores, bench.seconds))

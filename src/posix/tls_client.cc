@@ -63,8 +63,7 @@ Result<TlsClient, std::string> TlsClient::open(const TlsClientOptions& options) 
   return client;
 }
 
-std::unique_ptr<TlsConnection> TlsClient::encrypt(std::unique_ptr<env::Connection> plain,
-                                                  env::Executor& executor, const std::string& host) const {
+TlsContext::Ssl TlsClient::new_ssl(const std::string& host) const {
   TlsContext::Ssl ssl(SSL_new(context_.get()));
   CHECK(ssl != nullptr, "OpenSSL has memory");
   SSL_set_connect_state(ssl.get());
@@ -75,7 +74,12 @@ std::unique_ptr<TlsConnection> TlsClient::encrypt(std::unique_ptr<env::Connectio
     CHECK(is_set == 1, "OpenSSL has memory");
   }
   if (!is_address) SSL_set_tlsext_host_name(ssl.get(), host.c_str());
-  return std::make_unique<TlsConnection>(std::move(plain), executor, std::move(ssl));
+  return ssl;
+}
+
+std::unique_ptr<TlsConnection> TlsClient::encrypt(std::unique_ptr<env::Connection> plain,
+                                                  env::Executor& executor, const std::string& host) const {
+  return std::make_unique<TlsConnection>(std::move(plain), executor, new_ssl(host));
 }
 
 }  // namespace kontiki::posix

@@ -28,6 +28,7 @@ class TlsClient {
   static Result<TlsClient, std::string> open(const TlsClientOptions& options);
 
   // The other side's certificate must have `host` as its name, or as one of its addresses.
+  TlsContext::Ssl new_ssl(const std::string& host) const;
   std::unique_ptr<TlsConnection> encrypt(std::unique_ptr<env::Connection> plain, env::Executor& executor,
                                          const std::string& host) const;
 
