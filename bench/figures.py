@@ -45,7 +45,7 @@ def update(page: Path, report: dict[str, Any], folder: Path) -> None:
     head, *old = re.split(r"^(?=## )", page.read_text(), flags=re.MULTILINE)
     sections = {text.split("\n", 1)[0].removeprefix("## "): text for text in old}
     for name, result in report["scenarios"].items():
-        if why := next(noise(result, report["machine"]["cores"]), ""):
+        if why := next(noise(result, report["machine"]["cores"]), "" if result["rows"] else "it was left out"):
             print(f"{page.name} does not get this run of {name}: {why}.", file=sys.stderr)
             continue
         plot = folder / f"{name}.svg"

@@ -142,7 +142,9 @@ def own_disk(bench: Any) -> Result:
     """As `returning`, but the broker has the disk to itself: the other two keep their files in memory."""
     disk = tempfile.gettempdir()
     if not bench.tiny and shutil.disk_usage(MEMORY_FOLDER).free < MEMORY_BYTES:
-        raise OSError(f"{MEMORY_FOLDER} needs {MEMORY_BYTES / 1e9:.0f} GB of free space; mount it with a larger size")
+        result = Result()
+        result.leave_out("own_disk", f"{MEMORY_FOLDER} needs {MEMORY_BYTES / 1e9:.0f} GB; mount it with a larger size")
+        return result
     with ExitStack() as running:
         running.callback(use_folder, disk)
         use_folder(disk if bench.tiny else MEMORY_FOLDER)
