@@ -66,7 +66,7 @@ DurableWrites::~DurableWrites() {
 
 bool DurableWrites::submit(int file, const std::shared_ptr<DurableWrite>& write) {
   if (context_ == 0 || under_way_.size() == kWritesMax) return false;
-  iocb request{};
+  iocb& request = write->request;
   request.aio_data = std::bit_cast<std::uint64_t>(write.get());
   request.aio_lio_opcode = IOCB_CMD_PWRITE;
   request.aio_rw_flags = RWF_DSYNC | RWF_NOWAIT;

@@ -22,6 +22,7 @@ struct DurableWrite {
   // The bytes that are durable, or the negative error number. EAGAIN means that the loop would have had to wait.
   std::optional<std::int64_t> result = {};
   env::Task ended = {};  // is posted to the loop
+  iocb request = {};     // the kernel's event points to it, and Valgrind reads it from there
 };
 
 class DurableWrites final : private Watcher {
