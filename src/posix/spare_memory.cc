@@ -24,8 +24,8 @@ constexpr ssize_t kNever = -1;
 constexpr std::size_t kPageBytesMin = 4096;  // arm64 also has pages of 16 and 64 KiB
 constexpr std::size_t kLargeBlockBytes = 8u << 20;
 constexpr int kHugePageBits = 21;
-constexpr int kLowestPriority = 19;
-constexpr std::uint64_t kLongestSliceNs = 100'000'000;
+constexpr std::uint64_t kKeepPolicy = 0x08;        // SCHED_FLAG_KEEP_POLICY
+constexpr std::uint64_t kLongSliceNs = 4'000'000;  // other threads have at most 3 ms
 
 // struct sched_attr of sched_setattr(2), which Debian's headers do not have beside <sched.h>.
 struct SchedulingAttributes {
@@ -39,16 +39,15 @@ struct SchedulingAttributes {
   std::uint64_t period_ns;
 };
 
-// The calling thread lets all others go first, as a best effort. The lowest priority is not enough: a thread
-// that wakes up still waits until the slice of who runs is over, a millisecond or more, but for one that is
-// longer than its own (since Linux 6.12; kernels before that do not look at the slice).
+// A thread that wakes up takes the core of one with a longer time slice (since Linux 6.12). The priority must stay: a
+// page fault holds locks of the process, and on a busy machine the shards would wait for them for many seconds.
 void give_way() {
   SchedulingAttributes attributes{};
   attributes.size = sizeof attributes;
-  attributes.policy = SCHED_OTHER;
-  attributes.nice = kLowestPriority;
-  attributes.runtime_ns = kLongestSliceNs;
-  if (::syscall(SYS_sched_setattr, 0, &attributes, 0) != 0) ::setpriority(PRIO_PROCESS, 0, kLowestPriority);
+  attributes.flags = kKeepPolicy;
+  attributes.nice = ::getpriority(PRIO_PROCESS, 0);
+  attributes.runtime_ns = kLongSliceNs;
+  ::syscall(SYS_sched_setattr, 0, &attributes, 0);  // best effort
 }
 
 // The allocator keeps blocks of 8 MiB and more in an arena of their own. A few of them are all the memory of a small
