@@ -3,6 +3,7 @@
 #include "base/crc32c.h"
 #include "model/batch_format.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 #include <utility>
@@ -25,6 +26,12 @@ Result<RecordBatchView, BatchError> RecordBatchView::parse(Bytes bytes) {
 }
 
 Result<RecordBatchView, BatchError> RecordBatchView::validate(Bytes bytes) {
+  std::optional<Times> times;
+  return validate(bytes, times);
+}
+
+Result<RecordBatchView, BatchError> RecordBatchView::validate(Bytes bytes, std::optional<Times>& times) {
+  times.reset();
   auto batch = parse(bytes);
   if (!batch) return batch;
   if (batch->size() != bytes.size()) return unexpected(BatchError::kTrailing);
@@ -32,13 +39,20 @@ Result<RecordBatchView, BatchError> RecordBatchView::validate(Bytes bytes) {
   if (batch->record_count() < 1 || batch->last_offset_delta() != batch->record_count() - 1)
     return unexpected(BatchError::kBadCount);
   if (batch->codec() > Codec::kZstd) return unexpected(BatchError::kBadCodec);
-  if (batch->codec() == Codec::kNone) {
-    std::int32_t seen = 0;
-    bool in_order = true;
-    const bool parsed =
-        batch->for_each([&](const Record& record) { return in_order = record.offset_delta == seen++; });
-    if (!parsed || !in_order || seen != batch->record_count()) return unexpected(BatchError::kBadRecords);
+  if (batch->codec() != Codec::kNone) return batch;
+  batch_format::RecordReader in(batch->records());
+  const std::int64_t base = batch->base_timestamp();
+  const std::int32_t count = batch->record_count();
+  Times seen{.oldest = INT64_MAX, .newest = INT64_MIN};
+  for (std::int32_t place = 0; place < count; ++place) {
+    Record record;
+    if (!batch_format::read_whole_record(in, base, record) || record.offset_delta != place)
+      return unexpected(BatchError::kBadRecords);
+    if (record.timestamp != -1)
+      seen = {std::min(seen.oldest, record.timestamp), std::max(seen.newest, record.timestamp)};
   }
+  if (!in.at_end()) return unexpected(BatchError::kBadRecords);
+  if (seen.oldest <= seen.newest) times = seen;
   return batch;
 }
 

@@ -37,9 +37,16 @@ class RecordBatchView {
 
   // Reads the header at the start of `bytes`; the batch may be followed by others. Does not check the CRC.
   static Result<RecordBatchView, BatchError> parse(Bytes bytes);
+  // Of the records that have a timestamp.
+  struct Times {
+    std::int64_t oldest;
+    std::int64_t newest;
+  };
   // All that a broker checks on arrival: exactly one batch, magic, CRC, counts, codec, and, where it is not
   // compressed, every record's structure.
   static Result<RecordBatchView, BatchError> validate(Bytes bytes);
+  // The same. `times` stays empty if the batch is compressed, or if each timestamp is -1.
+  static Result<RecordBatchView, BatchError> validate(Bytes bytes, std::optional<Times>& times);
 
   std::size_t size() const { return bytes_.size(); }  // whole batch in bytes
   Bytes bytes() const { return bytes_; }

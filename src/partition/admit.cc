@@ -90,8 +90,10 @@ TimestampRange TimestampRange::of(const PartitionConfig& config, std::int64_t no
 // which some clients get wrong. The records of a compressed batch stay closed here; its header speaks for
 // them, or, where that says nothing, the latest that they can be. Who looks for a time too early in the log
 // misses nothing.
-std::optional<Admission> refused_by_time(const RecordBatchView& batch, const PartitionConfig& config,
-                                         std::int64_t now_ms, std::int64_t& newest) {
+std::optional<Admission> refused_by_time(const RecordBatchView& batch,
+                                         const std::optional<RecordBatchView::Times>& times,
+                                         const PartitionConfig& config, std::int64_t now_ms,
+                                         std::int64_t& newest) {
   const auto refuse = [](std::vector<std::int32_t> records, std::string message) {
     Admission refusal = refused(AdmitError::kInvalidTimestamp, std::move(message));
     refusal.bad_records = std::move(records);
@@ -104,8 +106,10 @@ std::optional<Admission> refused_by_time(const RecordBatchView& batch, const Par
   std::optional<std::int64_t> bad;  // the first one
   std::vector<std::int32_t> places;
   if (batch.codec() == Codec::kNone) {
+    if (!times) return std::nullopt;
+    newest = std::max(newest, times->newest);
+    if (range.has(times->oldest) && range.has(times->newest)) return std::nullopt;
     batch.for_each([&](const RecordBatchView::Record& record) {
-      newest = std::max(newest, record.timestamp);
       if (range.has(record.timestamp)) return true;
       if (!bad) bad = record.timestamp;
       note_bad_record(places, record.offset_delta);
@@ -174,11 +178,12 @@ Admission Partition::admit(const Slice& bytes, std::int64_t now_ms) const {
     return refused(AdmitError::kTooLarge,
                    fmt::format("the batch has {} bytes; the topic's max.message.bytes is {}", bytes.size(),
                                config_.max_message_bytes));
-  const auto batch = RecordBatchView::validate(bytes.bytes());
+  std::optional<RecordBatchView::Times> times;
+  const auto batch = RecordBatchView::validate(bytes.bytes(), times);
   if (!batch) return refused_by_validation(batch.error(), bytes.bytes());
   if (auto refusal = refused_by_header(*batch)) return *refusal;
   std::int64_t newest = -1;
-  if (auto refusal = refused_by_time(*batch, config_, now_ms, newest)) return *refusal;
+  if (auto refusal = refused_by_time(*batch, times, config_, now_ms, newest)) return *refusal;
   Admission admission = judge_producer(*batch);
   if (admission.verdict != Admission::Verdict::kAppend) return admission;
   if (config_.timestamp_type == TimestampType::kLogAppendTime) admission.log_append_time_ms = now_ms;
