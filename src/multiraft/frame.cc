@@ -14,7 +14,6 @@
 namespace kontiki::multiraft {
 namespace {
 
-constexpr std::size_t kCopiedBytesMax = 512;       // a copy of so many costs less than one more piece
 constexpr std::size_t kOwnCrcBytesMin = 8u << 10;  // of a payload; a smaller one is read again faster
 
 enum class Type : std::uint8_t {
@@ -34,7 +33,7 @@ enum class Type : std::uint8_t {
 // Writes a frame's meta section and collects the payload pieces that follow it.
 struct FrameWriter {
   ByteWriter& meta;
-  FramePayload& payload;
+  Pieces& payload;
 
   Type operator()(const Hello& f) const {
     meta.fixed(f.magic);
@@ -286,7 +285,7 @@ const char* to_string(FrameError error) {
 
 std::vector<Slice> encode_frame(const Frame& frame) {
   ByteWriter meta;
-  FramePayload payload{.pieces = std::vector<Slice>(1)};  // the first is for the head
+  Pieces payload;
   const Type type = std::visit(FrameWriter{meta, payload}, frame);
 
   ByteWriter head;
@@ -295,21 +294,21 @@ std::vector<Slice> encode_frame(const Frame& frame) {
   head.fixed(static_cast<std::uint8_t>(type));
   head.fixed(static_cast<std::uint32_t>(meta.size()));
   head.raw(meta.bytes());
-  const std::size_t length = head.size() - kFrameHeaderBytes + payload.bytes;
+  const std::size_t length = head.size() - kFrameHeaderBytes + payload.bytes();
   const std::uint32_t crc =
-      crc32c_join(crc32c(head.bytes().subspan(kFrameHeaderBytes)), payload.crc, payload.bytes);
+      crc32c_join(crc32c(head.bytes().subspan(kFrameHeaderBytes)), payload.crc(), payload.bytes());
 
-  std::vector<Slice> pieces = std::move(payload.pieces);
-  const auto large = std::find_if(pieces.begin() + 1, pieces.end(),
-                                  [](const Slice& piece) { return piece.size() > kCopiedBytesMax; });
-  for (auto small = pieces.begin() + 1; small != large; ++small) head.raw(small->bytes());
-  pieces.erase(pieces.begin() + 1, large);
+  std::vector<Slice> pieces = payload.take();
+  if (!pieces.empty() && pieces.front().size() <= Pieces::kCopiedBytesMax) {
+    head.raw(pieces.front().bytes());
+    pieces.erase(pieces.begin());
+  }
 
   CHECK(length <= limits::kPeerFrameBytesMax, "a frame outgrew its bound");
   const auto length32 = static_cast<std::uint32_t>(length);
   std::memcpy(head.data(), &length32, sizeof length32);
   std::memcpy(head.data() + sizeof length32, &crc, sizeof crc);
-  pieces[0] = head.take();
+  pieces.insert(pieces.begin(), head.take());
   return pieces;
 }
 

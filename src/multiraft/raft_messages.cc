@@ -183,7 +183,7 @@ bool entries_fit(const RaftMessage& m) {
 
 }  // namespace
 
-void write_raft_messages(ByteWriter& meta, const RaftMessages& f, FramePayload& payload) {
+void write_raft_messages(ByteWriter& meta, const RaftMessages& f, Pieces& payload) {
   meta.fixed(static_cast<std::uint32_t>(f.messages.size()));
   for (const RaftMessage& m : f.messages) {
     put(meta, m.log_id);
@@ -194,7 +194,7 @@ void write_raft_messages(ByteWriter& meta, const RaftMessages& f, FramePayload& 
     meta.fixed(static_cast<std::uint32_t>(m.entries.size()));
     for (const Entry& entry : m.entries) {
       put_entry_header(meta, entry.header, entry.payload.size());
-      if (!entry.payload.empty()) payload.add(entry.payload, entry.payload_crc);
+      payload.add(entry.payload, entry.payload_crc);
     }
   }
 }

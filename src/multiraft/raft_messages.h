@@ -3,12 +3,11 @@
 #pragma once
 
 #include "base/bytes_io.h"
-#include "base/crc32c.h"
+#include "base/pieces.h"
 #include "base/slice.h"
 #include "model/entry.h"
 #include "raft/message.h"
 
-#include <optional>
 #include <vector>
 
 namespace kontiki::multiraft {
@@ -23,21 +22,8 @@ struct RaftMessages {
   std::vector<RaftMessage> messages;
 };
 
-// The pieces that follow a frame's meta section.
-struct FramePayload {
-  std::vector<Slice> pieces;
-  std::size_t bytes = 0;
-  std::uint32_t crc = 0;
-
-  void add(const Slice& piece, std::optional<std::uint32_t> piece_crc = std::nullopt) {
-    pieces.push_back(piece);
-    bytes += piece.size();
-    crc = crc32c(piece.bytes(), crc, piece_crc);
-  }
-};
-
-// Appends to `meta`, and the entries' payloads, without a copy, to `payload`.
-void write_raft_messages(ByteWriter& meta, const RaftMessages& messages, FramePayload& payload);
+// Appends to `meta`, and the entries' payloads to `payload`.
+void write_raft_messages(ByteWriter& meta, const RaftMessages& messages, Pieces& payload);
 // False if that is not what write_raft_messages() makes, or a message does not fit its entries.
 bool read_raft_messages(ByteReader& in, const Slice& payload, RaftMessages& messages);
 

@@ -11,8 +11,6 @@ namespace {
 
 constexpr std::uint64_t kFileMagic = 0x4C415749544E4F4Bull;  // "KONTIWAL"
 constexpr std::uint32_t kBatchMagic = 0x3142574Bu;           // "KWB1"
-constexpr std::size_t kCopiedPayloadBytesMax =
-    512;  // below, a copy is cheaper than one more piece of a write
 
 std::uint32_t header_crc_of(Bytes header, const Uuid& store) {
   return crc32c(header.first(kWalBatchHeaderBytes - 4), crc32c(std::as_bytes(std::span(store.bytes))));
@@ -119,11 +117,6 @@ bool decode_records(const Slice& body, std::uint32_t count, const std::function<
   return in.at_end();
 }
 
-void BatchBuilder::own(Bytes bytes) {
-  own_.insert(own_.end(), bytes.begin(), bytes.end());
-  body_bytes_ += bytes.size();
-}
-
 std::size_t BatchBuilder::append(RecordType type, LogId log_id, const Entry& entry) {
   const Slice& payload = entry.payload;
   CHECK(payload.size() <= kPayloadBytesMax, "an entry's payload is larger than the log takes");
@@ -133,15 +126,10 @@ std::size_t BatchBuilder::append(RecordType type, LogId log_id, const Entry& ent
   encode_entry_header(entry.header, head.data() + 9);
   const auto length = static_cast<std::uint32_t>(payload.size());
   std::memcpy(head.data() + 9 + kEntryHeaderBytes, &length, 4);
-  own(head);
+  body_.copy(head);
   ++records_;
-  const std::size_t at = body_bytes_;
-  if (payload.size() <= kCopiedPayloadBytesMax) {
-    own(payload.bytes());
-  } else {
-    cuts_.push_back({own_.size(), payload, entry.payload_crc});
-    body_bytes_ += payload.size();
-  }
+  const std::size_t at = body_.bytes();
+  body_.add(payload, entry.payload_crc);
   return at;
 }
 
@@ -157,7 +145,7 @@ void BatchBuilder::state(RecordType type, LogId log_id, const LogState& state) {
   encode_log_start(state.end.last, out);
   out.fixed(state.end.first.value);
   out.fixed(state.end.bytes);
-  own(out.bytes());
+  body_.copy(out.bytes());
   ++records_;
 }
 
@@ -165,28 +153,13 @@ void BatchBuilder::plain(RecordType type, LogId log_id) {
   ByteWriter out;
   out.fixed(static_cast<std::uint8_t>(type));
   out.fixed(log_id.value);
-  own(out.bytes());
+  body_.copy(out.bytes());
   ++records_;
 }
 
 std::vector<Slice> BatchBuilder::finish(WalBatchHeader& header, const Uuid& store) {
-  std::vector<Slice> pieces;
-  pieces.emplace_back();  // the header, known last
-  const Slice own_bytes = Slice::copy_of(Bytes(own_));
-  header.body_crc = 0;
-  const auto add = [&](Slice piece, std::optional<std::uint32_t> crc) {
-    header.body_crc = crc32c(piece.bytes(), header.body_crc, crc);
-    pieces.push_back(std::move(piece));
-  };
-  std::size_t at = 0;
-  for (auto& cut : cuts_) {
-    if (cut.own_end > at) add(own_bytes.sub(at, cut.own_end - at), std::nullopt);
-    at = cut.own_end;
-    add(std::move(cut.payload), cut.payload_crc);
-  }
-  if (at < own_bytes.size()) add(own_bytes.sub(at), std::nullopt);
-
-  header.body_bytes = static_cast<std::uint32_t>(body_bytes_);
+  header.body_crc = body_.crc();
+  header.body_bytes = static_cast<std::uint32_t>(body_.bytes());
   header.records = records_;
   ByteWriter out;
   out.fixed(kBatchMagic);
@@ -200,15 +173,13 @@ std::vector<Slice> BatchBuilder::finish(WalBatchHeader& header, const Uuid& stor
   out.fixed(std::uint32_t{0});
   header.header_crc = header_crc_of(out.bytes(), store);
   std::memcpy(out.data() + kWalBatchHeaderBytes - 4, &header.header_crc, 4);
-  pieces.front() = out.take();
+  std::vector<Slice> pieces = body_.take();
+  pieces.insert(pieces.begin(), out.take());
 
   static constexpr std::byte kZeros[kWalAlignment] = {};
-  const std::size_t padding = batch_bytes(header) - kWalBatchHeaderBytes - body_bytes_;
+  const std::size_t padding = batch_bytes(header) - kWalBatchHeaderBytes - header.body_bytes;
   if (padding != 0) pieces.push_back(Slice::copy_of(Bytes(kZeros, padding)));
-  own_.clear();
-  cuts_.clear();
   records_ = 0;
-  body_bytes_ = 0;
   return pieces;
 }
 

@@ -2,6 +2,7 @@
 // values; nothing here touches a disk. The readers take hostile bytes.
 #pragma once
 
+#include "base/pieces.h"
 #include "base/slice.h"
 #include "base/uuid.h"
 #include "model/entry.h"
@@ -102,22 +103,14 @@ class BatchBuilder {
   void plain(RecordType type, LogId log_id);  // kRemove, kSeal
 
   bool empty() const { return records_ == 0; }
-  std::size_t body_bytes() const { return body_bytes_; }
+  std::size_t body_bytes() const { return body_.bytes(); }
   // Fills in counts and checksums of `header` and gives the batch as pieces of one write. The builder is
   // empty after.
   std::vector<Slice> finish(WalBatchHeader& header, const Uuid& store);
 
  private:
-  struct Cut {
-    std::size_t own_end;  // bytes of own_ that stand before the payload
-    Slice payload;
-    std::optional<std::uint32_t> payload_crc;
-  };
-  void own(Bytes bytes);
-  std::vector<std::byte> own_;  // record heads and small payloads
-  std::vector<Cut> cuts_;
+  Pieces body_;
   std::uint32_t records_ = 0;
-  std::size_t body_bytes_ = 0;
 };
 
 }  // namespace kontiki::storage
