@@ -31,7 +31,9 @@ class ByteWriter {
   template <typename T>
     requires std::is_integral_v<T>
   void fixed(T v) {
-    raw(std::as_bytes(std::span(&v, 1)));  // this code runs on little-endian machines only
+    if (sizeof v > capacity_ - size_) grow(sizeof v);
+    std::memcpy(out_.get() + size_, &v, sizeof v);  // this code runs on little-endian machines only
+    size_ += sizeof v;
   }
   void raw(Bytes bytes) {
     if (bytes.empty()) return;

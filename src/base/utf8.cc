@@ -30,6 +30,7 @@ std::size_t sequence_bytes(std::string_view text) {
 }  // namespace
 
 bool is_utf8(std::string_view text) {
+  while (!text.empty() && static_cast<unsigned char>(text.front()) < 0x80) text.remove_prefix(1);
   while (!text.empty()) {
     const std::size_t n = sequence_bytes(text);
     if (n == 0) return false;

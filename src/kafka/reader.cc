@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstring>
 
 namespace kontiki::kafka {
 
@@ -19,14 +20,30 @@ Slice Reader::slice(std::size_t size) {
   return ok_ ? frame_.sub(from, size) : Slice();
 }
 
-std::uint64_t Reader::big_endian(std::size_t bytes) {
-  std::uint64_t v = 0;
-  for (const std::byte b : raw(bytes)) v = (v << 8) | static_cast<std::uint8_t>(b);
-  return v;
+template <class T>
+T Reader::big_endian() {
+  T v = 0;
+  if (sizeof v > left()) fail();
+  if (!ok_) return 0;
+  std::memcpy(&v, &frame_.bytes()[position_], sizeof v);
+  position_ += sizeof v;
+  return std::byteswap(v);
 }
 
+std::int8_t Reader::i8() {
+  return big_endian<std::int8_t>();
+}
+std::int16_t Reader::i16() {
+  return big_endian<std::int16_t>();
+}
+std::int32_t Reader::i32() {
+  return big_endian<std::int32_t>();
+}
+std::int64_t Reader::i64() {
+  return big_endian<std::int64_t>();
+}
 double Reader::f64() {
-  return std::bit_cast<double>(big_endian(8));
+  return std::bit_cast<double>(i64());
 }
 
 Uuid Reader::uuid() {
@@ -40,7 +57,7 @@ Uuid Reader::uuid() {
 std::uint32_t Reader::uvarint() {
   std::uint64_t v = 0;
   for (unsigned shift = 0; shift < 35; shift += 7) {
-    const auto b = static_cast<std::uint8_t>(i8());
+    const auto b = big_endian<std::uint8_t>();
     v |= static_cast<std::uint64_t>(b & 0x7f) << shift;
     if ((b & 0x80) == 0) {
       if (v > UINT32_MAX) fail();

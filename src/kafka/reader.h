@@ -15,10 +15,10 @@ class Reader {
  public:
   explicit Reader(const Slice& frame) : frame_(frame), end_(frame.size()) {}
 
-  std::int8_t i8() { return static_cast<std::int8_t>(big_endian(1)); }
-  std::int16_t i16() { return static_cast<std::int16_t>(big_endian(2)); }
-  std::int32_t i32() { return static_cast<std::int32_t>(big_endian(4)); }
-  std::int64_t i64() { return static_cast<std::int64_t>(big_endian(8)); }
+  std::int8_t i8();
+  std::int16_t i16();
+  std::int32_t i32();
+  std::int64_t i64();
   double f64();
   Uuid uuid();
   std::uint32_t uvarint();  // at most five bytes that fit 32 bits
@@ -35,7 +35,8 @@ class Reader {
   void widen(std::size_t end) { end_ = end; }
 
  private:
-  std::uint64_t big_endian(std::size_t bytes);
+  template <class T>
+  T big_endian();
 
   Slice frame_;
   std::size_t position_ = 0;

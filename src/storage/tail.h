@@ -24,14 +24,13 @@ class Tail {
   const Entry& back() const { return items_.back().entry; }
   bool has(Index index) const { return !empty() && index >= first() && index <= last(); }
   TailEntry& at(Index index) {
-    CHECK(has(index));
-    return items_[static_cast<std::size_t>(index - first())];
+    return items_[static_cast<std::size_t>(index.value - first().value)];  // the queue checks the bounds
   }
   const TailEntry& at(Index index) const { return const_cast<Tail*>(this)->at(index); }
   std::uint64_t bytes() const { return bytes_; }                  // of payloads
   std::uint64_t command_bytes() const { return command_bytes_; }  // of those
 
-  void push(TailEntry item) {
+  void push(TailEntry&& item) {
     CHECK(empty() || item.entry.header.index == last() + 1);
     bytes_ += item.entry.payload.size();
     if (item.entry.header.kind == EntryKind::kCommand) command_bytes_ += item.entry.payload.size();

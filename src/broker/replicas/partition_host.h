@@ -40,7 +40,7 @@ struct ProduceResult {
   std::int32_t leader_epoch = -1;
   std::vector<kafka::ProduceResponse::Record> records = {};  // empty unless the batch had repeats
 };
-using ProduceDone = std::move_only_function<void(ProduceResult)>;
+using ProduceDone = std::move_only_function<void(ProduceResult&&)>;
 
 class PartitionHost final : public ReplicaHost {
  public:

@@ -72,8 +72,9 @@ void deliver(ShardContext& shard, std::size_t home, std::uint64_t run_id, std::i
   for (Delivery& delivery : deliveries) {
     // With numbers of 32 bits the function needs no memory of its own.
     ProduceDone done = [&shard, run_id, back = static_cast<std::uint32_t>(home),
-                        place = static_cast<std::uint32_t>(delivery.place)](ProduceResult result) {
-      shard.to_shard(back, [run_id, place, result = std::move(result)](ShardContext& at) mutable {
+                        place = static_cast<std::uint32_t>(delivery.place)](ProduceResult&& result) {
+      if (back == shard.number()) return shard.produces().answer_later(run_id, place, std::move(result));
+      shard.post_to_shard(back, [run_id, place, result = std::move(result)](ShardContext& at) mutable {
         at.produces().answer_later(run_id, place, std::move(result));
       });
     };
@@ -161,11 +162,17 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
     shard.produces().answer(run_id, place, {.error = why, .message = {}});
   if (!unknown.empty()) refuse_unknown_ids(shard, run_id, std::move(unknown));
   const std::int64_t deadline_us = now_us + wait_us;
-  for (auto& [number, deliveries] : by_shard)
-    shard.to_shard(number, [home = shard.number(), run_id, deadline_us, batches = std::move(deliveries),
-                            transactional = transactional_of(request, version)](ShardContext& at) mutable {
+  for (auto& [number, deliveries] : by_shard) {
+    auto transactional = transactional_of(request, version);
+    if (number == shard.number()) {
+      deliver(shard, number, run_id, deadline_us, deliveries, transactional.get());
+      continue;
+    }
+    shard.post_to_shard(number, [home = shard.number(), run_id, deadline_us, batches = std::move(deliveries),
+                                 transactional = std::move(transactional)](ShardContext& at) mutable {
       deliver(at, home, run_id, deadline_us, batches, transactional.get());
     });
+  }
 }
 
 }  // namespace kontiki::broker

@@ -59,7 +59,7 @@ std::size_t ProduceRun::add(const kafka::ProduceRequest::Topic& topic, bool new_
   return places_.size() - 1;
 }
 
-void ProduceRun::answer(std::size_t place, ProduceResult result) {
+void ProduceRun::answer(std::size_t place, ProduceResult&& result) {
   if (places_[place].result) return;
   --open_;
   places_[place].result = std::move(result);

@@ -44,7 +44,7 @@ class ProduceRun {
   void set_places(std::size_t open) { open_ = open; }
   void keep_deadline(std::shared_ptr<void> deadline) { deadline_ = std::move(deadline); }
 
-  void answer(std::size_t place, ProduceResult result);
+  void answer(std::size_t place, ProduceResult&& result);
   void prefetch(ReplySink::Depth depth) const { respond_.prefetch(depth); }
   bool complete() const { return open_ == 0; }
   // Sends what there is; what has no answer yet has timed out.

@@ -10,6 +10,7 @@ namespace kontiki::broker {
 namespace {
 
 constexpr std::size_t kAnswersAtOnce = 16;  // their objects fit into the first cache of the processor
+constexpr std::size_t kReservedAnswersMax = 128;
 
 }  // namespace
 
@@ -47,20 +48,21 @@ std::shared_ptr<void> ProduceRuns::end_after(std::uint64_t id, std::int64_t now_
   return shared;
 }
 
-void ProduceRuns::answer(std::uint64_t id, std::size_t place, ProduceResult result) {
+void ProduceRuns::answer(std::uint64_t id, std::size_t place, ProduceResult&& result) {
   ProduceRun* run = find(id);
   if (run == nullptr) return;
   run->answer(place, std::move(result));
   if (run->complete()) end(id);
 }
 
-void ProduceRuns::answer_later(std::uint64_t id, std::size_t place, ProduceResult result) {
+void ProduceRuns::answer_later(std::uint64_t id, std::size_t place, ProduceResult&& result) {
   if (answers_.empty()) executor_.post([this] { give_answers(); });
   answers_.push_back({id, place, std::move(result)});
 }
 
 void ProduceRuns::give_answers() {
   std::vector<Answer> answers = std::exchange(answers_, {});
+  answers_.reserve(std::min(answers.size(), kReservedAnswersMax));  // the next turn is like this one
   for (std::span<Answer> rest = answers; !rest.empty();) {
     const auto some = rest.first(std::min(rest.size(), kAnswersAtOnce));
     prefetch_for(some);

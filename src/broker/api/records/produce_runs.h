@@ -25,9 +25,9 @@ class ProduceRuns : public RunTable<ProduceRun> {
   std::shared_ptr<void> end_after(std::uint64_t id, std::int64_t now_us, std::int64_t timeout_us);
 
   // The last answer ends the run. An answer for a run that has ended does nothing.
-  void answer(std::uint64_t id, std::size_t place, ProduceResult result);
+  void answer(std::uint64_t id, std::size_t place, ProduceResult&& result);
   // The same in a later task, together with the other answers of this turn.
-  void answer_later(std::uint64_t id, std::size_t place, ProduceResult result);
+  void answer_later(std::uint64_t id, std::size_t place, ProduceResult&& result);
 
  private:
   struct Shared;
