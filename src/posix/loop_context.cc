@@ -2,6 +2,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -41,7 +42,7 @@ void LoopContext::await_events() {
 
 void LoopContext::tell_events() {
   const bool was_due = std::exchange(is_due_, true);
-  events_ = readiness_.look();
+  events_ = std::max(readiness_.look(), events_ * 7 / 8);
   while (!stopped() && readiness_.tell_next()) {
   }
   if (!was_due) run_posted();

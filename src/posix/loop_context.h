@@ -26,7 +26,7 @@ class LoopContext : public boost::asio::io_context {
   void post(env::Task task);
   Readiness& readiness() { return readiness_; }
   DurableWrites& durable_writes();
-  // The tasks that wait, and the events that the kernel reported last.
+  // The tasks that wait, and the events that the kernel reported lately. The events of one look fade over the next ones.
   std::size_t work() const { return posted_.size() + events_; }
   // Takes out what was not run.
   std::deque<env::Task> empty();
