@@ -13,6 +13,14 @@ PIECE_BYTES = 4 << 20
 FILE_BYTES_MAX = 5 << 30
 
 
+def huge_pages() -> mmap.mmap:
+    """The memory of one piece, as a broker has it. From small pages a virtual disk may take only half as much."""
+    piece = mmap.mmap(-1, PIECE_BYTES, flags=mmap.MAP_PRIVATE)
+    with suppress(OSError):  # a kernel without huge pages has none for the brokers either
+        piece.madvise(mmap.MADV_HUGEPAGE)
+    return piece
+
+
 def append_times(files: int, seconds: float) -> list[float]:
     """A thread for each file appends to it past the page cache, and flushes each piece. It receives nothing.
 
@@ -21,7 +29,7 @@ def append_times(files: int, seconds: float) -> list[float]:
 
     def append(_: int) -> list[float]:
         times: list[float] = []
-        with tempfile.TemporaryFile() as log, mmap.mmap(-1, PIECE_BYTES) as piece:
+        with tempfile.TemporaryFile() as log, huge_pages() as piece:
             piece.write(os.urandom(PIECE_BYTES))
             with suppress(OSError):  # tmpfs has no direct writes
                 fcntl.fcntl(log, fcntl.F_SETFL, os.O_DIRECT)
@@ -48,7 +56,7 @@ def appended_bytes_of_each_second(files: int, seconds: int) -> list[int]:
 def copy_bytes_per_second(folder: Path) -> float:
     """Reads the folder's files from the disk, and writes and flushes their bytes. It sends and checks nothing."""
     copied, begin = 0, time.monotonic()
-    with tempfile.TemporaryFile() as copy, mmap.mmap(-1, PIECE_BYTES) as piece:
+    with tempfile.TemporaryFile() as copy, huge_pages() as piece:
         for path in [path for path in folder.rglob("*") if path.is_file()]:
             try:
                 source = os.open(path, os.O_RDONLY)

@@ -16,7 +16,7 @@ LOADS = [
     Load("large_batches", "batches of 250 KiB, 12 partitions, 24 connections", 2, producers=24, batch=250,
          fills_the_disk=True),
     Load("small_batches", "batches of 16 KB, which is Java's default; 96 connections", 1.5, producers=96, batch=15,
-         has_p99_target=True),
+         has_p99_target=True, fills_the_disk=True),
     Load("connections", "1,000 connections, each with one message of 100 bytes under way", 2.5, producers=1000,
          size=100, to_redis=1.8),
     Load("one_at_a_time", "one message of 100 bytes at a time", 1.2, partitions=1, size=100, has_p99_target=True),
