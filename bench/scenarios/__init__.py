@@ -47,7 +47,7 @@ class Result:
     notes: dict = field(default_factory=dict)
     plotted: dict = field(default_factory=dict)  # plot ("latency", "time") -> names of the runs in it; not there: all
     comparison: dict = field(default_factory=dict)  # load -> contender -> its figures; see comparison.py
-    has_turns: bool = False  # the figures are medians of turns, and a turn that the hypervisor disturbed was repeated
+    has_turns: bool = False  # the figures are medians of turns or of seconds, so the median one decides about noise
 
     def leave_out(self, name, why):
         print(f"without {name}: {why}", file=sys.stderr)

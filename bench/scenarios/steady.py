@@ -128,7 +128,8 @@ def refill(bench: Any, servers: Kontiki, bare: str, bare_bytes_per_second: Calla
                        at_least=0.8),
                    Row(f"  {bare}", bare_rate / 1e6, "MB/s", *disk),
                    Row("producers' p99 (1,000/s) meanwhile", median_p99_us(during), "us", *calm, at_most=1.5),
-                   Row(f"  beside {bare}", median_p99_us(beside_bare), "us", *calm)], runs)
+                   Row(f"  beside {bare}", median_p99_us(beside_bare), "us", *calm)], runs,
+                  has_turns=True)
 
 
 def returning(bench: Any) -> Result:
