@@ -45,6 +45,10 @@ class File {
   virtual DiskResult<void> write_direct(std::uint64_t at, std::span<const Slice> pieces) {
     return write(at, pieces);
   }
+  // A hint: direct writes will make the file this long, so it may get its room in one piece. The size stays.
+  virtual void reserve(std::uint64_t bytes) = 0;
+  // A hint: the file grows no more, so reserved room behind its end may go back.
+  virtual void drop_reserved() = 0;
   // Reads up to into.size() bytes from byte `at` on; fewer only at the end of the file.
   virtual DiskResult<std::size_t> read(std::uint64_t at, std::span<std::byte> into) = 0;
   // As read, without waiting for the device: only as far as the bytes are in the system's memory, kNotCached

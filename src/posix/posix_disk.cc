@@ -5,6 +5,7 @@
 #include "posix/direct_writes.h"
 #include "posix/page_cache.h"
 #include "posix/posix_clock.h"
+#include "posix/reserved_room.h"
 #include "posix/slow_removal.h"
 
 #include <algorithm>
@@ -167,12 +168,16 @@ class PosixFile : public env::File {
   }
 
   DiskResult<void> write_direct(std::uint64_t at, std::span<const Slice> pieces) override {
-    if (!std::exchange(has_tried_direct_, true)) direct_ = DirectWrites::of(file_->number());
-    if (direct_ == nullptr || !direct_->add(at, pieces)) return write(at, pieces);
+    if (!has_direct_writes() || !direct_->add(at, pieces)) return write(at, pieces);
     has_direct_changes_ = true;
     ++changes_;
     return {};
   }
+
+  void reserve(std::uint64_t bytes) override {
+    if (has_direct_writes()) reserve_room(file_->number(), bytes);
+  }
+  void drop_reserved() override { drop_room_behind_end(file_->number()); }
 
   DiskResult<std::size_t> read(std::uint64_t at, std::span<std::byte> into) override {
     if (auto ready = before_read(); !ready) return unexpected(ready.error());
@@ -259,6 +264,11 @@ class PosixFile : public env::File {
   }
 
  private:
+  bool has_direct_writes() {
+    if (!std::exchange(has_tried_direct_, true)) direct_ = DirectWrites::of(file_->number());
+    return direct_ != nullptr;
+  }
+
   void load_async(env::Executor& executor, std::move_only_function<void(Slice)> done,
                   std::move_only_function<Slice()> load) {
     static_cast<void>(before_read());  // the next read reports a failure

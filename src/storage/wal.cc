@@ -178,7 +178,8 @@ bool Wal::open_staging_file() {
   const std::string path = wal_path(dir_, staging_file_);
   auto file = disk_.open(path, env::OpenMode::kWrite);
   if (!file) disk_fatal("open", path, file.error());
-  file_ = std::move(*file);
+  std::exchange(file_, std::move(*file))->drop_reserved();
+  has_reserved_ = false;
   file_number_ = staging_file_;
   file_end_ = kWalFileHeaderBytes;
   file_bytes_held_ = size_of(*file_, path);
@@ -234,6 +235,8 @@ bool Wal::write_batch(Batch& batch) {
   // No sync follows a seal, so only the page cache brings it to the disk. A small batch after it shares its page.
   const bool suits = busy_ && (!sealed_ || bytes >= kLargeBatchBytes);
   const bool is_direct = suits && !gives_back_ && !may_be_read(batch);
+  const bool grows_fast = is_direct && bytes >= kLargeBatchBytes && end > file_bytes_held_;
+  if (grows_fast && !std::exchange(has_reserved_, true)) file_->reserve(file_bytes_);
   const auto written =
       is_direct ? file_->write_direct(file_end_, batch.pieces) : file_->write(file_end_, batch.pieces);
   batch.pieces.pop_back();

@@ -163,6 +163,7 @@ class Wal {
   std::uint64_t read_at_ = 0;       // staging_file_ at the last cold read
   std::uint64_t wanted_bytes_ = 0;  // the file is to be lengthened until there
   bool lengthens_after_flush_ = false;
+  bool has_reserved_ = false;  // room for the whole file
   bool has_spare_ = false;
   Slice spare_header_;  // that is durable in the spare, if any
   bool gives_back_ = false;

@@ -92,6 +92,8 @@ class SimFile : public env::File {
     return write(at, pieces);
   }
 
+  void reserve(std::uint64_t bytes) override { disk_.counters_.bytes_reserved += bytes; }
+  void drop_reserved() override { ++disk_.counters_.reserved_drops; }
   void drop_cache() override { ++disk_.counters_.cache_drops; }
 
   DiskResult<std::uint64_t> size() override {
