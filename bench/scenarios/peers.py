@@ -31,12 +31,13 @@ WARM_SHARE_MAX = 0.4
 REPEAT_SHARE_MAX = 0.1
 
 Turns = dict[tuple[Load, Contender], list[Run]]
+DiskTurns = dict[Load, list[float]]  # bytes per second
 
 
-def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) -> tuple[Turns, list[float]]:
-    """Takes one round, and more as long as they end before the deadline. Also returns the disk's bytes per second."""
+def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) -> tuple[Turns, DiskTurns]:
+    """Takes one round, and more as long as they end before the deadline."""
     turns: Turns = {}
-    disk = []
+    disk: DiskTurns = {}
     for number in range(bench.repeats(ROUNDS_MAX)):
         begin, repeat_seconds = time.monotonic(), field.repeat_seconds
         for load in loads:
@@ -48,7 +49,8 @@ def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) ->
                       f"{flow['latency_us']['p99'] / 1000:.1f} ms, hypervisor {stolen_share(run):.0%}", flush=True)
             if load.fills_the_disk:
                 field.rest()
-                disk.append(append_bytes_per_second(NODES, min(TURN_SECONDS, bench.seconds)))
+                disk.setdefault(load, []).append(append_bytes_per_second(NODES, min(TURN_SECONDS, bench.seconds),
+                                                                         load.producers * load.batch * load.size))
         now = time.monotonic()
         without_repeats = now - begin - (repeat_seconds - field.repeat_seconds)
         if now + without_repeats > deadline:
@@ -101,7 +103,7 @@ def compare(bench: Any, loads: list[Load]) -> Result:
         if load.fills_the_disk:
             result.rows.append(Row("  to a bare program that only appends and flushes three copies",
                                    result.comparison[load.title][KONTIKI.name]["rate"], "1/s",
-                                   statistics.median(disk) / NODES / load.size))
+                                   statistics.median(disk[load]) / NODES / load.size))
     return result
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Callable
 
 import machine
-from bare_work import append_bytes_per_second, appended_bytes_of_each_second, copy_bytes_per_second
+from bare_work import appended_bytes_of_each_second, copy_bytes_per_second, transfer_bytes_per_second
 from bounds import disk_bytes_per_second
 from rig import Kontiki, kontiki, series, use_folder, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
@@ -151,5 +151,5 @@ def own_disk(bench: Any) -> Result:
         use_folder(disk if bench.tiny else MEMORY_FOLDER)
         servers = running.enter_context(kontiki(3))
         use_folder(disk)
-        return refill(bench, servers, "a bare program that only appends and flushes",
-                      lambda: append_bytes_per_second(bench.cores, bench.seconds))
+        return refill(bench, servers, "a bare program that sends and stores the files",
+                      lambda: transfer_bytes_per_second(Path(servers.brokers[0].data)))
