@@ -160,7 +160,9 @@ int main(int argc, char** argv) {
   CLI::App* measuring = app.add_subcommand("limits", "measure what disk, memory and loopback can do");
   CLI::App* replicating =
       app.add_subcommand("replicated", "of these limits the latency of a bare replicated write");
-  for (CLI::App* one : {measuring, replicating}) {
+  CLI::App* transacting = app.add_subcommand(
+      "transaction", "measure the four commits of a bare transaction, and a message alone");
+  for (CLI::App* one : {measuring, replicating, transacting}) {
     one->add_option("--folder", limits.folder, "on the file system to measure");
     one->add_option("--seconds", limits.seconds, "of each measurement");
   }
@@ -185,6 +187,10 @@ int main(int argc, char** argv) {
   if (bare->parsed()) kontiki::bench::serve_bare_kafka(limits.folder, port);
   if (tls->parsed()) {
     fmt::print("{}\n", report(measure_tls_overhead(limits)));
+    return 0;
+  }
+  if (transacting->parsed()) {
+    fmt::print("{}\n", report(measure_transaction(limits)));
     return 0;
   }
   if (listing->parsed()) {

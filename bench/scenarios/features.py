@@ -1,4 +1,5 @@
 """What TLS and transactions cost beside Kontiki's plain mode. Both sides take turns on warm brokers."""
+import tempfile
 from typing import Any, Callable
 
 from rig import bare_kafka, call, kontiki, locked_kontiki
@@ -29,12 +30,15 @@ def transactions(bench: Any) -> Result:
             "many": (servers.load, many),
             "many, transaction": (servers.load, {**many, "transaction": bench.count(1000)})})
     rates = {side: turns.median(side, rate) for side in turns.runs}
+    steps = call("transaction", "--folder", tempfile.gettempdir(), "--seconds", bench.seconds)
 
     def beside_alone(name: str, side: str, plain: str, at_most: float | None = None) -> Row:
         return Row(name, 1e6 / rates[side], "us", 1e6 / rates[plain], "the message alone", at_most=at_most)
 
     return without_plots(turns, [
         beside_alone("of 1 message, without a library", "light, transaction", "light", at_most=4),
+        Row("  a bare program with the same four commits", steps["transaction_us"], "us", steps["alone_us"],
+            "its own message alone"),
         beside_alone("of 1 message, with librdkafka", "transaction", "alone", at_most=4),
         beside_alone("  a bare program that replicates the message and the end", "bare program, transaction", "alone"),
         Row("of 1,000 messages, messages", rates["many, transaction"], "1/s", rates["many"],
