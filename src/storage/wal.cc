@@ -16,7 +16,8 @@ constexpr std::size_t kAheadBytes = 3u << 20;
 constexpr std::size_t kLengthenBytes = 128u << 10;  // in one go: pages that are new take the kernel a while
 constexpr std::size_t kPageBytes = 4096;
 constexpr std::size_t kLargeBatchBytes = 32U << 10;
-constexpr std::int64_t kRoomRetryUs = 100'000;  // of a flush that found no room on the disk
+constexpr std::size_t kFastBytesMin = 1U << 20;  // written since the last look
+constexpr std::int64_t kRoomRetryUs = 100'000;   // of a flush that found no room on the disk
 
 std::uint64_t page_begin(std::uint64_t at) {
   return at / kPageBytes * kPageBytes;
@@ -235,7 +236,8 @@ bool Wal::write_batch(Batch& batch) {
   // No sync follows a seal, so only the page cache brings it to the disk. A small batch after it shares its page.
   const bool suits = busy_ && (!sealed_ || bytes >= kLargeBatchBytes);
   const bool is_direct = suits && !gives_back_ && !may_be_read(batch);
-  const bool grows_fast = is_direct && bytes >= kLargeBatchBytes && end > file_bytes_held_;
+  const bool is_fast = bytes >= kLargeBatchBytes && synced_bytes_ - synced_bytes_at_look_ >= kFastBytesMin;
+  const bool grows_fast = is_direct && is_fast && end > file_bytes_held_;
   if (grows_fast && !std::exchange(has_reserved_, true)) file_->reserve(file_bytes_);
   const auto written =
       is_direct ? file_->write_direct(file_end_, batch.pieces) : file_->write(file_end_, batch.pieces);

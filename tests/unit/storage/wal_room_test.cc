@@ -8,8 +8,8 @@ namespace {
 
 class WalRoom : public testing::Test {
  protected:
-  static constexpr std::size_t kFileBytes = 1U << 20;
-  static constexpr std::size_t kLargeBytes = 100'000;
+  static constexpr std::size_t kFileBytes = 4U << 20;
+  static constexpr std::size_t kLargeBytes = 400'000;
 
   WalRoom() {
     world.options.wal_file_bytes = kFileBytes;
@@ -39,7 +39,15 @@ TEST_F(WalRoom, LargeFlushesReserveEachFileOnce) {
 }
 
 TEST_F(WalRoom, SmallFlushesReserveNothing) {
-  flush_entries(50, 1000);
+  flush_entries(100, 20'000);
+  EXPECT_EQ(counters().bytes_reserved, 0U);
+}
+
+TEST_F(WalRoom, RareLargeFlushesReserveNothing) {
+  for (int second = 0; second < 8; ++second) {
+    flush_entries(1, kLargeBytes);
+    world.store().upkeep();
+  }
   EXPECT_EQ(counters().bytes_reserved, 0U);
 }
 
