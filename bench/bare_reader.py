@@ -13,12 +13,11 @@ PIECE_BYTES = 128 * 1024
 REST_PER_WORK = 10
 
 
-def receive(address):
+def receive(connection):
     os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     into = bytearray(8 * PIECE_BYTES)
-    with socket.create_connection(address) as connection:
-        while connection.recv_into(into):
-            pass
+    while connection.recv_into(into):
+        pass
 
 
 def pieces(folder):
@@ -51,13 +50,13 @@ def send(connection, folder, bytes_per_second):
 def main():
     folder, bytes_per_second = sys.argv[1], float(sys.argv[2])
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        address = listener.getsockname()
-        if os.fork() == 0:
-            listener.close()  # or it would wait for itself for ever, were its parent killed before they have met
-            return receive(address)
-        connection, _ = listener.accept()
-    with connection:
-        send(connection, folder, bytes_per_second)
+        receiving = socket.create_connection(listener.getsockname())
+        sending, _ = listener.accept()
+    if os.fork() == 0:
+        sending.close()  # so the connection ends when the sender is killed
+        return receive(receiving)
+    receiving.close()
+    send(sending, folder, bytes_per_second)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 Usage: run.py [--scenario NAME]... [--seconds N] [--tiny] [--figures] [--out FOLDER] [--folder FOLDER] [--list]
 """
 import argparse
+import copy
 import datetime
 import json
 import math
@@ -34,7 +35,7 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
 NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
-TINY_TRIES = 3  # the machine may stand still for longer than such a run takes; what is broken fails each time
+TINY_TRIES = 3  # each twice as long as the last, since a busy machine may answer later than such a run ends
 
 
 class Bench:
@@ -44,6 +45,8 @@ class Bench:
         self.seconds = options.seconds
         self.minutes = options.minutes
         self.tiny = options.tiny
+        # A client that yields starves on a machine that runs other tests, and its connections time out.
+        self.clients_yield = not options.tiny
         self.peers = options.peer or [""]  # parts of their names
         self.cores = len(os.sched_getaffinity(0))
         self.limits = {}
@@ -98,6 +101,7 @@ def check_complete(result):
 def measure(bench, name):
     """The scenario's JSON; what went wrong instead, if it did."""
     begin = time.monotonic()
+    bench = copy.copy(bench)
     for _ in range(TINY_TRIES if bench.tiny else 1):
         try:
             result = NAMED[name](bench).as_json()
@@ -107,6 +111,7 @@ def measure(bench, name):
         except Exception as error:  # the other scenarios are still worth their time
             traceback.print_exc()
             result = {"rows": [], "runs": {}, "notes": {}, "error": f"{type(error).__name__}: {error}"}
+            bench.seconds *= 2
     result["took_seconds"] = time.monotonic() - begin
     return result
 

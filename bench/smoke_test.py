@@ -26,6 +26,8 @@ class Smoke(unittest.TestCase):
         cls.report = json.loads(report.read_text()) if report.exists() else {}
 
     def test_everything_ran(self):
+        errors = [f"{name}: {result['error']}" for name, result in self.report.get("scenarios", {}).items() if "error" in result]
+        self.assertFalse(errors, "\n".join(errors))
         self.assertEqual(self.done.returncode, 0, self.done.stdout + self.done.stderr)
         self.assertEqual(set(self.report["scenarios"]), set(SCENARIOS))
 
@@ -55,7 +57,7 @@ class Smoke(unittest.TestCase):
     def test_every_row_has_a_number(self):
         for name, result in self.report["scenarios"].items():
             with self.subTest(name):
-                self.assertTrue(result["rows"])
+                self.assertTrue(result["rows"], result.get("error"))
                 for row in result["rows"]:
                     self.assertTrue(row["what"] and row["unit"], row)
                     self.assertTrue(math.isfinite(row["value"]), row)

@@ -48,7 +48,7 @@ def produce_beside_listeners(servers: Kontiki, bench: Any, count: int) -> Run:
     with ThreadPoolExecutor(1) as pool:
         following = pool.submit(servers.load_by_http, topic="followed", size=KIB, rate=FOLLOWED_RATE, window=3,
                                 consumers=min(count, 1), set=["batch=1", f"listeners={count}"], warmup=0,
-                                seconds=bench.seconds + bench.warmup(3), yields=not bench.tiny)
+                                seconds=bench.seconds + bench.warmup(3), yields=bench.clients_yield)
         # The first message leaves when all listeners are connected.
         wait_until("the listeners are connected",
                    lambda: following.done() or servers.host.ends(servers.brokers, "followed") != before)

@@ -127,7 +127,7 @@ def produce_beside_a_consumer(servers, bench):
     with ThreadPoolExecutor(1) as pool:
         reader = pool.submit(servers.load, topic="cold", create=False, partitions=PARTITIONS, producers=0, consumers=1,
                              from_beginning=True, read_rate=bench.count(20_000), warmup=bench.warmup(1), seconds=bench.seconds,
-                             set=["consumer.queued.max.messages.kbytes=1024"], yields=True)
+                             set=["consumer.queued.max.messages.kbytes=1024"], yields=bench.clients_yield)
         run = produce(servers, bench)
         return {**run, "reader": reader.result()}
 
