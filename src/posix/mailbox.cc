@@ -36,7 +36,7 @@ void Mailbox::hand_over() {
   for (env::Task& task : empty()) context_.post(std::move(task));
 }
 
-std::deque<env::Task> Mailbox::empty() {
+std::vector<env::Task> Mailbox::empty() {
   const std::lock_guard lock(mutex_);
   has_rung_ = false;
   return std::exchange(tasks_, {});

@@ -10,8 +10,8 @@
 #include "env/executor.h"
 #include "posix/loop_context.h"
 
-#include <deque>
 #include <mutex>
+#include <vector>
 
 namespace kontiki::posix {
 
@@ -22,7 +22,7 @@ class Mailbox final : private Watcher {
   // Hands to the loop what is there and what comes, each thread's tasks in its order.
   void open();
   // Takes out what was not handed over.
-  std::deque<env::Task> empty();
+  std::vector<env::Task> empty();
 
  private:
   void ready(std::uint32_t events) override;
@@ -31,8 +31,8 @@ class Mailbox final : private Watcher {
   LoopContext& context_;
   const Descriptor bell_;  // an eventfd
   std::mutex mutex_;
-  std::deque<env::Task> tasks_;  // guarded by mutex_
-  bool has_rung_ = false;        // guarded by mutex_; the loop will look
+  std::vector<env::Task> tasks_;  // guarded by mutex_
+  bool has_rung_ = false;         // guarded by mutex_; the loop will look
 };
 
 }  // namespace kontiki::posix
