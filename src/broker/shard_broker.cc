@@ -58,9 +58,9 @@ void ShardBroker::notify(std::shared_ptr<ParticipantNotice> notice) {
 }
 
 void ShardBroker::wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) {
-  post_to_shard(number, [fetches = std::move(fetches)](ShardContext& at) {
+  post_to_shard(number, [fetches = std::move(fetches), from = number_](ShardContext& at) {
     for (const std::uint64_t id : fetches) {
-      if (FetchRun* run = at.fetches().find(id)) run->wake();
+      if (FetchRun* run = at.fetches().find(id)) run->wake(from);
       if (ShareRun* run = at.share_runs().find(id)) run->wake();
     }
   });

@@ -6,8 +6,6 @@
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/gone_topics.h"
 #include "broker/cluster/leader_wait.h"
-#include "broker/replicas/command_host.h"
-#include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
@@ -21,129 +19,6 @@ namespace {
 
 constexpr std::int64_t kCrowdedWaitUs = 100'000;
 constexpr std::int64_t kGatheringUs = 5'000;
-// A shard that reads more than this at once lets its other work wait too long: a millisecond for half of a
-// megabyte.
-constexpr std::size_t kStepBytes = 128u << 10;
-constexpr std::size_t kVisitBytes = 128;  // that could be read while a partition is looked at
-
-FetchAnswer refusal(std::int32_t partition, kafka::ErrorCode error) {
-  FetchAnswer answer;
-  answer.data.partition_index = partition;
-  answer.data.high_watermark = -1;
-  answer.data.aborted_transactions.reset();
-  answer.data.error_code = error;
-  return answer;
-}
-
-FetchAnswer elsewhere(ShardContext& shard, const FetchRead& read) {
-  FetchAnswer answer = refusal(read.want.partition, kafka::ErrorCode::kNotLeaderOrFollower);
-  const ShardContext::Leader leader = shard.other_leader_of(read.log_id);
-  if (leader.node != kNoNode) answer.data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};
-  return answer;
-}
-
-// A coordinator keeps no messages, now or ever.
-FetchAnswer empty(const FetchRead& read) {
-  FetchAnswer answer;
-  answer.data.partition_index = read.want.partition;
-  answer.data.high_watermark = 0;
-  answer.data.last_stable_offset = 0;
-  answer.data.log_start_offset = 0;
-  answer.data.aborted_transactions.reset();
-  if (read.want.fetch_offset != 0) answer.data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
-  return answer;
-}
-
-// One step. True if the partition may give more.
-bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, FetchRead& read) {
-  if (pass.nothing_yet && !budget.has_room()) {
-    pass.lost_grant = true;
-    pass.nothing_yet = false;
-    pass.bytes_left = 0;
-  }
-  FetchAnswer& answer = read.answer;
-  const std::size_t begun = answer.batches.size();
-  kafka::FetchRequest::Partition want = read.want;
-  if (begun != 0) {
-    want.fetch_offset = answer.next.value;
-    want.last_fetched_epoch = -1;
-    want.partition_max_bytes -= static_cast<std::int32_t>(answer.bytes);
-  } else {
-    read.changes = host.reader().changes();
-  }
-  const PartitionReader::FetchLimits limits{
-      .step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet};
-  FetchAnswer step = pass.near.empty() ? host.reader().fetch(want, pass.isolation_level, limits)
-                                       : fetch_nearest(host, pass.near, want, pass.isolation_level, limits);
-  if (step.bytes > pass.bytes_left) {
-    pass.overdrawn_bytes = step.bytes - pass.bytes_left;
-    pass.overdrawn_shard = read.shard;
-    budget.overdraw(pass.overdrawn_bytes);
-  }
-  pass.bytes_left -= std::min(pass.bytes_left, step.bytes);
-  pass.work += step.bytes + step.skipped_bytes;
-  if (step.bytes != 0) pass.nothing_yet = false;
-  if (step.too_large) {
-    pass.work += kStepBytes;  // it was read all the same
-    // The answer is full, as it is with Kafka, which would send a part of the batch.
-    if (std::cmp_less_equal(pass.bytes_left, want.partition_max_bytes)) pass.bytes_left = 0;
-  }
-  const bool more = step.more && step.bytes + step.skipped_bytes != 0;
-  if (begun == 0) {
-    answer = std::move(step);
-  } else if (step.bytes != 0) {  // else the next fetch is told what there is to say
-    step.bytes += answer.bytes;
-    step.data.aborted_transactions = std::move(answer.data.aborted_transactions);
-    step.named = std::move(answer.named);
-    answer.batches.insert(answer.batches.end(), step.batches.begin(), step.batches.end());
-    step.batches = std::move(answer.batches);
-    answer = std::move(step);
-  }
-  host.reader().name_aborted(answer, begun);
-  return more;
-}
-
-// True if the partition is to be visited once more.
-bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
-  if (const CommandHost* coordinator = shard.replicas().command_host(read.log_id)) {
-    if (pass.kind == FetchPass::Kind::kRead)
-      read.answer = coordinator->leads() ? empty(read) : elsewhere(shard, read);
-    return false;
-  }
-  PartitionHost* host = shard.host(read.log_id);
-  const FetchWaiter waiter{pass.home, pass.run};
-  switch (pass.kind) {
-    case FetchPass::Kind::kRead:
-      if (host != nullptr) return read_from(shard.answer_budget(), *host, pass, read);
-      read.answer =
-          pass.near.empty() ? elsewhere(shard, read) : send_to_leader(shard, read.log_id, read.want);
-      return false;
-    case FetchPass::Kind::kLoad:
-      return false;  // see load()
-    case FetchPass::Kind::kWatch:
-      if (host == nullptr || host->reader().changes() != read.changes)
-        pass.changes = true;
-      else
-        host->reader().purgatory().add(waiter);
-      return false;
-    case FetchPass::Kind::kUnwatch:
-      if (host != nullptr) host->reader().purgatory().remove(waiter);
-      return false;
-  }
-  return false;
-}
-
-// The pass goes home when what the partition misses is in memory.
-void load(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
-  const FetchRead& read = pass->reads[pass->next];
-  const Missing missing = *read.answer.missing;
-  const Offset offset(read.want.fetch_offset);
-  PartitionHost* host = shard.host(read.log_id);
-  pass->next = pass->reads.size();
-  if (host == nullptr || host->replica() == nullptr) return advance(shard, std::move(pass));
-  host->reader().load(offset, missing,
-                      [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
-}
 
 void come_home(ShardContext& home, std::unique_ptr<FetchPass> pass) {
   const std::size_t bytes = pass->overdrawn_bytes, shard = pass->overdrawn_shard;
@@ -162,27 +37,21 @@ bool put_first_if_passed_over(std::vector<FetchRead>& reads) {
   return true;
 }
 
-void go_on_later(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
-  shard.executor().post([&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
+struct Found {
+  std::size_t place = 0;
+  LogId log_id;
+  std::size_t shard = 0;
+};
+
+// A pass then visits each shard once. The partition that is first in the order of serving stays first.
+void group_by_shard(std::vector<Found>& found, std::size_t shard_count) {
+  if (found.size() <= 2) return;
+  std::vector<std::size_t> first_place(shard_count, SIZE_MAX);
+  for (const Found& one : found) first_place[one.shard] = std::min(first_place[one.shard], one.place);
+  std::ranges::stable_sort(found, {}, [&](const Found& one) { return first_place[one.shard]; });
 }
 
 }  // namespace
-
-void advance(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
-  pass->work = 0;
-  while (pass->next < pass->reads.size() && pass->reads[pass->next].shard == shard.number()) {
-    if (pass->kind == FetchPass::Kind::kLoad) return load(shard, std::move(pass));
-    if (!visit(shard, *pass, pass->reads[pass->next])) ++pass->next;
-    pass->work += kVisitBytes;
-    if (pass->work >= kStepBytes) return go_on_later(shard, std::move(pass));
-  }
-  const bool over = pass->next == pass->reads.size();
-  if (over && pass->kind == FetchPass::Kind::kUnwatch) return;
-  const std::size_t to = over ? pass->home : pass->reads[pass->next].shard;
-  shard.to_shard(to, [over, pass = std::move(pass)](ShardContext& at) mutable {
-    over ? come_home(at, std::move(pass)) : advance(at, std::move(pass));
-  });
-}
 
 FetchRun::FetchRun(ShardContext& shard, std::int16_t version, const kafka::FetchRequest& request,
                    FetchSessions::Opened opened, Respond<kafka::FetchResponse> respond)
@@ -204,8 +73,9 @@ FetchRun::FetchRun(ShardContext& shard, std::int16_t version, const kafka::Fetch
 
 void FetchRun::look_up(std::vector<FetchItem> items) {
   const metadata::Cluster& cluster = shard_.cluster();
-  std::vector<std::size_t> shard_order;
+  std::vector<Found> found;
   std::unordered_set<LogId> seen;
+  places_.reserve(items.size());
   for (FetchItem& item : items) {
     const bool by_id = version_ >= kafka::kFetchByIdSince;
     const metadata::Topic* topic = by_id ? cluster.topic(item.key.topic_id) : cluster.topic(item.key.topic);
@@ -223,27 +93,15 @@ void FetchRun::look_up(std::vector<FetchItem> items) {
       place.answer.data.error_code = kafka::ErrorCode::kInvalidRequest;
       continue;
     }
-    const std::size_t shard = shard_.shard_of(log_id);
-    if (std::find(shard_order.begin(), shard_order.end(), shard) == shard_order.end())
-      shard_order.push_back(shard);
-    reads_.push_back({.place = places_.size() - 1,
-                      .log_id = log_id,
-                      .shard = shard,
-                      .want = item.want,
-                      .answer = {},
-                      .changes = 0});
+    found.push_back({.place = places_.size() - 1, .log_id = log_id, .shard = shard_.shard_of(log_id)});
     // What it has read is taken off this.
-    std::int32_t& bytes_max = reads_.back().want.partition_max_bytes;
-    bytes_max = std::max(bytes_max, 0);
-    readable_bytes_ += static_cast<std::size_t>(bytes_max);
+    item.want.partition_max_bytes = std::max(item.want.partition_max_bytes, 0);
+    readable_bytes_ += static_cast<std::size_t>(item.want.partition_max_bytes);
   }
-  // One visit per shard; the partition that is first in the order of serving stays first.
-  const auto rank = [&](const FetchRead& read) {
-    return std::find(shard_order.begin(), shard_order.end(), read.shard) - shard_order.begin();
-  };
-  std::sort(reads_.begin(), reads_.end(), [&](const FetchRead& a, const FetchRead& b) {
-    return std::pair(rank(a), a.place) < std::pair(rank(b), b.place);
-  });
+  group_by_shard(found, shard_.shard_count());
+  reads_.reserve(found.size());
+  for (const auto& [place, log_id, shard] : found)
+    reads_.push_back({.place = place, .log_id = log_id, .shard = shard, .want = items[place].want});
 }
 
 void FetchRun::start(std::uint64_t id) {
@@ -266,7 +124,9 @@ void FetchRun::read() {
 void FetchRun::read(std::size_t granted) {
   granted_ = granted;
   has_room_ = granted != 0;
-  woken_ = false;  // the read will see it
+  for (FetchRead& read : reads_)
+    if (woken_by_[read.shard % woken_by_.size()]) read.is_watched = false;
+  woken_by_.reset();
   read_us_ = shard_.clock().monotonic_us();
   send(FetchPass::Kind::kRead, granted_);
 }
@@ -298,6 +158,7 @@ void FetchRun::send(FetchPass::Kind kind, std::size_t bytes_max) {
   pass->kind = kind;
   pass->home = shard_.number();
   pass->run = id_;
+  pass->at_home = come_home;
   pass->isolation_level = isolation_level_;
   if (kind == FetchPass::Kind::kRead) pass->near = near_;
   pass->bytes_left = bytes_max;
@@ -318,7 +179,7 @@ void FetchRun::returned(std::unique_ptr<FetchPass> pass) {
     forget_answers();
     return read();
   }
-  if (pass->changes || woken_) return read_again();
+  if (pass->changes || woken_by_.any()) return read_again();
   waiting_ = true;
 }
 
@@ -339,7 +200,8 @@ void FetchRun::read_returned() {
 }
 
 void FetchRun::forget_answers() {
-  for (FetchRead& read : reads_) read.answer = {};
+  for (FetchRead& read : reads_)
+    if (!read.is_at_end) read.answer = {};
 }
 
 // There is something to be read, and nothing to be told before that.
@@ -356,10 +218,7 @@ bool FetchRun::lacks_room() const {
 
 bool FetchRun::has_errors() const {
   if (reads_.size() != places_.size()) return true;  // an unknown partition
-  return std::any_of(reads_.begin(), reads_.end(), [](const FetchRead& read) {
-    return read.answer.data.error_code != kafka::ErrorCode::kNone ||
-           read.answer.data.diverging_epoch.epoch >= 0;
-  });
+  return std::ranges::any_of(reads_, has_error, &FetchRead::answer);
 }
 
 bool FetchRun::any_answer(bool FetchAnswer::* flag) const {
@@ -389,11 +248,14 @@ bool FetchRun::too_many() const {
          shard_.fetches().weight() > limits.fetch_partitions_max;
 }
 
-void FetchRun::wake() {
-  if (!std::exchange(waiting_, false)) {
-    woken_ = true;
-    return;
-  }
+// The fetch reads all partitions of that shard, since one flush commits several of them.
+void FetchRun::wake(std::size_t by_shard) {
+  woken_by_.set(by_shard % woken_by_.size());
+  stop_waiting();
+}
+
+void FetchRun::stop_waiting() {
+  if (!std::exchange(waiting_, false)) return;
   if (!respond_.wanted()) return shard_.fetches().end(id_);
   read_again();
 }
@@ -401,7 +263,8 @@ void FetchRun::wake() {
 void FetchRun::expire() {
   shard_.deadlines().cancel(std::exchange(timer_, Deadlines::Id::kNone));
   expired_ = true;
-  wake();
+  woken_by_.set();
+  stop_waiting();
 }
 
 void FetchRun::leave_purgatories() {

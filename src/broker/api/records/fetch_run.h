@@ -1,13 +1,15 @@
-// FetchRun: one Fetch request under way: it visits the shards of its partitions one after the other, since
-// what one partition gives leaves less room for the next, and waits in their purgatories while there is too
-// little to tell. Another thread loads records that only the disk has. The fetch waits for them only if it
-// has nothing else to return (docs/design/memory-and-latency.md). An answer without records says that there
-// are none: until a partition's leader knows that, and until there is memory for those that there are, the
-// fetch waits, also when its time is up. Owned by the ShardBroker of the connection, used only there; what
-// travels between the shards is a FetchPass, which belongs to one shard at a time.
+// FetchRun: one Fetch request under way. It sends a FetchPass through the shards of its partitions, and waits in
+// their purgatories while there is too little to tell. A shard that wakes the fetch is read again. The other shards are
+// visited only if their answers may be different now.
+//
+// Another thread loads records that only the disk has. The fetch waits for them only if it has nothing else to return
+// (docs/design/memory-and-latency.md). An answer without records says that there are none: until a partition's leader
+// knows that, and until there is memory for those that there are, the fetch waits, also when its time is up. Owned by
+// the ShardBroker of the connection, used only there.
 #pragma once
 
 #include "base/limits.h"
+#include "broker/api/records/fetch_pass.h"
 #include "broker/api/records/fetch_sessions.h"
 #include "broker/api/request.h"
 #include "broker/replicas/partition_host.h"
@@ -15,6 +17,7 @@
 #include "kafka/messages/fetch.h"
 
 #include <algorithm>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -22,43 +25,6 @@
 #include <vector>
 
 namespace kontiki::broker {
-
-// One partition of a fetch that exists, and what was found there.
-struct FetchRead {
-  std::size_t place = 0;  // in FetchRun::places_
-  LogId log_id;
-  std::size_t shard = 0;
-  kafka::FetchRequest::Partition want;
-  FetchAnswer answer;
-  std::uint64_t changes = 0;  // PartitionHost::changes() before the read
-};
-
-struct FetchPass {
-  enum class Kind : std::uint8_t {
-    kRead,
-    kLoad,     // go to the first partition that misses something, and wait until that is in memory
-    kWatch,    // wait in the purgatories, unless a partition has changed since the read
-    kUnwatch,  // leave them
-  };
-  Kind kind = Kind::kRead;
-  std::size_t home = 0;   // shard of the run
-  std::uint64_t run = 0;  // its number there
-  std::int8_t isolation_level = 0;
-  std::vector<NodeId> near;  // kRead: the brokers in the consumer's rack
-  std::size_t bytes_left = 0;
-  bool nothing_yet = true;  // no partition has given anything
-  bool changes = false;     // kWatch: a partition has changed since it was read
-  bool lost_grant = false;  // a large batch of another fetch has taken the memory
-  // The first batch exceeded the grant by so much. The budget of the shard that read it pays until the answer.
-  std::size_t overdrawn_bytes = 0;
-  std::size_t overdrawn_shard = 0;
-  std::vector<FetchRead> reads;
-  std::size_t next = 0;
-  std::size_t work = 0;  // since others had their turn, in bytes read
-};
-
-// Takes the pass through its shards, from this one on, and back to its run.
-void advance(ShardContext& shard, std::unique_ptr<FetchPass> pass);
 
 class FetchRun {
  public:
@@ -68,7 +34,7 @@ class FetchRun {
   // `id`: the number that the shard has given to this run.
   void start(std::uint64_t id);
   void returned(std::unique_ptr<FetchPass> pass);  // may end the run
-  void wake();                                     // likewise
+  void wake(std::size_t by_shard);                 // likewise
   // With so much of the budget for answers; without any, it only sees whether there is something to read, and
   // waits for its turn (Connections::await_grant) if so.
   void read(std::size_t granted);
@@ -84,6 +50,7 @@ class FetchRun {
   void leave_purgatories();
 
  private:
+  using ShardSet = std::bitset<64>;  // further shards share a bit, which only costs a read
   struct Place {
     FetchKey key;
     FetchAnswer answer;
@@ -91,6 +58,7 @@ class FetchRun {
 
   void look_up(std::vector<FetchItem> items);
   void read();
+  void stop_waiting();
   void read_again();
   void read_in(std::int64_t delay_us);
   void set_timer();
@@ -129,7 +97,7 @@ class FetchRun {
   std::int64_t begun_us_ = 0;  // when the first read did
   bool watched_ = false;       // some purgatory may know of us
   bool waiting_ = false;       // in the purgatories, with no pass under way
-  bool woken_ = false;         // while a pass was under way
+  ShardSet woken_by_;          // since the last read began
   bool expired_;               // the client's time is up
   Deadlines::Id timer_ = Deadlines::Id::kNone;
 };
