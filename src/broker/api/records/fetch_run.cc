@@ -48,7 +48,8 @@ void group_by_shard(std::vector<Found>& found, std::size_t shard_count) {
   if (found.size() <= 2) return;
   std::vector<std::size_t> first_place(shard_count, SIZE_MAX);
   for (const Found& one : found) first_place[one.shard] = std::min(first_place[one.shard], one.place);
-  std::ranges::stable_sort(found, {}, [&](const Found& one) { return first_place[one.shard]; });
+  std::ranges::sort(found, {},
+                    [&](const Found& one) { return std::pair(first_place[one.shard], one.place); });
 }
 
 }  // namespace
