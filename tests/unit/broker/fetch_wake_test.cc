@@ -30,13 +30,17 @@ class FetchWake : public testing::Test {
     producer_ = client_of_shard_0(2);
   }
 
-  void begin_fetch(std::int32_t min_bytes) {
+  void send_fetch(std::int32_t min_bytes) {
     auto request = fetch_of("t", 0, 0, kWaitMs, min_bytes);
     request.topics[0].partitions.clear();
     for (std::int32_t i = 0; i < kPartitions; ++i)
       request.topics[0].partitions.push_back(
           {.partition = i, .fetch_offset = 1, .partition_max_bytes = 1 << 20});
     fetch_id_ = consumer_->send(request, kFetchVersion);
+  }
+
+  void begin_fetch(std::int32_t min_bytes) {
+    send_fetch(min_bytes);
     expect_no_answer();
   }
 
@@ -130,6 +134,18 @@ TEST_F(FetchWake, AShardWakesTheFetchWhileAnotherShardIsRead) {
     expect_no_answer();
   }
   world().node(0).executor(1).resume();
+  expect_all_records();
+}
+
+TEST_F(FetchWake, AShardWakesTheFetchBeforeAllShardsWatchIt) {
+  send_fetch(1);
+  PartitionHost& first = *world().host(0, "t", 0);
+  ASSERT_TRUE(world().wait([&] { return !first.reader().purgatory().empty(); }));
+  const std::size_t other = first.shard().number() == 3 ? 2 : 3;
+  world().node(0).executor(other).pause();
+  produce({0});
+  expect_no_answer();
+  world().node(0).executor(other).resume();
   expect_all_records();
 }
 
