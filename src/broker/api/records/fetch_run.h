@@ -60,7 +60,6 @@ class FetchRun {
   void read();
   void stop_waiting();
   void read_again();
-  void read_in(std::int64_t delay_us);
   void set_timer();
   void send(FetchPass::Kind kind, std::size_t bytes_max = 0);
   void read_returned();
