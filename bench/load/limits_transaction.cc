@@ -1,4 +1,4 @@
-// The four commits of a transaction (docs/design/transactions.md), with nothing around them. The leaders of a partition
+// The three commits of a reserved transaction (docs/design/transactions.md), with nothing around them. The leaders of a partition
 // and of a coordinator are a thread each, and each has two followers. They reach each other over the loopback, as two
 // brokers do. One client takes turns with messages alone and with transactions of one message.
 #include "bare_replicas.h"
@@ -89,10 +89,9 @@ class Cluster {
 
   void coordinate() {
     while (hear(link_.server())) {
-      coordinator_.commit();  // Ongoing
-      tell(link_.server());
+      tell(link_.server());  // the beginning
       await(to_coordinator_.server());
-      coordinator_.commit();  // PrepareCommit
+      coordinator_.commit();  // the decision
       tell(link_.server());
       await(link_.server());
       tell(to_coordinator_.server());

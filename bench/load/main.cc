@@ -161,7 +161,7 @@ int main(int argc, char** argv) {
   CLI::App* replicating =
       app.add_subcommand("replicated", "of these limits the latency of a bare replicated write");
   CLI::App* transacting = app.add_subcommand(
-      "transaction", "measure the four commits of a bare transaction, and a message alone");
+      "transaction", "measure the three commits of a bare transaction, and a message alone");
   for (CLI::App* one : {measuring, replicating, transacting}) {
     one->add_option("--folder", limits.folder, "on the file system to measure");
     one->add_option("--seconds", limits.seconds, "of each measurement");

@@ -37,7 +37,7 @@ def transactions(bench: Any) -> Result:
 
     return without_plots(turns, [
         beside_alone("of 1 message, without a library", "light, transaction", "light", at_most=4),
-        Row("  a bare program with the same four commits", steps["transaction_us"], "us", steps["alone_us"],
+        Row("  a bare program with the same three commits", steps["transaction_us"], "us", steps["alone_us"],
             "its own message alone"),
         beside_alone("of 1 message, with librdkafka", "transaction", "alone", at_most=4),
         beside_alone("  a bare program that replicates the message and the end", "bare program, transaction", "alone"),

@@ -106,9 +106,10 @@ void add_coordinators(ShardContext& at, UsageReport& report) {
   for (const auto& partition : coordinators_in(at, metadata::kTransactionsTopic))
     if (const TransactionHost* host = at.replicas().transaction_host(partition.log_id);
         host != nullptr && host->serves())
-      for (const auto& [id, one] : host->transactions().all())
+      host->for_each([&](const std::string&, const transaction::Transaction& one) {
         if (one.state == transaction::State::kOngoing || is_decided(one.state))
           oldest_ms = std::max(oldest_ms, at.clock().wall_ms() - one.begin_ms);
+      });
 }
 
 void add_lags(const std::vector<std::string>& groups, const std::vector<Readings>& found,

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "transaction/coordinator.h"
+#include "transaction/reservation.h"
 
 #include <algorithm>
 
@@ -11,25 +12,28 @@ void Coordinator::serve(const AddRequest& request, Live& live, std::int64_t now_
   const Error error = check_producer(request.id, request.producer, request.epoch);
   if (error != Error::kNone) return answer(live, error);
   if (live.is_ending) return;
-  const Transaction& known = *transactions_.find(request.id);
+  const Transaction& known = *find(request.id);
   const auto takes_part = [&known](LogId log_id) { return known.participants.contains(log_id); };
   const bool is_added = known.state == State::kOngoing && (known.is_version2 || !request.is_version2) &&
                         std::ranges::all_of(request.participants, takes_part);
-  if (is_added) return tell_beginning(request, live);
-  if (request.way == AddRequest::Way::kCheck) return answer(live, Error::kInvalidTxnState);
+  // The reservation of an earlier leader is written anew, and the transaction's time counts from then.
+  if (is_added && !is_reservation(known)) return tell_beginning(request, live);
+  if (!is_added && request.way == AddRequest::Way::kCheck) return answer(live, Error::kInvalidTxnState);
   add(request, live, now_ms);
 }
 
 void Coordinator::add(const AddRequest& request, Live& live, std::int64_t now_ms) {
-  Transaction next = *transactions_.find(request.id);
+  Transaction next = *find(request.id);
+  const bool begins = next.state != State::kOngoing || is_reservation(next);
+  if (begins) next.begin_ms = now_ms + wall_ahead_.dating_ms;
   if (next.state != State::kOngoing) {
-    next.earlier.reset();
+    live.is_prompt = is_decided(next.state);
     next.state = State::kOngoing;
     ++next.number;
     next.participants.clear();
-    next.begin_ms = now_ms + wall_ahead_.dating_ms;
     next.is_version2 = false;
   }
+  next.earlier.reset();
   next.is_version2 = next.is_version2 || request.is_version2;
   next.participants.insert(request.participants.begin(), request.participants.end());
   if (next.participants.size() > limits::kTransactionParticipantsMax)
@@ -43,11 +47,24 @@ void Coordinator::add(const AddRequest& request, Live& live, std::int64_t now_ms
       break;
     next.participants.insert(other->participants.begin(), other->participants.end());
   }
+  if (live.actual && covers(*transactions_.find(request.id), next))
+    return use_reservation(request, live, std::move(next), now_ms);
+  if (begins) live.abort_ms = kNever;
   put(request.id, live, std::move(next), now_ms);
 }
 
+// The answer needs no confirmation of the lead, since each later leader ends the transaction in these participants.
+void Coordinator::use_reservation(const AddRequest& request, Live& live, Transaction open,
+                                  std::int64_t now_ms) {
+  live.complete_ms = kNever;
+  live.abort_ms = std::min(live.abort_ms, now_ms + open.timeout_ms);
+  live.actual = std::move(open);
+  if (live.served) live.served->has_written = true;
+  tell_beginning(request, live);
+}
+
 void Coordinator::tell_beginning(const AddRequest& request, Live& live) {
-  const Transaction& known = *transactions_.find(request.id);
+  const Transaction& known = *find(request.id);
   const TransactionEvent beginning{.kind = TransactionEvent::Kind::kBegin,
                                    .producer = known.producer,
                                    .epoch = known.epoch,

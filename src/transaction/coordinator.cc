@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "transaction/reservation.h"
 
 #include <algorithm>
 
@@ -62,6 +63,18 @@ void Coordinator::applied(const Entry& entry, std::int64_t now_ms) {
 
 // ---- one id ---------------------------------------------------------------------------------------------
 
+const Transaction& Coordinator::actual(std::string_view id, const Transaction& logged) const {
+  const auto at = live_.find(id);
+  if (at == live_.end()) return logged;
+  const std::optional<Transaction>& unlogged = at->second.actual;
+  return unlogged ? *unlogged : logged;
+}
+
+const Transaction* Coordinator::find(std::string_view id) const {
+  const Transaction* logged = transactions_.find(id);
+  return logged == nullptr ? nullptr : &actual(id, *logged);
+}
+
 bool Coordinator::Live::is_needed() const {
   return step != Step::kIdle || !waiting.empty() || is_ending || abort_ms != kNever || complete_ms != kNever;
 }
@@ -76,7 +89,7 @@ std::int64_t Coordinator::Live::deadline_ms() const {
 void Coordinator::go_on(const std::string& id, std::int64_t now_ms) {
   const auto at = live_.find(id);
   Live& live = at->second;
-  if (const Transaction* known = transactions_.find(id); known != nullptr && live.step == Live::Step::kIdle)
+  if (const Transaction* known = find(id); known != nullptr && live.step == Live::Step::kIdle)
     carry_on(id, live, *known, now_ms);
   while (live.step == Live::Step::kIdle && !live.waiting.empty()) {
     live.served = std::move(live.waiting.front());
@@ -141,7 +154,7 @@ void Coordinator::ask(RequestToken token, Request request, std::int64_t now_ms) 
   Error error = Error::kNone;
   if (!serving_)
     error = leader_term_ ? Error::kCoordinatorLoadInProgress : Error::kNotCoordinator;
-  else if (transactions_.find(id) == nullptr && !live_.contains(id) &&
+  else if (find(id) == nullptr && !live_.contains(id) &&
            (transactions_.all().size() + live_.size() >= limits::kTransactionalIdsMax ||
             transactions_.bytes() >= limits::kCoordinatorBytesMax)) {
     error = Error::kPolicyViolation;  // early by those that are in both
@@ -153,7 +166,7 @@ void Coordinator::ask(RequestToken token, Request request, std::int64_t now_ms) 
 }
 
 void Coordinator::serve(const InitRequest& request, Live& live, std::int64_t now_ms) {
-  const Transaction* known = transactions_.find(request.id);
+  const Transaction* known = find(request.id);
   if (known == nullptr)
     return put(request.id, live,
                {.producer = request.fresh,
@@ -164,17 +177,17 @@ void Coordinator::serve(const InitRequest& request, Live& live, std::int64_t now
   const bool names_itself = request.producer != kNoProducer;
   const bool is_current = request.producer == known->producer && request.epoch == known->epoch;
   // It has not heard of the newest epoch. Whoever has begun something with that is another one.
-  const bool is_last = names_itself && request.producer == known->last_producer &&
-                       request.epoch == known->last_epoch && known->state != State::kOngoing;
+  const bool is_last = is_last_epoch(*known, request.producer, request.epoch) &&
+                       (known->state != State::kOngoing || is_reservation(*known));
   if (names_itself && !is_current && !is_last) return answer(live, Error::kProducerFenced);
   if (live.is_ending) return;
+  if (is_last && known->epoch < kEpochMax) return answer(live, Error::kNone, known->producer, known->epoch);
   if (known->state == State::kOngoing) {
     // Whoever began it is gone, or gives it up. The request is served after that.
     const std::string id = request.id;
     serve_again(live);
     return abort(id, live, is_current, now_ms);
   }
-  if (is_last && known->epoch < kEpochMax) return answer(live, Error::kNone, known->producer, known->epoch);
   const bool is_used_up = known->epoch + 1 >= kEpochMax;
   put(request.id, live,
       {.producer = is_used_up ? request.fresh : known->producer,
@@ -188,7 +201,7 @@ void Coordinator::serve(const InitRequest& request, Live& live, std::int64_t now
 }
 
 Error Coordinator::check_producer(const std::string& id, ProducerId producer, std::int16_t epoch) const {
-  const Transaction* known = transactions_.find(id);
+  const Transaction* known = find(id);
   if (known == nullptr || known->producer != producer) return Error::kInvalidProducerIdMapping;
   return known->epoch == epoch && epoch < kEpochMax ? Error::kNone : Error::kProducerFenced;
 }
@@ -210,7 +223,8 @@ void Coordinator::written(const std::string& id, Live& live) {
   live.step = Live::Step::kIdle;
   if (live.served) live.served->has_written = true;
   live.complete_ms = kNever;
-  const Transaction* known = transactions_.find(id);
+  live.actual = std::exchange(live.reserving, std::nullopt);
+  const Transaction* known = find(id);
   if (known == nullptr || known->state != State::kOngoing) {
     live.abort_ms = kNever;
     live.begun.clear();

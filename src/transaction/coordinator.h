@@ -10,7 +10,7 @@
 //   a participant is added:  Put(Ongoing, with it) -> it gets the beginning (AddRequest::Way), answer
 //   commit or abort:         Put(Prepare...) -> all are told of the end -> answer, a pause -> Put(Complete...)
 // So a participant takes a producer's records only while the log here knows of it, and the next leader
-// carries out the decision.
+// carries out the decision. A commit may put the next transaction into the log in advance (reservation.h).
 //
 // Requests wait until all participants have logged the last end, so no beginning overtakes it.
 //
@@ -34,6 +34,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -75,6 +76,10 @@ class Coordinator {
   // told.
   void told(const Telling& telling, bool all, std::int64_t now_ms);
 
+  // The state of an id as its producer knows it. The log has another one during a reservation of this lead.
+  const Transaction& actual(std::string_view id, const Transaction& logged) const;
+  const Transaction* find(std::string_view id) const;  // likewise; null for an unknown id
+
   // ---- time ----
   void set_wall_ahead(const WallAhead& ahead) { wall_ahead_ = ahead; }
   std::int64_t next_deadline_ms() const;  // kNever: none
@@ -104,6 +109,9 @@ class Coordinator {
     std::int64_t wake_ms = kNever;      // where timers_ has it
     std::uint64_t ended_number = 0;     // of the newest transaction whose end was sent, in this lead
     bool is_ending = false;             // some participants have not logged that end yet
+    bool is_prompt = false;             // the newest transaction began before the one before it was complete
+    std::optional<Transaction> actual;  // while the log has a reservation of this lead
+    std::optional<Transaction> reserving;  // becomes `actual` when the command under way is applied
 
     bool is_needed() const;
     std::int64_t deadline_ms() const;
@@ -129,6 +137,7 @@ class Coordinator {
 
   // beginning.cc
   void add(const AddRequest& request, Live& live, std::int64_t now_ms);
+  void use_reservation(const AddRequest& request, Live& live, Transaction open, std::int64_t now_ms);
   void tell_beginning(const AddRequest& request, Live& live);
   // ending.cc
   void end_in_version1(const EndRequest& request, Live& live, std::int64_t now_ms);

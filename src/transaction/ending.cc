@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "transaction/coordinator.h"
+#include "transaction/reservation.h"
 
 namespace kontiki::transaction {
 namespace {
@@ -30,9 +31,9 @@ void renew_producer(Transaction& next, ProducerId fresh) {
 }  // namespace
 
 void Coordinator::serve(const EndRequest& request, Live& live, std::int64_t now_ms) {
-  const Transaction* known = transactions_.find(request.id);
-  const bool has_last_epoch = known != nullptr && known->is_version2 && request.producer != kNoProducer &&
-                              request.producer == known->last_producer && request.epoch == known->last_epoch;
+  const Transaction* known = find(request.id);
+  const bool has_last_epoch =
+      known != nullptr && known->is_version2 && is_last_epoch(*known, request.producer, request.epoch);
   if (request.is_version2 && has_last_epoch) return repeat_end(request, live, now_ms);
   const Error error = check_producer(request.id, request.producer, request.epoch);
   if (error != Error::kNone) return answer(live, error);
@@ -40,9 +41,11 @@ void Coordinator::serve(const EndRequest& request, Live& live, std::int64_t now_
 }
 
 void Coordinator::end_in_version1(const EndRequest& request, Live& live, std::int64_t now_ms) {
-  const Transaction& known = *transactions_.find(request.id);
+  const Transaction& known = *find(request.id);
   if (known.state == State::kOngoing) {
+    if (live.is_ending) return;
     Transaction next = known;
+    next.earlier.reset();
     next.state = request.commits ? State::kPrepareCommit : State::kPrepareAbort;
     if (known.is_version2) next.last_producer = kNoProducer;  // no EndTxn of version 2 repeats this one
     return put(request.id, live, std::move(next), now_ms);
@@ -59,7 +62,7 @@ void Coordinator::end_in_version1(const EndRequest& request, Live& live, std::in
 
 // An abort succeeds without an open transaction, too: the producer cannot know whether a failed Produce began one.
 void Coordinator::end_in_version2(const EndRequest& request, Live& live, std::int64_t now_ms) {
-  Transaction next = *transactions_.find(request.id);
+  Transaction next = *find(request.id);
   const bool is_open = next.state == State::kOngoing;
   if (request.commits && !is_open) return answer(live, Error::kInvalidTxnState);
   if (live.is_ending) return;
@@ -73,14 +76,19 @@ void Coordinator::end_in_version2(const EndRequest& request, Live& live, std::in
   next.is_version2 = true;
   raise_epoch(next, true);
   if (next.epoch == kEpochMax) renew_producer(next, request.fresh);
+  if (request.may_reserve && live.is_prompt && can_reserve_after(next)) {
+    live.reserving = next;
+    next = reservation_after(next, now_ms + wall_ahead_.dating_ms);
+  }
   put(request.id, live, std::move(next), now_ms);
 }
 
 // The request has the epoch before the newest end, which was its own or that of a timeout.
 void Coordinator::repeat_end(const EndRequest& request, Live& live, std::int64_t now_ms) {
-  const Transaction& known = *transactions_.find(request.id);
-  if (known.state == State::kOngoing) return answer(live, Error::kProducerFenced);
-  if (!has_ended(known, request.commits)) return answer(live, Error::kInvalidTxnState);
+  const Transaction& known = *find(request.id);
+  if (known.state == State::kOngoing && !is_reservation(known)) return answer(live, Error::kProducerFenced);
+  const bool is_so = has_reserved(known, request.epoch) ? request.commits : has_ended(known, request.commits);
+  if (!is_so) return answer(live, Error::kInvalidTxnState);
   if (live.is_ending && now_ms < live.served->deadline_ms) return;
   if (known.epoch < kEpochMax) return answer(live, Error::kNone, known.producer, known.epoch);
   // The coordinator aborted with the last epoch, and had no fresh producer id.
@@ -95,14 +103,18 @@ void Coordinator::repeat_end(const EndRequest& request, Live& live, std::int64_t
 // The producer gets no further with its epoch: it would go on with what it takes for the same transaction,
 // and commit half of it. One that asks for it itself is told the new epoch.
 void Coordinator::abort(const std::string& id, Live& live, bool keeps_producer, std::int64_t now_ms) {
-  Transaction next = *transactions_.find(id);
+  Transaction next = *find(id);
+  if (keeps_producer && is_reservation(next))
+    ++next.epoch;  // see is_last_epoch()
+  else
+    raise_epoch(next, keeps_producer);
   next.state = State::kPrepareAbort;
-  raise_epoch(next, keeps_producer);
+  next.earlier.reset();
   put(id, live, std::move(next), now_ms);
 }
 
 void Coordinator::complete(const std::string& id, Live& live, std::int64_t now_ms) {
-  Transaction next = *transactions_.find(id);
+  Transaction next = *find(id);
   next.earlier.reset();
   next.state = next.state == State::kPrepareCommit ? State::kCompleteCommit : State::kCompleteAbort;
   next.participants.clear();

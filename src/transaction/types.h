@@ -66,7 +66,7 @@ struct Transaction {
   std::int64_t change_ms = 0;    // of all this, likewise
   // Since level 5:
   bool is_version2 = false;  // a request of version 2 (KIP-890) was part of the newest transaction
-  // The decided end under the producer id before, whose epochs were used up.
+  // A decided end that the fields above do not describe: the producer id is new, or the transaction is reserved.
   std::optional<Ending> earlier = {};
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
@@ -107,6 +107,7 @@ struct EndRequest {
   bool commits = false;
   bool is_version2 = false;        // the end raises the epoch
   ProducerId fresh = kNoProducer;  // as in InitRequest; version 2 needs one with the last epoch
+  bool may_reserve = false;        // since level 6 (reservation.h)
 };
 using Request = std::variant<InitRequest, AddRequest, EndRequest>;
 const std::string& id_of(const Request& request);

@@ -12,6 +12,7 @@
 #include <functional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -28,9 +29,14 @@ class TransactionHost final : public CommandHost {
   void ask(transaction::Request request, Done done);
 
   // For queries: kNone once a majority has confirmed that this broker leads and all that was committed before
-  // is applied. Then, and only in `done`, transactions() says nothing stale.
+  // is applied. Then, and only in `done`, find() and for_each() say nothing stale.
   void confirm(const std::vector<std::string>& ids, std::move_only_function<void(Error)> done);
-  const transaction::Transactions& transactions() const { return transactions_; }
+  const transaction::Transaction* find(std::string_view id) const { return coordinator_.find(id); }
+  template <class Visit>
+  void for_each(const Visit& visit) const {
+    for (const auto& [id, logged] : transactions_.all()) visit(id, coordinator_.actual(id, logged));
+  }
+  const transaction::Transactions& transactions() const { return transactions_; }  // as the log has them
 
   // CommandHost
   bool serves() const override { return leads() && coordinator_.is_serving(); }

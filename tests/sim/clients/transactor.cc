@@ -155,7 +155,7 @@ void Transactor::look_for_version2() {
   });
 }
 
-void Transactor::choose() {
+void Transactor::choose(bool is_prompt) {
   if (finishing_) {
     step_ = Step::kDone;
     return;
@@ -167,12 +167,18 @@ void Transactor::choose() {
   places_.clear();
   added_.clear();
   batch_ = Slice();
+  if (is_prompt) {
+    places_ = chosen_;
+    step_ = is_version2_ ? Step::kWrite : Step::kAdd;
+    return act();
+  }
   const std::uint64_t count = 1 + client_.prng().below(5);
   for (std::uint64_t i = 0; i < count; ++i) {
     const std::string& topic = options_.topics[client_.prng().below(options_.topics.size())];
     const std::size_t partitions = client_.topic(topic)->partitions.size();
     places_.emplace_back(topic, static_cast<std::int32_t>(client_.prng().below(partitions)));
   }
+  chosen_ = places_;
   step_ = Step::kAdd;
   next();
 }
@@ -267,6 +273,7 @@ void Transactor::end() {
       sequences_.clear();
     }
     step_ = Step::kChoose;
+    if (client_.prng().chance(1, 2)) return client_.executor().post([this] { choose(true); });
     next();
   });
 }

@@ -58,7 +58,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.groups.session_timeout_min_ms = 1'000;
   options.groups.initial_rebalance_delay_ms = 500;
   options.accept_old_copy = accept_old_copies_;
-  if (i < options_.old_brokers && lives_[i] <= 1) options.known_level = 0;
+  if (i < options_.old_brokers && lives_[i] <= 1) options.known_level = options_.old_level;
   return options;
 }
 

@@ -38,6 +38,7 @@ class BrokerCluster {
     broker::AccessOptions access = {};
     bool external = false;             // there is a second port for clients, 19092; only they log in
     std::size_t old_brokers = 0;       // the first so many answer as an older release until they start again
+    std::uint32_t old_level = 0;       // that they offer
     multiraft::NodeOptions node = {};  // sizes and timing
   };
   // A process that ended itself, or could not start.

@@ -4,8 +4,10 @@
 #include "broker/api/coordinators.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/api_versions.h"
+#include "kafka/messages/describe_transactions.h"
 #include "kafka/messages/offset_fetch.h"
 #include "kafka/messages/txn_offset_commit.h"
+#include "transaction/reservation.h"
 #include "transaction_fixture.h"
 
 #include <gmock/gmock.h>
@@ -22,7 +24,7 @@ class TransactionsVersion2Test : public TransactionsTest {
  protected:
   static constexpr std::int16_t kAdding = 12, kRaising = 5;  // versions of Produce and EndTxn
   explicit TransactionsVersion2Test(const World::Options& options = kThree) : TransactionsTest(options) {
-    const std::uint32_t level = options.old_brokers == 0 ? metadata::kLevelMax : 0;
+    const std::uint32_t level = options.old_brokers == 0 ? metadata::kLevelMax : options.old_level;
     EXPECT_TRUE(world.wait([&] { return shard().cluster().level() == level; }));
     world.sim().run_for(kSecond);
   }
@@ -208,13 +210,43 @@ TEST_F(TransactionsVersion2Test, TheFirstBatchOfVersion2StaysOutOfADecidedTransa
 }
 
 // The coordinator adds the partition; the partition logs the beginning with the batch; the coordinator decides; the
-// partition logs the end.
-TEST_F(TransactionsVersion2Test, ATransactionWaitsForFourCommitsInARow) {
+// partition logs the end. In version 2 the decision adds the partition to the next transaction.
+TEST_F(TransactionsVersion2Test, ATransactionWaitsForFourCommitsInARowOrForThreeIfItIsReserved) {
   Producer producer = begin("a");
   for (std::int32_t p = 0; p < 3; ++p) {
     EXPECT_NEAR(commits_in_a_row(producer, p, false), 4, 0.3) << "version 1, partition " << p;
-    EXPECT_NEAR(commits_in_a_row(producer, p, true), 4, 0.3) << "version 2, partition " << p;
+    EXPECT_NEAR(commits_in_a_row(producer, p, true), 3, 0.3) << "version 2, partition " << p;
   }
+}
+
+TEST_F(TransactionsVersion2Test, AReservedTransactionIsShownAsItIsAndOutlivesItsCoordinator) {
+  Producer producer = begin("a");
+  const std::int32_t partition = remote_partition(producer);
+  const std::size_t coordinating = coordinator_node("a");
+  TestClient to_coordinator = coordinator("a");
+  const auto shown = [&] {
+    return to_coordinator.call(kafka::DescribeTransactionsRequest{{"a"}}, 0)
+        .transaction_states.at(0)
+        .transaction_state;
+  };
+  const auto is_reserved = [&] {
+    ShardBroker& at = world.broker(coordinating).shard(shard().shard_of(log_of("a")));
+    return transaction::is_reservation(
+        *at.replicas().transaction_host(log_of("a"))->transactions().find("a"));
+  };
+  for (const char* value : {"1", "2"}) {
+    EXPECT_EQ(write(producer, partition, value, kAdding), ErrorCode::kNone);
+    EXPECT_EQ(end(producer, true, kRaising), ErrorCode::kNone);
+  }
+  EXPECT_EQ(shown(), "PrepareCommit");
+  EXPECT_EQ(write(producer, partition, "3", kAdding), ErrorCode::kNone);
+  EXPECT_EQ(shown(), "Ongoing");
+  ASSERT_TRUE(is_reserved());
+  world.crash(coordinating);
+  world.sim().run_for(3 * kSecond);
+  EXPECT_THAT(read(partition), ElementsAre("1", "2"));
+  EXPECT_EQ(end(producer, true, kRaising), ErrorCode::kNone);
+  EXPECT_THAT(read(partition), ElementsAre("1", "2", "3"));
 }
 
 TEST_F(TransactionsVersion2Test, TheFeatureIsOfferedFromItsLevelOn) {
@@ -239,6 +271,18 @@ class TransactionsOldLevelTest : public TransactionsVersion2Test {
 TEST_F(TransactionsOldLevelTest, ATransactionWaitsForFiveCommitsInARow) {
   Producer producer = begin("a");
   EXPECT_NEAR(commits_in_a_row(producer, 0, false), 5, 0.3);
+}
+
+class TransactionsLevel5Test : public TransactionsVersion2Test {
+ protected:
+  TransactionsLevel5Test()
+      : TransactionsVersion2Test({.nodes = 3, .shards = 2, .old_brokers = 1, .old_level = 5}) {}
+};
+
+// A coordinator of level 5 would never end a reservation that times out.
+TEST_F(TransactionsLevel5Test, NothingIsReserved) {
+  Producer producer = begin("a");
+  EXPECT_NEAR(commits_in_a_row(producer, 0, true), 4, 0.3);
 }
 
 class TransactionsOverflowTest : public TransactionsVersion2Test {

@@ -68,6 +68,7 @@ World::World(Options options)
                                         .access = options.access.value_or(AccessOptions()),
                                         .external = options.external,
                                         .old_brokers = options.old_brokers,
+                                        .old_level = options.old_level,
                                         .node = {}};
         out.node.uncommitted_bytes_max = options.uncommitted_bytes_max;
         out.node.replicas_at_once = options.replicas_at_once;

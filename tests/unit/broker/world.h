@@ -111,6 +111,7 @@ class World {
     bool acls = false;                              // others may do what they are allowed
     std::optional<AccessOptions> access = {};
     std::size_t old_brokers = 0;  // the first so many answer as an older release until they start again
+    std::uint32_t old_level = 0;  // that they offer
     bool external = false;        // port 19092 is for others, who log in; those inside need not
   };
   explicit World(Options options);

@@ -28,7 +28,7 @@ struct DescribeTransactionsQuery {
 void look(const TransactionHost* host, transaction::Error error, DescribeTransactionsQuery& query) {
   query.error = code_of(error);
   if (error != transaction::Error::kNone) return;
-  const transaction::Transaction* found = host->transactions().find(query.id);
+  const transaction::Transaction* found = host->find(query.id);
   if (found == nullptr)
     query.error = ErrorCode::kTransactionalIdNotFound;
   else

@@ -53,15 +53,15 @@ void look(const TransactionHost* host, transaction::Error error, ListTransaction
   // It is another broker's now, which is asked as well.
   if (error == transaction::Error::kNotCoordinator) query.error = transaction::Error::kNone;
   if (error != transaction::Error::kNone) return;
-  for (const auto& [id, known] : host->transactions().all()) {
+  host->for_each([&query](const std::string& id, const transaction::Transaction& known) {
     const bool is_open = known.state == State::kOngoing || is_decided(known.state);
     const std::int64_t least_ms = query.request->duration_filter;
-    if (!passes(query.request->state_filters, std::string(to_string(known.state)))) continue;
-    if (!passes(query.request->producer_id_filters, known.producer.value)) continue;
-    if (least_ms >= 0 && (!is_open || query.wall_ms - known.begin_ms <= least_ms)) continue;
-    if (query.pattern != nullptr && !re2::RE2::FullMatch(id, *query.pattern)) continue;
+    if (!passes(query.request->state_filters, std::string(to_string(known.state)))) return;
+    if (!passes(query.request->producer_id_filters, known.producer.value)) return;
+    if (least_ms >= 0 && (!is_open || query.wall_ms - known.begin_ms <= least_ms)) return;
+    if (query.pattern != nullptr && !re2::RE2::FullMatch(id, *query.pattern)) return;
     query.found.push_back({id, known.producer.value, to_string(known.state)});
-  }
+  });
 }
 
 }  // namespace
