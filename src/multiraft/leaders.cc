@@ -5,7 +5,7 @@
 #include "multiraft/shard_parts.h"
 
 #include <algorithm>
-#include <memory>
+#include <utility>
 
 namespace kontiki::multiraft {
 namespace {
@@ -13,20 +13,6 @@ namespace {
 constexpr std::int64_t kNextPeerUs = 10'000'000;  // hand_over() then begins with another peer
 // A replica stays in step until it is ten seconds behind: a disk that is slow for a moment changes nothing.
 constexpr std::int64_t kOutOfStepUs = 10'000'000;
-
-// One message for many replicas: else their number would be multiplied by that of the shards.
-void tell_other_shards(const ShardParts& shard, std::span<const Leadership> leadership) {
-  while (!leadership.empty()) {
-    const auto next = leadership.first(std::min(leadership.size(), shard.options.replicas_at_once));
-    const auto shared = std::make_shared<const std::vector<Leadership>>(next.begin(), next.end());
-    for (std::size_t i = 0; i < shard.shard_count; ++i) {
-      if (i == shard.number) continue;
-      ShardParts& other = shard.node.shard(i).parts();
-      other.executor.post([&other, shared] { other.leaders.announced(*shared); });
-    }
-    leadership = leadership.subspan(next.size());
-  }
-}
 
 }  // namespace
 
@@ -63,9 +49,10 @@ void Leaders::announce(const Leadership& leadership) {
 }
 
 void Leaders::send_announcements() {
-  const std::vector<Leadership> leadership = std::exchange(to_announce_, {});
-  tell_other_shards(shard_, leadership);
+  if (to_announce_.empty()) return;
+  std::vector<Leadership> leadership = std::exchange(to_announce_, {});
   for (const Peer& peer : shard_.peers.all()) send(peer.slot, leadership);
+  shard_.node.leader_relay().submit(shard_.number, std::move(leadership));
 }
 
 void Leaders::send_all(NodeId slot) {
@@ -90,10 +77,6 @@ void Leaders::send(NodeId slot, std::span<const Leadership> leadership) {
 void Leaders::learn_on_all(const Leadership& leadership) {
   learn(leadership);
   to_announce_.push_back(leadership);
-}
-
-void Leaders::announced(const std::vector<Leadership>& leadership) {
-  for (const Leadership& one : leadership) learn(one);
 }
 
 void Leaders::learn(const Leadership& leadership) {

@@ -28,7 +28,7 @@ class Leaders {
   void send_announcements();
   // For a new link: announces every replica that leads here.
   void send_all(NodeId slot);
-  void announced(const std::vector<Leadership>& leadership);
+  void learn(const Leadership& leadership);
 
   // Returns false if no peer keeps up.
   bool hand_over(Replica& replica);
@@ -39,7 +39,6 @@ class Leaders {
   void announce(const Leadership& leadership);
   void send(NodeId slot, std::span<const Leadership> leadership);
   void learn_on_all(const Leadership& leadership);
-  void learn(const Leadership& leadership);
 
   ShardParts& shard_;
   LeaderTable table_;

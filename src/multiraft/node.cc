@@ -16,6 +16,9 @@ Node::Node(env::Clock& clock, env::Network& network, std::vector<env::Executor*>
       executors_(std::move(executors)),
       options_(options),
       events_(events),
+      leader_relay_(
+          clock, executors_, options.replicas_at_once,
+          [this](std::size_t shard, const Leadership& one) { shards_[shard]->parts().leaders.learn(one); }),
       cluster_id_(options.cluster_id),
       incarnation_(options.incarnation) {
   // Differs from the process before: a clock that stood still over a restart would need the same microsecond
@@ -76,6 +79,7 @@ Result<void, env::NetworkError> Node::start() {
 void Node::close(env::Task done) {
   server_->stop_listening();
   liveness_->stop();
+  leader_relay_.stop();
   auto left = std::make_shared<std::size_t>(shards_.size());
   auto finished = std::make_shared<env::Task>(std::move(done));
   for (auto& shard : shards_) {

@@ -11,6 +11,7 @@
 #include "env/network.h"
 #include "multiraft/disk_room.h"
 #include "multiraft/founding.h"
+#include "multiraft/leader_relay.h"
 #include "multiraft/leader_table.h"
 #include "multiraft/liveness.h"
 #include "multiraft/peer_server.h"
@@ -40,6 +41,7 @@ class Node {
   const Uuid& incarnation() const { return incarnation_; }
   // The log that all seeds begin together was created; see Origin::kFounding.
   Founding& founding() { return *founding_; }
+  LeaderRelay& leader_relay() { return leader_relay_; }
   std::size_t shard_count() const { return shards_.size(); }
   Shard& shard(std::size_t i) { return *shards_[i]; }
   // Callable from everywhere.
@@ -105,6 +107,7 @@ class Node {
   const NodeOptions options_;
   NodeEvents& events_;
   std::vector<std::unique_ptr<Shard>> shards_;
+  LeaderRelay leader_relay_;
   std::unique_ptr<Liveness> liveness_;
   std::unique_ptr<Founding> founding_;
   std::unique_ptr<PeerServer> server_;
