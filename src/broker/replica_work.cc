@@ -5,6 +5,7 @@
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace kontiki::broker {
@@ -58,16 +59,18 @@ bool ReplicaWork::remove_some(std::vector<LogId>& log_ids) {
 
 bool ReplicaWork::start_some(Job& job) {
   const metadata::Topic* topic = shard_.cluster().topic(job.topic);
-  if (topic == nullptr) return true;  // deleted since
-  const auto settings = topic_settings(topic->configs, shard_.options());
+  if (topic == nullptr) return true;                // deleted since
+  std::optional<metadata::TopicSettings> settings;  // most shards have no partition of a small topic
   const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
   const std::int64_t until_us = shard_.clock().monotonic_us() + kElectingUs;
   for (; left_ > 0 && job.next < partitions; ++job.next) {
-    const auto started = ensure_(*topic, job.next, settings);
+    const LogId log_id = topic->partitions[static_cast<std::size_t>(job.next)].log_id;
+    if (shard_.shard_of(log_id) != shard_.number()) continue;
+    if (!settings) settings = topic_settings(topic->configs, shard_.options());
+    const auto started = ensure_(*topic, job.next, *settings);
     if (started == Started::kNothing) continue;
     --left_;
-    if (started == Started::kNew)
-      electing_.emplace_back(topic->partitions[static_cast<std::size_t>(job.next)].log_id, until_us);
+    if (started == Started::kNew) electing_.emplace_back(log_id, until_us);
   }
   return job.next == partitions;
 }

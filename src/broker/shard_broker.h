@@ -87,8 +87,8 @@ class ShardBroker final : public ShardContext {
   void list_clients(std::vector<ConnectedClient>& into) override { connections_.list(into); }
   void enqueue(env::Task task) override { connections_.request_queue().enter(std::move(task)); }
   void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) override;
-  void apply_metadata(std::span<const Entry> entries) override;
-  void restore_metadata(const Slice& snapshot) override;
+  void apply_metadata(const metadata::PreparedEntry& entry) override;
+  void restore_metadata(const metadata::Cluster& restored) override;
   void metadata_caught_up() override;
   void set_alive(std::vector<NodeId> alive) override;
   void set_quorum(MetadataQuorum quorum) override { quorum_ = std::move(quorum); }

@@ -19,6 +19,7 @@
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace kontiki::broker {
@@ -47,17 +48,14 @@ constexpr std::int64_t kUnreadableRetryUs = 1'000'000;  // the disk could not re
 
 }  // namespace
 
-void ShardBroker::apply_metadata(std::span<const Entry> entries) {
-  for (const Entry& entry : entries) {
-    metadata::ApplyResult result = cluster_.apply(entry);
-    for (metadata::Change& change : result.changes) changes_.push_back(std::move(change));
-  }
+void ShardBroker::apply_metadata(const metadata::PreparedEntry& entry) {
+  metadata::ApplyResult result = cluster_.apply(entry);
+  for (metadata::Change& change : result.changes) changes_.push_back(std::move(change));
   follow_later();
 }
 
-void ShardBroker::restore_metadata(const Slice& snapshot) {
-  // The controller has restored it on shard 0 before, from the same bytes.
-  CHECK(cluster_.restore(snapshot.bytes()).has_value(), "a snapshot that one shard can read all can");
+void ShardBroker::restore_metadata(const metadata::Cluster& restored) {
+  cluster_ = restored;
   changes_.clear();
   restored_ = true;
   follow_later();
@@ -133,9 +131,13 @@ void ShardBroker::follow_hold(const metadata::TopicHeld& held) {
 }
 
 void ShardBroker::configure(const metadata::Topic& topic) {
-  const auto settings = topic_settings(topic.configs, options_);
-  for (const auto& partition : topic.partitions)
-    if (ReplicaHost* host = replicas_.replica(partition.log_id)) host->set_settings(settings);
+  std::optional<metadata::TopicSettings> settings;  // most shards have no partition of a small topic
+  for (const auto& partition : topic.partitions) {
+    ReplicaHost* host = replicas_.replica(partition.log_id);
+    if (host == nullptr) continue;
+    if (!settings) settings = topic_settings(topic.configs, options_);
+    host->set_settings(*settings);
+  }
 }
 
 void ShardBroker::reconcile() {

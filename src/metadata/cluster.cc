@@ -6,8 +6,6 @@
 #include "metadata/replica_lists.h"
 #include "metadata/seeds.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <set>
 
@@ -110,9 +108,9 @@ const Topic* Cluster::topic(const TopicId& id) const {
 }
 
 std::optional<PartitionRef> Cluster::partition(LogId log_id) const {
-  const auto it = places_.find(log_id);
-  if (it == places_.end()) return std::nullopt;
-  return PartitionRef{topic(it->second.topic), it->second.partition};
+  const auto place = places_.find(log_id);
+  if (!place) return std::nullopt;
+  return PartitionRef{topic(place->topic), place->partition};
 }
 
 const PartitionInfo* Cluster::partition(std::string_view name, std::int32_t partition) const {
@@ -141,27 +139,26 @@ std::optional<Outcome> Cluster::outcome(const Uuid& token) const {
 
 // ---- the log --------------------------------------------------------------------------------------------
 
-ApplyResult Cluster::apply(const Entry& entry) {
-  CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
-  applied_ = entry.header.index;
+ApplyResult Cluster::apply(const PreparedEntry& entry) {
+  CHECK(entry.index == applied_ + 1, "entries are applied in order, without gaps");
+  applied_ = entry.index;
   ApplyResult result;
-  if (entry.header.kind != EntryKind::kCommand) return result;
-  const auto command = decode(entry.payload.bytes());
-  if (!command)
-    fatal(Reason::kDataMismatch,
-          fmt::format(
-              "the metadata log holds a command that this version cannot read at index {} (term {}); it was "
-              "written by a newer Kontiki: run that version or a later one on this node",
-              entry.header.index.value, entry.header.term.value));
+  const std::optional<Command>& command = entry.command;
+  if (!command) return result;
   result.token = command->token;
   if (const auto known = outcome(command->token)) {
     result.outcome = *known;
     result.repeated = true;
     return result;
   }
-  result.outcome.error = check(command->body);
-  if (result.outcome.error == Error::kNone)
-    std::visit([&](const auto& body) { execute(body, result); }, command->body);
+  const auto carry_out = [&](const auto& body) {
+    if constexpr (requires { execute(body, entry, result); })
+      execute(body, entry, result);
+    else
+      execute(body, result);
+  };
+  result.outcome.error = entry.error;
+  if (result.outcome.error == Error::kNone) std::visit(carry_out, command->body);
   remember(command->token, result.outcome);
   return result;
 }
@@ -371,11 +368,11 @@ Error Cluster::check_command(const CreateTopic& command) const {
   return check_replicas(command.partitions, 0);
 }
 
-void Cluster::execute(const CreateTopic& command, ApplyResult& result) {
+void Cluster::execute(const CreateTopic& command, const PreparedEntry& entry, ApplyResult& result) {
   Topic& topic = topics_[command.name];
   topic = {.id = command.id, .name = command.name, .configs = command.configs, .partitions = {}};
-  add_partitions(topic, command.partitions);
-  index_topic(topic);
+  add_partitions(topic, entry);
+  index_names(topic);
   result.outcome.topic_id = topic.id;
   result.changes.push_back(TopicCreated{topic.id});
 }
@@ -387,7 +384,7 @@ Error Cluster::check_command(const DeleteTopic& command) const {
 void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
   const auto it = topics_.find(names_.at(command.id));
   for (const PartitionInfo& partition : it->second.partitions) {
-    places_.erase(partition.log_id);
+    places_.remove_from(partition.log_id);
     reassigning_.erase(partition.log_id);
   }
   collisions_.erase(collision_key(it->first));
@@ -408,10 +405,8 @@ Error Cluster::check_command(const CreatePartitions& command) const {
   return check_replicas(command.added, found->partitions.front().target().size());
 }
 
-void Cluster::execute(const CreatePartitions& command, ApplyResult& result) {
-  Topic& topic = topic_for_change(command.id);
-  add_partitions(topic, command.added);
-  index_topic(topic);
+void Cluster::execute(const CreatePartitions& command, const PreparedEntry& entry, ApplyResult& result) {
+  add_partitions(topic_for_change(command.id), entry);
   result.changes.push_back(PartitionsAdded{command.id, command.existing});
 }
 
@@ -433,20 +428,19 @@ Topic& Cluster::topic_for_change(const TopicId& id) {
   return topics_.find(names_.at(id))->second;
 }
 
-void Cluster::add_partitions(Topic& topic, const std::vector<Replicas>& partitions) {
-  for (const Replicas& replicas : partitions) {
-    topic.partitions.push_back({.log_id = next_log_id_, .replicas = replicas, .founders = replicas});
-    ++next_log_id_;
-  }
+void Cluster::add_partitions(Topic& topic, const PreparedEntry& entry) {
+  const std::size_t before = topic.partitions.size();
+  topic.partitions = entry.partitions.at(topic.id);
+  CHECK(topic.partitions[before].log_id == next_log_id_,
+        "an entry is prepared by a copy with the same state");
+  const std::size_t added = topic.partitions.size() - before;
+  places_.add(next_log_id_, added, {topic.id, static_cast<std::int32_t>(before)});
+  next_log_id_ = LogId(next_log_id_.value + added);
 }
 
-void Cluster::index_topic(const Topic& topic) {
+void Cluster::index_names(const Topic& topic) {
   names_[topic.id] = topic.name;
   collisions_[collision_key(topic.name)] = topic.name;
-  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-    places_[topic.partitions[i].log_id] = {topic.id, static_cast<std::int32_t>(i)};
-    if (topic.partitions[i].reassignment) reassigning_.insert(topic.partitions[i].log_id);
-  }
 }
 
 }  // namespace kontiki::metadata

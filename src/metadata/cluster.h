@@ -1,6 +1,7 @@
 // Cluster: the metadata of the whole cluster (nodes, topics, their settings and placement) as a pure state
 // machine, the one of raft log 0. A function of the applied log entries and of nothing else. Every shard of
-// every broker owns a copy, applies the same entries to it and reads it without asking anyone.
+// every broker owns a copy, applies the same entries to it and reads it without asking anyone. The copies
+// of one broker share the lists of partitions.
 //
 // Pointers and references into it are valid until the next apply() or restore().
 #pragma once
@@ -10,6 +11,8 @@
 #include "base/saved_state.h"
 #include "base/slice.h"
 #include "metadata/command.h"
+#include "metadata/partition_index.h"
+#include "metadata/prepared_entry.h"
 #include "metadata/types.h"
 #include "model/entry.h"
 
@@ -99,7 +102,10 @@ class Cluster {
   // The next entry of the log, without gaps (a violation is a programmer's error). A command that this
   // program does not understand ends the process (Reason::kDataMismatch): to skip what others apply is to
   // diverge.
-  ApplyResult apply(const Entry& entry);
+  ApplyResult apply(const Entry& entry) { return apply(prepare(entry)); }
+  // The same in two steps. Every copy that has applied the same entries as this one can take the second.
+  PreparedEntry prepare(const Entry& entry) const;
+  ApplyResult apply(const PreparedEntry& entry);
   // What apply() would answer to this command now; changes nothing. For validate_only and early refusals.
   Error check(const CommandBody& command) const;
 
@@ -144,12 +150,6 @@ class Cluster {
   friend bool operator==(const Cluster&, const Cluster&) = default;
 
  private:
-  struct Place {
-    TopicId topic;
-    std::int32_t partition = 0;
-    friend bool operator==(const Place&, const Place&) = default;
-  };
-
   Error check_command(const SetClusterId& command) const;
   Error check_command(const RegisterNode& command) const;
   Error check_command(const CreateTopic& command) const;
@@ -175,9 +175,9 @@ class Cluster {
   // Carry out a command that check_command() has passed.
   void execute(const SetClusterId& command, ApplyResult& result);
   void execute(const RegisterNode& command, ApplyResult& result);
-  void execute(const CreateTopic& command, ApplyResult& result);
+  void execute(const CreateTopic& command, const PreparedEntry& entry, ApplyResult& result);
   void execute(const DeleteTopic& command, ApplyResult& result);
-  void execute(const CreatePartitions& command, ApplyResult& result);
+  void execute(const CreatePartitions& command, const PreparedEntry& entry, ApplyResult& result);
   void execute(const SetTopicConfigs& command, ApplyResult& result);
   void execute(const AllocateProducerIds& command, ApplyResult& result);
   void execute(const ReassignPartition& command, ApplyResult& result);
@@ -192,16 +192,16 @@ class Cluster {
   void execute(const SetBrokerConfigs& command, ApplyResult& result);
   void execute(const HoldTopic& command, ApplyResult& result);
   void execute(const ReleaseTopics& command, ApplyResult& result);
-  void execute(const MakeQueue& command, ApplyResult& result);
+  void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
   void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
   void forget_oldest_deleted_group();
 
   const PartitionInfo* partition(const TopicId& id, std::int32_t partition) const;
   PartitionInfo& partition_for_change(const TopicId& id, std::int32_t partition);
   Topic& topic_for_change(const TopicId& id);
-  void add_partitions(Topic& topic, const std::vector<Replicas>& partitions);
+  void add_partitions(Topic& topic, const PreparedEntry& entry);
   void remember(const Uuid& token, const Outcome& outcome);
-  void index_topic(const Topic& topic);
+  void index_names(const Topic& topic);
   std::uint16_t needed_version() const;
   void write_state(ByteWriter& out) const;
   // False, and an unspecified value, on bytes that write_state() does not make.
@@ -245,7 +245,7 @@ class Cluster {
   std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_
   std::unordered_map<TopicId, std::string> names_;           // topic id -> name
   std::unordered_map<std::string, std::string> collisions_;  // name with '.' as '_' -> name
-  std::unordered_map<LogId, Place> places_;
+  PartitionIndex places_;
   std::set<LogId> reassigning_;
   std::size_t hold_count_ = 0;  // bounded by kTopicHoldsMax
 };

@@ -57,7 +57,7 @@ const PartitionInfo* Cluster::partition(const TopicId& id, std::int32_t number) 
 }
 
 PartitionInfo& Cluster::partition_for_change(const TopicId& id, std::int32_t number) {
-  return topic_for_change(id).partitions[static_cast<std::size_t>(number)];
+  return topic_for_change(id).partitions.edit(static_cast<std::size_t>(number));
 }
 
 Error Cluster::check_command(const ReassignPartition& command) const {

@@ -84,12 +84,14 @@ Topic read_topic(ByteReader& in) {
   topic.id = in.uuid();
   topic.name = in.text();
   topic.configs = read_configs(in);
-  const std::size_t partitions = in.count(8 + 4);
-  for (std::size_t i = 0; i < partitions && in.ok(); ++i) {
-    PartitionInfo& partition = topic.partitions.emplace_back();
+  const std::size_t count = in.count(8 + 4);
+  std::vector<PartitionInfo> partitions;
+  for (std::size_t i = 0; i < count && in.ok(); ++i) {
+    PartitionInfo& partition = partitions.emplace_back();
     partition.log_id = LogId(in.fixed<std::uint64_t>());
     read_partition(in, partition);
   }
+  topic.partitions = SharedList(std::move(partitions));
   return topic;
 }
 
@@ -217,12 +219,15 @@ bool Cluster::read_topics(ByteReader& in) {
     Topic topic = read_topic(in);
     if (!in.ok() || !is_valid_topic_name(topic.name) || topic.partitions.empty()) return false;
     if (names_.contains(topic.id) || collisions_.contains(collision_key(topic.name))) return false;
+    std::int32_t number = 0;
     for (const PartitionInfo& partition : topic.partitions) {
       if (!is_sound(partition) || partition.log_id == kMetadataLog || partition.log_id >= next_log_id_)
         return false;
-      if (!places_.try_emplace(partition.log_id).second) return false;
+      if (places_.find(partition.log_id)) return false;
+      places_.add(partition.log_id, 1, {topic.id, number++});
+      if (partition.reassignment) reassigning_.insert(partition.log_id);
     }
-    index_topic(topic);
+    index_names(topic);
     std::string name = topic.name;
     topics_.emplace(std::move(name), std::move(topic));
   }

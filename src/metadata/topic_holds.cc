@@ -71,8 +71,8 @@ Error Cluster::check_command(const MakeQueue& command) const {
                                                                                  : Error::kLimit;
 }
 
-void Cluster::execute(const MakeQueue& command, ApplyResult& result) {
-  for (const CreateTopic& created : command.created) execute(created, result);
+void Cluster::execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result) {
+  for (const CreateTopic& created : command.created) execute(created, entry, result);
   for (const SetTopicConfigs& changed : command.changed) execute(changed, result);
   // With no partitions in the hold, each counts as added later, and is read from its start.
   for (const MakeQueue::Hold& hold : command.holds) add_hold(hold.group, hold.id, TopicHold{}, result);

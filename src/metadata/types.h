@@ -1,6 +1,7 @@
 // The nouns of the cluster's metadata: nodes, topics, partitions, and the one closed list of errors. Values.
 #pragma once
 
+#include "base/shared_list.h"
 #include "base/uuid.h"
 #include "metadata/levels.h"
 #include "model/ids.h"
@@ -88,7 +89,7 @@ struct Topic {
   TopicId id;
   std::string name;
   Configs configs;
-  std::vector<PartitionInfo> partitions;  // by partition number
+  SharedList<PartitionInfo> partitions;  // by partition number
   friend bool operator==(const Topic&, const Topic&) = default;
 };
 

@@ -8,6 +8,7 @@
 #include "metadata/seeds.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,14 @@ Status propose(multiraft::Replica& replica, const Slice& command) {
   const auto index = replica.propose({&proposal, 1});
   if (index) return Status::kTaken;
   return index.error() == multiraft::ProposeError::kBusy ? Status::kBusy : Status::kNotLeader;
+}
+
+// Null if the snapshot is damaged.
+std::shared_ptr<const metadata::Cluster> cluster_of(const Slice& snapshot) {
+  auto cluster = std::make_shared<metadata::Cluster>();
+  if (!is_usable(cluster->restore(snapshot.bytes()), "The snapshot of the cluster's metadata"))
+    return nullptr;
+  return cluster;
 }
 
 }  // namespace
@@ -126,18 +135,19 @@ void Controller::complete(const Uuid& token, const SubmitResult& result) {
 // ---- the log --------------------------------------------------------------------------------------------
 
 void Controller::apply(std::span<const Entry> entries) {
-  for (std::size_t i = 1; i < broker_.shard_count(); ++i)
-    broker_.shard(0).to_shard(i, [entries = std::vector<Entry>(entries.begin(), entries.end())](
-                                     ShardContext& shard) { shard.apply_metadata(entries); });
   ShardContext& own = broker_.shard(0);
-  own.apply_metadata(entries);
+  const auto prepared = std::make_shared<std::vector<metadata::PreparedEntry>>();
+  for (const Entry& entry : entries) own.apply_metadata(prepared->emplace_back(own.cluster().prepare(entry)));
+  for (std::size_t i = 1; i < broker_.shard_count(); ++i)
+    own.to_shard(i, [prepared](ShardContext& shard) {
+      for (const metadata::PreparedEntry& entry : *prepared) shard.apply_metadata(entry);
+    });
   broker_.keep_cluster_id(own.cluster().cluster_id());
 
   bool registers = false;
-  for (const Entry& entry : entries) {
-    if (entry.header.kind == EntryKind::kConfiguration) publish_quorum();
-    if (entry.header.kind != EntryKind::kCommand) continue;
-    const auto command = metadata::decode(entry.payload.bytes());
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (entries[i].header.kind == EntryKind::kConfiguration) publish_quorum();
+    const auto& command = (*prepared)[i].command;
     if (!command) continue;
     registers |= std::holds_alternative<metadata::RegisterNode>(command->body) ||
                  std::holds_alternative<metadata::RemoveNode>(command->body);
@@ -196,14 +206,15 @@ Slice Controller::snapshot() const {
 }
 
 bool Controller::can_restore(const Slice& snapshot) const {
-  return is_usable(metadata::Cluster().restore(snapshot.bytes()), "The snapshot of the cluster's metadata");
+  return cluster_of(snapshot) != nullptr;
 }
 
 bool Controller::restore(const Slice& snapshot) {
-  if (!can_restore(snapshot)) return false;
+  const auto restored = cluster_of(snapshot);
+  if (restored == nullptr) return false;
   for (std::size_t i = 1; i < broker_.shard_count(); ++i)
-    broker_.shard(0).to_shard(i, [snapshot](ShardContext& shard) { shard.restore_metadata(snapshot); });
-  broker_.shard(0).restore_metadata(snapshot);
+    broker_.shard(0).to_shard(i, [restored](ShardContext& shard) { shard.restore_metadata(*restored); });
+  broker_.shard(0).restore_metadata(*restored);
   broker_.keep_cluster_id(broker_.shard(0).cluster().cluster_id());
   knows_brokers_ = false;
   nodes_changed();

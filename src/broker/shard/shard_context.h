@@ -165,8 +165,8 @@ class ShardContext {
   virtual void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) = 0;
 
   // What the controller on shard 0 tells each shard. Entries come in the order of the log.
-  virtual void apply_metadata(std::span<const Entry> entries) = 0;
-  virtual void restore_metadata(const Slice& snapshot) = 0;
+  virtual void apply_metadata(const metadata::PreparedEntry& entry) = 0;
+  virtual void restore_metadata(const metadata::Cluster& restored) = 0;
   // Everything that was committed before this process started has been applied: what the metadata says is
   // true now. Starts the partitions that are missing and deletes what belongs to deleted topics.
   virtual void metadata_caught_up() = 0;

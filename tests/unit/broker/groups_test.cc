@@ -231,7 +231,7 @@ TEST_F(OneShardGroupsTest, TheOffsetsOfATopicThatASnapshotLacksGoWithIt) {
   shard.submit(metadata::DeleteTopic{id}, 20 * kSecond, [&](const SubmitResult&) { is_deleted = true; });
   // What follows from the deletion does so in a task of its own: the snapshot comes before.
   ASSERT_TRUE(world.wait([&] { return shard.cluster().topic(id) == nullptr; }));
-  shard.restore_metadata(shard.cluster().snapshot());
+  shard.restore_metadata(metadata::Cluster(shard.cluster()));
   EXPECT_TRUE(world.wait([&] { return is_deleted && committed("g") == -1; }));
 }
 

@@ -1,0 +1,53 @@
+// Cluster: the part of applying an entry that is the same for all copies, and changes none.
+
+#include "base/check.h"
+#include "metadata/cluster.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace kontiki::metadata {
+namespace {
+
+Command command_of(const Entry& entry) {
+  auto command = decode(entry.payload.bytes());
+  if (!command)
+    fatal(Reason::kDataMismatch,
+          fmt::format(
+              "the metadata log holds a command that this version cannot read at index {} (term {}); it was "
+              "written by a newer Kontiki: run that version or a later one on this node",
+              entry.header.index.value, entry.header.term.value));
+  return std::move(*command);
+}
+
+}  // namespace
+
+PreparedEntry Cluster::prepare(const Entry& entry) const {
+  PreparedEntry prepared{.index = entry.header.index};
+  if (entry.header.kind != EntryKind::kCommand) return prepared;
+  const CommandBody& body = prepared.command.emplace(command_of(entry)).body;
+  prepared.error = check(body);
+  if (prepared.error != Error::kNone) return prepared;
+
+  LogId next = next_log_id_;
+  const auto add = [&](const TopicId& id, const std::vector<Replicas>& added) {
+    std::vector<PartitionInfo> all;
+    if (const Topic* known = topic(id)) all.assign(known->partitions.begin(), known->partitions.end());
+    all.reserve(all.size() + added.size());
+    for (const Replicas& replicas : added) {
+      all.push_back({.log_id = next, .replicas = replicas, .founders = replicas});
+      ++next;
+    }
+    prepared.partitions.emplace(id, std::move(all));
+  };
+  if (const auto* created = std::get_if<CreateTopic>(&body)) add(created->id, created->partitions);
+  if (const auto* grown = std::get_if<CreatePartitions>(&body)) add(grown->id, grown->added);
+  if (const auto* queue = std::get_if<MakeQueue>(&body))
+    for (const CreateTopic& created : queue->created) add(created.id, created.partitions);
+  return prepared;
+}
+
+}  // namespace kontiki::metadata
