@@ -15,6 +15,8 @@ from scenarios import Result, Row, checked
 
 SHARDS = (1, 2, 8, 32)
 PARTITIONS = 64
+MANY_PARTITIONS = 1024
+SETTLE_SECONDS = 5
 REQUESTS = 100  # of each connection
 START_SECONDS = 120
 PUT_CALLS = re.compile(r"^cfn=kontiki::posix::Mailbox::put\(.*\ncalls=(\d+)", re.MULTILINE)
@@ -53,9 +55,9 @@ def counted(servers: Kontiki, work: Callable[[], float]) -> Count:
 
 
 def works(servers: Kontiki, bench: Any) -> dict[str, Callable[[], float]]:
-    def create() -> float:
-        servers.create_topic("counted", PARTITIONS)
-        return PARTITIONS
+    def create(name: str, partitions: int) -> float:
+        servers.create_topic(name, partitions)
+        return partitions
 
     def produce(window: int) -> float:
         run = servers.light(topic="counted", no_create=True, partitions=PARTITIONS, producers=PARTITIONS, size=100,
@@ -73,11 +75,12 @@ def works(servers: Kontiki, bench: Any) -> dict[str, Callable[[], float]]:
         time.sleep(seconds)
         return float(seconds)
 
-    return {"a new partition": create,
+    return {f"a new partition of {PARTITIONS}": lambda: create("counted", PARTITIONS),
             "a request, one under way on each connection": lambda: produce(1),
             "a request, four under way on each connection": lambda: produce(4),
             "a message to a waiting consumer of all partitions": follow,
-            "an idle second": rest}
+            "an idle second": rest,
+            f"a new partition of {MANY_PARTITIONS:,}": lambda: create("many", bench.count(MANY_PARTITIONS))}
 
 
 def count_with(shard_count: int, bench: Any) -> dict[str, Count]:
@@ -89,6 +92,10 @@ def count_with(shard_count: int, bench: Any) -> dict[str, Count]:
         broker.start()
         broker.wait_ready(START_SECONDS)
         servers = Kontiki(host, [broker])
+        # Each shard gives its WAL its room once, after its first write. That is a cost of the start.
+        servers.create_topic("first", shard_count)
+        time.sleep(bench.warmup(SETTLE_SECONDS))
+        servers.host.kontiki("topic", "delete", "first", "--yes", "-b", servers.addresses)
         return {name: counted(servers, work) for name, work in works(servers, bench).items()}
     finally:
         host.remove()
