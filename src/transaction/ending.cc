@@ -88,7 +88,8 @@ void Coordinator::repeat_end(const EndRequest& request, Live& live, std::int64_t
   const Transaction& known = *find(request.id);
   if (known.state == State::kOngoing && !is_reservation(known)) return answer(live, Error::kProducerFenced);
   const bool is_so = has_reserved(known, request.epoch) ? request.commits : has_ended(known, request.commits);
-  if (!is_so) return answer(live, Error::kInvalidTxnState);
+  // Kafka Streams recovers from a fenced commit, but not from kInvalidTxnState.
+  if (!is_so) return answer(live, request.commits ? Error::kProducerFenced : Error::kInvalidTxnState);
   if (live.is_ending && now_ms < live.served->deadline_ms) return;
   if (known.epoch < kEpochMax) return answer(live, Error::kNone, known.producer, known.epoch);
   // The coordinator aborted with the last epoch, and had no fresh producer id.

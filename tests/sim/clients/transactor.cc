@@ -104,7 +104,7 @@ void Transactor::refused(ErrorCode error) {
   if (passes(error)) return again(error);
   // After a timeout, a producer of version 2 aborts and goes on with the epoch that it gets for that.
   const bool is_too_slow = (step_ == Step::kWrite && error == ErrorCode::kInvalidProducerEpoch) ||
-                           (step_ == Step::kEnd && commits_ && error == ErrorCode::kInvalidTxnState);
+                           (step_ == Step::kEnd && commits_ && error == ErrorCode::kProducerFenced);
   if (is_version2_ && is_too_slow) return give_up();
   const bool is_fenced = error == ErrorCode::kProducerFenced || error == ErrorCode::kInvalidProducerEpoch;
   if (is_fenced && step_ != Step::kInit) return fenced();
@@ -155,20 +155,22 @@ void Transactor::look_for_version2() {
   });
 }
 
-void Transactor::choose(bool is_prompt) {
+void Transactor::choose() {
   if (finishing_) {
     step_ = Step::kDone;
     return;
   }
   transaction_ = watch_.transactions.begin(who());
-  commits_ = client_.prng().chance(2, 3);
+  const std::uint64_t odds = streak_left_ > 0 ? 15 : 2;
+  commits_ = client_.prng().chance(odds, odds + 1);
   if (!is_version2_offered_) look_for_version2();
-  is_version2_ = is_version2_offered_ && client_.prng().chance(2, 3);
+  is_version2_ = is_version2_offered_ && client_.prng().chance(odds, odds + 1);
   places_.clear();
   added_.clear();
   batch_ = Slice();
-  if (is_prompt) {
-    places_ = chosen_;
+  if (streak_left_ > 0) {
+    --streak_left_;
+    places_ = streak_places_;
     step_ = is_version2_ ? Step::kWrite : Step::kAdd;
     return act();
   }
@@ -178,7 +180,10 @@ void Transactor::choose(bool is_prompt) {
     const std::size_t partitions = client_.topic(topic)->partitions.size();
     places_.emplace_back(topic, static_cast<std::int32_t>(client_.prng().below(partitions)));
   }
-  chosen_ = places_;
+  if (client_.prng().chance(1, 3)) {
+    streak_left_ = client_.prng().below(40);
+    streak_places_ = {places_.front(), places_.back()};
+  }
   step_ = Step::kAdd;
   next();
 }
@@ -273,7 +278,7 @@ void Transactor::end() {
       sequences_.clear();
     }
     step_ = Step::kChoose;
-    if (client_.prng().chance(1, 2)) return client_.executor().post([this] { choose(true); });
+    if (streak_left_ > 0) return client_.executor().post([this] { choose(); });
     next();
   });
 }

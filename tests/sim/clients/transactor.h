@@ -4,8 +4,8 @@
 // by the run; lives on a client node.
 //
 // Once the cluster offers it, each transaction is of version 1 or 2 (KIP-890) by chance. In version 2 a batch is
-// sometimes delayed: the transaction is aborted, and the batch arrives during one of the next. Half of the transactions
-// follow the one before without a pause and in its partitions, so that the coordinator reserves them.
+// sometimes delayed: the transaction is aborted, and the batch arrives during one of the next. A streak of transactions
+// keeps its partitions and has no pause after an end, so that the coordinator reserves them.
 #pragma once
 
 #include "kafka/error.h"
@@ -51,7 +51,7 @@ class Transactor {
   void find();
   void init();
   void look_for_version2();
-  void choose(bool is_prompt = false);
+  void choose();
   void add();
   void write();
   void delay(const Place& place, kafka::ProduceRequest request);
@@ -79,7 +79,8 @@ class Transactor {
   std::map<Place, std::int32_t> sequences_;
 
   TransactionHistory::Id transaction_ = 0;
-  std::vector<Place> chosen_;  // for the newest transaction
+  std::uint64_t streak_left_ = 0;  // transactions
+  std::vector<Place> streak_places_;
   std::vector<Place> places_;  // that it has yet to write to
   std::set<Place> added_;
   Slice batch_;  // for the last of them; empty: none was made

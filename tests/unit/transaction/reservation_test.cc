@@ -113,7 +113,7 @@ TEST_F(ReservationTest, AUsedOneTimesOut) {
   EXPECT_EQ(last_event(kOne, 3), std::nullopt);
   world.wait(1);
   EXPECT_EQ(last_event(kOne, 3), EventKind::kAbort);
-  EXPECT_EQ(end(true), Error::kInvalidTxnState);
+  EXPECT_EQ(end(true), Error::kProducerFenced);
 }
 
 TEST_F(ReservationTest, TheNextLeaderCommitsInTheReservedAndTheAddedParticipants) {
@@ -141,7 +141,7 @@ TEST_F(ReservationTest, TheNextLeaderAbortsItAtItsTimeoutAndTheProducerRecovers)
   world.wait(kTimeoutMs);
   EXPECT_EQ(last_event(kOne, 3), EventKind::kAbort);
   EXPECT_EQ(join(kTwo), Error::kProducerFenced) << "it would commit the second half";
-  EXPECT_EQ(end(true), Error::kInvalidTxnState);
+  EXPECT_EQ(end(true), Error::kProducerFenced);
   ASSERT_EQ(end(false), Error::kNone);
   transact({kOne});
 }
@@ -259,7 +259,7 @@ class ReservationStorm {
     bool commits = prng_.chance(7, 8);
     for (std::uint64_t left = 1 + prng_.below(2); left > 0; --left) commits = join() && commits;
     Answer answer = end(commits);
-    if (commits && answer.error == Error::kInvalidTxnState) {
+    if (commits && answer.error == Error::kProducerFenced) {
       commits = false;
       answer = end(false);
     }

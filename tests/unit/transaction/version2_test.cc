@@ -64,7 +64,7 @@ TEST_F(Version2Test, EachEndRaisesTheEpochOnce) {
     for (const std::int64_t pause_ms : {0, 1000}) {  // while it is prepared, and when it is complete
       world.wait(pause_ms);
       EXPECT_EQ(stamp(end(before, commits)), stamp(after)) << "a retry";
-      EXPECT_EQ(end(before, !commits).error, Error::kInvalidTxnState);
+      EXPECT_EQ(end(before, !commits).error, commits ? Error::kInvalidTxnState : Error::kProducerFenced);
       EXPECT_EQ(end(after, true).error, Error::kInvalidTxnState) << "nothing is open";
       EXPECT_EQ(join(before, kTwo), Error::kProducerFenced) << "a late batch";
     }
@@ -146,7 +146,7 @@ TEST_F(Version2Test, AProducerRecoversFromATimeoutAlsoInTheLastEpoch) {
     world.wait(11'000);
     EXPECT_EQ(epoch_in(kOne, has), has.epoch + 1);
     EXPECT_EQ(join(has, kTwo), Error::kProducerFenced);
-    EXPECT_EQ(end(has, true).error, Error::kInvalidTxnState);
+    EXPECT_EQ(end(has, true).error, Error::kProducerFenced);
     EXPECT_EQ(join({.token = {}, .producer = has.producer, .epoch = kEpochMax}, kTwo),
               Error::kProducerFenced);
     const Answer next = end(has, false);
