@@ -63,16 +63,16 @@ void Coordinator::applied(const Entry& entry, std::int64_t now_ms) {
 
 // ---- one id ---------------------------------------------------------------------------------------------
 
-const Transaction& Coordinator::actual(std::string_view id, const Transaction& logged) const {
-  const auto at = live_.find(id);
-  if (at == live_.end()) return logged;
-  const std::optional<Transaction>& unlogged = at->second.actual;
-  return unlogged ? *unlogged : logged;
+const Transaction* Coordinator::find(std::string_view id) const {
+  const Transaction* unlogged = find_unlogged(id);
+  return unlogged != nullptr ? unlogged : transactions_.find(id);
 }
 
-const Transaction* Coordinator::find(std::string_view id) const {
-  const Transaction* logged = transactions_.find(id);
-  return logged == nullptr ? nullptr : &actual(id, *logged);
+const Transaction* Coordinator::find_unlogged(std::string_view id) const {
+  const auto at = live_.find(id);
+  if (at == live_.end()) return nullptr;
+  const std::optional<Transaction>& actual = at->second.actual;
+  return actual ? &*actual : nullptr;
 }
 
 bool Coordinator::Live::is_needed() const {

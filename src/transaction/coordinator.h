@@ -76,9 +76,10 @@ class Coordinator {
   // told.
   void told(const Telling& telling, bool all, std::int64_t now_ms);
 
-  // The state of an id as its producer knows it. The log has another one during a reservation of this lead.
-  const Transaction& actual(std::string_view id, const Transaction& logged) const;
-  const Transaction* find(std::string_view id) const;  // likewise; null for an unknown id
+  // The state of an id as its producer knows it. Null for an unknown id.
+  const Transaction* find(std::string_view id) const;
+  // The same, but null unless the log has a reservation of this lead in its place.
+  const Transaction* find_unlogged(std::string_view id) const;
 
   // ---- time ----
   void set_wall_ahead(const WallAhead& ahead) { wall_ahead_ = ahead; }

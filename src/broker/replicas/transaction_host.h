@@ -34,7 +34,10 @@ class TransactionHost final : public CommandHost {
   const transaction::Transaction* find(std::string_view id) const { return coordinator_.find(id); }
   template <class Visit>
   void for_each(const Visit& visit) const {
-    for (const auto& [id, logged] : transactions_.all()) visit(id, coordinator_.actual(id, logged));
+    for (const auto& [id, logged] : transactions_.all()) {
+      const transaction::Transaction* unlogged = coordinator_.find_unlogged(id);
+      visit(id, unlogged != nullptr ? *unlogged : logged);
+    }
   }
   const transaction::Transactions& transactions() const { return transactions_; }  // as the log has them
 
