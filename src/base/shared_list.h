@@ -20,7 +20,6 @@ class SharedList {
   std::size_t size() const { return all().size(); }
   bool empty() const { return all().empty(); }
   const T& front() const { return all().front(); }
-  const T& back() const { return all().back(); }
   const T& at(std::size_t i) const { return all().at(i); }
   const T& operator[](std::size_t i) const { return all()[i]; }
 

@@ -264,6 +264,10 @@ void Broker::leadership_changed(std::size_t shard, const multiraft::Leadership& 
   owned_shards_[shard]->leadership_changed(leadership);
 }
 
+bool Broker::follows_all_leaders(std::size_t shard) {
+  return shard < owned_shards_.size() && owned_shards_[shard]->elections().is_open();
+}
+
 void Broker::nodes_changed() {
   folder_age_.nodes_changed();
   controller_->nodes_changed();

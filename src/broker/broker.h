@@ -78,6 +78,7 @@ class Broker final : public ClusterNode {
 
   // multiraft::NodeEvents
   void leadership_changed(std::size_t shard, const multiraft::Leadership& leadership) override;
+  bool follows_all_leaders(std::size_t shard) override;
   void nodes_changed() override;
   void call(std::size_t shard, const Slice& request, Reply reply) override;
   void relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,

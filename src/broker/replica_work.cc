@@ -2,6 +2,7 @@
 
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
+#include "broker/shard/shard_partitions.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
@@ -61,18 +62,17 @@ bool ReplicaWork::start_some(Job& job) {
   const metadata::Topic* topic = shard_.cluster().topic(job.topic);
   if (topic == nullptr) return true;                // deleted since
   std::optional<metadata::TopicSettings> settings;  // most shards have no partition of a small topic
-  const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
   const std::int64_t until_us = shard_.clock().monotonic_us() + kElectingUs;
-  for (; left_ > 0 && job.next < partitions; ++job.next) {
-    const LogId log_id = topic->partitions[static_cast<std::size_t>(job.next)].log_id;
-    if (shard_.shard_of(log_id) != shard_.number()) continue;
+  for (; left_ > 0; ++job.next) {
+    job.next = next_on_shard(*topic, job.next, shard_.number(), shard_.shard_count());
+    if (job.next == topic->partitions.size()) break;
     if (!settings) settings = topic_settings(topic->configs, shard_.options());
-    const auto started = ensure_(*topic, job.next, *settings);
+    const auto started = ensure_(*topic, static_cast<std::int32_t>(job.next), *settings);
     if (started == Started::kNothing) continue;
     --left_;
-    if (started == Started::kNew) electing_.emplace_back(log_id, until_us);
+    if (started == Started::kNew) electing_.emplace_back(topic->partitions[job.next].log_id, until_us);
   }
-  return job.next == partitions;
+  return job.next == topic->partitions.size();
 }
 
 void ReplicaWork::go_on() {

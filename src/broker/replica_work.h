@@ -23,8 +23,8 @@ class ShardContext;
 
 class ReplicaWork {
  public:
-  // Starts the replica of a partition, if there should be one here and is none. kNew: its group elects its first
-  // leader.
+  // Starts the replica of a partition of this shard, if there should be one here and is none. kNew: its group
+  // elects its first leader.
   enum class Started : std::uint8_t { kNothing, kKnown, kNew };
   using Ensure =
       std::function<Started(const metadata::Topic&, std::int32_t partition, const metadata::TopicSettings&)>;
@@ -42,7 +42,7 @@ class ReplicaWork {
  private:
   struct Job {
     TopicId topic;
-    std::int32_t next = 0;       // partition to look at
+    std::size_t next = 0;        // partition to look at
     std::vector<LogId> log_ids;  // to be removed; otherwise the topic's are started
   };
   void begin(Job job);

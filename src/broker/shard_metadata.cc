@@ -14,6 +14,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/transaction_host.h"
 #include "broker/shard/live_settings.h"
+#include "broker/shard/shard_partitions.h"
 #include "broker/shard_broker.h"
 #include "metadata/names.h"
 #include "metadata/topic_configs.h"
@@ -124,16 +125,16 @@ void ShardBroker::follow_access() {
 void ShardBroker::follow_hold(const metadata::TopicHeld& held) {
   const metadata::Topic* topic = cluster_.topic(held.id);
   if (topic == nullptr) return;  // deleted since
-  for (const auto& partition : topic->partitions) {
-    PartitionHost* led = host(partition.log_id);
+  for (const LogId log_id : logs_on_shard(*topic, number_, shard_count())) {
+    PartitionHost* led = host(log_id);
     if (led != nullptr && led->serves()) led->share()->begin(held.group);
   }
 }
 
 void ShardBroker::configure(const metadata::Topic& topic) {
   std::optional<metadata::TopicSettings> settings;  // most shards have no partition of a small topic
-  for (const auto& partition : topic.partitions) {
-    ReplicaHost* host = replicas_.replica(partition.log_id);
+  for (const LogId log_id : logs_on_shard(topic, number_, shard_count())) {
+    ReplicaHost* host = replicas_.replica(log_id);
     if (host == nullptr) continue;
     if (!settings) settings = topic_settings(topic.configs, options_);
     host->set_settings(*settings);
@@ -180,11 +181,11 @@ void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
   const metadata::Topic* topic = cluster_.topic(change.id);
   if (topic == nullptr) return;  // deleted since
   const metadata::PartitionInfo& info = topic->partitions[static_cast<std::size_t>(change.partition)];
+  if (shard_of(info.log_id) != number_) return;
   if (is_replica(info)) {
     ensure_partition(*topic, change.partition, topic_settings(topic->configs, options_));
     return;
   }
-  if (shard_of(info.log_id) != number_) return;
   if (ReplicaHost* host = replicas_.replica(info.log_id); host != nullptr && is_ahead(*host, info)) return;
   if (replicas_.all().contains(info.log_id))
     log(LogLevel::kInfo, "Partition {}-{} is on other brokers now: deleting its data here.", topic->name,
@@ -195,8 +196,7 @@ void ShardBroker::follow_replicas(const metadata::ReplicasChanged& change) {
 ShardBroker::Started ShardBroker::ensure_partition(const metadata::Topic& topic, std::int32_t partition,
                                                    const metadata::TopicSettings& settings) {
   const metadata::PartitionInfo& info = topic.partitions[static_cast<std::size_t>(partition)];
-  if (shard_of(info.log_id) != number_ || replicas_.all().contains(info.log_id) || !is_replica(info))
-    return Started::kNothing;
+  if (replicas_.all().contains(info.log_id) || !is_replica(info)) return Started::kNothing;
   if (raft_.is_leaving(info.log_id)) {
     // It was here until a moment ago, and that it left is not on the disk yet.
     ensure_later(info.log_id, kLeavingRetryUs);
@@ -260,16 +260,14 @@ Replicas::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::int32
 
 void ShardBroker::topic_deleted(const metadata::Topic& topic) {
   topic_metrics_.erase(topic.id);
-  std::vector<LogId> log_ids;
-  for (const auto& partition : topic.partitions) log_ids.push_back(partition.log_id);
-  replica_work_.remove(std::move(log_ids));
+  replica_work_.remove(logs_on_shard(topic, number_, shard_count()));
   for (const LogId id : replicas_.coordinators())
     replicas_.coordinator(id)->topic_deleted(topic.name, topic.id);
 }
 
 void ShardBroker::remove_partition(LogId log_id) {
   raft_.forget_leader(log_id);
-  if (shard_of(log_id) == number_) drop_replica(log_id, kafka::ErrorCode::kUnknownTopicOrPartition);
+  drop_replica(log_id, kafka::ErrorCode::kUnknownTopicOrPartition);
 }
 
 // Deletes what this broker has of a partition.

@@ -1,5 +1,6 @@
-// LeaderRelay: takes announcements of leaders to all shards of this node, in rounds. Without it each shard of
-// each broker would post to each shard here, and the messages would grow with the square of the shards.
+// LeaderRelay: collects the announcements of leaders for all shards of this node, and passes them on in rounds. A
+// round has a new version of the table that the shards share. So an announcement is work for the shard of its log
+// and for the relay, and for no other shard.
 //
 // Owned by the Node. Runs on shard 0's executor.
 #pragma once
@@ -11,7 +12,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <span>
 #include <vector>
 
@@ -19,35 +19,40 @@ namespace kontiki::multiraft {
 
 class LeaderRelay {
  public:
-  static constexpr std::size_t kFromPeer = std::numeric_limits<std::size_t>::max();
   // A round that is not full waits after the round before it. A round posts to each shard, so the pause grows with them.
   static constexpr std::int64_t kPauseUsPerShard = 50;
+
+  struct Round {
+    SharedLeaders leaders;                            // stays empty on a node with one shard
+    SharedLeaders::Changes changes;                   // since the round before
+    std::vector<std::vector<Leadership>> from_peers;  // by the shard of their logs
+  };
   // Runs on the executor of `shard`.
-  using Learn = std::function<void(std::size_t shard, const Leadership& leadership)>;
+  using Learn = std::function<void(std::size_t shard, const Round& round)>;
 
   // `round_max`: the announcements that a shard handles in one task.
   LeaderRelay(env::Clock& clock, std::span<env::Executor* const> executors, std::size_t round_max,
               Learn learn);
 
-  // Callable from everywhere. The announcements of one caller keep their order. The shard `origin` does not get
-  // them back, since it may know newer ones by then.
-  void submit(std::size_t origin, std::vector<Leadership> leadership);
+  // These two are callable from everywhere. The announcements of one caller keep their order.
+  void submit_from_peer(std::vector<Leadership> announced);
+  // The shard does not get them back, since it may know newer ones by then. The deleted logs go last.
+  void submit_from_shard(std::vector<Leadership> announced, std::vector<LogId> deleted);
   void stop();
 
  private:
-  struct Announcement {
-    std::size_t origin = kFromPeer;
-    Leadership leadership;
-  };
-  void take(std::size_t origin, std::vector<Leadership> leadership);
+  void note(Leadership leadership);
+  void count_one();
+  void schedule_round();
   void send_round();
 
   env::Clock& clock_;
   const std::vector<env::Executor*> executors_;
   const std::size_t round_max_;
   const Learn learn_;
-  std::vector<Announcement> round_;  // fewer than round_max_
-  std::int64_t next_round_us_ = 0;   // monotonic
+  Round round_;                     // the next one, with the leaders of the last one
+  std::size_t round_size_ = 0;      // below round_max_
+  std::int64_t next_round_us_ = 0;  // monotonic
   env::TimerId timer_ = env::TimerId::kNone;
   bool stopped_ = false;
 };

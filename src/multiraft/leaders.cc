@@ -16,6 +16,8 @@ constexpr std::int64_t kOutOfStepUs = 10'000'000;
 
 }  // namespace
 
+Leaders::Leaders(ShardParts& shard) : shard_(shard), table_(shard.number, shard.shard_count) {}
+
 bool Leaders::keeps_up(const raft::PeerStatus& peer, std::int64_t lag_us) const {
   return peer.alive && !peer.in_doubt && !peer.is_held && peer.mode == raft::PeerStatus::Mode::kReplicate &&
          peer.lag_ticks * shard_.options.tick_us <= lag_us;
@@ -43,16 +45,24 @@ void Leaders::withdraw(LogId log_id) {
   announce({log_id, known->term, kNoNode, {}});
 }
 
+// This shard learns it at once, and all other shards and brokers with the announcements of the next turn.
 void Leaders::announce(const Leadership& leadership) {
-  learn_on_all(leadership);
+  learn(leadership);
+  to_announce_.push_back(leadership);
+  shard_.loop.schedule_turn();
+}
+
+void Leaders::forget(LogId log_id) {
+  if (!table_.forget(log_id)) return;
+  to_forget_.push_back(log_id);
   shard_.loop.schedule_turn();
 }
 
 void Leaders::send_announcements() {
-  if (to_announce_.empty()) return;
+  if (to_announce_.empty() && to_forget_.empty()) return;
   std::vector<Leadership> leadership = std::exchange(to_announce_, {});
   for (const Peer& peer : shard_.peers.all()) send(peer.slot, leadership);
-  shard_.node.leader_relay().submit(shard_.number, std::move(leadership));
+  shard_.node.leader_relay().submit_from_shard(std::move(leadership), std::exchange(to_forget_, {}));
 }
 
 void Leaders::send_all(NodeId slot) {
@@ -73,10 +83,13 @@ void Leaders::send(NodeId slot, std::span<const Leadership> leadership) {
   }
 }
 
-// This shard learns it at once, and all other shards and brokers with the announcements of the next turn.
-void Leaders::learn_on_all(const Leadership& leadership) {
-  learn(leadership);
-  to_announce_.push_back(leadership);
+void Leaders::learn_round(const LeaderRelay::Round& round) {
+  table_.set_shared(round.leaders);
+  for (const Leadership& leadership : round.from_peers[shard_.number]) learn(leadership);
+  if (!shard_.events.follows_all_leaders(shard_.number)) return;
+  for (const auto& [log, leadership] : round.changes)
+    if (leadership && !table_.owns(leadership->log_id))
+      shard_.events.leadership_changed(shard_.number, *leadership);
 }
 
 void Leaders::learn(const Leadership& leadership) {

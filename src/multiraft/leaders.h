@@ -2,6 +2,7 @@
 // announcements, and hands leadership over when another replica serves better. One of the ShardParts.
 #pragma once
 
+#include "multiraft/leader_relay.h"
 #include "multiraft/leader_table.h"
 #include "multiraft/options.h"
 #include "multiraft/replica.h"
@@ -17,9 +18,9 @@ class Leaders {
   // A replica is in step once it is less than two seconds behind.
   static constexpr std::int64_t kInStepUs = 2'000'000;
 
-  explicit Leaders(ShardParts& shard) : shard_(shard) {}
+  explicit Leaders(ShardParts& shard);
 
-  LeaderTable& table() { return table_; }
+  const LeaderTable& table() const { return table_; }
   // The peer takes entries as they come, and lacks none that is older than `lag_us`.
   bool keeps_up(const raft::PeerStatus& peer, std::int64_t lag_us) const;
   void refresh_in_sync(Replica& replica);
@@ -28,7 +29,9 @@ class Leaders {
   void send_announcements();
   // For a new link: announces every replica that leads here.
   void send_all(NodeId slot);
-  void learn(const Leadership& leadership);
+  void learn_round(const LeaderRelay::Round& round);
+  // The log is deleted. Requires that it belongs to this shard.
+  void forget(LogId log_id);
 
   // Returns false if no peer keeps up.
   bool hand_over(Replica& replica);
@@ -38,11 +41,12 @@ class Leaders {
  private:
   void announce(const Leadership& leadership);
   void send(NodeId slot, std::span<const Leadership> leadership);
-  void learn_on_all(const Leadership& leadership);
+  void learn(const Leadership& leadership);
 
   ShardParts& shard_;
   LeaderTable table_;
   std::vector<Leadership> to_announce_;
+  std::vector<LogId> to_forget_;  // by the other shards
 };
 
 }  // namespace kontiki::multiraft

@@ -16,9 +16,10 @@ Node::Node(env::Clock& clock, env::Network& network, std::vector<env::Executor*>
       executors_(std::move(executors)),
       options_(options),
       events_(events),
-      leader_relay_(
-          clock, executors_, options.replicas_at_once,
-          [this](std::size_t shard, const Leadership& one) { shards_[shard]->parts().leaders.learn(one); }),
+      leader_relay_(clock, executors_, options.replicas_at_once,
+                    [this](std::size_t shard, const LeaderRelay::Round& round) {
+                      shards_[shard]->parts().leaders.learn_round(round);
+                    }),
       cluster_id_(options.cluster_id),
       incarnation_(options.incarnation) {
   // Differs from the process before: a clock that stood still over a restart would need the same microsecond

@@ -45,7 +45,7 @@ class Node {
   std::size_t shard_count() const { return shards_.size(); }
   Shard& shard(std::size_t i) { return *shards_[i]; }
   // Callable from everywhere.
-  std::size_t shard_of(LogId log_id) const { return static_cast<std::size_t>(log_id.value % shards_.size()); }
+  std::size_t shard_of(LogId log_id) const { return shard_of_log(log_id, shard_count()); }
 
   // Begins to listen for peers (kAddressInUse...) and to connect to them. Call once the replicas that exist are
   // created.

@@ -309,7 +309,7 @@ bool PeerServer::handle(Incoming& from, Frame&& frame) {
   if (auto* messages = std::get_if<RaftMessages>(&frame)) {
     deliver(std::move(*messages), from.executor);
   } else if (auto* leaderships = std::get_if<Leaderships>(&frame)) {
-    node_.leader_relay().submit(LeaderRelay::kFromPeer, std::move(leaderships->leaderships));
+    node_.leader_relay().submit_from_peer(std::move(leaderships->leaderships));
   } else if (auto* snapshot = std::get_if<SnapshotTransfer>(&frame)) {
     Shard& shard = node_.shard(node_.shard_of(snapshot->log_id));
     shard.executor().post([&shard, snapshot = std::move(*snapshot)]() mutable {

@@ -205,7 +205,7 @@ bool Shard::is_leaving(LogId id) const {
 }
 
 void Shard::forget_leader(LogId id) {
-  parts_->leaders.table().forget(id);
+  parts_->leaders.forget(id);
 }
 
 bool Shard::is_orphan(LogId id) const {

@@ -55,7 +55,7 @@ class Shard {
   // Its removal is not durable yet.
   bool is_leaving(LogId id) const;
   Replica* find(LogId id);
-  // The log is gone from the cluster: its leader need not be remembered.
+  // The log is gone from the cluster: its leader need not be remembered. Requires that it belongs to this shard.
   void forget_leader(LogId id);
   // Replicas whose data was found at start and that nobody has created yet, e.g. of topics deleted meanwhile.
   std::vector<LogId> orphans() const;

@@ -26,6 +26,7 @@ class Elections {
   // A broker is gone. What it led may elect, and is waited for: for kElectionsUs from now, or until no more
   // do.
   void begin();
+  bool is_open() const { return !logs_.empty(); }
   // The group has a leader.
   void led(LogId log_id);
   // `done` now, or as a task of its own, when none of these topics elects any more.
