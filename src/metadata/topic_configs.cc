@@ -12,6 +12,7 @@
 #include <cctype>
 #include <charconv>
 #include <limits>
+#include <unordered_map>
 #include <utility>
 
 namespace kontiki::metadata {
@@ -350,9 +351,13 @@ std::span<const TopicConfig> topic_configs() {
 }
 
 const TopicConfig* find_topic_config(std::string_view name) {
-  const auto it =
-      std::find_if(table().begin(), table().end(), [&](const TopicConfig& c) { return c.name == name; });
-  return it == table().end() ? nullptr : &*it;
+  static const auto kByName = [] {
+    std::unordered_map<std::string_view, const TopicConfig*> all;
+    for (const TopicConfig& config : table()) all.emplace(config.name, &config);
+    return all;
+  }();
+  const auto it = kByName.find(name);
+  return it == kByName.end() ? nullptr : it->second;
 }
 
 bool is_queue_config(std::string_view name) {
@@ -435,7 +440,8 @@ std::string_view topic_config_value(const Configs& configs, std::string_view nam
 
 std::string_view readable_topic_config(const Configs& configs, std::string_view name) {
   const std::string_view value = topic_config_value(configs, name);
-  return check_topic_config(name, value) ? find_topic_config(name)->default_value : value;
+  const TopicConfig& config = *find_topic_config(name);
+  return value == config.default_value || check_value(config, value) ? config.default_value : value;
 }
 
 TopicSettings topic_settings(const Configs& configs) {
