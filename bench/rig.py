@@ -8,7 +8,7 @@ import socket
 import subprocess
 import sys
 import tempfile
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Iterator
@@ -185,16 +185,27 @@ def kontiki_with_login(count: int, user: str, password: str) -> Iterator[Kontiki
 
 
 @contextmanager
-def bare_kafka():
-    """A program that speaks enough Kafka for producers and does nothing but replicate what they send (load/bare_kafka.h)."""
+def bare_program(*words: str, settings: tuple[str, ...] = ()) -> Iterator[Servers]:
     port, = free_ports(1)
-    with subprocess.Popen([program(), "bare-kafka", "--folder", tempfile.gettempdir(), "--port", str(port)],
+    with subprocess.Popen([program(), *words, "--folder", tempfile.gettempdir(), "--port", str(port)],
                           preexec_fn=die_with_parent) as process:
         try:
             wait_until("the bare program listens", lambda: is_open(port))
-            yield Servers(f"127.0.0.1:{port}", [process.pid])
+            yield Servers(f"127.0.0.1:{port}", [process.pid], settings=list(settings), client_config=None)
         finally:
             process.kill()
+
+
+def bare_kafka() -> AbstractContextManager[Servers]:
+    """A program that speaks enough Kafka for producers and does nothing but replicate what they send (load/bare_kafka.h)."""
+    return bare_program("bare-kafka")
+
+
+def bare_batches(has_tls: bool) -> AbstractContextManager[Servers]:
+    """The same for large batches (load/bare_batches.h)."""
+    if not has_tls:
+        return bare_program("bare-batches")
+    return bare_program("bare-batches", "--tls", settings=("security.protocol=SSL", "enable.ssl.certificate.verification=false"))
 
 
 def is_open(port):

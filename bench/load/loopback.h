@@ -22,24 +22,43 @@ namespace kontiki::bench {
   fail(fmt::format("cannot {} on the loopback: {}", what, std::strerror(errno)));
 }
 
+inline void switch_on(int fd, int tcp_option) {
+  const int on = 1;
+  ::setsockopt(fd, IPPROTO_TCP, tcp_option, &on, sizeof on);
+}
+
+// Listens on 127.0.0.`host`. Port 0 stands for a free one.
+inline int listen_on(std::uint16_t port, std::uint32_t host = 1) {
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
+  address.sin_port = htons(port);
+  if (::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 || ::listen(fd, SOMAXCONN) != 0)
+    fail_socket("listen");
+  return fd;
+}
+
+inline int accept_from(int listener) {
+  const int fd = ::accept(listener, nullptr, nullptr);
+  if (fd < 0) fail_socket("accept");
+  switch_on(fd, TCP_NODELAY);
+  return fd;
+}
+
 class Connection {
  public:
   Connection() {
-    const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int listener = listen_on(0);
     sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t bytes = sizeof address;
     auto* generic = reinterpret_cast<sockaddr*>(&address);
-    if (::bind(listener, generic, bytes) != 0 || ::listen(listener, 1) != 0) fail_socket("listen");
     ::getsockname(listener, generic, &bytes);
     client_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (::connect(client_, generic, bytes) != 0) fail_socket("connect");
-    server_ = ::accept(listener, nullptr, nullptr);
-    if (server_ < 0) fail_socket("accept");
+    switch_on(client_, TCP_NODELAY);
+    server_ = accept_from(listener);
     ::close(listener);
-    const int on = 1;
-    for (const int fd : {client_, server_}) ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   }
   ~Connection() {
     ::close(client_);
@@ -57,20 +76,26 @@ class Connection {
   int server_ = -1;
 };
 
-inline void send_all(int fd, std::string_view bytes) {
+// Returns false if the other end is gone.
+inline bool try_send_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t done = ::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    if (done <= 0) fail_socket("send");
+    if (done <= 0) return false;
     bytes.remove_prefix(static_cast<std::size_t>(done));
   }
+  return true;
+}
+
+inline void send_all(int fd, std::string_view bytes) {
+  if (!try_send_all(fd, bytes)) fail_socket("send");
 }
 
 // False at the end of the stream.
 inline bool receive_all(int fd, std::span<char> bytes) {
   for (std::size_t at = 0; at < bytes.size();) {
     const ssize_t done = ::recv(fd, bytes.data() + at, bytes.size() - at, 0);
-    if (done < 0) fail_socket("receive");
-    if (done == 0) return false;
+    if (done < 0 && errno != ECONNRESET) fail_socket("receive");
+    if (done <= 0) return false;
     at += static_cast<std::size_t>(done);
   }
   return true;

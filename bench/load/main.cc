@@ -1,5 +1,6 @@
 // kontiki_bench: the load generator and the measure of the machine's limits. Prints one JSON object;
 // bench/run.py calls it, and a person can.
+#include "bare_batches.h"
 #include "bare_kafka.h"
 #include "cli/command.h"
 #include "client/connection/client_config.h"
@@ -170,9 +171,14 @@ int main(int argc, char** argv) {
   tls->add_option("--seconds", limits.seconds, "with TLS, and as many without");
   CLI::App* bare = app.add_subcommand(
       "bare-kafka", "be a broker for producers that does nothing but replicate, until it is killed");
+  CLI::App* batches = app.add_subcommand("bare-batches", "the same for large batches of twelve partitions");
   std::uint16_t port = 0;
-  bare->add_option("--folder", limits.folder, "where its logs lie");
-  bare->add_option("--port", port)->required();
+  for (CLI::App* one : {bare, batches}) {
+    one->add_option("--folder", limits.folder, "where its logs lie");
+    one->add_option("--port", port)->required();
+  }
+  bool has_tls = false;
+  batches->add_flag("--tls", has_tls, "encrypt all connections");
   CLI::App* listing = app.add_subcommand("drivers", "list the queues that it can drive");
   CLI11_PARSE(app, argc, argv);
   // As the client commands do, for brokers that want TLS or a login.
@@ -185,6 +191,7 @@ int main(int argc, char** argv) {
   if (light->parsed()) return load.run(kontiki::bench::run_light);
   if (creating->parsed()) return load.create_topic();
   if (bare->parsed()) kontiki::bench::serve_bare_kafka(limits.folder, port);
+  if (batches->parsed()) kontiki::bench::serve_bare_batches(limits.folder, port, has_tls);
   if (tls->parsed()) {
     fmt::print("{}\n", report(measure_tls_overhead(limits)));
     return 0;

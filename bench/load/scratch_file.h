@@ -40,6 +40,8 @@ class ScratchFile {
   void flush() {
     if (::fdatasync(fd_) != 0) fail(fmt::format("fdatasync: {}", std::strerror(errno)));
   }
+  // From now on, writes must have whole pages. A file system that refuses keeps its cache, as it does for a broker.
+  void bypass_cache() { ::fcntl(fd_, F_SETFL, O_DIRECT); }
   void truncate() {
     if (::ftruncate(fd_, 0) != 0) fail(fmt::format("cannot truncate: {}", std::strerror(errno)));
   }

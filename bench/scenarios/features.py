@@ -2,7 +2,7 @@
 import tempfile
 from typing import Any, Callable
 
-from rig import bare_kafka, call, kontiki, locked_kontiki
+from rig import bare_batches, bare_kafka, call, kontiki, locked_kontiki
 from scenarios import Result, Row, Run
 from scenarios.producing import KIB, PARTITIONS
 from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
@@ -51,13 +51,14 @@ def tls(bench: Any) -> Result:
     full = {"topic": "many", "no_create": True, "partitions": PARTITIONS}
     large = {**full, "producers": 2 * PARTITIONS, "batch": bench.count(250)}
     many = {**full, "window": bench.count(50_000), "linger_ms": 5}
-    with kontiki(3) as plain:
+    with kontiki(3) as plain, bare_batches(has_tls=False) as bare, bare_batches(has_tls=True) as bare_tls:
         plain.create_topic("many", PARTITIONS, **KEPT)
         with locked_kontiki(3) as locked:
             locked.create_topic("many", PARTITIONS, **KEPT)
             turns = warm_turns(bench, TURNS, {
                 "plain, large": (plain.light, large), "TLS, large": (locked.light, large),
                 "plain, many": (plain.load, many), "TLS, many": (locked.load, many),
+                "bare, plain": (bare.load, many), "bare, TLS": (bare_tls.load, many),
                 "plain, alone": (plain.load, alone), "TLS, alone": (locked.load, alone)})
 
     def without(side: str, figure: Callable[[Run], float]) -> tuple[float, str]:
@@ -68,6 +69,12 @@ def tls(bench: Any) -> Result:
                 Row(f"{name}, CPU of brokers", turns.median(f"TLS, {side}", brokers_us), "us/message",
                     *without(side, brokers_us), at_most=1.4)]
 
+    def bare_rows(name: str, figure: Callable[[Run], float], unit: str) -> list[Row]:
+        value = turns.median("bare, TLS", figure)
+        return [Row(f"  a bare program that only replicates with TLS, {name}", value, unit, turns.median("plain, many", figure),
+                    "Kontiki without TLS"),
+                Row("    the same", value, unit, turns.median("bare, plain", figure), "itself without TLS")]
+
     # The leader decrypts a byte and encrypts it twice, and each follower decrypts it.
     added = call("tls", "--seconds", min(BARE_SECONDS, bench.seconds))
     added_us = (2 * added["send_cpu_ns_per_byte"] + 3 * added["receive_cpu_ns_per_byte"]) * KIB / 1000
@@ -76,4 +83,5 @@ def tls(bench: Any) -> Result:
         Row("one at a time, median", turns.median("TLS, alone", median_us), "us", *without("alone", median_us)),
         *beside_plain("batches of 250 KiB without a library", "large"),
         Row("  if TLS cost only as much as in a bare stream", plain_us[0] + added_us, "us/message", *plain_us),
-        *beside_plain("with librdkafka", "many")])
+        *beside_plain("with librdkafka", "many"),
+        *bare_rows("messages", rate, "1/s"), *bare_rows("CPU", brokers_us, "us/message")])
