@@ -1,6 +1,8 @@
 """The results as a table for a terminal."""
 import statistics
 
+from turns import disturbed_sides
+
 OTHERS_SHARE_MAX = 0.1  # more is told; half of it are the kernel's own threads, which flush for the brokers
 STOLEN_SHARE_MAX = 0.02
 
@@ -60,6 +62,7 @@ def noise(result, cores):
     stolen = statistics.median(stolen_shares) if result.get("has_turns") else max(stolen_shares, default=0)
     if stolen > STOLEN_SHARE_MAX:
         yield f"the hypervisor gave up to {stolen * 100:.0f} % of the CPU to others; repeat this at a quiet time"
+    yield from (f"the hypervisor disturbed most turns of the side '{side}'" for side in disturbed_sides(result["runs"]))
 
 
 def limit_lines(limits):

@@ -8,6 +8,7 @@ from scenarios import Result, Run, checked
 
 STOLEN_SHARE_MAX = 0.08
 TRIES = 3  # of one turn
+BEFORE_NUMBER = ", turn "  # in the name of a run
 
 Side = TypeVar("Side")
 Turn = Callable[[], Run]
@@ -24,13 +25,22 @@ class Turns:
 
     def add_to(self, result: Result) -> Result:
         for side, runs in self.runs.items():
-            result.runs.update({f"{side}, turn {turn}": run for turn, run in enumerate(runs, 1)})
+            result.runs.update({f"{side}{BEFORE_NUMBER}{turn}": run for turn, run in enumerate(runs, 1)})
         result.has_turns = True
         return result
 
 
 def stolen_share(run: Run) -> float:
     return float(run["machine"]["stolen_seconds"] / (os.sysconf("SC_NPROCESSORS_ONLN") * run["seconds"]))
+
+
+def disturbed_sides(runs: dict[str, Run]) -> list[str]:
+    """The median turn of all sides can be quiet while that of one side is not."""
+    shares: dict[str, list[float]] = {}
+    for name, run in runs.items():
+        if BEFORE_NUMBER in name:
+            shares.setdefault(name.rpartition(BEFORE_NUMBER)[0], []).append(stolen_share(run))
+    return [side for side, its in shares.items() if statistics.median(its) > STOLEN_SHARE_MAX]
 
 
 def quietest(turn: Turn, tries: int) -> Run:
