@@ -54,14 +54,16 @@ def counted(servers: Kontiki, work: Callable[[], float]) -> Count:
     return total
 
 
-def works(servers: Kontiki, bench: Any) -> dict[str, Callable[[], float]]:
+def works(servers: Kontiki, bench: Any, shard_count: int) -> dict[str, Callable[[], float]]:
     def create(name: str, partitions: int) -> float:
         servers.create_topic(name, partitions)
         return partitions
 
-    def produce(window: int) -> float:
-        run = servers.light(topic="counted", no_create=True, partitions=PARTITIONS, producers=PARTITIONS, size=100,
-                            messages=bench.count(REQUESTS), window=window, warmup=0, seconds=START_SECONDS)
+    def produce(window: int, connections: int = PARTITIONS) -> float:
+        """Each connection has a partition of its own. The requests in all are always as many."""
+        run = servers.light(topic="counted", no_create=True, partitions=connections, producers=connections, size=100,
+                            messages=bench.count(REQUESTS * PARTITIONS // connections), window=window, warmup=0,
+                            seconds=START_SECONDS)
         return float(checked(run)["produced"]["messages_in_all"])
 
     def follow() -> float:
@@ -78,6 +80,7 @@ def works(servers: Kontiki, bench: Any) -> dict[str, Callable[[], float]]:
     return {f"a new partition of {PARTITIONS}": lambda: create("counted", PARTITIONS),
             "a request, one under way on each connection": lambda: produce(1),
             "a request, four under way on each connection": lambda: produce(4),
+            "a request, two connections for each shard": lambda: produce(1, 2 * shard_count),
             "a message to a waiting consumer of all partitions": follow,
             "an idle second": rest,
             f"a new partition of {MANY_PARTITIONS:,}": lambda: create("many", bench.count(MANY_PARTITIONS))}
@@ -96,7 +99,7 @@ def count_with(shard_count: int, bench: Any) -> dict[str, Count]:
         servers.create_topic("first", shard_count)
         time.sleep(bench.warmup(SETTLE_SECONDS))
         servers.host.kontiki("topic", "delete", "first", "--yes", "-b", servers.addresses)
-        return {name: counted(servers, work) for name, work in works(servers, bench).items()}
+        return {name: counted(servers, work) for name, work in works(servers, bench, shard_count).items()}
     finally:
         host.remove()
 
