@@ -1,7 +1,7 @@
 // The least that librdkafka takes for large batches into three replicas, with TLS on all connections or on none. Each
 // of the twelve partitions has a leader and two followers. Each of these is a thread that receives a request into one
 // buffer, and writes it over old bytes past the page cache. There is no format and no checksum, and followers
-// acknowledge through memory. So the machine allows no broker more.
+// acknowledge through memory.
 #pragma once
 
 #include <cstdint>

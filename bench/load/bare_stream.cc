@@ -37,6 +37,7 @@ BareStream::BareStream(int socket, ssl_ctx_st* tls, Side side) : socket_(socket)
   require(ssl_ && buffer != nullptr && BIO_set_buffer_size(buffer, kCallBytes) == 1, "allocate a connection");
   BIO_push(buffer, BIO_new_socket(socket, BIO_NOCLOSE));
   SSL_set_bio(ssl_.get(), buffer, buffer);
+  SSL_set_options(ssl_.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
   side == Side::kServer ? SSL_set_accept_state(ssl_.get()) : SSL_set_connect_state(ssl_.get());
 }
 
@@ -53,8 +54,11 @@ bool BareStream::try_send(std::string_view bytes) {
 
 bool BareStream::receive(std::span<char> bytes) {
   if (!ssl_) return receive_all(socket_, bytes);
-  for (std::size_t count = 0; !bytes.empty(); bytes = bytes.subspan(count))
-    if (SSL_read_ex(ssl_.get(), bytes.data(), bytes.size(), &count) != 1) return false;
+  for (std::size_t count = 0; !bytes.empty(); bytes = bytes.subspan(count)) {
+    if (SSL_read_ex(ssl_.get(), bytes.data(), bytes.size(), &count) == 1) continue;
+    require(SSL_get_error(ssl_.get(), 0) != SSL_ERROR_SSL, "receive");
+    return false;
+  }
   return true;
 }
 
