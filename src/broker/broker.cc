@@ -264,8 +264,8 @@ void Broker::leadership_changed(std::size_t shard, const multiraft::Leadership& 
   owned_shards_[shard]->leadership_changed(leadership);
 }
 
-bool Broker::follows_all_leaders(std::size_t shard) {
-  return shard < owned_shards_.size() && owned_shards_[shard]->elections().is_open();
+void Broker::leadership_shared(const multiraft::Leadership& leadership) {
+  elections_.led(leadership.log_id, leadership.leader);
 }
 
 void Broker::nodes_changed() {

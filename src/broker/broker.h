@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/disk_watch.h"
+#include "broker/cluster/elections.h"
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/roll_call.h"
@@ -72,13 +73,14 @@ class Broker final : public ClusterNode {
   // ClusterNode
   Controller& controller() override { return *controller_; }
   RollCall& roll_call() override { return roll_call_; }
+  Elections& elections() override { return elections_; }
   FolderAge& folder_age() override { return folder_age_; }
   DiskWatch& disk_watch() override { return disk_watch_; }
   LevelKeeper& level_keeper() override { return level_keeper_; }
 
   // multiraft::NodeEvents
   void leadership_changed(std::size_t shard, const multiraft::Leadership& leadership) override;
-  bool follows_all_leaders(std::size_t shard) override;
+  void leadership_shared(const multiraft::Leadership& leadership) override;
   void nodes_changed() override;
   void call(std::size_t shard, const Slice& request, Reply reply) override;
   void relayed(std::size_t shard, std::unique_ptr<env::Connection> connection, std::string user,
@@ -98,6 +100,7 @@ class Broker final : public ClusterNode {
 
   std::unique_ptr<Controller> controller_;
   RollCall roll_call_{*this};
+  Elections elections_{*this};
   FolderAge folder_age_{*this};
   DiskWatch disk_watch_{*this};
   LevelKeeper level_keeper_{*this};

@@ -5,6 +5,7 @@
 #include "broker/api/records/fetch_run.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/elections.h"
 #include "broker/cluster/participants.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
@@ -82,7 +83,7 @@ void ShardBroker::set_alive(std::vector<NodeId> alive) {
   std::ranges::set_symmetric_difference(alive, alive_, std::back_inserter(came_or_went));
   if (!came_or_went.empty()) preferred_leaders_.brokers_changed(came_or_went);
   alive_ = std::move(alive);
-  if (is_loss) elections().begin();
+  if (is_loss && number_ == 0) broker_.elections().begin();
 }
 
 void ShardBroker::begin() {

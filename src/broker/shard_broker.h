@@ -11,7 +11,6 @@
 #include "broker/api/records/produce_runs.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/catch_up.h"
-#include "broker/cluster/elections.h"
 #include "broker/cluster/gone_topics.h"
 #include "broker/cluster/metadata_members.h"
 #include "broker/cluster/preferred_leaders.h"
@@ -61,7 +60,6 @@ class ShardBroker final : public ShardContext {
   EarlyExpiry& early_expiry() override { return early_expiry_; }
   QueueEvents& queue_events() override { return queues_; }
   ClusterNode& broker() override { return broker_; }
-  Elections& elections() override { return elections_; }
   ProducerIds& producer_ids() override { return producer_ids_; }
   const MetadataQuorum& quorum() const override { return quorum_; }
   Queues& queues() override { return queues_; }
@@ -128,7 +126,6 @@ class ShardBroker final : public ShardContext {
   ShareIndex share_index_{*this};
   MetadataQuorum quorum_;
   ProducerIds producer_ids_;
-  Elections elections_{*this};
   ProduceRuns produces_;
   RunTable<FetchRun> fetches_;
   RunTable<ShareRun> share_runs_;

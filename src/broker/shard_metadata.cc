@@ -287,7 +287,6 @@ void ShardBroker::leadership_changed(const multiraft::Leadership& leadership) {
   // A follower that is out of sync now sends its consumers back. A host notices by itself when its role changes.
   if (PartitionHost* replica = host(leadership.log_id); replica != nullptr && !replica->leads())
     replica->wake();
-  if (std::ranges::binary_search(alive_, leadership.leader)) elections().led(leadership.log_id);
 }
 
 // The mover asks again for as long as the topic is missing.

@@ -86,14 +86,15 @@ void Leaders::send(NodeId slot, std::span<const Leadership> leadership) {
 void Leaders::learn_round(const LeaderRelay::Round& round) {
   table_.set_shared(round.leaders);
   for (const Leadership& leadership : round.from_peers[shard_.number]) learn(leadership);
-  if (!shard_.events.follows_all_leaders(shard_.number)) return;
+  if (shard_.number != 0) return;
   for (const auto& [log, leadership] : round.changes)
-    if (leadership && !table_.owns(leadership->log_id))
-      shard_.events.leadership_changed(shard_.number, *leadership);
+    if (leadership) shard_.events.leadership_shared(*leadership);
 }
 
 void Leaders::learn(const Leadership& leadership) {
-  if (table_.update(leadership)) shard_.events.leadership_changed(shard_.number, leadership);
+  if (!table_.update(leadership)) return;
+  shard_.events.leadership_changed(shard_.number, leadership);
+  if (shard_.shard_count == 1) shard_.events.leadership_shared(leadership);
 }
 
 // Whom it asks first differs by replica, so that not all leads go to one peer, and from time to time, since one

@@ -80,9 +80,10 @@ using CallDone = std::move_only_function<void(std::optional<Slice> answer)>;  //
 class NodeEvents {
  public:
   virtual ~NodeEvents() = default;
-  // On the shard of the log, and on each shard that follows all leaders just now: a leader was announced.
+  // On the shard of the log: a leader was announced.
   virtual void leadership_changed(std::size_t shard, const Leadership& leadership) = 0;
-  virtual bool follows_all_leaders(std::size_t shard) = 0;
+  // On shard 0, for each log: a task that is posted from now on finds this leader in the table of any shard.
+  virtual void leadership_shared(const Leadership& leadership) = 0;
   // On shard 0: a node came or went, or its broker id became known.
   virtual void nodes_changed() = 0;
   // On `shard`: another node calls. `reply` may be used later, once, on that shard.

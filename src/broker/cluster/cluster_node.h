@@ -24,6 +24,7 @@ namespace kontiki::broker {
 
 class Controller;
 class DiskWatch;
+class Elections;
 class FolderAge;
 class LevelKeeper;
 class RollCall;
@@ -36,6 +37,7 @@ class ClusterNode : public multiraft::NodeEvents {
   multiraft::Node& node() { return *node_; }
   virtual Controller& controller() = 0;
   virtual RollCall& roll_call() = 0;
+  virtual Elections& elections() = 0;
   virtual FolderAge& folder_age() = 0;
   virtual DiskWatch& disk_watch() = 0;
   virtual LevelKeeper& level_keeper() = 0;

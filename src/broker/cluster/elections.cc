@@ -27,26 +27,26 @@ bool can_elect(const ClusterView& view, const metadata::PartitionInfo& info) {
 }  // namespace
 
 void Elections::begin() {
-  const auto view = view_of(shard_);
+  const auto view = view_of(broker_.shard(0));
   for (const auto& [name, topic] : view.cluster.topics())
     for (const auto& info : topic.partitions)
       if (!view.is_led(info.log_id) && can_elect(view, info) && logs_.emplace(info.log_id, topic.id).second)
         ++open_[topic.id].partitions;
-  until_us_ = shard_.clock().monotonic_us() + kElectionsUs;
+  until_us_ = broker_.clock().monotonic_us() + kElectionsUs;
   has_begun_ = false;
-  shard_.deadlines().cancel(next_look_);
+  broker_.shard(0).deadlines().cancel(next_look_);
   look();
 }
 
 void Elections::look() {
   const bool rests = std::exchange(led_since_look_, 0) == 0 && has_begun_;
-  if (logs_.empty() || rests || shard_.clock().monotonic_us() >= until_us_) return give_up();
-  next_look_ = shard_.deadlines().after(kElectionLookUs, [this] { look(); });
+  if (logs_.empty() || rests || broker_.clock().monotonic_us() >= until_us_) return give_up();
+  next_look_ = broker_.shard(0).deadlines().after(kElectionLookUs, [this] { look(); });
 }
 
-void Elections::led(LogId log_id) {
+void Elections::led(LogId log_id, NodeId leader) {
   const auto at = logs_.find(log_id);
-  if (at == logs_.end()) return;
+  if (at == logs_.end() || !std::ranges::binary_search(broker_.shard(0).alive(), leader)) return;
   const auto topic = open_.find(at->second);
   logs_.erase(at);
   ++led_since_look_;
@@ -65,7 +65,7 @@ void Elections::give_up() {
 // In tasks of their own: a group may be in the middle of telling that it has a leader.
 void Elections::go_on(std::vector<Waiting> waiting) {
   for (Waiting& one : waiting)
-    shard_.executor().post(
+    broker_.shard(0).executor().post(
         [this, one = std::move(one)]() mutable { when_over(std::move(one.topics), std::move(one.done)); });
 }
 
@@ -84,14 +84,18 @@ std::vector<TopicId> Elections::topics() const {
 
 void when_settled(ShardContext& shard, std::optional<std::vector<TopicId>> topics, env::Task done) {
   if (shard.alive().size() == 1 || (topics && topics->empty())) return done();
-  auto then = [topics = std::move(topics), done = std::move(done)](ShardContext& home) mutable {
-    Elections& elections = home.elections();
-    elections.when_over(topics ? std::move(*topics) : elections.topics(),
-                        [&home, done = std::move(done)]() mutable { home.enqueue(std::move(done)); });
+  env::Task answer = [&shard, done = std::move(done)]() mutable {
+    shard.broker().shard(0).to_shard(shard.number(), [done = std::move(done)](ShardContext& home) mutable {
+      home.enqueue(std::move(done));
+    });
   };
-  shard.to_shard(0, [home = shard.number(), then = std::move(then)](ShardContext& first) mutable {
-    first.broker().roll_call().hold(
-        [&first, home, then = std::move(then)]() mutable { first.to_shard(home, std::move(then)); });
+  env::Task await = [&broker = shard.broker(), topics = std::move(topics),
+                     answer = std::move(answer)]() mutable {
+    Elections& elections = broker.elections();
+    elections.when_over(topics ? std::move(*topics) : elections.topics(), std::move(answer));
+  };
+  shard.to_shard(0, [await = std::move(await)](ShardContext& first) mutable {
+    first.broker().roll_call().hold(std::move(await));
   });
 }
 

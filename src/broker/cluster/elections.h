@@ -1,7 +1,7 @@
 // Elections: the topics whose partitions lost their leader with a broker a moment ago, and the requests that
 // wait until these have a new one.
 //
-// Owned by a ShardBroker, used on its shard.
+// Owned by the Broker, used on shard 0.
 #pragma once
 
 #include "broker/shard/deadlines.h"
@@ -17,18 +17,18 @@
 
 namespace kontiki::broker {
 
+class ClusterNode;
 class ShardContext;
 
 class Elections {
  public:
-  explicit Elections(ShardContext& shard) : shard_(shard) {}
+  explicit Elections(ClusterNode& broker) : broker_(broker) {}
 
   // A broker is gone. What it led may elect, and is waited for: for kElectionsUs from now, or until no more
   // do.
   void begin();
-  bool is_open() const { return !logs_.empty(); }
-  // The group has a leader.
-  void led(LogId log_id);
+  // All shards know this leader of the group. It may be kNoNode.
+  void led(LogId log_id, NodeId leader);
   // `done` now, or as a task of its own, when none of these topics elects any more.
   void when_over(std::vector<TopicId> topics, env::Task done);
   // Those that elect now.
@@ -47,7 +47,7 @@ class Elections {
   void give_up();
   void go_on(std::vector<Waiting> waiting);
 
-  ShardContext& shard_;
+  ClusterNode& broker_;
   std::unordered_map<LogId, TopicId> logs_;
   std::map<TopicId, Open> open_;  // by the topics of groups_
   Deadlines::Id next_look_ = Deadlines::Id::kNone;

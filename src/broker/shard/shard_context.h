@@ -38,7 +38,6 @@ class ConnectionQuota;
 class Connections;
 class DueClock;
 class EarlyExpiry;
-class Elections;
 class FetchRun;
 class FetchSessions;
 class GoneTopics;
@@ -122,7 +121,6 @@ class ShardContext {
   virtual QueueEvents& queue_events() = 0;
   // cluster:
   virtual ClusterNode& broker() = 0;
-  virtual Elections& elections() = 0;
   virtual ProducerIds& producer_ids() = 0;
   virtual GoneTopics& gone_topics() = 0;
   virtual const MetadataQuorum& quorum() const = 0;

@@ -1,4 +1,4 @@
-// The partitions of a topic that belong to one shard. The time is for these alone: each shard looks at each topic.
+// Finds the partitions of a topic that belong to one shard. Every shard does so, so the search jumps over the others.
 #pragma once
 
 #include "metadata/cluster.h"

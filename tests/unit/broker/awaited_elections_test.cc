@@ -10,8 +10,8 @@ namespace kontiki::broker {
 namespace {
 
 TEST(AwaitedElections, MetadataFollowsTheLastElectionAtOnce) {
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-    World world({.nodes = 3, .shards = 4, .seed = seed});
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    World world({.nodes = 3, .shards = seed, .seed = seed});
     world.create_topic("t", 24, 3);
     TestClient client = world.client(0);
     ASSERT_TRUE(client.wait([&] { return client.connected(); }));
@@ -30,8 +30,10 @@ TEST(AwaitedElections, MetadataFollowsTheLastElectionAtOnce) {
     ASSERT_TRUE(world.wait([&] { return !is_all_led(); }));
     ASSERT_TRUE(world.wait(is_all_led));
     const std::int64_t led_us = world.sim().now_us();
-    client.receive<kafka::MetadataRequest>(id, 12);
+    const auto answer = client.receive<kafka::MetadataRequest>(id, 12);
     EXPECT_LT(world.sim().now_us() - led_us, 10'000) << "seed " << seed;
+    for (const auto& partition : answer.topics.at(0).partitions)
+      EXPECT_EQ(partition.error_code, kafka::ErrorCode::kNone) << "seed " << seed;
   }
 }
 

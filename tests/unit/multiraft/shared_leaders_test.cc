@@ -25,18 +25,9 @@ TEST_F(SharedLeadersTest, OnlyTheShardOfALogIsToldOfItsLeader) {
     const Leadership* shared = host->node->shard(0).leaders().find(kOnShardOne);
     ASSERT_NE(shared, nullptr);
     EXPECT_EQ(*shared, host->leaders[1][kOnShardOne]);
+    EXPECT_EQ(*shared, host->shared[kOnShardOne]);
     EXPECT_EQ(shared, host->node->shard(3).leaders().find(kOnShardOne));
   }
-}
-
-TEST_F(SharedLeadersTest, AShardThatFollowsAllLeadersIsToldOfEach) {
-  world.start_all({kOnShardOne});
-  for (const auto& [id, host] : world.hosts) host->follows_all = true;
-  const int leader = world.wait_for_leader(kOnShardOne);
-  world.simulation.run_for(kSettleUs);
-  for (const auto& [id, host] : world.hosts)
-    for (std::size_t shard = 0; shard < kShards; ++shard)
-      EXPECT_EQ(host->leaders[shard][kOnShardOne].leader, NodeId(leader)) << id << ", shard " << shard;
 }
 
 TEST_F(SharedLeadersTest, AllShardsForgetTheLeaderOfADeletedLog) {

@@ -76,7 +76,7 @@ class Host : public NodeEvents {
   void leadership_changed(std::size_t shard, const Leadership& leadership) override {
     leaders[shard][leadership.log_id] = leadership;
   }
-  bool follows_all_leaders(std::size_t) override { return follows_all; }
+  void leadership_shared(const Leadership& leadership) override { shared[leadership.log_id] = leadership; }
   void nodes_changed() override { ++node_changes; }
   void call(std::size_t shard, const Slice& request, Reply reply) override {
     reply(Slice::copy_of(fmt::format("{} on shard {}", request.text(), shard)));
@@ -88,7 +88,7 @@ class Host : public NodeEvents {
 
   std::vector<std::string> relayed_clients;
   std::map<std::size_t, std::map<LogId, Leadership>> leaders;
-  bool follows_all = false;
+  std::map<LogId, Leadership> shared;
   int node_changes = 0;
   std::unique_ptr<Node> node;  // null while the process is down
   std::map<LogId, std::unique_ptr<Recorder>> machines;
