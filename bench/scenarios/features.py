@@ -71,8 +71,8 @@ def tls(bench: Any) -> Result:
 
     def bare_rows(name: str, figure: Callable[[Run], float], unit: str) -> list[Row]:
         value = turns.median("bare, TLS", figure)
-        return [Row(f"  a bare program that only replicates with TLS, {name}", value, unit, turns.median("plain, many", figure),
-                    "Kontiki without TLS"),
+        return [Row(f"  a bare program that only replicates with TLS, {name}", value, unit,
+                    turns.median("plain, many", figure), "Kontiki without TLS"),
                 Row("    the same", value, unit, turns.median("bare, plain", figure), "itself without TLS")]
 
     # The leader decrypts a byte and encrypts it twice, and each follower decrypts it.
