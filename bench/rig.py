@@ -185,13 +185,13 @@ def kontiki_with_login(count: int, user: str, password: str) -> Iterator[Kontiki
 
 
 @contextmanager
-def bare_program(*words: str, settings: tuple[str, ...] = ()) -> Iterator[Servers]:
+def bare_program(*words: str, client_config: str | None = None) -> Iterator[Servers]:
     port, = free_ports(1)
     with subprocess.Popen([program(), *words, "--folder", tempfile.gettempdir(), "--port", str(port)],
                           preexec_fn=die_with_parent) as process:
         try:
             wait_until("the bare program listens", lambda: is_open(port))
-            yield Servers(f"127.0.0.1:{port}", [process.pid], settings=list(settings), client_config=None)
+            yield Servers(f"127.0.0.1:{port}", [process.pid], client_config=client_config)
         finally:
             process.kill()
 
@@ -201,11 +201,18 @@ def bare_kafka() -> AbstractContextManager[Servers]:
     return bare_program("bare-kafka")
 
 
-def bare_batches(has_tls: bool) -> AbstractContextManager[Servers]:
+def bare_batches() -> AbstractContextManager[Servers]:
     """The same for large batches (load/bare_batches.h)."""
-    if not has_tls:
-        return bare_program("bare-batches")
-    return bare_program("bare-batches", "--tls", settings=("security.protocol=SSL", "enable.ssl.certificate.verification=false"))
+    return bare_program("bare-batches")
+
+
+@contextmanager
+def encrypted_bare_batches() -> Iterator[Servers]:
+    settings = {"security.protocol": "SSL", "enable.ssl.certificate.verification": "false"}
+    with tempfile.TemporaryDirectory() as folder:
+        client_config = write_settings(Path(folder) / "client.conf", settings)
+        with bare_program("bare-batches", "--tls", client_config=client_config) as servers:
+            yield servers
 
 
 def is_open(port):

@@ -2,7 +2,7 @@
 import tempfile
 from typing import Any, Callable
 
-from rig import bare_batches, bare_kafka, call, kontiki, locked_kontiki
+from rig import bare_batches, bare_kafka, call, encrypted_bare_batches, kontiki, locked_kontiki
 from scenarios import Result, Row, Run
 from scenarios.producing import KIB, PARTITIONS
 from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
@@ -51,29 +51,31 @@ def tls(bench: Any) -> Result:
     full = {"topic": "many", "no_create": True, "partitions": PARTITIONS}
     large = {**full, "producers": 2 * PARTITIONS, "batch": bench.count(250)}
     many = {**full, "window": bench.count(50_000), "linger_ms": 5}
-    with kontiki(3) as plain, bare_batches(has_tls=False) as bare, bare_batches(has_tls=True) as bare_tls:
+    with kontiki(3) as plain, bare_batches() as bare, encrypted_bare_batches() as bare_tls:
         plain.create_topic("many", PARTITIONS, **KEPT)
         with locked_kontiki(3) as locked:
             locked.create_topic("many", PARTITIONS, **KEPT)
             turns = warm_turns(bench, TURNS, {
                 "plain, large": (plain.light, large), "TLS, large": (locked.light, large),
+                "bare plain, large": (bare.light, large), "bare TLS, large": (bare_tls.light, large),
                 "plain, many": (plain.load, many), "TLS, many": (locked.load, many),
-                "bare, plain": (bare.load, many), "bare, TLS": (bare_tls.load, many),
+                "bare plain, many": (bare.load, many), "bare TLS, many": (bare_tls.load, many),
                 "plain, alone": (plain.load, alone), "TLS, alone": (locked.load, alone)})
 
     def without(side: str, figure: Callable[[Run], float]) -> tuple[float, str]:
         return turns.median(f"plain, {side}", figure), "without TLS"
 
-    def beside_plain(name: str, side: str) -> list[Row]:
-        return [Row(f"{name}, messages", turns.median(f"TLS, {side}", rate), "1/s", *without(side, rate), at_least=0.8),
-                Row(f"{name}, CPU of brokers", turns.median(f"TLS, {side}", brokers_us), "us/message",
-                    *without(side, brokers_us), at_most=1.4)]
+    def beside_bare(name: str, side: str, figure: Callable[[Run], float], unit: str, **target: Any) -> list[Row]:
+        bare_value = turns.median(f"bare TLS, {side}", figure)
+        return [Row(name, turns.median(f"TLS, {side}", figure), unit, *without(side, figure), **target),
+                Row("  a bare program that only replicates with TLS", bare_value, unit,
+                    turns.median(f"plain, {side}", figure), "Kontiki without TLS"),
+                Row("    the same", bare_value, unit,
+                    turns.median(f"bare plain, {side}", figure), "itself without TLS")]
 
-    def bare_rows(name: str, figure: Callable[[Run], float], unit: str) -> list[Row]:
-        value = turns.median("bare, TLS", figure)
-        return [Row(f"  a bare program that only replicates with TLS, {name}", value, unit,
-                    turns.median("plain, many", figure), "Kontiki without TLS"),
-                Row("    the same", value, unit, turns.median("bare, plain", figure), "itself without TLS")]
+    def rows_of(name: str, side: str) -> list[Row]:
+        return [*beside_bare(f"{name}, messages", side, rate, "1/s", at_least=0.8),
+                *beside_bare(f"{name}, CPU of brokers", side, brokers_us, "us/message", at_most=1.4)]
 
     # The leader decrypts a byte and encrypts it twice, and each follower decrypts it.
     added = call("tls", "--seconds", min(BARE_SECONDS, bench.seconds))
@@ -81,7 +83,6 @@ def tls(bench: Any) -> Result:
     plain_us = without("large", brokers_us)
     return without_plots(turns, [
         Row("one at a time, median", turns.median("TLS, alone", median_us), "us", *without("alone", median_us)),
-        *beside_plain("batches of 250 KiB without a library", "large"),
+        *rows_of("batches of 250 KiB without a library", "large"),
         Row("  if TLS cost only as much as in a bare stream", plain_us[0] + added_us, "us/message", *plain_us),
-        *beside_plain("with librdkafka", "many"),
-        *bare_rows("messages", rate, "1/s"), *bare_rows("CPU", brokers_us, "us/message")])
+        *rows_of("with librdkafka", "many")])
