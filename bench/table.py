@@ -51,12 +51,13 @@ def lines(name, result, cores):
 
 def noise(result, cores):
     """The reasons for which the figures of a scenario are worth nothing."""
+    yield from result.get("noise", [])
     shares = [share for run in result["runs"].values() if (share := others_share(run, cores)) is not None]
     if result.get("comparison") or result.get("has_turns"):  # its figures are medians
         shares = [statistics.median(shares)]
     if max(shares, default=0) > OTHERS_SHARE_MAX:
         yield f"other processes took up to {max(shares) * 100:.0f} % of the CPU; repeat this on a quiet machine"
-    if result.get("comparison"):  # it repeats the turns that the hypervisor disturbed, and marks the cells that stay so
+    if result.get("comparison"):  # it judges the hypervisor's share for each cell
         return
     stolen_shares = [run["machine"]["stolen_seconds"] / (cores * run["seconds"]) for run in result["runs"].values()]
     stolen = statistics.median(stolen_shares) if result.get("has_turns") else max(stolen_shares, default=0)

@@ -47,6 +47,7 @@ class Result:
     notes: dict = field(default_factory=dict)
     plotted: dict = field(default_factory=dict)  # plot ("latency", "time") -> names of the runs in it; not there: all
     comparison: dict = field(default_factory=dict)  # load -> contender -> its figures; see comparison.py
+    noise: list = field(default_factory=list)  # the scenario's own reasons against publishing its figures
     has_turns: bool = False  # the figures are medians of turns or of seconds, so the median one decides about noise
 
     def leave_out(self, name, why):

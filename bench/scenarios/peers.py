@@ -68,9 +68,29 @@ def figures_of(load: Load, runs: list[Run]) -> dict[str, Any]:
             "p99_ms": statistics.median(flow["latency_us"]["p99"] for flow in flows) / 1000, "turns": len(flows)}
 
 
+def targets_of(load: Load) -> dict[str, float | None]:
+    return {KAFKA.name: load.to_kafka, REDIS.name: load.to_redis}
+
+
+def noise_of(load: Load, figures: dict[str, dict[str, Any]]) -> Iterator[str]:
+    """Each side of a target needs a quiet turn. The table only marks the disturbed cells of other contenders."""
+    disturbed = [name for name, its in figures.items()
+                 if not its["is_quiet"] and (name == KONTIKI.name or targets_of(load).get(name))]
+    if disturbed:
+        yield (f"the hypervisor disturbed all turns of {' and '.join(disturbed)} in {load.name}; "
+               "repeat this at a quiet time")
+
+
+def warm_up(field: Field, loads: list[Load], seconds_max: float, result: Result) -> None:
+    for one, took, is_level in field.warm(loads, seconds_max):
+        result.notes[one.name] = ", ".join(filter(None, [result.notes.get(one.name), f"warm-up of {took:.0f} s"]))
+        if not is_level:
+            result.noise.append(f"the warm-up of {one.name} ended before its rate was level; give more --minutes")
+
+
 def rows_of(load: Load, figures: dict[str, dict[str, Any]]) -> Iterator[Row]:
     ours = figures[KONTIKI.name]
-    targets = {KAFKA.name: load.to_kafka, REDIS.name: load.to_redis}
+    targets = targets_of(load)
     yield Row(load.title, ours["rate"], "1/s")
     for name, its in figures.items():
         if name != KONTIKI.name:
@@ -91,15 +111,14 @@ def compare(bench: Any, loads: list[Load]) -> Result:
     others += [BARE_KAFKA] if any(load.applies_to(BARE_KAFKA) for load in loads) else []
     with ExitStack() as running:
         field = Field(bench, [KONTIKI, *others], running, REPEAT_SHARE_MAX * seconds)
-        for one, took, is_level in field.warm(loads, 0 if bench.tiny else WARM_SHARE_MAX * seconds):
-            note = f"warm-up of {took:.0f} s" + ("" if is_level else ", **which ended before its rate was level**")
-            result.notes[one.name] = ", ".join(filter(None, [result.notes.get(one.name), note]))
+        warm_up(field, loads, 0 if bench.tiny else WARM_SHARE_MAX * seconds, result)
         turns, disk = take_rounds(bench, field, loads, deadline)
     for (load, one), runs in turns.items():
         result.comparison.setdefault(load.title, {})[one.name] = figures_of(load, runs)
         result.runs.update({f"{load.name}, {one.name}, round {i}": run for i, run in enumerate(runs, 1)})
     for load in loads:
         result.rows += rows_of(load, result.comparison[load.title])
+        result.noise += noise_of(load, result.comparison[load.title])
         if load.fills_the_disk:
             result.rows.append(Row("  to a bare program that only appends and flushes three copies",
                                    result.comparison[load.title][KONTIKI.name]["rate"], "1/s",
