@@ -72,7 +72,7 @@ def parse():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--scenario", action="append", choices=list(NAMED), help="only this one; may be given again")
     parser.add_argument("--seconds", type=float, default=10, help="of each measurement (default 10)")
-    parser.add_argument("--minutes", type=float, default=11, help="of the scenario peers, with its warm-up (default 11)")
+    parser.add_argument("--minutes", type=float, default=15, help="of the scenario peers, with its warm-up (default 15)")
     parser.add_argument("--figures", action="store_true", help="write the results into bench/figures.md")
     parser.add_argument("--tries", type=int, default=1, help="a noisy scenario is repeated until it has had so many (default 1)")
     parser.add_argument("--limit-seconds", type=float, default=0.5, help="of each measurement of the machine's limits")
