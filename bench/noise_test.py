@@ -13,7 +13,7 @@ from peers.contenders import KAFKA, KONTIKI, NATS, REDIS
 from scenarios import peers
 
 CORES = os.sysconf("SC_NPROCESSORS_ONLN")
-CONNECTIONS = next(load for load in peers.LOADS if load.name == "connections")
+LOADS = {load.name: load for load in peers.LOADS}
 EMPTY_PAGE = "# Figures\n"
 
 
@@ -35,25 +35,25 @@ class FakeField:
                 "produced": {"messages_per_second": 1000, "latency_us": {"p99": 2000}}}
 
 
-def compare(disturbed=None, cold=None):
+def compare(disturbed=None, cold=None, load="connections"):
     """Returns the table for the terminal, and the page of figures after the run."""
     bench = SimpleNamespace(peers=[], minutes=1, tiny=False, repeats=lambda number: 1)
     with mock.patch.object(peers, "Field", return_value=FakeField(disturbed, cold)):
-        result = peers.compare(bench, [CONNECTIONS]).as_json()
-    report = {"command": "bench/run.py", "tiny": False, "scenarios": {"connections": result},
+        result = peers.compare(bench, [LOADS[load]]).as_json()
+    report = {"command": "bench/run.py", "tiny": False, "scenarios": {load: result},
               "machine": {"cores": CORES, "processor": "any", "memory_bytes": 1 << 30}}
     with tempfile.TemporaryDirectory() as folder:
         page = Path(folder, "figures.md")
         page.write_text(EMPTY_PAGE)
         figures.update(page, report, Path(folder))
-        return "\n".join(table.lines("connections", result, CORES)), page.read_text()
+        return "\n".join(table.lines(load, result, CORES)), page.read_text()
 
 
 class NoisyComparisons(unittest.TestCase):
     def test_a_quiet_run_is_published(self):
         printed, page = compare()
         self.assertNotIn("noise:", printed)
-        self.assertIn(CONNECTIONS.title, page)
+        self.assertIn(LOADS["connections"].title, page)
         self.assertNotIn("†", page)
 
     def test_a_disturbed_side_of_a_target_keeps_the_run_out(self):
@@ -64,9 +64,11 @@ class NoisyComparisons(unittest.TestCase):
                 self.assertEqual(page, EMPTY_PAGE)
 
     def test_a_disturbed_peer_without_a_target_is_marked(self):
-        printed, page = compare(disturbed=NATS)
-        self.assertNotIn("noise:", printed)
-        self.assertIn("1,000 †", page)
+        for peer, load in ((NATS, "connections"), (REDIS, "one_at_a_time")):
+            with self.subTest(peer.name):
+                printed, page = compare(disturbed=peer, load=load)
+                self.assertNotIn("noise:", printed)
+                self.assertIn("1,000 †", page)
 
     def test_a_cold_peer_keeps_the_run_out(self):
         printed, page = compare(cold=KAFKA)
