@@ -2,14 +2,26 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <system_error>
+#include <utility>
 
 namespace kontiki::env {
 
 std::string Address::text() const {
   const std::string end = ":" + std::to_string(port);
   return host.contains(':') ? "[" + host + "]" + end : host + end;
+}
+
+void Connection::read_rest(Buffer into, std::size_t have, ReadDone done) {
+  const std::size_t lacking = into.size() - have;
+  read_exactly(lacking, [all = std::move(into), have,
+                         done = std::move(done)](Result<Slice, NetworkError> rest) mutable {
+    if (!rest) return done(std::move(rest));
+    std::ranges::copy(rest->bytes(), all.data() + have);
+    done(Slice(all));
+  });
 }
 
 Result<Address, std::string> parse_address(std::string_view text) {

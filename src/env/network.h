@@ -53,6 +53,8 @@ class Connection {
   using ReadDone = std::move_only_function<void(Result<Slice, NetworkError>)>;
   // Exactly `size` bytes, or kClosed. One read at a time. Cheap for small sizes (the implementation buffers).
   virtual void read_exactly(std::size_t size, ReadDone done) = 0;
+  // A read that fills `into` behind its first `have` bytes, and gives all of it. Sockets fill it without a further copy.
+  virtual void read_rest(Buffer into, std::size_t have, ReadDone done);
   // Between 1 and `size_max` bytes, as they come.
   virtual void read_some(std::size_t size_max, ReadDone done) = 0;
   // The next `size` bytes, if they are at hand and no read is pending. It saves the task that a read takes.

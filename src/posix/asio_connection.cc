@@ -5,6 +5,7 @@
 #include "base/queue.h"
 #include "posix/asio_executor_impl.h"
 #include "posix/descriptor.h"
+#include "posix/read_buffer.h"
 
 #include <algorithm>
 #include <array>
@@ -29,14 +30,13 @@ using env::NetworkError;
 
 namespace {
 
-constexpr std::size_t kBufferBytes = 32u << 10;  // small reads are cut from this
-constexpr std::size_t kFewBytes = 2u << 10;
 constexpr std::size_t kDirectBytes = 8u
                                      << 10;  // a read that lacks this much goes straight to its destination
 constexpr std::size_t kSendPiecesPerCall = 64;  // of one sendmsg
 // That leave in one turn of the shard: what a fast reader takes could keep it busy for milliseconds.
 constexpr std::size_t kTurnBytes = 256u << 10;
-constexpr std::size_t kBusyWork = 4;  // tasks and events of the loop
+constexpr std::size_t kTurnReadBytes = 2u << 20;  // likewise, for a fast writer
+constexpr std::size_t kBusyWork = 4;              // tasks and events of the loop
 // A receive stops before these, so it may return few bytes although the kernel has more to tell.
 constexpr std::uint32_t kMarks = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI;
 constexpr std::size_t kAnswersInTurnMin = 16;  // in a row, of a client that waits for each answer
@@ -64,48 +64,6 @@ class Counter {
 
 Counter transferred;
 Counter receives_done;
-
-// A received piece that waits to be asked for. The one buffer that was given back last is kept per thread.
-class ReadBuffer {
- public:
-  ~ReadBuffer() { release(); }
-  std::size_t size() const { return end_ - begin_; }
-  // Requires: it is empty.
-  std::span<std::byte> free_space() {
-    if (spare() == nullptr) spare() = std::make_unique_for_overwrite<std::byte[]>(kBufferBytes);
-    return {spare().get(), kBufferBytes};
-  }
-  // A few bytes are copied out. Else each of the connections that became readable together would take a whole buffer,
-  // which is neither in the processor's cache nor in the allocator's.
-  void filled(std::size_t n) {
-    end_ = n;
-    bytes_ = n <= kFewBytes ? std::make_unique_for_overwrite<std::byte[]>(n) : std::move(spare());
-    if (n <= kFewBytes) std::memcpy(bytes_.get(), spare().get(), n);
-  }
-  void take(std::span<std::byte> into) {
-    if (!into.empty()) std::memcpy(into.data(), bytes_.get() + begin_, into.size());
-    begin_ += into.size();
-    if (begin_ == end_) release();
-  }
-  void release() {
-    if (end_ > kFewBytes) spare() = std::move(bytes_);
-    bytes_.reset();
-    begin_ = end_ = 0;
-  }
-  void swap(ReadBuffer& other) {
-    std::swap(bytes_, other.bytes_);
-    std::swap(begin_, other.begin_);
-    std::swap(end_, other.end_);
-  }
-
- private:
-  static std::unique_ptr<std::byte[]>& spare() {
-    thread_local std::unique_ptr<std::byte[]> buffer;
-    return buffer;
-  }
-  std::unique_ptr<std::byte[]> bytes_;  // null while empty
-  std::size_t begin_ = 0, end_ = 0;
-};
 
 std::string text_of(const tcp::socket& socket) {
   error_code error;
@@ -138,11 +96,13 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
       ::setsockopt(socket_, IPPROTO_TCP, option, &value, sizeof value);
   }
 
-  void read(std::size_t size, bool exact, env::Connection::ReadDone done) {
+  void read(std::size_t size, bool exact, env::Connection::ReadDone done, Buffer into = {},
+            std::size_t have = 0) {
     CHECK(!read_, "one read at a time");
     CHECK(exact || size > 0, "a read of nothing");
-    read_.emplace(Read{size, exact, {}, 0, std::move(done)});
-    if (over_ || peer_ended_ || buffer_.size() >= (exact ? size : 1)) return post([this] { read_on(); });
+    read_.emplace(Read{size, exact, std::move(into), have, std::move(done)});
+    if (over_ || peer_ended_ || buffer_.size() >= (exact ? size - have : 1))
+      return post([this] { read_on(); });
     if (exact) fill_from_buffer();
     wait_readable();
   }
@@ -253,7 +213,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     if ((events & (EPOLLIN | kMarks)) == 0) return;
     may_have_bytes_ = true;
     for (const Bytes reader : readers_) prefetch(reader);
-    if (waits_for_bytes_ && buffer_.size() == 0 && read_->size <= kFewBytes) try_receive();
+    if (waits_for_bytes_ && buffer_.size() == 0 && read_->size <= ReadBuffer::kFewBytes) try_receive();
   }
 
   void ready(std::uint32_t events) override {
@@ -289,12 +249,13 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   }
 
   void read_on() {
+    const std::uint64_t turn_end = received_bytes_ + kTurnReadBytes;
     while (read_) {
       if (over_ || peer_ended_) return finish_read(unexpected(NetworkError::kClosed));
       if (!read_->exact && buffer_.size() > 0) read_->size = std::min(read_->size, buffer_.size());
       fill_from_buffer();
       if (read_->have == read_->size || (!read_->exact && read_->have > 0)) return finish_read(received());
-      if (try_receive()) continue;
+      if (received_bytes_ < turn_end && try_receive()) continue;
       if (read_->have == 0) read_->into = {};
       return wait_readable();
     }
@@ -320,7 +281,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
 
   ssize_t receive() {
     const std::size_t lacking = read_->size - read_->have;
-    const bool direct = lacking >= (read_->exact ? kDirectBytes : kBufferBytes);
+    const bool direct = lacking >= (read_->exact ? kDirectBytes : ReadBuffer::kBytes);
     if (direct && read_->into.size() == 0) read_->into = Buffer(read_->size);
     const auto space = direct ? read_->into.span().subspan(read_->have) : buffer_.free_space();
     const ssize_t n = ::recv(socket_, space.data(), space.size(), MSG_DONTWAIT);
@@ -448,6 +409,10 @@ AsioConnection::~AsioConnection() {
 
 void AsioConnection::read_exactly(std::size_t size, ReadDone done) {
   stream_->read(size, true, std::move(done));
+}
+void AsioConnection::read_rest(Buffer into, std::size_t have, ReadDone done) {
+  const std::size_t size = into.size();
+  stream_->read(size, true, std::move(done), std::move(into), have);
 }
 void AsioConnection::read_some(std::size_t size_max, ReadDone done) {
   stream_->read(size_max, false, std::move(done));

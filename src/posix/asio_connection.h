@@ -21,6 +21,7 @@ class AsioConnection : public env::Connection {
   ~AsioConnection() override;
 
   void read_exactly(std::size_t size, ReadDone done) override;
+  void read_rest(Buffer into, std::size_t have, ReadDone done) override;
   void read_some(std::size_t size_max, ReadDone done) override;
   std::optional<Slice> take_received(std::size_t size) override;
   void send(std::vector<Slice> pieces) override;

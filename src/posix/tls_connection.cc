@@ -204,12 +204,17 @@ void TlsConnection::close() {
 
 // ---- reading --------------------------------------------------------------------------------------------
 
-void TlsConnection::read(std::size_t size, bool exact, ReadDone done) {
+void TlsConnection::read_rest(Buffer into, std::size_t have, ReadDone done) {
+  const std::size_t size = into.size();
+  read(size, true, std::move(done), std::move(into), have);
+}
+
+void TlsConnection::read(std::size_t size, bool exact, ReadDone done, Buffer into, std::size_t have) {
   CHECK(!read_, "one read at a time");
   CHECK(exact || size > 0, "a read of nothing");
-  read_.emplace(Read{size, exact, {}, 0, std::move(done)});
+  read_.emplace(Read{size, exact, std::move(into), have, std::move(done)});
   const bool must_wait = SSL_is_init_finished(ssl_.get()) == 1 && SSL_has_pending(ssl_.get()) == 0 &&
-                         wire_->received.empty() && !over_ && !ended_ && size > 0;
+                         wire_->received.empty() && !over_ && !ended_ && size > have;
   must_wait ? ask_for_more() : post(&TlsConnection::read_on);
 }
 

@@ -24,6 +24,7 @@ class TlsConnection : public env::Connection {
   ~TlsConnection() override;
 
   void read_exactly(std::size_t size, ReadDone done) override { read(size, true, std::move(done)); }
+  void read_rest(Buffer into, std::size_t have, ReadDone done) override;
   void read_some(std::size_t size_max, ReadDone done) override { read(size_max, false, std::move(done)); }
   void send(std::vector<Slice> pieces) override;
   std::size_t unsent_bytes() const override { return queued_bytes_ + plain_->unsent_bytes(); }
@@ -55,7 +56,7 @@ class TlsConnection : public env::Connection {
     env::Task done;
   };
 
-  void read(std::size_t size, bool exact, ReadDone done);
+  void read(std::size_t size, bool exact, ReadDone done, Buffer into = {}, std::size_t have = 0);
   void read_on();
   bool decrypt();
   void finish_read(Result<Slice, env::NetworkError> result);
