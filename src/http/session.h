@@ -51,7 +51,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // For the Exchange.
   bool serves(std::uint64_t number) const;
-  void read_body(std::size_t bytes_max, Exchange::BodyDone done);
+  void read_body(std::size_t bytes, bool is_whole, Exchange::BodyDone done);
   void answer(const Response& response);
   void begin_stream(const Response& head);
   void write(const Slice& piece);
@@ -65,6 +65,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void input_ended();
   void watch_client(std::int64_t after_us);
   void serve_next();
+  void read_rest_of_body();
+  void received_whole_body(std::size_t taken_bytes, Result<Slice, env::NetworkError> body);
   void serve_body();
   void give_body(Slice bytes);
   void skip_body();
@@ -95,6 +97,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool is_head_ = false;
   bool owes_continue_ = false;
   bool has_begun_head_ = false;  // its first byte is sent
+  bool reads_whole_body_ = false;
   std::size_t body_read_bytes_ = 0;
   Framing stream_framing_ = Framing::kChunks;
   Exchange::BodyDone body_done_;
