@@ -37,7 +37,7 @@ kontiki_module(tasks)
 kontiki_module(remote COLD *.cc HOT producer.cc)
 kontiki_module(client LIBS cli11 rdkafka json
   COLD *.cc HOT records/message_writer.cc records/record_format.cc records/sender.cc)
-kontiki_module(gateway LIBS json zlib pugixml COLD *.cc HOT calls/json_spans.cc calls/names.cc messages/produce.cc)
+kontiki_module(gateway LIBS json zlib pugixml COLD *.cc HOT calls/json_spans.cc calls/names.cc messages/produce.cc messages/screening.cc messages/v2_records.cc)
 kontiki_module(server LIBS spdlog cli11 yaml json COLD *.cc)
 kontiki_module(main LIBS cli11 EXECUTABLE kontiki)
 kontiki_commit(kontiki)

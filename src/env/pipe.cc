@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstring>
 #include <deque>
+#include <utility>
 
 namespace kontiki::env {
 namespace {
@@ -20,9 +21,13 @@ struct Inbox {
   std::size_t size_min = 0;
   std::size_t size_max = 0;
 
-  // Returns a copy, because a reader may change its bytes.
   Slice take(std::size_t size) {
     bytes -= size;
+    if (size >= kHandedOverBytesMin && size == pieces.front().size()) {
+      Slice whole = std::move(pieces.front());
+      pieces.pop_front();
+      return whole;
+    }
     Buffer joined(size);
     for (std::size_t at = 0; at < size;) {
       Slice& first = pieces.front();

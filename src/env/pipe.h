@@ -6,10 +6,15 @@
 
 #include "env/network.h"
 
+#include <cstddef>
 #include <memory>
 #include <utility>
 
 namespace kontiki::env {
+
+// A read of at least so many bytes that takes the rest of one piece gets it without a copy, and the reader may change it. So a
+// sender never sends such a piece twice.
+inline constexpr std::size_t kHandedOverBytesMin = 16u << 10;
 
 // From any thread. Both executors outlive the ends.
 std::pair<std::unique_ptr<Connection>, std::unique_ptr<Connection>> pipe(Executor& first, Executor& second);

@@ -4,9 +4,11 @@
 
 #include "base/slice.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <cstring>
+#include <iterator>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -47,6 +49,24 @@ inline std::byte* put_varint(std::byte* out, std::int64_t v) {
   for (; n >= 0x80; n >>= 7) *out++ = static_cast<std::byte>(n | 0x80);
   *out++ = static_cast<std::byte>(n);
   return out;
+}
+
+// A length, then the bytes; a length of -1 is null.
+inline std::size_t nullable_bytes(const std::optional<Bytes>& bytes) {
+  return bytes ? varint_bytes(std::ssize(*bytes)) + bytes->size() : 1;
+}
+
+inline std::byte* put_nullable(std::byte* out, const std::optional<Bytes>& bytes) {
+  if (!bytes) return put_varint(out, -1);
+  return std::copy_n(bytes->data(), bytes->size(), put_varint(out, std::ssize(*bytes)));
+}
+
+inline std::size_t header_bytes(std::string_view name, const std::optional<Bytes>& value) {
+  return nullable_bytes(as_bytes(name)) + nullable_bytes(value);
+}
+
+inline std::byte* put_header(std::byte* out, std::string_view name, const std::optional<Bytes>& value) {
+  return put_nullable(put_nullable(out, as_bytes(name)), value);
 }
 
 // Reads the zigzag varints that stand inside records. Produce reads every record with it, so its functions are

@@ -37,46 +37,61 @@ void stamp_producer(std::span<std::byte> batch, ProducerStamp producer) {
   batch_format::store(batch, batch_format::kProducerIdAt, producer.id.value);
   batch_format::store(batch, batch_format::kProducerEpochAt, producer.epoch);
   batch_format::store(batch, batch_format::kBaseSequenceAt, producer.base_sequence);
-  batch_format::store(batch, batch_format::kCrcAt, crc32c(batch.subspan(batch_format::kAttributesAt)));
 }
 
 }  // namespace
 
-RecordBatchBuilder::RecordBatchBuilder(std::size_t bytes_expected)
-    : buffer_(std::max(bytes_expected, RecordBatchView::kHeaderBytes)) {}
+RecordBatchBuilder::RecordBatchBuilder(std::size_t bytes_expected, std::size_t margin_bytes)
+    : margin_bytes_(margin_bytes),
+      buffer_(std::max(bytes_expected, RecordBatchView::kHeaderBytes) + 2 * margin_bytes) {}
 
-std::byte* RecordBatchBuilder::append(std::int64_t timestamp_ms, std::size_t content_bytes) {
-  if (count_ == 0) base_timestamp_ms_ = max_timestamp_ms_ = timestamp_ms;
-  max_timestamp_ms_ = std::max(max_timestamp_ms_, timestamp_ms);
-  const Framing framing(count_++, base_timestamp_ms_, timestamp_ms, content_bytes);
-  const std::size_t bytes = bytes_ + framing.record_bytes();
-  if (bytes > buffer_.size()) {
-    Buffer larger(std::max(bytes, 2 * buffer_.size()));
-    std::copy_n(buffer_.data(), bytes_, larger.data());
+std::byte* RecordBatchBuilder::begin_record(std::int64_t timestamp_ms, std::size_t content_bytes) {
+  const Framing framing(count_, base_timestamp_ms_, timestamp_ms, content_bytes);
+  begun_end_ = bytes_ + framing.record_bytes();
+  if (const Bytes old = between_margins(); begun_end_ > old.size()) {
+    Buffer larger(std::max(begun_end_, 2 * old.size()) + 2 * margin_bytes_);
+    std::ranges::copy(old.first(bytes_), larger.data() + margin_bytes_);
     buffer_ = std::move(larger);
   }
-  std::byte* at = put_varint(buffer_.data() + std::exchange(bytes_, bytes), framing.length);
+  std::byte* at = put_varint(between_margins().data() + bytes_, framing.length);
   *at++ = std::byte{0};  // attributes
   return put_varint(put_varint(at, framing.time_delta), framing.offset_delta);
 }
 
+void RecordBatchBuilder::end_record(std::int64_t timestamp_ms, const std::byte* end) {
+  CHECK(end == between_margins().data() + begun_end_);
+  bytes_ = begun_end_;
+  if (count_++ == 0) base_timestamp_ms_ = max_timestamp_ms_ = timestamp_ms;
+  max_timestamp_ms_ = std::max(max_timestamp_ms_, timestamp_ms);
+  // The CRC reads the records while they are still in the processor's cache.
+  constexpr std::size_t kSummedAtOnceBytes = 12u << 10;
+  if (bytes_ - summed_end_ < kSummedAtOnceBytes) return;
+  summed_crc_ = crc32c(between_margins().first(bytes_).subspan(summed_end_), summed_crc_);
+  summed_end_ = bytes_;
+}
+
+bool RecordBatchBuilder::add(const DirectRecord& record) {
+  const std::byte* end = record.write(begin_record(record.timestamp_ms(), record.written_size()));
+  if (end != nullptr) end_record(record.timestamp_ms(), end);
+  return end != nullptr;
+}
+
 void RecordBatchBuilder::add(const NewRecord& record) {
-  const std::byte* end = record.write(append(record.timestamp_ms(), record.written_size()));
-  CHECK(end == buffer_.data() + bytes_);
+  end_record(record.timestamp_ms(), record.write(begin_record(record.timestamp_ms(), record.written_size())));
   // Fresh memory is in no cache, and a write to it would hold up the work on the next record.
   constexpr std::size_t kAheadBytes = 2048;
-  const Bytes ahead = buffer_.span().subspan(std::min(bytes_ + kAheadBytes, buffer_.size()));
+  const Bytes ahead = buffer_.span().subspan(std::min(margin_bytes_ + bytes_ + kAheadBytes, buffer_.size()));
   prefetch(ahead.first(std::min(record.size(), ahead.size())));
 }
 
-std::size_t RecordBatchBuilder::bytes_with(const NewRecord& record) const {
-  return bytes_ +
-         Framing(count_, base_timestamp_ms_, record.timestamp_ms(), record.written_size()).record_bytes();
+std::size_t RecordBatchBuilder::bytes_with(std::int64_t timestamp_ms, std::size_t content_bytes) const {
+  return bytes_ + Framing(count_, base_timestamp_ms_, timestamp_ms, content_bytes).record_bytes();
 }
 
 std::vector<RecordBatchBuilder> RecordBatchBuilder::split(std::size_t count_max) const {
   std::vector<RecordBatchBuilder> parts;
-  batch_format::RecordReader in(Bytes(buffer_.data(), bytes_).subspan(RecordBatchView::kHeaderBytes));
+  batch_format::RecordReader in(
+      Bytes(buffer_.data() + margin_bytes_, bytes_).subspan(RecordBatchView::kHeaderBytes));
   for (std::size_t place = 0; place < count_; ++place) {
     if (place % count_max == 0) parts.emplace_back();
     batch_format::RecordReader record(in.take(static_cast<std::size_t>(in.varint32())));
@@ -85,14 +100,15 @@ std::vector<RecordBatchBuilder> RecordBatchBuilder::split(std::size_t count_max)
                                                         static_cast<std::uint64_t>(record.varint64()));
     record.varint32();  // the offset delta
     CHECK(record.ok());
-    std::ranges::copy(record.rest(), parts.back().append(timestamp_ms, record.rest().size()));
+    std::byte* content = parts.back().begin_record(timestamp_ms, record.rest().size());
+    parts.back().end_record(timestamp_ms, std::ranges::copy(record.rest(), content).out);
   }
   return parts;
 }
 
 Slice RecordBatchBuilder::finish(ProducerStamp producer, std::int16_t attributes) {
   CHECK(count_ > 0);
-  const std::span<std::byte> batch = buffer_.span().first(bytes_);
+  const std::span<std::byte> batch = between_margins().first(bytes_);
   const auto count = static_cast<std::int32_t>(count_);
   batch_format::store(batch, batch_format::kBaseOffsetAt, std::int64_t{0});
   batch_format::store(batch, batch_format::kLengthAt,
@@ -105,7 +121,12 @@ Slice RecordBatchBuilder::finish(ProducerStamp producer, std::int16_t attributes
   batch_format::store(batch, batch_format::kMaxTimestampAt, max_timestamp_ms_);
   batch_format::store(batch, batch_format::kRecordCountAt, count);
   stamp_producer(batch, producer);
-  return Slice(buffer_, 0, bytes_);
+  const std::uint32_t of_header =
+      crc32c(batch.first(RecordBatchView::kHeaderBytes).subspan(batch_format::kAttributesAt));
+  const std::uint32_t up_to_summed_end =
+      crc32c_join(of_header, summed_crc_, summed_end_ - RecordBatchView::kHeaderBytes);
+  batch_format::store(batch, batch_format::kCrcAt, crc32c(batch.subspan(summed_end_), up_to_summed_end));
+  return Slice(buffer_, margin_bytes_, bytes_);
 }
 
 Slice batch_from(std::span<const NewRecord> records, ProducerStamp producer, std::int16_t attributes) {
@@ -132,6 +153,8 @@ Slice with_producer(Bytes batch, ProducerStamp producer) {
   CHECK(batch.size() >= RecordBatchView::kHeaderBytes);
   Slice copy = Slice::copy_of(batch);
   stamp_producer(copy.writable(), producer);
+  batch_format::store(copy.writable(), batch_format::kCrcAt,
+                      crc32c(copy.bytes().subspan(batch_format::kAttributesAt)));
   return copy;
 }
 

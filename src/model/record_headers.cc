@@ -3,29 +3,13 @@
 #include "model/batch_format.h"
 
 #include <algorithm>
-#include <iterator>
 
 namespace kontiki {
 
-namespace {
-
+using batch_format::nullable_bytes;
+using batch_format::put_nullable;
 using batch_format::put_varint;
 using batch_format::varint_bytes;
-
-std::int64_t length_of(const std::optional<Bytes>& bytes) {
-  return bytes ? std::ssize(*bytes) : -1;
-}
-
-std::size_t nullable_bytes(const std::optional<Bytes>& bytes) {
-  return varint_bytes(length_of(bytes)) + (bytes ? bytes->size() : 0);
-}
-
-std::byte* write_nullable(std::byte* out, const std::optional<Bytes>& bytes) {
-  out = put_varint(out, length_of(bytes));
-  return bytes ? std::copy_n(bytes->data(), bytes->size(), out) : out;
-}
-
-}  // namespace
 
 void for_each_header(const RecordBatchView::Record& record,
                      const std::function<void(const RecordHeader&)>& visit) {
@@ -47,16 +31,15 @@ void NewRecord::assign(std::int64_t timestamp_ms, std::optional<Bytes> key, std:
   const std::size_t size = nullable_bytes(key) + nullable_bytes(value);
   key_and_value_.clear();
   key_and_value_.resize_and_overwrite(size, [&](char* text, std::size_t) {
-    write_nullable(write_nullable(std::as_writable_bytes(std::span(text, size)).data(), key), value);
+    put_nullable(put_nullable(std::as_writable_bytes(std::span(text, size)).data(), key), value);
     return size;
   });
 }
 
 void NewRecord::add(const RecordHeader& header) {
-  const std::optional name = as_bytes(header.name);
   const std::size_t at = headers_.size();
-  headers_.resize(at + nullable_bytes(name) + nullable_bytes(header.value));
-  write_nullable(write_nullable(&headers_[at], name), header.value);
+  headers_.resize(at + batch_format::header_bytes(header.name, header.value));
+  batch_format::put_header(&headers_[at], header.name, header.value);
   ++header_count_;
 }
 

@@ -48,11 +48,12 @@ class Client {
   Budget& answers() const { return answers_; }
   std::int64_t patience_us() const { return patience_us_; }
 
-  // One request on a connection that serves nothing else meanwhile.
+  // One request on a connection that serves nothing else meanwhile. Link::call explains `memory`.
   template <class Request>
-  Task<ResponseTo<Request>> call(std::int32_t node, const Request& request, Wait wait = Wait()) {
+  Task<ResponseTo<Request>> call(std::int32_t node, const Request& request, Wait wait = Wait(),
+                                 Slice memory = {}) {
     auto link = co_await take_link_for(node, kafka::MessageOf<Request>::kKey);
-    auto response = co_await link->call(request, wait);
+    auto response = co_await link->call(request, wait, memory);
     give_back(std::move(link));
     co_return response;
   }

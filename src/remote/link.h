@@ -5,6 +5,7 @@
 #include "env/network.h"
 #include "kafka/codec.h"
 #include "remote/imports.h"
+#include "remote/outgoing_batch.h"
 #include "remote/versions.h"
 
 #include <cstdint>
@@ -53,11 +54,12 @@ class Link {
   // Fails with kUnsupportedVersion if the broker serves none that this client sends.
   Outcome<std::int16_t> version_of(kafka::ApiKey key) const;
 
+  // If `memory` holds the records of the request, its other bytes are written around them.
   template <class Request>
-  Task<ResponseTo<Request>> call(const Request& request, Wait wait = Wait()) {
+  Task<ResponseTo<Request>> call(const Request& request, Wait wait = Wait(), const Slice& memory = {}) {
     const auto version = version_of(kafka::MessageOf<Request>::kKey);
     std::vector<Slice> frame;
-    if (version) frame = kafka::encode_request(0, client_id_, request, *version);
+    if (version) frame = joined_in(memory, kafka::encode_request(0, client_id_, request, *version));
     return answer<ResponseTo<Request>>(version, std::move(frame), wait);
   }
 

@@ -1,7 +1,6 @@
 #include "remote/producer.h"
 
 #include "base/limits.h"
-#include "kafka/compression.h"
 #include "kafka/messages/init_producer_id.h"
 #include "kafka/messages/produce.h"
 
@@ -85,18 +84,47 @@ Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int6
   return &added.record;
 }
 
-void Outbox::pack(const Added& added) {
-  const std::size_t partitions = topic_->partitions.size();
-  Part& part = parts_[added.key ? kafka::partition_of_key(*partitioner_, as_bytes(*added.key), partitions)
-                                : added.partition];
-  if (part.batches.empty() || part.batches.back().bytes_with(added.record) > limits::kMessageBytesMax) {
-    const std::size_t shares = added.key || parts_.size() > 1 ? partitions : 1;
-    part.batches.emplace_back(std::min(bytes_expected_ / shares, limits::kMessageBytesMax));
+bool Outbox::add(std::optional<std::int64_t> partition, const DirectRecord& record) {
+  if (partition && (*partition < 0 || *partition >= std::ssize(topic_->partitions))) return false;
+  const bool is_keyed = record.key() && !partition && topic_->partitions.size() > 1;
+  if (lacks_partitioner_ || (is_keyed && !partitioner_)) return false;
+  for (const Added& added : added_) pack(added);
+  added_.clear();
+  const std::size_t bytes = record.written_size();
+  Part& part = part_for(partition ? static_cast<std::int32_t>(*partition) : unkeyed_partition_,
+                        is_keyed ? &*record.key() : nullptr, record.timestamp_ms(), bytes);
+  if (!part.batches.back().add(record)) {
+    if (part.batches.back().count() == 0) part.batches.pop_back();
+    return false;
   }
+  note_packed(part, record.timestamp_ms(), bytes);
+  return true;
+}
+
+void Outbox::pack(const Added& added) {
+  const std::size_t bytes = added.record.written_size();
+  const std::optional<Bytes> key = added.key.transform(as_bytes);
+  Part& part = part_for(added.partition, key ? &*key : nullptr, added.record.timestamp_ms(), bytes);
   part.batches.back().add(added.record);
-  part.places.push_back(outcomes_.size());
-  outcomes_.emplace_back(Written{.timestamp_ms = added.record.timestamp_ms()});
-  bytes_expected_ -= std::min(bytes_expected_, added.record.size());
+  note_packed(part, added.record.timestamp_ms(), bytes);
+}
+
+Outbox::Part& Outbox::part_for(std::int32_t partition, const Bytes* key, std::int64_t timestamp_ms,
+                               std::size_t bytes) {
+  const std::size_t partitions = topic_->partitions.size();
+  Part& part = parts_[key != nullptr ? kafka::partition_of_key(*partitioner_, *key, partitions) : partition];
+  if (part.batches.empty() ||
+      part.batches.back().bytes_with(timestamp_ms, bytes) > limits::kMessageBytesMax) {
+    const std::size_t shares = key != nullptr || parts_.size() > 1 ? partitions : 1;
+    part.batches.push_back(
+        OutgoingBatch::builder_for(std::min(bytes_expected_ / shares, limits::kMessageBytesMax)));
+  }
+  return part;
+}
+
+void Outbox::note_packed(Part& part, std::int64_t timestamp_ms, std::size_t bytes) {
+  part.records.push_back({count_++, timestamp_ms});
+  bytes_expected_ -= std::min(bytes_expected_, bytes);
 }
 
 Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill) {
@@ -116,13 +144,18 @@ Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, co
 
 // A broker denies the gateway's batches while their client is far above its quota. A caller would repeat all records after a
 // refusal, so the Outbox gives up only if none of them can have been written.
-Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader,
-                                         const kafka::ProduceRequest& request) {
+Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader, std::int32_t partition,
+                                         OutgoingBatch& batch) {
   while (!is_over_quota_) {
     ++batches_not_denied_;
     std::int32_t* const throttle_ms = options_.throttle_ms;
     const Wait wait(kProduceMs + (throttle_ms == nullptr ? 0 : 2 * *throttle_ms));
-    const auto response = co_await client.call(leader, request, wait);
+    const OutgoingBatch::Attempt outgoing = batch.next();
+    kafka::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = kProduceMs;
+    request.topic_data.push_back({*topic_->name, {{partition, outgoing.batch}}});
+    const auto response = co_await client.call(leader, request, wait, outgoing.memory);
     if (throttle_ms != nullptr)
       *throttle_ms = std::max(*throttle_ms, std::min(response.throttle_time_ms, kThrottleMsMax));
     const auto* of_topic = co_await only_entry(response.responses);
@@ -136,16 +169,12 @@ Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader,
   co_return denied;
 }
 
-Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, const Slice& batch,
+Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, OutgoingBatch& batch,
                                   bool& may_be_written) {
   const TopicPartition to{*topic_->name, partition};
-  kafka::ProduceRequest request;
-  request.acks = -1;
-  request.timeout_ms = kProduceMs;
-  request.topic_data.push_back({to.topic, {{partition, batch}}});
   const std::int32_t leader = co_await client.leader_of(to);
   const bool was_open = std::exchange(may_be_written, true);
-  const Produced answer = co_await call_within_quota(client, leader, request);
+  const Produced answer = co_await call_within_quota(client, leader, partition, batch);
   if (answer.error_code == kafka::ErrorCode::kNone) co_return answer;
   if (is_over_quota_) {
     may_be_written = false;
@@ -166,34 +195,34 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
   std::int32_t& sequence = producer.sequences[{topic_->topic_id, partition}];
   std::vector<RecordBatchBuilder>& unsent = part.batches;
   std::ranges::reverse(unsent);  // the next one is the last
-  std::size_t count_max = part.places.size();
-  for (std::size_t first = 0; first < part.places.size();) {
+  std::size_t count_max = part.records.size();
+  for (std::size_t first = 0; first < part.records.size();) {
     if (unsent.back().count() > count_max) {
       std::vector<RecordBatchBuilder> smaller = unsent.back().split(count_max);
       unsent.pop_back();
       std::move(smaller.rbegin(), smaller.rend(), std::back_inserter(unsent));
     }
     std::size_t count = unsent.back().count();
-    const Slice batch = kafka::compressed(
-        unsent.back().finish({ProducerId(producer.id), producer.epoch, sequence}), options_.codec);
+    OutgoingBatch batch(unsent.back(), {ProducerId(producer.id), producer.epoch, sequence}, options_.codec);
     bool may_be_written = false;
     auto step = [&] { return send_batch(client, partition, batch, may_be_written); };
     const Task<Produced> sending = client.insist(step, options_.patience_us);
     const Outcome<Produced> written = co_await attempt(sending);
     if (!written && may_be_written) {
-      for (; first < part.places.size(); ++first)
-        outcomes_[part.places[first]] = refuse(Code::kUnavailable, written.error().message);
+      for (; first < part.records.size(); ++first)
+        outcomes_[part.records[first].place] = refuse(Code::kUnavailable, written.error().message);
       co_return false;
     }
     if (!written && written.error().code == Code::kTooLarge && count > 1) {
       count_max = count / 2;
       continue;
     }
-    if (!written && options_.leaves_no_gap) count = part.places.size() - first;
+    if (!written && options_.leaves_no_gap) count = part.records.size() - first;
     for (std::size_t i = 0; i < count; ++i) {
-      Outcome<Written>& outcome = outcomes_[part.places[first + i]];
+      const Packed& record = part.records[first + i];
+      Outcome<Written>& outcome = outcomes_[record.place];
       if (written)
-        outcome = written_at(i, *written, outcome->timestamp_ms);
+        outcome = written_at(i, *written, record.timestamp_ms);
       else
         outcome = unexpected(written.error());
     }
@@ -208,7 +237,8 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
 Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
   if (lacks_partitioner_) partitioner_ = co_await client.partitioner_of(*topic_);
   for (const Added& added : std::exchange(added_, {})) pack(added);
-  if (parts_.empty()) co_return std::move(outcomes_);
+  if (count_ == 0) co_return std::move(outcomes_);
+  outcomes_.resize(count_);
   ProducerState producer = co_await take_producer(client, *topic_);
   producer.topics[*topic_->name] = topic_->topic_id;
   bool is_usable = true;

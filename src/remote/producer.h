@@ -4,6 +4,7 @@
 #include "kafka/messages/produce.h"
 #include "model/record_batch_builder.h"
 #include "remote/client.h"
+#include "remote/outgoing_batch.h"
 
 #include <cstdint>
 #include <functional>
@@ -41,6 +42,9 @@ class Outbox {
   // A key chooses the partition by the topic's key.partitioner. The record stays valid until the next call.
   Outcome<NewRecord*> add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
                           std::optional<std::string_view> key, std::optional<std::string_view> value);
+  // The same without a copy of the value. It returns false, and adds nothing, if the record cannot write its value, or if
+  // its partition is not known. The other add() takes such a record, or says what is wrong.
+  bool add(std::optional<std::int64_t> partition, const DirectRecord& record);
   // Calls `fill`. If that names a partition which was added since `topic` was read, it calls it again with a new Outbox.
   using Fill = std::function<Task<>(Outbox&)>;
   static Task<Outbox> filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill);
@@ -48,9 +52,13 @@ class Outbox {
   Task<std::vector<Outcome<Written>>> send(Client& client);
 
  private:
+  struct Packed {
+    std::size_t place = 0;  // among all records
+    std::int64_t timestamp_ms = 0;
+  };
   struct Part {
     std::vector<RecordBatchBuilder> batches;
-    std::vector<std::size_t> places;  // of each record, among all
+    std::vector<Packed> records;
   };
   struct Added {
     NewRecord record;
@@ -58,11 +66,14 @@ class Outbox {
     std::optional<std::string> key;  // if it chooses the partition
   };
   void pack(const Added& added);
+  // Its last batch has room for the record. `key` chooses the partition if there is one.
+  Part& part_for(std::int32_t partition, const Bytes* key, std::int64_t timestamp_ms, std::size_t bytes);
+  void note_packed(Part& part, std::int64_t timestamp_ms, std::size_t bytes);
   Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part);
   Task<kafka::ProduceResponse::Partition> send_batch(Client& client, std::int32_t partition,
-                                                     const Slice& batch, bool& may_be_written);
+                                                     OutgoingBatch& batch, bool& may_be_written);
   Task<kafka::ProduceResponse::Partition> call_within_quota(Client& client, std::int32_t leader,
-                                                            const kafka::ProduceRequest& request);
+                                                            std::int32_t partition, OutgoingBatch& batch);
 
   const TopicRef topic_;
   Options options_ = {};
@@ -74,6 +85,7 @@ class Outbox {
   std::size_t bytes_expected_ = 0;  // of the records that no batch has yet
   bool lacks_partition_ = false;
   std::map<std::int32_t, Part> parts_;
+  std::size_t count_ = 0;  // of the records in all parts
   std::vector<Outcome<Written>> outcomes_;
   std::size_t batches_not_denied_ = 0;  // under way, or answered otherwise
   bool is_over_quota_ = false;          // no batch is written, and none will be

@@ -95,12 +95,18 @@ std::string to_base64(std::string_view bytes) {
 }
 
 std::optional<std::string> from_base64(std::string_view text) {
-  std::string bytes;
-  return decode_base64(text, bytes) ? std::optional(std::move(bytes)) : std::nullopt;
+  std::string bytes(decoded_size(text), '\0');
+  if (!decode_base64(text, std::as_writable_bytes(std::span(bytes)))) return std::nullopt;
+  return bytes;
+}
+
+std::size_t decoded_size(std::string_view text) {
+  if (text.size() < 4) return 0;
+  return text.size() / 4 * 3 - (text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0);
 }
 
 // OpenSSL's decoder is slower, and producing by HTTP spends much of its time here.
-bool decode_base64(std::string_view text, std::string& out) {
+bool decode_base64(std::string_view text, std::span<std::byte> out) {
   static_assert(std::endian::native == std::endian::little);
   static constexpr auto kValues = [] {
     constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -112,30 +118,30 @@ bool decode_base64(std::string_view text, std::string& out) {
     }
     return values;
   }();
-  out.clear();
+  CHECK(out.size() == decoded_size(text));
   if (text.size() % 4 != 0) return false;
   if (text.empty()) return true;
-  const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  std::array<char, 4> last{'A', 'A', 'A', 'A'};
-  text.copy(last.data(), 4 - padding, text.size() - 4);
-  std::uint32_t all = 0;
-  // Each group stores four bytes at once, of which the next group replaces the last.
-  out.resize_and_overwrite(text.size() / 4 * 3 + 1, [&](char* to, std::size_t) {
-    const std::size_t decoded = decode_base64_blocks(text.substr(0, text.size() - 4), to);
-    to += decoded / 4 * 3;
-    std::uint32_t seen = 0;
-    for (const std::string_view part :
-         {text.substr(decoded, text.size() - 4 - decoded), std::string_view(last.data(), last.size())})
-      for (const unsigned char *at = bytes_of(part), *end = at + part.size(); at != end; at += 4, to += 3) {
-        const std::uint32_t group =
-            kValues[0][at[0]] | kValues[1][at[1]] | kValues[2][at[2]] | kValues[3][at[3]];
-        seen |= group;
-        std::memcpy(to, &group, sizeof group);
-      }
-    all = seen;
-    return text.size() / 4 * 3 - padding;
-  });
-  return all != UINT32_MAX;
+  const auto group_of = [](const char* digits) {
+    const unsigned char* at = bytes_of({digits, 4});
+    return kValues[0][at[0]] | kValues[1][at[1]] | kValues[2][at[2]] | kValues[3][at[3]];
+  };
+  const std::size_t last = text.size() / 4 - 1;  // this group may have padding
+  std::uint32_t seen = 0;
+  if (!decode_base64_blocks(text.substr(0, last * 4), out.data())) {
+    // Each group stores four bytes at once, of which the next group replaces the last.
+    for (std::size_t i = 0; i < last; ++i) {
+      const std::uint32_t group = group_of(text.data() + i * 4);
+      seen |= group;
+      std::memcpy(out.data() + i * 3, &group, sizeof group);
+    }
+  }
+  const std::span<std::byte> rest = out.subspan(last * 3);
+  const char* digits = text.data() + last * 4;
+  const std::array<char, 4> unpadded{digits[0], digits[1], rest.size() > 1 ? digits[2] : 'A',
+                                     rest.size() > 2 ? digits[3] : 'A'};
+  const std::uint32_t group = group_of(unpadded.data());
+  for (std::size_t i = 0; i < rest.size(); ++i) rest[i] = static_cast<std::byte>(group >> (8 * i));
+  return (seen | group) != UINT32_MAX;
 }
 
 }  // namespace kontiki::sasl

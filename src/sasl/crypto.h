@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -25,7 +26,9 @@ std::string random_bytes(std::size_t count);
 std::string to_hex(std::string_view bytes);  // in small letters
 std::string to_base64(std::string_view bytes);
 std::optional<std::string> from_base64(std::string_view text);
-// The same into a string whose memory is used again. Returns false if `text` is not base64.
-bool decode_base64(std::string_view text, std::string& out);
+// The number of bytes that `text` stands for, if it is base64.
+std::size_t decoded_size(std::string_view text);
+// Returns false if `text` is not base64. `out` has decoded_size(text) bytes.
+bool decode_base64(std::string_view text, std::span<std::byte> out);
 
 }  // namespace kontiki::sasl

@@ -6,9 +6,8 @@
 
 namespace kontiki::sasl {
 
-// Decodes blocks of 32 digits from the start of `text`, and returns the number of digits that it has taken. It stops
-// before a block with any other character, and takes none on a processor without AVX2. `out` needs room for three
-// bytes of each four digits of `text`.
-std::size_t decode_base64_blocks(std::string_view text, char* out);
+// Decodes whole groups of four digits without padding. It returns false if `text` has any other character or fewer than
+// 32 digits, and on a processor without AVX2. `out` needs room for the bytes and for one more.
+bool decode_base64_blocks(std::string_view text, std::byte* out);
 
 }  // namespace kontiki::sasl

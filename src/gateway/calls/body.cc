@@ -16,6 +16,15 @@ constexpr std::size_t kMemoryPerReport = 512;      // each object of a stream ge
 constexpr std::size_t kPieceBytesMin = 16u << 10;  // an idle stream waits for so many without counting them
 constexpr std::size_t kPieceBytesMax = 256u << 10;
 
+// A body's size, as its limit counts it.
+std::size_t weight_of(std::size_t bytes, std::size_t values) {
+  return bytes + values * kMemoryPerValue / kMemoryPerBodyByte;
+}
+
+std::size_t work_bytes_of(std::size_t bytes, std::size_t values) {
+  return bytes * (kMemoryPerBodyByte - 1) + values * kMemoryPerValue;
+}
+
 }  // namespace
 
 BodyMemory::BodyMemory(const Loop& loop, std::size_t bytes)
@@ -49,11 +58,14 @@ Outcome<> Body::choose_coding() {
   return {};
 }
 
-Task<http::BodyPiece> Body::receive(std::size_t bytes_max) {
+Task<http::BodyPiece> Body::receive(std::optional<std::size_t> bytes_max) {
   if (refusal_) co_await unexpected(*refusal_);
   Future<Read> future(loop_.executor);
   end_read_ = future.setter();
-  exchange_.read_body(bytes_max, future.setter());
+  if (bytes_max)
+    exchange_.read_body(*bytes_max, future.setter());
+  else
+    exchange_.read_whole_body(request_.body_bytes.value_or(0), future.setter());
   const Task<Read> reading = wait_for(std::move(future));
   Read read = co_await reading;
   if (refusal_) co_await unexpected(*refusal_);
@@ -90,10 +102,28 @@ Task<http::BodyPiece> Body::next() {
   const Task<http::BodyPiece> reading = inflater_ ? unpack() : receive(piece_bytes_);
   http::BodyPiece read = co_await reading;
   piece_bytes_ = std::clamp(2 * read.bytes.size(), kPieceBytesMin, kPieceBytesMax);
-  const std::size_t objects_before = count_.wholes();
-  count_.add(read.bytes.text());
-  piece_objects_ = count_.wholes() - objects_before;
   co_return read;
+}
+
+Task<Slice> Body::join_pieces(std::size_t bytes_max) {
+  const std::int64_t deadline_us = loop_.now_us() + kMinuteUs;
+  Buffer all;
+  std::size_t have = 0;
+  for (bool is_last = false; !is_last;) {
+    const http::BodyPiece read = co_await next();
+    const std::size_t bytes = have + read.bytes.size();
+    co_await check_size(bytes, bytes_max);
+    co_await hold_text(bytes);
+    if (loop_.now_us() > deadline_us) co_await refuse(Code::kBodyLate, "A body must arrive within a minute.");
+    if (bytes > all.size()) {
+      Buffer larger(std::max(bytes, 2 * all.size()));
+      std::copy_n(all.data(), have, larger.data());
+      all = std::move(larger);
+    }
+    std::ranges::copy(read.bytes.bytes(), all.data() + std::exchange(have, bytes));
+    is_last = read.is_last;
+  }
+  co_return Slice(all, 0, have);
 }
 
 // ---- memory ---------------------------------------------------------------------------------------------
@@ -126,27 +156,42 @@ void Body::release() {
 
 // ---- for handlers ---------------------------------------------------------------------------------------
 
-Task<std::string> Body::whole(std::size_t bytes_max) {
-  const std::int64_t deadline_us = loop_.now_us() + kMinuteUs;
+Task<Slice> Body::whole(std::size_t bytes_max) {
   co_await choose_coding();
-  const std::size_t announced = request_.body_bytes.value_or(0);
-  co_await check_size(announced, bytes_max);
+  co_await check_size(request_.body_bytes.value_or(0), bytes_max);
   co_await hold_text(request_.body_bytes.value_or(kPieceBytesMin));
-  std::string all;
-  all.reserve(announced);
-  for (bool is_last = false; !is_last;) {
-    const http::BodyPiece read = co_await next();
-    const std::size_t bytes = all.size() + read.bytes.size();
-    co_await check_size(bytes, bytes_max);
-    co_await check_size(bytes + count_.values() * kMemoryPerValue / kMemoryPerBodyByte, SIZE_MAX);
-    co_await hold_text(bytes);
-    if (loop_.now_us() > deadline_us) co_await refuse(Code::kBodyLate, "A body must arrive within a minute.");
-    all += read.bytes.text();
-    is_last = read.is_last;
+  Slice text;
+  if (request_.body_bytes && !inflater_) {
+    const http::BodyPiece all = co_await receive(std::nullopt);
+    text = all.bytes;
+  } else {
+    text = co_await join_pieces(bytes_max);
   }
-  if (all.starts_with(kByteOrderMark)) all.erase(0, kByteOrderMark.size());
-  co_await hold_work(all.size() * (kMemoryPerBodyByte - 1) + count_.values() * kMemoryPerValue);
-  co_return all;
+  co_return text.sub(text.text().starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+}
+
+Task<> Body::hold_for_all_values(Slice text) {
+  end_work();
+  ValueCount count;
+  for (std::size_t at = 0; at < text.size(); at += kPieceBytesMax) {
+    if (at > 0) co_await loop_.pause(0);  // other requests wait
+    count.add(text.text().substr(at, kPieceBytesMax));
+    co_await check_size(weight_of(text.size(), count.values()), SIZE_MAX);
+  }
+  co_await hold_work(work_bytes_of(text.size(), count.values()));
+}
+
+Task<std::size_t> Body::hold_for_likely_values(Slice text) {
+  constexpr std::size_t kStartBytes = 8u << 10;
+  constexpr std::size_t kBytesPerSpareValue = 256;  // later values may be shorter than the first
+  if (text.size() < 8 * kStartBytes) co_return 0;
+  ValueCount start;
+  start.add(text.text().substr(0, kStartBytes));
+  const std::size_t at_its_pace = start.values() * text.size() / kStartBytes;
+  const std::size_t values = at_its_pace + at_its_pace / 4 + text.size() / kBytesPerSpareValue;
+  if (weight_of(text.size(), values) > memory_.body_bytes_max) co_return 0;
+  co_await hold_work(work_bytes_of(text.size(), values));
+  co_return values;
 }
 
 Task<http::BodyPiece> Body::piece() {
@@ -156,6 +201,9 @@ Task<http::BodyPiece> Body::piece() {
   text_hold_.resize(std::min(kept, text_hold_.bytes()));
   co_await hold_text(kept + (piece_bytes_ > kPieceBytesMin ? piece_bytes_ : 0));
   http::BodyPiece read = co_await next();
+  const std::size_t objects_before = count_.wholes();
+  count_.add(read.bytes.text());
+  piece_objects_ = count_.wholes() - objects_before;
   co_await hold_text(kept + read.bytes.size());
   co_return read;
 }

@@ -35,8 +35,13 @@ class Body {
   // All outlive it.
   Body(const Loop& loop, BodyMemory& memory, const http::Request& request, const http::Exchange& exchange);
 
-  // All of it, with the memory to work on it. It may have `bytes_max` once it is unpacked.
-  Task<std::string> whole(std::size_t bytes_max);
+  // All of it. It may have `bytes_max` once it is unpacked. One of the next two functions precedes any work on it.
+  Task<Slice> whole(std::size_t bytes_max);
+  // Counts the values of the whole text, and waits for the memory to work on them. It ends all earlier work.
+  Task<> hold_for_all_values(Slice text);
+  // Reads only the start of the text, and waits for the memory to work on so many values as that suggests. It returns their
+  // number, at which the work must stop. It returns 0, and holds nothing, if the text is short or may have too many.
+  Task<std::size_t> hold_for_likely_values(Slice text);
   // The next piece of a stream of JSON objects. The work on the piece before it is over.
   Task<http::BodyPiece> piece();
   // Waits for the memory to work on so many bytes of the stream.
@@ -54,7 +59,9 @@ class Body {
   Task<> hold_text(std::size_t bytes);
   Task<> hold_work(std::size_t bytes);
   Task<http::BodyPiece> next();
-  Task<http::BodyPiece> receive(std::size_t bytes_max);
+  Task<Slice> join_pieces(std::size_t bytes_max);
+  Task<http::BodyPiece> receive(
+      std::optional<std::size_t> bytes_max);  // none: the whole body, which has a length
   Task<http::BodyPiece> unpack();
 
   const Loop& loop_;
@@ -65,7 +72,7 @@ class Body {
   Budget::Hold text_hold_;
   Budget::Hold work_hold_;
   std::optional<Inflater> inflater_;
-  ValueCount count_;
+  ValueCount count_;               // of a stream
   std::size_t piece_bytes_;        // to ask for next; it follows the client's pace
   std::size_t piece_objects_ = 0;  // that ended in the last piece
   std::optional<Problem> refusal_;

@@ -255,9 +255,20 @@ Task<http::BodyPiece> Call::body_piece() {
 }
 
 Task<std::string> Call::body(std::size_t bytes_max) {
-  std::string text = co_await body_.whole(bytes_max);
+  const Slice text = co_await body_.whole(bytes_max);
+  co_await hold_for_all_values(text);
+  co_return std::string(text.text());
+}
+
+Task<> Call::hold_for_all_values(Slice text) {
+  co_await body_.hold_for_all_values(text);
   if (!text.empty()) co_await confirm_login();
-  co_return text;
+}
+
+Task<std::size_t> Call::hold_for_likely_values(Slice text) {
+  const std::size_t values = co_await body_.hold_for_likely_values(std::move(text));
+  if (values > 0) co_await confirm_login();
+  co_return values;
 }
 
 Task<json::value> Call::json_body(std::optional<std::string_view> known, std::size_t bytes_max) {

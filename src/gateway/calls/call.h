@@ -93,6 +93,10 @@ class Call {
   // Counts memory for so many bytes of the body, until the next piece is read or written.
   Task<> hold_for_body(std::size_t bytes) { return body_.hold_for(bytes); }
   Task<std::string> body(std::size_t bytes_max = SIZE_MAX);
+  // The steps of body(), which Body explains. The last two fail once the login has ended.
+  Task<Slice> uncounted_body() { return body_.whole(SIZE_MAX); }
+  Task<> hold_for_all_values(Slice text);
+  Task<std::size_t> hold_for_likely_values(Slice text);
   void refuse_body(Problem problem) { body_.refuse_rest(std::move(problem)); }
   // An object, with only the `known` fields. A body without bytes is an empty one.
   Task<json::value> json_body(std::optional<std::string_view> known,

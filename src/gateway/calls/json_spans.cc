@@ -46,14 +46,16 @@ std::size_t size_of_first(std::string_view text) {
 }
 
 // Takes `"name": "string"` from the start of `text`. The string ends at the first quote.
-[[gnu::always_inline]] inline std::optional<std::string_view> take_string_member(
-    std::string_view& text, std::string_view quoted_name) {
+[[gnu::always_inline]] inline bool take_string_member(std::string_view& text, std::string_view quoted_name,
+                                                      std::string_view& string) {
   std::string_view rest = text;
-  if (!skip_word(rest, quoted_name) || !skip_word(rest, ":") || !rest.starts_with('"')) return std::nullopt;
-  const std::size_t end = rest.find('"', 1);
-  if (end == std::string_view::npos) return std::nullopt;
-  text = rest.substr(end + 1);
-  return rest.substr(1, end - 1);
+  if (!skip_word(rest, quoted_name) || !skip_word(rest, ":") || !rest.starts_with('"')) return false;
+  rest.remove_prefix(1);
+  const char* const quote = std::char_traits<char>::find(rest.data(), rest.size(), '"');
+  if (quote == nullptr) return false;
+  string = {rest.data(), quote};
+  text = {quote + 1, rest.data() + rest.size()};
+  return true;
 }
 
 }  // namespace
@@ -123,16 +125,13 @@ std::optional<std::string_view> ArrayItems::next() {
   return text.substr(0, size);
 }
 
-std::optional<KeyAndValue> ArrayItems::next_key_and_value() {
+std::size_t ArrayItems::peek_key_and_value(KeyAndValue& into) const {
   std::string_view text = rest_;
-  if ((!is_first_ && !skip_word(text, ",")) || !skip_word(text, "{")) return std::nullopt;
-  const auto key = take_string_member(text, R"("key")");
-  if (key && !skip_word(text, ",")) return std::nullopt;
-  const auto value = take_string_member(text, R"("value")");
-  if (!value || !skip_word(text, "}")) return std::nullopt;
-  is_first_ = false;
-  rest_ = text;
-  return KeyAndValue{key, *value};
+  if ((!is_first_ && !skip_word(text, ",")) || !skip_word(text, "{")) return 0;
+  if (!take_string_member(text, R"("key")", into.key.emplace())) into.key.reset();
+  if (into.key && !skip_word(text, ",")) return 0;
+  if (!take_string_member(text, R"("value")", into.value) || !skip_word(text, "}")) return 0;
+  return rest_.size() - text.size();
 }
 
 bool ArrayItems::ends_object() const {

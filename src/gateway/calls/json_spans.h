@@ -62,8 +62,12 @@ class ArrayItems {
 
   // None after the last item, and where the text is no list. The item itself is not checked.
   std::optional<std::string_view> next();
-  // Returns none if the next item is anything else. A caller that cannot use the texts goes on with an earlier copy.
-  std::optional<KeyAndValue> next_key_and_value();
+  // Returns the bytes up to the end of the next item, or 0 if that item is anything else. Only skip() takes it.
+  std::size_t peek_key_and_value(KeyAndValue& into) const;
+  void skip(std::size_t item_bytes) {
+    rest_.remove_prefix(item_bytes);
+    is_first_ = false;
+  }
   // After the last item: do the array and then the object end, with nothing else?
   bool ends_object() const;
 

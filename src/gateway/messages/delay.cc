@@ -21,8 +21,13 @@ Outcome<Delay> delay_in(const std::string& text) {
 
 }  // namespace
 
+std::vector<RecordHeader> Delay::headers() const {
+  if (ms.empty()) return {};
+  return {{kDeliveryDelayHeader, as_bytes(ms)}};
+}
+
 void Delay::add_to(NewRecord& record) const {
-  if (!ms.empty()) record.add({kDeliveryDelayHeader, as_bytes(ms)});
+  for (const RecordHeader& header : headers()) record.add(header);
 }
 
 Task<Delay> delay_of(Call& call, const std::string& topic) {

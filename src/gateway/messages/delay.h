@@ -5,11 +5,13 @@
 #include "model/record_headers.h"
 
 #include <string>
+#include <vector>
 
 namespace kontiki::gateway {
 
 struct Delay {
-  std::string ms = {};  // digits; empty: the request has no delay
+  std::string ms = {};                        // digits; empty: the request has no delay
+  std::vector<RecordHeader> headers() const;  // they point into this Delay
   void add_to(NewRecord& record) const;
 };
 

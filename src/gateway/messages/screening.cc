@@ -4,11 +4,14 @@
 
 namespace kontiki::gateway {
 
-std::optional<std::string> objection_to_size(const metadata::TopicSettings& topic, const NewRecord& record) {
+bool surely_fits(const metadata::TopicSettings& topic, std::size_t record_bytes) {
   constexpr std::size_t kFrameBytesMax = 200;  // of a batch and one record
+  return record_bytes + kFrameBytesMax <= static_cast<std::size_t>(topic.max_message_bytes);
+}
+
+std::optional<std::string> objection_to_size(const metadata::TopicSettings& topic, const NewRecord& record) {
   const auto bytes_max = static_cast<std::size_t>(topic.max_message_bytes);
-  if (record.size() + kFrameBytesMax <= bytes_max || batch_from({&record, 1}).size() <= bytes_max)
-    return std::nullopt;
+  if (surely_fits(topic, record.size()) || batch_from({&record, 1}).size() <= bytes_max) return std::nullopt;
   return fmt::format("exceeds max.message.bytes of the topic, which is {}", bytes_max);
 }
 

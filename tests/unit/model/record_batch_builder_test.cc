@@ -30,7 +30,7 @@ TEST(RecordBatchBuilder, ABatchThatGrowsHoldsItsRecords) {
     RecordBatchBuilder builder(bytes_expected);
     std::size_t bytes = 0;
     for (const NewRecord& record : records) {
-      bytes = builder.bytes_with(record);
+      bytes = builder.bytes_with(record.timestamp_ms(), record.written_size());
       builder.add(record);
     }
     const Slice batch = builder.finish();

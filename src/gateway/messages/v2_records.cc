@@ -1,0 +1,186 @@
+#include "gateway/messages/v2_records.h"
+
+#include "gateway/calls/json_spans.h"
+#include "gateway/messages/proxy_routes.h"
+#include "kafka/job_headers.h"
+#include "sasl/crypto.h"
+
+#include <boost/json/monotonic_resource.hpp>
+#include <fmt/format.h>
+
+#include <array>
+#include <string>
+
+namespace kontiki::gateway {
+namespace {
+
+struct V2Record {
+  std::optional<std::string> key = {};
+  std::optional<std::string> value = {};
+  std::optional<std::int64_t> partition = {};
+  std::int64_t time_ms = 0;
+  Headers headers = {};
+  std::string unique_id = {};  // empty: none
+};
+
+// Text that is base64 is also a valid JSON string, so the usual binary record needs no parser.
+class UsualRecords {
+ public:
+  explicit UsualRecords(const V2Request& request)
+      : partition_(request.partition),
+        record_(request.now_ms, request.delay.headers(),
+                [this](std::span<std::byte> value) { return sasl::decode_base64(texts_.value, value); }) {}
+  UsualRecords(const UsualRecords&) = delete;
+  UsualRecords& operator=(const UsualRecords&) = delete;
+
+  // Adds the next items, and returns their number. It stops before one that is no usual record, has any fault, or exceeds
+  // `values_max`.
+  std::size_t add(ArrayItems& items, std::size_t values_max, Outbox& outbox, Screening& screening) {
+    for (std::size_t count = 0, values = 0;; ++count) {
+      const std::size_t item_bytes = items.peek_key_and_value(texts_);
+      values += texts_.key ? 2 : 1;
+      if (item_bytes == 0 || values > values_max || !decode_key()) return count;
+      record_.assign(texts_.key ? std::optional<Bytes>(key_) : std::nullopt,
+                     sasl::decoded_size(texts_.value));
+      if (!screening.passes(record_) || !outbox.add(partition_, record_)) return count;
+      screening.count_passed();
+      items.skip(item_bytes);
+    }
+  }
+
+ private:
+  bool decode_key() {
+    if (!texts_.key) return true;
+    key_.resize(sasl::decoded_size(*texts_.key));
+    return sasl::decode_base64(*texts_.key, key_);
+  }
+
+  const std::optional<std::int64_t> partition_;
+  KeyAndValue texts_;
+  std::vector<std::byte> key_;
+  DirectRecord record_;
+};
+
+Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size_t place,
+                                 std::string_view text) {
+  constexpr std::size_t kRoomBytes = 8192;  // most records need no other memory
+  std::array<unsigned char, kRoomBytes> room;
+  json::monotonic_resource memory(room.data(), room.size());
+  const auto parsed = records::parse_json(text, &memory);
+  if (!parsed) return unexpected(check_body(fmt::format("in record {}, {}", place, parsed.error())).error());
+  std::string error;
+  const JsonFields fields = fields_named(call, *parsed, kV2RecordNames, error);
+  const auto bytes_of = [&](std::string_view name) -> std::optional<std::string> {
+    if (!fields.has(name)) return std::nullopt;
+    const std::string_view written = request.format == Embedded::kJson ? member_of(text, name) : "";
+    auto bytes = bytes_from(request.format, fields.field(name), written);
+    if (!bytes && error.empty()) error = fmt::format("\"{}\" {}", name, bytes.error());
+    return std::move(bytes).value_or(std::nullopt);
+  };
+  V2Record record{.key = bytes_of("key"), .value = bytes_of("value"), .partition = request.partition};
+  if (fields.has("partition")) record.partition = fields.number("partition", 0, INT32_MAX);
+  if (request.partition && record.partition != request.partition)
+    fields.reject("partition", "that of the path, or left out");
+  record.time_ms = timestamp_in(fields, request.now_ms);
+  record.headers = headers_in(call, fields, kV2HeaderNames, error);
+  if (fields.has("unique_id")) {
+    record.unique_id = fields.text("unique_id");
+    if (record.unique_id.empty()) fields.reject("unique_id", "a text that is not empty");
+  }
+  if (error.empty()) return record;
+  return unexpected(check_body(fmt::format("in record {}, {}", place, error), Code::kBadRecords).error());
+}
+
+Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Outbox& outbox, Screening& screening) {
+  if (!record.unique_id.empty())
+    if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
+  const auto added = outbox.add(record.partition, record.time_ms, record.key, record.value);
+  if (!added) return unexpected(added.error());
+  add_headers(**added, record.headers);
+  delay.add_to(**added);
+  if (!record.unique_id.empty()) (*added)->add({kafka::kUniqueIdHeader, as_bytes(record.unique_id)});
+  screening.add(**added, record.key.has_value());
+  return {};
+}
+
+// Checks the syntax of the whole body, and all but its records.
+Outcome<> check_v2_body(Call& call, std::string_view body) {
+  json::monotonic_resource memory(body.size() + body.size() / 4);
+  const auto parsed = records::parse_json(body, &memory);
+  if (!parsed) return check_body(parsed.error());
+  std::string error;
+  const json::array& all = fields_named(call, *parsed, kV2BodyNames, error).array("records");
+  if (error.empty() && all.empty()) error = "\"records\" is empty";
+  return check_body(error, Code::kBadRecords);
+}
+
+}  // namespace
+
+Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings) {
+  if (!settings) return refuse(Code::kUnavailable, "This broker does not know the topic yet. Try again.");
+  if (settings->queue.rules && settings->queue.rules->unique_ms > 0) return {};
+  return refuse(
+      Code::kBadRequest,
+      "unique_id needs a queue with unique_ms, and this topic would store a repeat. `kontiki queue alter --unique-for` sets it.");
+}
+
+void Screening::add(const NewRecord& record, bool has_key) {
+  const std::size_t place = count_++;
+  if (!settings_) return;
+  const auto too_large = objection_to_size(*settings_, record);
+  const auto objection =
+      too_large ? too_large : objection_to_fields(*settings_, has_key, record.timestamp_ms(), now_ms_);
+  if (objection)
+    refused_.try_emplace(
+        place, too_large ? Code::kTooLarge : Code::kBadRequest,
+        fmt::format("Record {} {}. No record of the request is written.", place, *objection));
+}
+
+std::vector<Outcome<Outbox::Written>> Screening::refusals() const {
+  if (refused_.empty()) return {};
+  std::vector<Outcome<Outbox::Written>> all(count_, unexpected(refused_.begin()->second));
+  for (const auto& [place, problem] : refused_) all[place] = unexpected(problem);
+  return all;
+}
+
+// Each record is parsed by itself, so its forms stay in the processor's cache. Only a body with other fields or with
+// an error is also parsed as a whole.
+Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Outbox& outbox,
+                         Screening& screening) {
+  auto items = ArrayItems::of_first_member(body, "records");
+  const bool is_checked = !items;
+  if (is_checked) {
+    if (auto whole = check_v2_body(call, body); !whole) return whole;
+    items.emplace(member_of(body, "records"));
+  }
+  Outcome<> added;
+  std::size_t count = 0;
+  UsualRecords usual(request);
+  for (; added; ++count) {
+    if (request.format == Embedded::kBinary) count += usual.add(*items, SIZE_MAX, outbox, screening);
+    const auto text = items->next();
+    if (!text) break;
+    const auto record = read_v2_record(call, request, count, *text);
+    added = record ? add_v2_record(*record, request.delay, outbox, screening) : unexpected(record.error());
+  }
+  if (is_checked || (added && count > 0 && items->ends_object())) return added;
+  const Outcome<> whole = check_v2_body(call, body);
+  return whole ? added : whole;
+}
+
+bool begins_with_usual_record(std::string_view body) {
+  const auto items = ArrayItems::of_first_member(body, "records");
+  KeyAndValue texts;
+  return items && items->peek_key_and_value(texts) > 0;
+}
+
+bool add_only_usual_records(const V2Request& request, std::string_view body, std::size_t values_max,
+                            Outbox& outbox, Screening& screening) {
+  constexpr std::size_t kOuterValues = 2;  // the body and its array
+  auto items = ArrayItems::of_first_member(body, "records");
+  return items && values_max > kOuterValues &&
+         UsualRecords(request).add(*items, values_max - kOuterValues, outbox, screening) > 0 &&
+         items->ends_object();
+}
+
+}  // namespace kontiki::gateway
