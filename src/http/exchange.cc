@@ -13,12 +13,12 @@ std::shared_ptr<Session> Exchange::session() const {
 
 void Exchange::read_body(std::size_t bytes_max, BodyDone done) const {
   const auto open = session();
-  open ? open->read_body(bytes_max, false, std::move(done)) : done(unexpected(Status::kRequestTimeout));
+  open ? open->read_body(bytes_max, std::move(done)) : done(unexpected(Status::kRequestTimeout));
 }
 
-void Exchange::read_whole_body(std::size_t bytes, BodyDone done) const {
+void Exchange::read_whole_body(BodyDone done) const {
   const auto open = session();
-  open ? open->read_body(bytes, true, std::move(done)) : done(unexpected(Status::kRequestTimeout));
+  open ? open->read_body(std::nullopt, std::move(done)) : done(unexpected(Status::kRequestTimeout));
 }
 
 void Exchange::operator()(Response response) const {

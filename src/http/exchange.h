@@ -33,8 +33,8 @@ class Exchange {
   // The next bytes of the body, one call at a time: those that came with the head, or up to `bytes_max` new ones. `done`
   // may run at once.
   void read_body(std::size_t bytes_max, BodyDone done) const;
-  // Takes the place of read_body() for a body with a length, which is `bytes`. It comes as one piece.
-  void read_whole_body(std::size_t bytes, BodyDone done) const;
+  // Takes the place of read_body() for a body with a length, which the caller has checked. All its rest comes as one piece.
+  void read_whole_body(BodyDone done) const;
   // The whole answer. So an Exchange is a Respond.
   void operator()(Response response) const;
 

@@ -151,6 +151,10 @@ Result<std::optional<Request>, Status> Parser::next() {
   return request;
 }
 
+std::size_t Parser::body_bytes_left() const {
+  return is_inside_body() ? message_->content_length_remaining().value_or(0) : 0;
+}
+
 std::optional<Slice> Parser::pass_body(const Slice& bytes) {
   if (!is_inside_body() || message_->chunked() || !unread().empty()) return std::nullopt;
   beast::error_code error;

@@ -36,6 +36,8 @@ class Parser {
   // keeps the rest. Returns nothing, and takes nothing, unless the next bytes are those of a body with a length.
   std::optional<Slice> pass_body(const Slice& bytes);
   bool is_inside_body() const { return message_ != nullptr; }
+  // That are not taken yet, of a body with a length; else 0.
+  std::size_t body_bytes_left() const;
   // Whether part of a request has come, so that the peer owes the rest.
   bool is_inside_request() const { return !unread().empty() || is_inside_body(); }
   std::size_t unread_bytes() const { return unread().size(); }

@@ -38,7 +38,7 @@ void Session::start() {
 void Session::read() {
   if (std::exchange(is_reading_, true)) return;
   const std::size_t other_bytes = state_ == State::kLingering ? kDroppedReadBytes : kHeadReadBytes;
-  connection_->read_some(body_done_ ? body_read_bytes_ : other_bytes,
+  connection_->read_some(body_done_ ? body_read_bytes_.value_or(other_bytes) : other_bytes,
                          [weak = weak_from_this()](Result<Slice, env::NetworkError> bytes) {
                            if (const auto self = weak.lock()) self->received(std::move(bytes));
                          });
@@ -49,7 +49,7 @@ void Session::received(Result<Slice, env::NetworkError> bytes) {
   if (state_ == State::kEnded) return;
   if (!bytes) return input_ended();
   if (state_ == State::kLingering) return read();
-  if (auto body = body_done_ && !reads_whole_body_ ? parser_.pass_body(*bytes) : std::nullopt)
+  if (auto body = body_done_ && body_read_bytes_ ? parser_.pass_body(*bytes) : std::nullopt)
     return give_body(std::move(*body));
   parser_.feed(bytes->bytes());
   if (state_ == State::kWaiting) return serve_next();
@@ -102,11 +102,10 @@ void Session::serve_next() {
   serve_(request, Exchange(weak_from_this(), number_));
 }
 
-void Session::read_body(std::size_t bytes, bool is_whole, Exchange::BodyDone done) {
+void Session::read_body(std::optional<std::size_t> bytes_max, Exchange::BodyDone done) {
   if (std::exchange(owes_continue_, false))
     connection_->send({Slice::copy_of("HTTP/1.1 100 Continue\r\n\r\n")});
-  body_read_bytes_ = bytes;
-  reads_whole_body_ = is_whole;
+  body_read_bytes_ = bytes_max;
   body_done_ = std::move(done);
   wait(options_.idle_us);
   serve_body();
@@ -118,7 +117,7 @@ void Session::read_rest_of_body() {
   std::string start;
   const bool is_taken = parser_.take_body(start).has_value();
   CHECK(is_taken, "any bytes fit into a body with a length");
-  Buffer body(body_read_bytes_);
+  Buffer body(start.size() + parser_.body_bytes_left());
   std::ranges::copy(as_bytes(start), body.data());
   connection_->read_rest(
       std::move(body), start.size(),
@@ -132,12 +131,12 @@ void Session::received_whole_body(std::size_t taken_bytes, Result<Slice, env::Ne
   if (!body_done_) return received(Slice());  // the request is answered already, and the connection ends
   is_reading_ = false;
   const bool has_ended = parser_.pass_body(body->sub(taken_bytes)) && !parser_.is_inside_body();
-  CHECK(has_ended, "the handler has named the length of the body");
+  CHECK(has_ended, "the read had the length of the body");
   give_body(std::move(*body));
 }
 
 void Session::serve_body() {
-  if (reads_whole_body_ && parser_.unread_bytes() < body_read_bytes_) return read_rest_of_body();
+  if (!body_read_bytes_ && parser_.unread_bytes() < parser_.body_bytes_left()) return read_rest_of_body();
   std::string bytes;
   bytes.reserve(parser_.unread_bytes());
   const auto taken = parser_.take_body(bytes);

@@ -51,7 +51,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // For the Exchange.
   bool serves(std::uint64_t number) const;
-  void read_body(std::size_t bytes, bool is_whole, Exchange::BodyDone done);
+  void read_body(std::optional<std::size_t> bytes_max, Exchange::BodyDone done);  // none: all of it
   void answer(const Response& response);
   void begin_stream(const Response& head);
   void write(const Slice& piece);
@@ -96,9 +96,8 @@ class Session : public std::enable_shared_from_this<Session> {
   bool keep_alive_ = true;
   bool is_head_ = false;
   bool owes_continue_ = false;
-  bool has_begun_head_ = false;  // its first byte is sent
-  bool reads_whole_body_ = false;
-  std::size_t body_read_bytes_ = 0;
+  bool has_begun_head_ = false;                 // its first byte is sent
+  std::optional<std::size_t> body_read_bytes_;  // none: all of it
   Framing stream_framing_ = Framing::kChunks;
   Exchange::BodyDone body_done_;
   Exchange::SentDone sent_done_;

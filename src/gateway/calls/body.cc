@@ -65,7 +65,7 @@ Task<http::BodyPiece> Body::receive(std::optional<std::size_t> bytes_max) {
   if (bytes_max)
     exchange_.read_body(*bytes_max, future.setter());
   else
-    exchange_.read_whole_body(request_.body_bytes.value_or(0), future.setter());
+    exchange_.read_whole_body(future.setter());
   const Task<Read> reading = wait_for(std::move(future));
   Read read = co_await reading;
   if (refusal_) co_await unexpected(*refusal_);

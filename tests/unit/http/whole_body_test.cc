@@ -46,11 +46,13 @@ class WholeBody : public ::testing::Test {
  private:
   void serve(const Request& request, const Exchange& exchange) {
     if (request.method == "GET") return held.emplace_back(exchange).when_gone([] {});
-    exchange.read_whole_body(request.body_bytes.value_or(0),
-                             [this, exchange](Result<BodyPiece, Status> body) {
-                               bodies.emplace_back(body && body->is_last ? body->bytes.text() : "failed");
-                               exchange(Response::text(Status::kOk, "Done."));
-                             });
+    exchange.read_whole_body([this, exchange](Result<BodyPiece, Status> body) {
+      bodies.emplace_back(body && body->is_last ? body->bytes.text() : "failed");
+      if (body)
+        exchange.read_whole_body(
+            [](Result<BodyPiece, Status> again) { EXPECT_TRUE(again && again->bytes.empty()); });
+      exchange(Response::text(Status::kOk, "Done."));
+    });
   }
   void read() {
     connection->read_some(4096, [this](Result<Slice, env::NetworkError> bytes) {
