@@ -21,7 +21,7 @@ class TopicMadeAnew(CommandTest):
         send(0)
         self.do("topic delete t")
         self.do("topic create t -p 2")
-        until = time.monotonic() + 1.5 * TOPIC_CACHE_SECONDS  # the gateway writes by the old id, then by the new one
+        until = time.monotonic() + 1.5 * TOPIC_CACHE_SECONDS
         while time.monotonic() < until:
             send(1)
         self.assertEqual(self.values("t --from beginning"), sent[1:])

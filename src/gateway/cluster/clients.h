@@ -32,6 +32,14 @@ using ClientRef = std::shared_ptr<Client>;
 // As this broker applies them, whatever the user may describe. None if it does not know the topic yet.
 Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic);
 
+struct TopicToWrite {
+  TopicRef topic;
+  std::optional<metadata::TopicSettings> settings;  // as applied_settings() gives them
+};
+// It creates the topic where the broker does so on first use. A client remembers a topic for a moment, so it asks again if this
+// broker knows of other partitions, or of a newer topic of this name.
+Task<TopicToWrite> topic_to_write(Client& client, const std::string& name);
+
 // All clients of a gateway. A client that is not used for a minute goes, with its connections.
 class Clients {
  public:

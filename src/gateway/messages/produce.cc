@@ -91,21 +91,20 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   if (request.format == Embedded::kBinary && begins_with_usual_record(body.text()))
     values_max = co_await call.hold_for_likely_values(body);
   if (values_max == 0) co_await call.hold_for_all_values(body);
-  const TopicRef topic = co_await call.client->topic_or_new(call.arguments[0]);
-  const auto settings = co_await applied_settings(*call.client, call.arguments[0]);
+  const TopicToWrite target = co_await topic_to_write(*call.client, call.arguments[0]);
   request.delay = co_await delay_of(call, call.arguments[0]);
   request.now_ms = call.services.loop.clock.wall_ms();
 
   std::optional<Outbox> outbox;
   std::optional<Screening> screening;
   const auto fill_by = [&](Outbox& empty, std::function<Outcome<>()> work) {
-    screening.emplace(settings, request.now_ms);
+    screening.emplace(target.settings, request.now_ms);
     // Four digits of base64 are three bytes, and a record's framing may be longer than its JSON.
     empty.expect(request.format == Embedded::kBinary ? body.size() / 5 * 4 : body.size());
     return call.work_on_body(body.size(), std::move(work));
   };
   if (values_max > 0) {
-    const Task<> filling = fill_by(outbox.emplace(*call.client, topic, turn), [&]() -> Outcome<> {
+    const Task<> filling = fill_by(outbox.emplace(*call.client, target.topic, turn), [&]() -> Outcome<> {
       if (!add_only_usual_records(request, body.text(), values_max, *outbox, *screening)) outbox.reset();
       return {};
     });
@@ -116,7 +115,7 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
     const Outbox::Fill fill = [&](Outbox& empty) {
       return fill_by(empty, [&] { return add_v2_records(call, request, body.text(), empty, *screening); });
     };
-    Outbox filled = co_await Outbox::filled(*call.client, topic, turn, fill);
+    Outbox filled = co_await Outbox::filled(*call.client, target.topic, turn, fill);
     outbox.emplace(std::move(filled));
   }
   body = {};

@@ -74,8 +74,7 @@ std::string failure_line(const Problem& problem) {
 }
 
 Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& texts, std::size_t turn) {
-  const TopicRef topic = co_await call.client->topic_or_new(call.arguments[1]);
-  const auto settings = co_await applied_settings(*call.client, call.arguments[1]);
+  const TopicToWrite target = co_await topic_to_write(*call.client, call.arguments[1]);
   const Delay delay = co_await delay_of(call, call.arguments[1]);
   std::vector<Outcome<json::object>> added;
   std::size_t bytes = 0;
@@ -85,11 +84,11 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
     empty.expect(bytes);
     return call.work_on_body(bytes, [&] {
       for (const std::string& text : texts)
-        added.push_back(add_v3_record(call, settings, delay, empty, text));
+        added.push_back(add_v3_record(call, target.settings, delay, empty, text));
       return Outcome<>();
     });
   };
-  Outbox outbox = co_await Outbox::filled(*call.client, topic, turn, fill);
+  Outbox outbox = co_await Outbox::filled(*call.client, target.topic, turn, fill);
   const auto outcomes = co_await outbox.send(*call.client);
   std::string lines;
   auto next = outcomes.begin();
