@@ -38,6 +38,7 @@ class Budget {
   Budget(const Loop& loop, std::size_t bytes_max) : loop_(loop), bytes_max_(bytes_max), freed_(loop) {}
 
   std::size_t bytes_max() const { return bytes_max_; }
+  std::size_t held_bytes() const { return held_bytes_; }
   bool is_overdrawn() const { return held_bytes_ > bytes_max_; }
   // For work whose size shows only when it is done: it begins after this, and is counted before its next wait. So the
   // budget is overdrawn by one such work at most.

@@ -15,6 +15,7 @@ constexpr std::size_t kMemoryPerValue = 128;       // of a body, however short i
 constexpr std::size_t kMemoryPerReport = 512;      // each object of a stream gets one
 constexpr std::size_t kPieceBytesMin = 16u << 10;  // an idle stream waits for so many without counting them
 constexpr std::size_t kPieceBytesMax = 256u << 10;
+constexpr std::size_t kLargeTextsPerBudget = 16;
 
 // A body's size, as its limit counts it.
 std::size_t weight_of(std::size_t bytes, std::size_t values) {
@@ -158,10 +159,15 @@ void Body::release() {
 
 Task<Slice> Body::whole(std::size_t bytes_max) {
   co_await choose_coding();
-  co_await check_size(request_.body_bytes.value_or(0), bytes_max);
-  co_await hold_text(request_.body_bytes.value_or(kPieceBytesMin));
+  const std::size_t announced = request_.body_bytes.value_or(0);
+  co_await check_size(announced, bytes_max);
+  // A client may stall before it sends what it has announced. So a large text takes its memory ahead only while half stays free.
+  const Budget& texts = memory_.texts;
+  const bool is_held_ahead = request_.body_bytes && (announced <= texts.bytes_max() / kLargeTextsPerBudget ||
+                                                     texts.held_bytes() + announced <= texts.bytes_max() / 2);
+  co_await hold_text(is_held_ahead ? announced : kPieceBytesMin);
   Slice text;
-  if (request_.body_bytes && !inflater_) {
+  if (is_held_ahead && !inflater_) {
     const http::BodyPiece all = co_await receive(std::nullopt);
     text = all.bytes;
   } else {
