@@ -86,13 +86,16 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   request.format = co_await format_of(call);
   if (call.arguments.size() > 1) request.partition = co_await call.partition_argument(1);
   Slice body = co_await call.uncounted_body();
+  const auto usual = request.format == Embedded::kBinary ? first_usual_record(body.text()) : std::nullopt;
   // Counting the values of a large body takes a pass over it, which usual records do without.
   std::size_t values_max = 0;
-  if (request.format == Embedded::kBinary && begins_with_usual_record(body.text()))
-    values_max = co_await call.hold_for_likely_values(body);
+  if (usual) values_max = co_await call.hold_for_likely_values(body);
   if (values_max == 0) co_await call.hold_for_all_values(body);
   const TopicToWrite target = co_await topic_to_write(*call.client, call.arguments[0]);
   request.delay = co_await delay_of(call, call.arguments[0]);
+  // A usual record with a key goes straight into its batch only if the client knows the topic's rule for keys.
+  if (usual && usual->key && !request.partition && target.topic->partitions.size() > 1)
+    co_await call.client->partitioner_of(*target.topic);
   request.now_ms = call.services.loop.clock.wall_ms();
 
   std::optional<Outbox> outbox;

@@ -1,6 +1,5 @@
 #include "gateway/messages/v2_records.h"
 
-#include "gateway/calls/json_spans.h"
 #include "gateway/messages/proxy_routes.h"
 #include "kafka/job_headers.h"
 #include "sasl/crypto.h"
@@ -168,10 +167,10 @@ Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view 
   return whole ? added : whole;
 }
 
-bool begins_with_usual_record(std::string_view body) {
+std::optional<KeyAndValue> first_usual_record(std::string_view body) {
   const auto items = ArrayItems::of_first_member(body, "records");
   KeyAndValue texts;
-  return items && items->peek_key_and_value(texts) > 0;
+  return items && items->peek_key_and_value(texts) > 0 ? std::optional(texts) : std::nullopt;
 }
 
 bool add_only_usual_records(const V2Request& request, std::string_view body, std::size_t values_max,

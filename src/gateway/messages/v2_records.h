@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/calls/call.h"
+#include "gateway/calls/json_spans.h"
 #include "gateway/messages/delay.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/screening.h"
@@ -59,8 +60,8 @@ class Screening {
 Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Outbox& outbox,
                          Screening& screening);
 
-// The usual binary record has a value, perhaps a key before it, and nothing else.
-bool begins_with_usual_record(std::string_view body);
+// The usual binary record has a value, perhaps a key before it, and nothing else. None if the body begins otherwise.
+std::optional<KeyAndValue> first_usual_record(std::string_view body);
 // Returns false if the body has anything but usual binary records that the topic takes, or more than `values_max` JSON values.
 // `outbox` and `screening` are then of no more use.
 bool add_only_usual_records(const V2Request& request, std::string_view body, std::size_t values_max,
