@@ -104,7 +104,7 @@ class BinaryBodies(ProcessTest):
     def test_too_many_values_behind_a_calm_start_are_refused(self):
         self.start()
         start = json.dumps({"records": some_records(1)})[:-2]
-        body = start + ',{"key":"","value":""}' * 800_000 + "]}"
+        body = start + ',{"value":""}' * 1_600_000 + "]}"
         self.assertEqual(self.http.code("POST", "/topics/t", body, Content_Type=v2_type("binary")), 41301)
         self.assertEqual(self.http.values("t"), [])
 
