@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "posix/posix_clock.h"
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdint>
@@ -20,7 +19,6 @@ namespace kontiki::posix {
 namespace {
 
 constexpr off_t kPieceBytes = 8 << 20;
-constexpr std::int64_t kRestPerWork = 3;
 
 }  // namespace
 
@@ -41,17 +39,16 @@ void SlowRemoval::punch(std::shared_ptr<const Descriptor> file, std::vector<env:
 }
 
 void SlowRemoval::add(std::move_only_function<void()> work) {
-  ++waiting_;
+  pacer_.queued(PosixClock().monotonic_us());
   thread_.add([this, work = std::move(work)]() mutable {
-    --waiting_;
+    pacer_.begun();
     work();
   });
 }
 
 void SlowRemoval::rest(std::int64_t work_begun_us) const {
-  const std::int64_t work_us = PosixClock().monotonic_us() - work_begun_us;
-  const std::int64_t rests = std::max<std::int64_t>(kRestPerWork - waiting_, 0);
-  std::this_thread::sleep_for(std::chrono::microseconds(rests * work_us));
+  const std::int64_t rest_us = pacer_.rest_us(work_begun_us, PosixClock().monotonic_us());
+  std::this_thread::sleep_for(std::chrono::microseconds(rest_us));
 }
 
 int SlowRemoval::punch_now(int file, const std::vector<env::ByteRange>& holes) const {
@@ -95,9 +92,11 @@ void SlowRemoval::empty_now(const std::string& dir) const {
       shrink(path);
     }
     if (is_over_) return;
+    const std::int64_t begun_us = PosixClock().monotonic_us();
     if (std::remove(path.c_str()) != 0 && errno != ENOENT)
       log(LogLevel::kWarning, "cannot remove the unused file {}: {}", path,
           std::generic_category().message(errno));
+    rest(begun_us);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "env/disk.h"
 #include "posix/descriptor.h"
+#include "posix/removal_pacer.h"
 #include "posix/workers.h"
 
 #include <atomic>
@@ -37,7 +38,7 @@ class SlowRemoval {
   int punch_now(int file, const std::vector<env::ByteRange>& holes) const;
 
   std::atomic<bool> is_over_ = false;
-  std::atomic<int> waiting_ = 0;  // calls that have not begun; each shortens the pauses
+  RemovalPacer pacer_;
   Workers thread_{1, "disk-remove"};
 };
 
