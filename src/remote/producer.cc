@@ -67,7 +67,6 @@ Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int6
   std::int32_t number = unkeyed_partition_;
   if (partition) {
     const auto named = partition_in(*topic_, *partition);
-    lacks_partition_ |= !named;
     if (!named) return unexpected(named.error());
     number = named->partition;
   }
@@ -125,21 +124,6 @@ Outbox::Part& Outbox::part_for(std::int32_t partition, const Bytes* key, std::in
 void Outbox::note_packed(Part& part, std::int64_t timestamp_ms, std::size_t bytes) {
   part.records.push_back({count_++, timestamp_ms});
   bytes_expected_ -= std::min(bytes_expected_, bytes);
-}
-
-Task<Outbox> Outbox::filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill) {
-  std::optional<Outbox> outbox(std::in_place, client, topic, turn);
-  Task<> filling = fill(*outbox);
-  Outcome<> outcome = co_await attempt(filling);
-  if (outbox->lacks_partition_) {
-    const TopicRef current = co_await client.current_topic(*topic->name);
-    if (current->partitions.size() > topic->partitions.size()) {
-      filling = fill(outbox.emplace(client, current, turn));
-      outcome = co_await attempt(filling);
-    }
-  }
-  co_await std::move(outcome);
-  co_return std::move(*outbox);
 }
 
 // A broker denies the gateway's batches while their client is far above its quota. A caller would repeat all records after a

@@ -7,7 +7,6 @@
 #include "remote/outgoing_batch.h"
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -45,9 +44,6 @@ class Outbox {
   // The same without a copy of the value. It returns false, and adds nothing, if the record cannot write its value, or if
   // its partition is not known. The other add() takes such a record, or says what is wrong.
   bool add(std::optional<std::int64_t> partition, const DirectRecord& record);
-  // Calls `fill`. If that names a partition which was added since `topic` was read, it calls it again with a new Outbox.
-  using Fill = std::function<Task<>(Outbox&)>;
-  static Task<Outbox> filled(Client& client, TopicRef topic, std::size_t turn, const Fill& fill);
   // One outcome for each record. A record with the Problem kUnavailable may have been written.
   Task<std::vector<Outcome<Written>>> send(Client& client);
 
@@ -83,7 +79,6 @@ class Outbox {
   // The newest record, whose headers may follow. Without the partitioner, all records from the first key on.
   std::vector<Added> added_;
   std::size_t bytes_expected_ = 0;  // of the records that no batch has yet
-  bool lacks_partition_ = false;
   std::map<std::int32_t, Part> parts_;
   std::size_t count_ = 0;  // of the records in all parts
   std::vector<Outcome<Written>> outcomes_;

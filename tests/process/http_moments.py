@@ -42,6 +42,16 @@ class Moments(CommandTest):
                     self.assertEqual(send("t"), right[7], send.__name__)
                 self.do("topic delete t")
 
+    def test_a_record_may_name_a_partition_that_was_just_added(self):
+        self.do("topic create t -p 1")
+        self.by_v2("t")
+        self.do("topic alter t -p 2")
+        self.assertEqual(self.http.produce("t", ["v2"], partition=1)[0]["partition"], 1)
+        self.do("topic alter t -p 3")
+        record = {"partition_id": 2, "value": {"type": "STRING", "data": "v3"}}
+        path = f"/v3/clusters/{self.cluster_id}/topics/t/records"
+        self.assertEqual(self.http.post(path, record, Content_Type="application/json")["partition_id"], 2)
+
     def test_uploads_that_stall_keep_no_large_body_out(self):
         self.do("topic create t")
         length = int(self.http.ask("POST", "/topics/t", "", Content_Type=v2_type("binary"), Expect="100-continue",

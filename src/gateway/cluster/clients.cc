@@ -58,35 +58,20 @@ Task<bool> Client::is_user_deleted() {
   co_return credentials.empty();
 }
 
-namespace {
-
-struct AppliedTopic {
-  TopicId id = {};
-  std::size_t partitions = 0;
-  std::optional<metadata::TopicSettings> settings = {};  // none: the broker does not know the topic
-};
-
 Task<AppliedTopic> applied_topic(Client& client, const std::string& name) {
   return client.local_broker().ask<AppliedTopic>(
       [name](broker::Broker& broker, const Setter<AppliedTopic>& set) {
         const metadata::Topic* found = broker.shard(0).cluster().topic(name);
         if (found == nullptr) return set({});
-        set({found->id, found->partitions.size(),
+        set({found->id, found->partitions.size(), found->configs,
              broker::topic_settings(found->configs, broker.shard(0).options())});
       });
-}
-
-}  // namespace
-
-Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic) {
-  AppliedTopic applied = co_await applied_topic(client, topic);
-  co_return std::move(applied.settings);
 }
 
 Task<TopicToWrite> topic_to_write(Client& client, const std::string& name) {
   TopicRef topic = co_await client.topic_or_new(name);
   AppliedTopic applied = co_await applied_topic(client, name);
-  if (applied.settings && (applied.id != topic->topic_id || applied.partitions != topic->partitions.size())) {
+  if (applied.settings && !applied.is_described_by(topic)) {
     auto step = [&] { return client.current_topic(name); };
     topic = co_await client.insist(step);
   }

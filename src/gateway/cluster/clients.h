@@ -29,12 +29,22 @@ class Client : public remote::Client {
 };
 using ClientRef = std::shared_ptr<Client>;
 
-// As this broker applies them, whatever the user may describe. None if it does not know the topic yet.
-Task<std::optional<metadata::TopicSettings>> applied_settings(Client& client, const std::string& topic);
+// A topic as this broker applies it, whatever the user may describe.
+struct AppliedTopic {
+  TopicId id = {};
+  std::size_t partitions = 0;
+  metadata::Configs configs = {};
+  std::optional<metadata::TopicSettings> settings = {};  // none: the broker does not know the topic yet
+
+  bool is_described_by(const TopicRef& topic) const {
+    return topic != nullptr && topic->topic_id == id && topic->partitions.size() == partitions;
+  }
+};
+Task<AppliedTopic> applied_topic(Client& client, const std::string& name);
 
 struct TopicToWrite {
   TopicRef topic;
-  std::optional<metadata::TopicSettings> settings;  // as applied_settings() gives them
+  std::optional<metadata::TopicSettings> settings;  // as in AppliedTopic
 };
 // It creates the topic where the broker does so on first use. A client remembers a topic for a moment, so it asks again if this
 // broker knows of other partitions, or of a newer topic of this name.

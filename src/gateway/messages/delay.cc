@@ -34,7 +34,8 @@ Task<Delay> delay_of(Call& call, const std::string& topic) {
   const auto text = call.parameter("delay");
   if (!text) co_return Delay();
   Delay delay = co_await delay_in(*text);
-  const auto settings = co_await applied_settings(*call.client, topic);
+  const AppliedTopic applied = co_await applied_topic(*call.client, topic);
+  const auto& settings = applied.settings;
   if (!settings)
     co_await refuse(Code::kUnavailable,
                     fmt::format("This broker does not know the topic '{}' yet. Try again.", topic));

@@ -82,48 +82,10 @@ Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
 }
 
 Task<Answer> produce_v2(Call& call, std::size_t turn) {
-  V2Request request;
-  request.format = co_await format_of(call);
-  if (call.arguments.size() > 1) request.partition = co_await call.partition_argument(1);
-  Slice body = co_await call.uncounted_body();
-  const auto usual = request.format == Embedded::kBinary ? first_usual_record(body.text()) : std::nullopt;
-  // Counting the values of a large body takes a pass over it, which usual records do without.
-  std::size_t values_max = 0;
-  if (usual) values_max = co_await call.hold_for_likely_values(body);
-  if (values_max == 0) co_await call.hold_for_all_values(body);
-  const TopicToWrite target = co_await topic_to_write(*call.client, call.arguments[0]);
-  request.delay = co_await delay_of(call, call.arguments[0]);
-  // A usual record with a key goes straight into its batch only if the client knows the topic's rule for keys.
-  if (usual && usual->key && !request.partition && target.topic->partitions.size() > 1)
-    co_await call.client->partitioner_of(*target.topic);
-  request.now_ms = call.services.loop.clock.wall_ms();
-
-  std::optional<Outbox> outbox;
-  std::optional<Screening> screening;
-  const auto fill_by = [&](Outbox& empty, std::function<Outcome<>()> work) {
-    screening.emplace(target.settings, request.now_ms);
-    // Four digits of base64 are three bytes, and a record's framing may be longer than its JSON.
-    empty.expect(request.format == Embedded::kBinary ? body.size() / 5 * 4 : body.size());
-    return call.work_on_body(body.size(), std::move(work));
-  };
-  if (values_max > 0) {
-    const Task<> filling = fill_by(outbox.emplace(*call.client, target.topic, turn), [&]() -> Outcome<> {
-      if (!add_only_usual_records(request, body.text(), values_max, *outbox, *screening)) outbox.reset();
-      return {};
-    });
-    co_await filling;
-    if (!outbox) co_await call.hold_for_all_values(body);
-  }
-  if (!outbox) {
-    const Outbox::Fill fill = [&](Outbox& empty) {
-      return fill_by(empty, [&] { return add_v2_records(call, request, body.text(), empty, *screening); });
-    };
-    Outbox filled = co_await Outbox::filled(*call.client, target.topic, turn, fill);
-    outbox.emplace(std::move(filled));
-  }
-  body = {};
-  auto outcomes = screening->refusals();
-  if (outcomes.empty()) outcomes = co_await outbox->send(*call.client);
+  const Embedded format = co_await format_of(call);
+  V2Records records = co_await read_v2_records(call, format, turn);
+  auto outcomes = std::move(records.refusals);
+  if (outcomes.empty()) outcomes = co_await records.outbox.send(*call.client);
   co_return v2_report(outcomes);
 }
 
@@ -135,8 +97,8 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
   const Delay delay = co_await delay_of(call, call.arguments[0]);
   if (names_unique_id(*message, body)) {
-    const auto settings = co_await applied_settings(*call.client, call.arguments[0]);
-    co_await check_is_unique(settings);
+    const AppliedTopic applied = co_await applied_topic(*call.client, call.arguments[0]);
+    co_await check_is_unique(applied.settings);
   }
   Outbox outbox(*call.client, topic, turn);
   std::optional<std::int64_t> partition;

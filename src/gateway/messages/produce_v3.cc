@@ -79,16 +79,14 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   std::vector<Outcome<json::object>> added;
   std::size_t bytes = 0;
   for (const std::string& text : texts) bytes += text.size();
-  const Outbox::Fill fill = [&](Outbox& empty) {
-    added.clear();
-    empty.expect(bytes);
-    return call.work_on_body(bytes, [&] {
-      for (const std::string& text : texts)
-        added.push_back(add_v3_record(call, target.settings, delay, empty, text));
-      return Outcome<>();
-    });
-  };
-  Outbox outbox = co_await Outbox::filled(*call.client, target.topic, turn, fill);
+  Outbox outbox(*call.client, target.topic, turn);
+  outbox.expect(bytes);
+  const Task<> filling = call.work_on_body(bytes, [&] {
+    for (const std::string& text : texts)
+      added.push_back(add_v3_record(call, target.settings, delay, outbox, text));
+    return Outcome<>();
+  });
+  co_await filling;
   const auto outcomes = co_await outbox.send(*call.client);
   std::string lines;
   auto next = outcomes.begin();

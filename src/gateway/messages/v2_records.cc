@@ -1,6 +1,9 @@
 #include "gateway/messages/v2_records.h"
 
+#include "gateway/calls/json_spans.h"
+#include "gateway/messages/delay.h"
 #include "gateway/messages/proxy_routes.h"
+#include "gateway/messages/screening.h"
 #include "kafka/job_headers.h"
 #include "sasl/crypto.h"
 
@@ -8,10 +11,22 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <cstdint>
+#include <map>
 #include <string>
+#include <string_view>
+#include <utility>
 
 namespace kontiki::gateway {
 namespace {
+
+// The parts of a v2 request that all its records share.
+struct V2Request {
+  Embedded format = Embedded::kBinary;
+  std::optional<std::int64_t> partition = {};
+  Delay delay = {};
+  std::int64_t now_ms = 0;
+};
 
 struct V2Record {
   std::optional<std::string> key = {};
@@ -21,6 +36,53 @@ struct V2Record {
   Headers headers = {};
   std::string unique_id = {};  // empty: none
 };
+
+// Many clients send a whole request again after any status but 200. So a record that the topic can never take keeps the
+// others from being written.
+class Screening {
+ public:
+  Screening(std::optional<metadata::TopicSettings> settings, std::int64_t now_ms)
+      : settings_(std::move(settings)), now_ms_(now_ms) {}
+
+  void add(const NewRecord& record, bool has_key);
+  // A record that passes needs only count_passed(). Any other needs add().
+  bool passes(const DirectRecord& record) const {
+    return !settings_ ||
+           (surely_fits(*settings_, record.written_size()) &&
+            !objection_to_fields(*settings_, record.key().has_value(), record.timestamp_ms(), now_ms_));
+  }
+  void count_passed() { ++count_; }
+
+  const std::optional<metadata::TopicSettings>& settings() const { return settings_; }
+
+  // One for each record; none if all may be sent.
+  std::vector<Outcome<Outbox::Written>> refusals() const;
+
+ private:
+  const std::optional<metadata::TopicSettings> settings_;
+  const std::int64_t now_ms_;
+  std::size_t count_ = 0;
+  std::map<std::size_t, Problem> refused_;
+};
+
+void Screening::add(const NewRecord& record, bool has_key) {
+  const std::size_t place = count_++;
+  if (!settings_) return;
+  const auto too_large = objection_to_size(*settings_, record);
+  const auto objection =
+      too_large ? too_large : objection_to_fields(*settings_, has_key, record.timestamp_ms(), now_ms_);
+  if (objection)
+    refused_.try_emplace(
+        place, too_large ? Code::kTooLarge : Code::kBadRequest,
+        fmt::format("Record {} {}. No record of the request is written.", place, *objection));
+}
+
+std::vector<Outcome<Outbox::Written>> Screening::refusals() const {
+  if (refused_.empty()) return {};
+  std::vector<Outcome<Outbox::Written>> all(count_, unexpected(refused_.begin()->second));
+  for (const auto& [place, problem] : refused_) all[place] = unexpected(problem);
+  return all;
+}
 
 // Text that is base64 is also a valid JSON string, so the usual binary record needs no parser.
 class UsualRecords {
@@ -113,35 +175,6 @@ Outcome<> check_v2_body(Call& call, std::string_view body) {
   return check_body(error, Code::kBadRecords);
 }
 
-}  // namespace
-
-Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings) {
-  if (!settings) return refuse(Code::kUnavailable, "This broker does not know the topic yet. Try again.");
-  if (settings->queue.rules && settings->queue.rules->unique_ms > 0) return {};
-  return refuse(
-      Code::kBadRequest,
-      "unique_id needs a queue with unique_ms, and this topic would store a repeat. `kontiki queue alter --unique-for` sets it.");
-}
-
-void Screening::add(const NewRecord& record, bool has_key) {
-  const std::size_t place = count_++;
-  if (!settings_) return;
-  const auto too_large = objection_to_size(*settings_, record);
-  const auto objection =
-      too_large ? too_large : objection_to_fields(*settings_, has_key, record.timestamp_ms(), now_ms_);
-  if (objection)
-    refused_.try_emplace(
-        place, too_large ? Code::kTooLarge : Code::kBadRequest,
-        fmt::format("Record {} {}. No record of the request is written.", place, *objection));
-}
-
-std::vector<Outcome<Outbox::Written>> Screening::refusals() const {
-  if (refused_.empty()) return {};
-  std::vector<Outcome<Outbox::Written>> all(count_, unexpected(refused_.begin()->second));
-  for (const auto& [place, problem] : refused_) all[place] = unexpected(problem);
-  return all;
-}
-
 // Each record is parsed by itself, so its forms stay in the processor's cache. Only a body with other fields or with
 // an error is also parsed as a whole.
 Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Outbox& outbox,
@@ -167,12 +200,15 @@ Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view 
   return whole ? added : whole;
 }
 
+// The usual binary record has a value, perhaps a key before it, and nothing else. None if the body begins otherwise.
 std::optional<KeyAndValue> first_usual_record(std::string_view body) {
   const auto items = ArrayItems::of_first_member(body, "records");
   KeyAndValue texts;
   return items && items->peek_key_and_value(texts) > 0 ? std::optional(texts) : std::nullopt;
 }
 
+// Returns false if the body has anything but usual binary records that the topic takes, or more than `values_max` JSON values.
+// `outbox` and `screening` are then of no more use.
 bool add_only_usual_records(const V2Request& request, std::string_view body, std::size_t values_max,
                             Outbox& outbox, Screening& screening) {
   constexpr std::size_t kOuterValues = 2;  // the body and its array
@@ -180,6 +216,63 @@ bool add_only_usual_records(const V2Request& request, std::string_view body, std
   return items && values_max > kOuterValues &&
          UsualRecords(request).add(*items, values_max - kOuterValues, outbox, screening) > 0 &&
          items->ends_object();
+}
+
+Outbox outbox_for(const Client& client, TopicRef topic, std::size_t turn, Embedded format,
+                  std::size_t body_bytes) {
+  Outbox outbox(client, std::move(topic), turn);
+  // Four digits of base64 are three bytes, and a record's framing may be longer than its JSON.
+  outbox.expect(format == Embedded::kBinary ? body_bytes / 5 * 4 : body_bytes);
+  return outbox;
+}
+
+}  // namespace
+
+Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings) {
+  if (!settings) return refuse(Code::kUnavailable, "This broker does not know the topic yet. Try again.");
+  if (settings->queue.rules && settings->queue.rules->unique_ms > 0) return {};
+  return refuse(
+      Code::kBadRequest,
+      "unique_id needs a queue with unique_ms, and this topic would store a repeat. `kontiki queue alter --unique-for` sets it.");
+}
+
+Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {
+  V2Request request;
+  request.format = format;
+  if (call.arguments.size() > 1) request.partition = co_await call.partition_argument(1);
+  const Slice body = co_await call.uncounted_body();
+  const auto usual = format == Embedded::kBinary ? first_usual_record(body.text()) : std::nullopt;
+  // Counting the values of a large body takes a pass over it, which usual records do without.
+  std::size_t values_max = 0;
+  if (usual) values_max = co_await call.hold_for_likely_values(body);
+  if (values_max == 0) co_await call.hold_for_all_values(body);
+  const TopicToWrite target = co_await topic_to_write(*call.client, call.arguments[0]);
+  request.delay = co_await delay_of(call, call.arguments[0]);
+  // A usual record with a key goes straight into its batch only if the client knows the topic's rule for keys.
+  if (usual && usual->key && !request.partition && target.topic->partitions.size() > 1)
+    co_await call.client->partitioner_of(*target.topic);
+  request.now_ms = call.services.loop.clock.wall_ms();
+
+  if (values_max > 0) {
+    V2Records records{outbox_for(*call.client, target.topic, turn, format, body.size()), {}};
+    bool is_whole = false;
+    const Task<> adding = call.work_on_body(body.size(), [&] {
+      Screening screening(target.settings, request.now_ms);
+      is_whole = add_only_usual_records(request, body.text(), values_max, records.outbox, screening);
+      return Outcome<>();
+    });
+    co_await adding;
+    if (is_whole) co_return records;
+  }
+  // The memory of a failed attempt is free again before this waits for more.
+  if (values_max > 0) co_await call.hold_for_all_values(body);
+  Outbox outbox = outbox_for(*call.client, target.topic, turn, format, body.size());
+  Screening screening(target.settings, request.now_ms);
+  const Task<> adding = call.work_on_body(
+      body.size(), [&] { return add_v2_records(call, request, body.text(), outbox, screening); });
+  co_await adding;
+  V2Records records{std::move(outbox), screening.refusals()};
+  co_return records;
 }
 
 }  // namespace kontiki::gateway

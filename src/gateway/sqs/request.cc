@@ -14,19 +14,6 @@
 namespace kontiki::gateway::sqs {
 namespace {
 
-struct StoredTopic {
-  TopicId id = {};  // zero: there is none
-  std::size_t partitions = 0;
-  metadata::Configs configs = {};
-};
-
-Task<StoredTopic> stored_topic(LocalBroker& local, const std::string& name) {
-  return local.ask<StoredTopic>([name](broker::Broker& broker, const Setter<StoredTopic>& set) {
-    const metadata::Topic* topic = broker.shard(0).cluster().topic(name);
-    set(topic == nullptr ? StoredTopic() : StoredTopic{topic->id, topic->partitions.size(), topic->configs});
-  });
-}
-
 Task<std::set<std::string>> stored_queues(LocalBroker& local, const std::string& target) {
   using Names = std::set<std::string>;
   return local.ask<Names>([target](broker::Broker& broker, const Setter<Names>& set) {
@@ -54,12 +41,10 @@ Task<Queue> queue_or_letters_named(Client& client, std::string name) {
   const Task<TopicRef> describing = client.topic(name);
   const Outcome<TopicRef> described = co_await attempt(describing);
   if (!described && described.error().code != Code::kNoTopic) co_await unexpected(described.error());
-  StoredTopic stored = co_await stored_topic(client.local_broker(), name);
-  if (stored.id.is_zero()) co_await no_such_queue(name);
-  Queue queue{.name = name, .configs = std::move(stored.configs), .topic = described.value_or(nullptr)};
-  if (queue.topic == nullptr || queue.topic->topic_id != stored.id ||
-      queue.topic->partitions.size() != stored.partitions)
-    queue.topic = co_await client.current_topic(name);
+  AppliedTopic applied = co_await applied_topic(client, name);
+  if (!applied.settings) co_await no_such_queue(name);
+  Queue queue{.name = name, .configs = std::move(applied.configs), .topic = described.value_or(nullptr)};
+  if (!applied.is_described_by(queue.topic)) queue.topic = co_await client.current_topic(name);
   const auto rules = metadata::queue_rules(queue.configs);
   if (!rules && queue.setting(metadata::kTakesDeadLetters) != "true")
     co_await fault(
