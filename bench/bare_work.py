@@ -8,6 +8,7 @@ import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
+from itertools import pairwise
 from pathlib import Path
 from typing import Iterator
 
@@ -68,9 +69,12 @@ def append_bytes_per_second(files: int, seconds: float, bytes_under_way: int) ->
     return len(times) * piece_bytes / max(times)
 
 
-def appended_bytes_of_each_second(files: int, seconds: int) -> list[int]:
-    pieces = Counter(map(int, append_times(files, seconds, PIECE_BYTES)))
-    return [pieces[second] * PIECE_BYTES for second in range(seconds)]
+def steady_appends(files: int, seconds: int) -> tuple[list[int], float]:
+    """Returns the bytes of each second, and the longest time in which the disk finished no flush."""
+    times = sorted(append_times(files, seconds, PIECE_BYTES))
+    pieces = Counter(map(int, times))
+    stall = max(later - earlier for earlier, later in pairwise(times))
+    return [pieces[second] * PIECE_BYTES for second in range(seconds)], stall
 
 
 def files_in(folder: Path) -> list[Path]:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Callable
 
 import machine
-from bare_work import appended_bytes_of_each_second, copy_bytes_per_second, transfer_bytes_per_second
+from bare_work import copy_bytes_per_second, steady_appends, transfer_bytes_per_second
 from bounds import disk_bytes_per_second
 from rig import Kontiki, kontiki, series, use_folder, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
@@ -62,11 +62,15 @@ def retention(bench: Any) -> Result:
             used.append(machine.disk_bytes(tempfile.gettempdir()) / 1e9)
             print(f"  minute {minute}: {run['produced']['messages_per_second']:,.0f}/s, {used[-1]:.1f} GB", flush=True)
     ours = [[second["messages"] for second in run["produced"]["per_second"]] for run in result.runs.values()]
-    bare = [size / 3 / KIB for size in appended_bytes_of_each_second(3, len(ours) * minute_seconds)]
+    longest_wait_us = max(run["produced"]["latency_us"]["max"] for run in result.runs.values())
+    bare_bytes, stall_seconds = steady_appends(3, len(ours) * minute_seconds)
+    bare = [size / 3 / KIB for size in bare_bytes]
     bare_minutes = [bare[begin:begin + minute_seconds] for begin in range(0, len(bare), minute_seconds)]
     same = "  a bare program that only writes and flushes three copies"
     result.rows += [slowest_minute("the slowest later minute", ours, at_least=0.9), slowest_minute(same, bare_minutes),
                     slowest_second("the slowest second", ours, at_least=0.5), slowest_second(same, bare_minutes),
+                    Row("the longest wait of a producer", longest_wait_us / 1e3, "ms", stall_seconds * 1e3,
+                        "the disk's longest stall under the bare program"),
                     Row("space of three brokers, at most", max(used), "GB")]
     return result
 
