@@ -19,6 +19,8 @@ namespace kontiki::posix {
 namespace {
 
 constexpr off_t kPieceBytes = 8 << 20;
+constexpr off_t kSmallFileBytes =
+    1 << 20;  // a deleted topic may have thousands; rests would delay its large files
 
 }  // namespace
 
@@ -65,17 +67,19 @@ int SlowRemoval::punch_now(int file, const std::vector<env::ByteRange>& holes) c
   return 0;
 }
 
-// Down to what can be removed in one go. If that fails it goes as a whole.
-void SlowRemoval::shrink(const std::string& path) const {
+// Down to what can be removed in one go. If that fails it goes as a whole. Returns the bytes that are left.
+off_t SlowRemoval::shrink(const std::string& path) const {
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC));
   struct stat info{};
-  if (file.number() < 0 || ::fstat(file.number(), &info) != 0) return;
-  for (off_t size = info.st_size; size > kPieceBytes && !is_over_;) {
+  if (file.number() < 0 || ::fstat(file.number(), &info) != 0) return 0;
+  off_t size = info.st_size;
+  while (size > kPieceBytes && !is_over_) {
     const std::int64_t begun_us = PosixClock().monotonic_us();
     size -= kPieceBytes;
-    if (retried([&] { return ::ftruncate(file.number(), size); }) != 0) return;
+    if (retried([&] { return ::ftruncate(file.number(), size); }) != 0) break;
     rest(begun_us);
   }
+  return size;
 }
 
 void SlowRemoval::empty_now(const std::string& dir) const {
@@ -86,17 +90,18 @@ void SlowRemoval::empty_now(const std::string& dir) const {
     entries.push_back(*it);
   for (const auto& entry : entries) {
     const std::string path = entry.path().string();
+    off_t bytes_left = 0;
     if (entry.symlink_status(error).type() == std::filesystem::file_type::directory) {
       empty_now(path);
     } else {
-      shrink(path);
+      bytes_left = shrink(path);
     }
     if (is_over_) return;
     const std::int64_t begun_us = PosixClock().monotonic_us();
     if (std::remove(path.c_str()) != 0 && errno != ENOENT)
       log(LogLevel::kWarning, "cannot remove the unused file {}: {}", path,
           std::generic_category().message(errno));
-    rest(begun_us);
+    if (bytes_left >= kSmallFileBytes) rest(begun_us);
   }
 }
 

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <sys/types.h>
 #include <vector>
 
 namespace kontiki::posix {
@@ -33,7 +34,7 @@ class SlowRemoval {
  private:
   void add(std::move_only_function<void()> work);
   void rest(std::int64_t work_begun_us) const;
-  void shrink(const std::string& path) const;
+  off_t shrink(const std::string& path) const;
   void empty_now(const std::string& dir) const;
   int punch_now(int file, const std::vector<env::ByteRange>& holes) const;
 
