@@ -6,6 +6,7 @@
 #include "kafka/messages/incremental_alter_configs.h"
 #include "kafka/messages/list_config_resources.h"
 #include "metadata/topic_configs.h"
+#include "remote/topic_agreement.h"
 
 #include <fmt/format.h>
 
@@ -151,6 +152,7 @@ Task<std::set<std::string>> groups_with_settings(Client& client) {
 
 Task<NewTopic> create_topic(Client& client, const NewTopic& topic) {
   const auto made = co_await send_new_topic(client, topic);
+  if (!topic.only_checks) co_await await_agreement(client, topic.name);
   NewTopic chosen = topic;
   chosen.partitions = made.num_partitions;
   chosen.replication_factor = made.replication_factor;
@@ -174,6 +176,7 @@ Task<> grow_topic(Client& client, const std::string& name, std::int32_t partitio
   const auto growing = change_topics(client, request, &kafka::CreatePartitionsResponse::results,
                                      fmt::format("add partitions to '{}'", name));
   co_await growing;
+  if (!only_checks) co_await await_agreement(client, name);
 }
 
 Task<> delete_topic(Client& client, const std::string& name) {
@@ -182,6 +185,7 @@ Task<> delete_topic(Client& client, const std::string& name) {
   const auto deleting = change_topics(client, request, &kafka::DeleteTopicsResponse::responses,
                                       fmt::format("delete the topic '{}'", name));
   co_await deleting;
+  co_await await_agreement(client, name);
 }
 
 }  // namespace kontiki::remote

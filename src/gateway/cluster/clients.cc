@@ -71,9 +71,10 @@ Task<AppliedTopic> applied_topic(Client& client, const std::string& name) {
 Task<TopicToWrite> topic_to_write(Client& client, const std::string& name) {
   TopicRef topic = co_await client.topic_or_new(name);
   AppliedTopic applied = co_await applied_topic(client, name);
-  if (applied.settings && !applied.is_described_by(topic)) {
-    auto step = [&] { return client.current_topic(name); };
-    topic = co_await client.insist(step);
+  if (!applied.is_described_by(topic)) {
+    client.forget_topics();
+    topic = co_await client.topic_or_new(name);
+    applied = co_await applied_topic(client, name);
   }
   TopicToWrite found{std::move(topic), std::move(applied.settings)};
   co_return found;

@@ -47,7 +47,7 @@ struct TopicToWrite {
   std::optional<metadata::TopicSettings> settings;  // as in AppliedTopic
 };
 // It creates the topic where the broker does so on first use. A client remembers a topic for a moment, so it asks again if this
-// broker knows of other partitions, or of a newer topic of this name.
+// broker knows of other partitions, of a newer topic of this name, or of none.
 Task<TopicToWrite> topic_to_write(Client& client, const std::string& name);
 
 // All clients of a gateway. A client that is not used for a minute goes, with its connections.
