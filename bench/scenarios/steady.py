@@ -15,6 +15,7 @@ from bounds import disk_bytes_per_second
 from rig import Kontiki, kontiki, series, use_folder, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
 from scenarios.reading import KIB, MIB, PARTITIONS
+from turns import TRIES, quietest
 
 RETAINED_BYTES = 256 * MIB  # of each partition; three brokers then need about 20 GB
 MINUTES = 10
@@ -58,7 +59,8 @@ def retention(bench: Any) -> Result:
     with kontiki(3) as servers:
         create_full_log(servers, bench)
         for minute in range(1, 1 + (2 if bench.tiny else MINUTES)):
-            run = result.runs[f"minute {minute}"] = full_speed(servers, seconds=minute_seconds)
+            tries = 1 if minute == 1 else bench.repeats(TRIES)  # only the first minute begins with an empty log
+            run = result.runs[f"minute {minute}"] = quietest(lambda: full_speed(servers, seconds=minute_seconds), tries)
             used.append(machine.disk_bytes(tempfile.gettempdir()) / 1e9)
             print(f"  minute {minute}: {run['produced']['messages_per_second']:,.0f}/s, {used[-1]:.1f} GB", flush=True)
     ours = [[second["messages"] for second in run["produced"]["per_second"]] for run in result.runs.values()]
