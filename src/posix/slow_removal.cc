@@ -19,8 +19,8 @@ namespace kontiki::posix {
 namespace {
 
 constexpr off_t kPieceBytes = 8 << 20;
-constexpr off_t kSmallFileBytes =
-    1 << 20;  // a deleted topic may have thousands; rests would delay its large files
+// Smaller files get no rest. A deleted topic may have thousands, and rests would delay its large files.
+constexpr off_t kSmallFileBytes = 1 << 20;
 
 }  // namespace
 
