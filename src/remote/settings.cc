@@ -154,8 +154,8 @@ Task<NewTopic> create_topic(Client& client, const NewTopic& topic) {
   const auto made = co_await send_new_topic(client, topic);
   if (!topic.only_checks) co_await await_agreement(client, topic.name);
   NewTopic chosen = topic;
-  chosen.partitions = made.num_partitions;
-  chosen.replication_factor = made.replication_factor;
+  if (made.num_partitions > 0) chosen.partitions = made.num_partitions;
+  if (made.replication_factor > 0) chosen.replication_factor = made.replication_factor;
   co_return chosen;
 }
 

@@ -45,7 +45,8 @@ struct NewTopic {
   SettingChanges settings = {};
   bool only_checks = false;
 };
-// Returns it with the numbers that the broker chose. Creating, growing and deleting end with await_agreement().
+// Returns it with the numbers that the broker chose. A default stays -1 for a user who may not read the topic's settings.
+// Creating, growing and deleting end with await_agreement().
 Task<NewTopic> create_topic(Client& client, const NewTopic& topic);
 // The settings that a new topic of this name would get. It creates nothing.
 Task<SettingValues> default_topic_settings(Client& client, const std::string& name);

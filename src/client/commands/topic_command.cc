@@ -92,7 +92,7 @@ json::value to_json(const DescribedTopic& topic) {
           {"settings", std::move(configs)}};
 }
 
-// Until every partition of a new topic has a leader, or the time to wait for that is over.
+// Until every partition of a new topic has a leader, or the time to wait for that is over. A refusal ends it at once.
 Outcome<TopicInfo> wait_for_leaders(Session& session, const std::string& name) {
   constexpr std::chrono::milliseconds kTopicPause{50};
   const auto deadline = std::chrono::steady_clock::now() + kReachTimeout;
@@ -102,7 +102,8 @@ Outcome<TopicInfo> wait_for_leaders(Session& session, const std::string& name) {
     if (topic) {
       for (const PartitionInfo& partition : topic->partitions) is_led = is_led && partition.leader >= 0;
     }
-    if (is_led || std::chrono::steady_clock::now() >= deadline) return topic;
+    const bool is_refused = !topic && topic.error().code == ExitCode::kRefused;
+    if (is_led || is_refused || std::chrono::steady_clock::now() >= deadline) return topic;
     std::this_thread::sleep_for(kTopicPause);
   }
 }
@@ -129,16 +130,23 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
   if (auto created = create_topic(session, topic); !created)
     return unexpected(with_setting_hint(created.error(), topic.configs));
   const auto info = wait_for_leaders(session, topic.name);
-  if (!info) return unexpected(info.error());
+  // The right to create a topic does not include the right to describe it.
+  if (!info && info.error().code != ExitCode::kRefused) return unexpected(info.error());
+  const std::int64_t partitions = info ? std::ssize(info->partitions) : topic.partitions;
+  const std::int64_t replicas =
+      info ? static_cast<std::int64_t>(info->replication_factor()) : topic.replication_factor;
   if (options.json) {
     const json::value answer{{"topic", topic.name},
-                             {"partitions", info->partitions.size()},
-                             {"replication_factor", info->replication_factor()}};
+                             {"partitions", number_json(partitions)},
+                             {"replication_factor", number_json(replicas)}};
     print_json(io.out, answer);
-  } else {
+  } else if (info) {
     fmt::print(io.out, "created topic {} with {}, replication factor {}\n", topic.name,
-               count_of(info->partitions.size(), "partition"), info->replication_factor());
+               count_of(info->partitions.size(), "partition"), replicas);
     print_retention(io, session, topic.name);
+  } else {
+    fmt::print(io.out, "created topic {}\n", topic.name);
+    fmt::print(io.err, "kontiki: its partitions and retention are not known: {}\n", info.error().message);
   }
   return {};
 }
