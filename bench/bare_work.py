@@ -7,8 +7,8 @@ import tempfile
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
-from itertools import pairwise
+from contextlib import ExitStack, contextmanager, suppress
+from itertools import cycle, pairwise
 from pathlib import Path
 from typing import Iterator
 
@@ -43,38 +43,52 @@ def store(file: int, piece: memoryview, at: int) -> None:
     os.fdatasync(file)
 
 
-def append_times(files: int, seconds: float, piece_bytes: int) -> list[float]:
+class BareLogs:
     """A thread for each file appends to it past the page cache, and flushes each piece. It receives nothing.
 
-    Returns the seconds after which each piece was durable. A full file is written over, as under retention."""
-    begin = time.monotonic()
+    A full file is written over, as under retention. The files go with `stack`."""
 
-    def append(_: int) -> list[float]:
-        times: list[float] = []
-        with direct_file() as log, huge_pages() as piece:
+    def __init__(self, stack: ExitStack, files: int, file_bytes: int, piece_bytes: int = PIECE_BYTES) -> None:
+        self.places = range(0, file_bytes - piece_bytes + 1, piece_bytes)
+        self.piece_bytes = piece_bytes
+        self.logs = [(stack.enter_context(direct_file()), stack.enter_context(huge_pages()), cycle(self.places))
+                     for _ in range(files)]
+        for _, piece, _ in self.logs:
             piece.write(os.urandom(PIECE_BYTES))
-            while not times or times[-1] < seconds:
-                store(log, memoryview(piece)[:piece_bytes], len(times) % (FILE_BYTES_MAX // piece_bytes) * piece_bytes)
-                times.append(time.monotonic() - begin)
-        return times
 
-    with ThreadPoolExecutor(files) as pool:
-        return [when for times in pool.map(append, range(files)) for when in times]
+    def write(self, seconds: float) -> list[float]:
+        """Returns the seconds after which each piece was durable, in order. Each file gets at least one piece."""
+        begin = time.monotonic()
+
+        def append(log: int, piece: mmap.mmap, places: Iterator[int]) -> list[float]:
+            times: list[float] = []
+            while not times or times[-1] < seconds:
+                store(log, memoryview(piece)[:self.piece_bytes], next(places))
+                times.append(time.monotonic() - begin)
+            return times
+
+        with ThreadPoolExecutor(len(self.logs)) as pool:
+            threads = [pool.submit(append, *log) for log in self.logs]
+            return sorted(when for thread in threads for when in thread.result())
+
+    def fill(self) -> None:
+        for _ in self.places:
+            self.write(0)
+
+    def take_turn(self, seconds: int) -> tuple[list[float], float]:
+        """Returns each second's bytes for one file, and the longest time in which the disk finished no flush."""
+        times = self.write(seconds)
+        pieces = Counter(map(int, times))
+        stall = max(later - earlier for earlier, later in pairwise([0, *times]))
+        return [pieces[second] * self.piece_bytes / len(self.logs) for second in range(seconds)], stall
 
 
 def append_bytes_per_second(files: int, seconds: float, bytes_under_way: int) -> float:
     """The flushes of a majority cover no more than the clients have under way."""
     piece_bytes = min(PIECE_BYTES, -(-bytes_under_way // mmap.PAGESIZE) * mmap.PAGESIZE)
-    times = append_times(files, seconds, piece_bytes)
-    return len(times) * piece_bytes / max(times)
-
-
-def steady_appends(files: int, seconds: int) -> tuple[list[int], float]:
-    """Returns the bytes of each second, and the longest time in which the disk finished no flush."""
-    times = sorted(append_times(files, seconds, PIECE_BYTES))
-    pieces = Counter(map(int, times))
-    stall = max(later - earlier for earlier, later in pairwise(times))
-    return [pieces[second] * PIECE_BYTES for second in range(seconds)], stall
+    with ExitStack() as stack:
+        times = BareLogs(stack, files, FILE_BYTES_MAX, piece_bytes).write(seconds)
+    return len(times) * piece_bytes / times[-1]
 
 
 def files_in(folder: Path) -> list[Path]:

@@ -6,19 +6,23 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Callable
 
 import machine
-from bare_work import copy_bytes_per_second, steady_appends, transfer_bytes_per_second
+from bare_work import BareLogs, copy_bytes_per_second, transfer_bytes_per_second
 from bounds import disk_bytes_per_second
 from rig import Kontiki, kontiki, series, use_folder, wait_until
 from scenarios import Result, Row, Run, checked, median_p99_us
 from scenarios.reading import KIB, MIB, PARTITIONS
-from turns import TRIES, quietest
+from table import STOLEN_SHARE_MAX
+from turns import TRIES, quietest, stolen_share
 
 RETAINED_BYTES = 256 * MIB  # of each partition; three brokers then need about 20 GB
 MINUTES = 10
+ROUNDS_PER_MINUTE = 6  # each as long as --seconds
+BARE_SHARE = 0.3  # of a round
 BATCH = 250
 FILL_SECONDS_MAX = 300
 LOOK_SECONDS = 0.25
@@ -40,38 +44,79 @@ def full_speed(servers: Kontiki, **options: Any) -> Run:
                                       size=KIB, batch=BATCH, warmup=0, **options)))
 
 
-def slowest_minute(name: str, minutes: list[list[float]], at_least: float | None = None) -> Row:
-    """A minute has the messages of each of its seconds."""
-    first, *later = [statistics.mean(minute) for minute in minutes]
-    return Row(name, min(later), "1/s", first, "its first minute", at_least=at_least)
+def messages_by_second(run: Run) -> list[float]:
+    return [second["messages"] for second in run["produced"]["per_second"]]
 
 
 def slowest_second(name: str, minutes: list[list[float]], at_least: float | None = None) -> Row:
+    """A minute has the messages of each of its seconds."""
     seconds = [messages for minute in minutes for messages in minute]
     return Row(name, min(seconds), "1/s", statistics.median(seconds), "its median second", at_least=at_least)
+
+
+@dataclass
+class InTurns:
+    """Minutes of the brokers and of the bare program, each with the messages of its seconds."""
+
+    ours: list[list[float]] = field(default_factory=list)
+    bare: list[list[float]] = field(default_factory=list)
+    stolen_shares: list[float] = field(default_factory=list)
+    stall_seconds: float = 0  # the disk's longest under the bare program
+
+    def drift(self) -> list[Row]:
+        ours, bare = ([statistics.mean(minute) for minute in side] for side in (self.ours, self.bare))
+        slowest, fastest = ours.index(min(ours)), ours.index(max(ours))
+        return [Row("in turns with it, the slowest minute", ours[slowest], "1/s", ours[fastest], "the fastest minute"),
+                Row("  the bare program in the same two minutes", bare[slowest], "1/s", bare[fastest],
+                    "the brokers' fastest minute")]
+
+
+def take_turns_with_bare(bench: Any, servers: Kontiki, minutes: int, retained: int) -> InTurns:
+    """The speed of a virtual disk drifts, so only a bare program in the same minutes shows what the disk allows."""
+    turns = InTurns()
+    bare_seconds = math.ceil(BARE_SHARE * bench.seconds)
+    our_seconds = math.ceil((1 - BARE_SHARE) * bench.seconds)
+    with ExitStack() as stack:
+        logs = BareLogs(stack, len(servers.brokers), 4 * retained)
+        logs.fill()
+        for _ in range(minutes):
+            turns.ours.append([])
+            turns.bare.append([])
+            for _ in range(bench.repeats(ROUNDS_PER_MINUTE)):
+                run = quietest(lambda: full_speed(servers, seconds=our_seconds), bench.repeats(TRIES))
+                bare_bytes, stall_seconds = logs.take_turn(bare_seconds)
+                turns.ours[-1] += messages_by_second(run)
+                turns.bare[-1] += [size / KIB for size in bare_bytes]
+                turns.stolen_shares.append(stolen_share(run))
+                turns.stall_seconds = max(turns.stall_seconds, stall_seconds)
+    return turns
 
 
 def retention(bench: Any) -> Result:
     """Ten minutes at full speed into three brokers, while retention removes as much as comes in."""
     result = Result(plotted={"latency": []})
     used = []
-    minute_seconds = 1 if bench.tiny else math.ceil(6 * bench.seconds)
+    minutes = 2 if bench.tiny else MINUTES
+    minute_seconds = 1 if bench.tiny else math.ceil(ROUNDS_PER_MINUTE * bench.seconds)
     with kontiki(3) as servers:
-        create_full_log(servers, bench)
-        for minute in range(1, 1 + (2 if bench.tiny else MINUTES)):
+        retained = create_full_log(servers, bench)
+        for minute in range(1, 1 + minutes):
             tries = 1 if minute == 1 else bench.repeats(TRIES)  # only the first minute begins with an empty log
             run = result.runs[f"minute {minute}"] = quietest(lambda: full_speed(servers, seconds=minute_seconds), tries)
             used.append(machine.disk_bytes(tempfile.gettempdir()) / 1e9)
             print(f"  minute {minute}: {run['produced']['messages_per_second']:,.0f}/s, {used[-1]:.1f} GB", flush=True)
-    ours = [[second["messages"] for second in run["produced"]["per_second"]] for run in result.runs.values()]
+        turns = take_turns_with_bare(bench, servers, minutes, retained)
+    result.notes["in turns"] = vars(turns)
+    if statistics.median(turns.stolen_shares) > STOLEN_SHARE_MAX:
+        result.noise.append("the hypervisor disturbed most turns with the bare program")
+    ours = [messages_by_second(run) for run in result.runs.values()]
+    first, *later = map(statistics.mean, ours)
     longest_wait_us = max(run["produced"]["latency_us"]["max"] for run in result.runs.values())
-    bare_bytes, stall_seconds = steady_appends(3, len(ours) * minute_seconds)
-    bare = [size / 3 / KIB for size in bare_bytes]
-    bare_minutes = [bare[begin:begin + minute_seconds] for begin in range(0, len(bare), minute_seconds)]
-    same = "  a bare program that only writes and flushes three copies"
-    result.rows += [slowest_minute("the slowest later minute", ours, at_least=0.9), slowest_minute(same, bare_minutes),
-                    slowest_second("the slowest second", ours, at_least=0.5), slowest_second(same, bare_minutes),
-                    Row("the longest wait of a producer", longest_wait_us / 1e3, "ms", stall_seconds * 1e3,
+    result.rows += [Row("the slowest later minute", min(later), "1/s", first, "its first minute", at_least=0.9),
+                    slowest_second("the slowest second", ours, at_least=0.5),
+                    slowest_second("  a bare program that only writes and flushes three copies", turns.bare),
+                    *turns.drift(),
+                    Row("the longest wait of a producer", longest_wait_us / 1e3, "ms", turns.stall_seconds * 1e3,
                         "the disk's longest stall under the bare program"),
                     Row("space of three brokers, at most", max(used), "GB")]
     return result
