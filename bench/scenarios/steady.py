@@ -110,7 +110,7 @@ def retention(bench: Any) -> Result:
     if statistics.median(turns.stolen_shares) > STOLEN_SHARE_MAX:
         result.noise.append("the hypervisor disturbed most turns with the bare program")
     ours = [messages_by_second(run) for run in result.runs.values()]
-    first, *later = map(statistics.mean, ours)
+    first, *later = [statistics.mean(minute) for minute in ours]
     longest_wait_us = max(run["produced"]["latency_us"]["max"] for run in result.runs.values())
     result.rows += [Row("the slowest later minute", min(later), "1/s", first, "its first minute", at_least=0.9),
                     slowest_second("the slowest second", ours, at_least=0.5),
