@@ -200,6 +200,8 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
       if (fetched.next_offset != positions_[from]) moves[from] = fetched.next_offset;
     }
   }
+  for (const TopicPartition& one : outside)
+    if (is_current(one)) reset_partitions_.push_back(one);
   for (const auto& [partition, offset] : moves)
     if (is_current(partition)) positions_[partition] = offset;
   into = std::move(all);
@@ -210,6 +212,7 @@ Task<records::FetchedRecords> Reader::read(std::int64_t wait_us) {
   const Loop& loop = client_->loop();
   const std::int64_t deadline_us = loop.now_us() + wait_us;
   records::FetchedRecords fetched;
+  reset_partitions_.clear();
   do {
     trouble_.reset();
     const Task<> starting = start_fetches();

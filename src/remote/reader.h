@@ -37,6 +37,8 @@ class Reader {
   const std::map<std::string, Uuid>& topic_ids() const { return topic_ids_; }  // as that call found them
   // Waits until records come or a position moves, and advances the positions. One read at a time.
   Task<records::FetchedRecords> read(std::int64_t wait_us);
+  // The partitions whose position the last read found outside the log, and therefore reset.
+  const std::vector<TopicPartition>& reset_partitions() const { return reset_partitions_; }
   // The reason why the last read may have missed records.
   const std::optional<Problem>& trouble() const { return trouble_; }
   bool is_throttled() const { return is_throttled_; }  // by a quota, as the latest answer said
@@ -57,6 +59,7 @@ class Reader {
   Offsets positions_;
   std::map<std::string, Uuid>
       topic_ids_;  // of the positions; a fetch has only names, so no broker checks them
+  std::vector<TopicPartition> reset_partitions_;
   std::optional<Problem> trouble_;
   bool is_throttled_ = false;
   Signal answered_;

@@ -145,15 +145,22 @@ Outcome<void> save_records(Io& io, Session& session, const std::string& folder, 
     return file->write(line);
   };
   CarriedJobs carried(*ranges);
-  auto read = read_ranges(session, topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
+  const auto deleted = read_ranges(session, topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
     if (topic.has_only_waiting && !waiting.select(record)) return true;
     const bool is_carried = !topic.has_only_waiting && waiting.is_listed(record);
     if (const auto saved = is_carried ? carried.add(record) : save(to_json_line(record)); !saved)
       return unexpected(saved.error());
     return true;
   });
-  if (read) read = carried.for_each_line(save);
-  return read ? file->finish() : read;
+  if (!deleted) return unexpected(deleted.error());
+  if (*deleted > 0)
+    fmt::print(
+        io.err,
+        "kontiki: the backup lacks up to {} of topic '{}', which retention or a trim deleted meanwhile; "
+        "to save all messages, raise the retention and make a new backup\n",
+        count_of(*deleted, "message"), topic.name);
+  const auto saved = carried.for_each_line(save);
+  return saved ? file->finish() : saved;
 }
 
 Outcome<void> save_all_records(Io& io, Session& session, const std::string& folder, Manifest& manifest) {

@@ -153,10 +153,13 @@ class RestorePlanner {
       if (range.begin != 0) return holds_other_messages(topic);
       range.begin = std::max<std::int64_t>(range.end - 1, 0);
     }
-    return read_ranges(session_, topic, ranges, [&](const RecordView& record) {
+    const auto deleted = read_ranges(session_, topic, ranges, [&](const RecordView& record) {
       last_[{topic, record.partition}] = RecordPrint::of(record);
       return true;
     });
+    if (!deleted) return unexpected(deleted.error());
+    if (*deleted > 0) return holds_other_messages(topic);
+    return {};
   }
 
   Outcome<void> check_records(SavedTopic& topic) {

@@ -44,14 +44,15 @@ RecordView view_of(const rd_kafka_message_t& message) {
   return record;
 }
 
-Outcome<void> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
-                          const RecordVisitor& visit, remote::Isolation isolation) {
+Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
+                                 const RecordVisitor& visit, remote::Isolation isolation) {
   constexpr std::int32_t kRangeFetchBytes = 1 << 20;
   const std::string what = fmt::format("read topic '{}'", topic);
   remote::Reader reader(session.shared_client(), remote::kBeginning, isolation, kRangeFetchBytes);
   remote::Offsets& positions = reader.positions();
   for (const auto& [partition, range] : ranges)
     if (range.begin < range.end) positions[{topic, partition}] = range.begin;
+  std::size_t deleted = 0;
   auto heard_at = SteadyClock::now();
   while (!positions.empty()) {
     const remote::Offsets before = positions;
@@ -61,11 +62,14 @@ Outcome<void> read_ranges(Session& session, const std::string& topic, const Offs
       return failed(ExitCode::kNotFound, fmt::format("cannot {}: it was deleted and created again", what));
     for (const auto& [at, offset] : before)
       if (positions[at] < offset) return unexpected(refused(what, kafka::ErrorCode::kOffsetOutOfRange));
+    for (const remote::TopicPartition& at : reader.reset_partitions())
+      deleted +=
+          static_cast<std::size_t>(std::min(positions[at], ranges.at(at.partition).end) - before.at(at));
     for (const RecordView& record : fetched->records) {
       if (record.offset >= ranges.at(record.partition).end) continue;
       const auto goes_on = visit(record);
       if (!goes_on) return unexpected(goes_on.error());
-      if (!*goes_on) return {};
+      if (!*goes_on) return deleted;
     }
     if (positions != before || reader.is_throttled()) {
       heard_at = SteadyClock::now();
@@ -78,7 +82,7 @@ Outcome<void> read_ranges(Session& session, const std::string& topic, const Offs
     std::erase_if(positions,
                   [&](const auto& one) { return one.second >= ranges.at(one.first.partition).end; });
   }
-  return {};
+  return deleted;
 }
 
 Outcome<std::vector<std::int64_t>> offsets_of_last(Client& client, const std::string& topic,

@@ -19,11 +19,11 @@ RecordView view_of(const rd_kafka_message_t& message);
 
 // Returns whether the reading goes on.
 using RecordVisitor = std::function<Outcome<bool>(const RecordView&)>;
-// Visits the committed records of the ranges, each partition in order. Records that retention deletes meanwhile are skipped.
-// Fails if no broker sends anything for 30 s.
-Outcome<void> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
-                          const RecordVisitor& visit,
-                          remote::Isolation isolation = remote::Isolation::kCommitted);
+// Visits the committed records of the ranges, each partition in order. Returns the number of offsets that retention or a
+// trim deleted before they were read. Fails if no broker sends anything for 30 s.
+Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
+                                 const RecordVisitor& visit,
+                                 remote::Isolation isolation = remote::Isolation::kCommitted);
 
 // The offset in each partition from which it has `count` messages, or all that it has. Transactions and compaction leave
 // gaps, so the messages are read and counted. Above kMessagesSought the offsets are counted instead.
