@@ -1,6 +1,10 @@
 #include "multiraft/learner_budget.h"
 
+#include "multiraft/node.h"
+#include "multiraft/shard_parts.h"
+
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::multiraft {
 namespace {
@@ -30,8 +34,10 @@ bool LearnerBudget::is_being_filled(const Replica& replica, NodeId peer) {
 
 bool LearnerBudget::may_fill(const Replica& replica, NodeId peer) {
   if (!is_being_filled(replica, peer)) return true;
-  const std::int64_t now = clock_.monotonic_us();
-  const auto rate = static_cast<std::int64_t>(rate_ / shards_);
+  was_wanted_ = true;
+  set_filling(true);
+  const std::int64_t now = shard_.clock.monotonic_us();
+  const std::int64_t rate = static_cast<std::int64_t>(rate_) / (1 + other_shards_);
   const std::int64_t passed = std::min(now - learner_at_us_, kBurstUs);
   const std::int64_t burst = std::max<std::int64_t>(1, rate * kBurstUs / kSecondUs);
   // Whole microseconds of the rate; the rest stays for the next call.
@@ -45,6 +51,20 @@ bool LearnerBudget::may_fill(const Replica& replica, NodeId peer) {
 
 void LearnerBudget::charge(const Replica& replica, NodeId peer, std::uint64_t bytes) {
   if (is_being_filled(replica, peer)) learner_bytes_ -= static_cast<std::int64_t>(bytes);
+}
+
+void LearnerBudget::release_unused_share() {
+  if (!std::exchange(was_wanted_, false)) set_filling(false);
+}
+
+void LearnerBudget::set_filling(bool is_filling) {
+  if (std::exchange(is_filling_, is_filling) == is_filling) return;
+  for (std::size_t i = 0; i < shard_.shard_count; ++i) {
+    if (i == shard_.number) continue;
+    Shard& other = shard_.node.shard(i);
+    other.executor().post(
+        [&other, is_filling] { other.parts().learners.other_shards_ += is_filling ? 1 : -1; });
+  }
 }
 
 }  // namespace kontiki::multiraft

@@ -175,6 +175,7 @@ void Shard::upkeep() {
   parts_->early.expire(now);
   parts_->transfers.expire(now);
   parts_->repairs.release_needed();
+  parts_->learners.release_unused_share();
   // What is done to files would hold up the shard, too.
   if (!parts_->loop.is_disk_stalled()) {
     parts_->upkeep.visit_next_replicas();

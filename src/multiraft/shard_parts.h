@@ -59,7 +59,7 @@ struct ShardParts {
   Calls calls{*this};
   Leaders leaders{*this};
   EarlyMessages early{};
-  LearnerBudget learners{clock, shard_count, options.learner_bytes_per_second};
+  LearnerBudget learners{*this, options.learner_bytes_per_second};
   DiskRooms rooms{*this};
   SnapshotTransfers transfers{*this};
   LogUpkeep upkeep{*this};
