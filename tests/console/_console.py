@@ -8,7 +8,8 @@ sys.path.insert(0, str(ROOT / "tests" / "process"))
 from _cluster import wait_until  # noqa: E402
 from _commands import NOT_FOUND, CommandTest  # noqa: E402
 
-SLOW_MOVES = "--move-bytes-per-second", "64KiB"  # a reassignment lasts until the test has seen it
+# A reassignment lasts until the test has seen it. Its next step of 1 MiB comes well within a test's wait.
+SLOW_MOVES = "--move-bytes-per-second", "128KiB"
 
 
 class ConsoleTest(CommandTest):
