@@ -44,6 +44,8 @@ class Load:
 
     def applies_to(self, contender: Contender) -> bool:
         """Batches and consumers are Kafka's; the other protocols have none that compare."""
+        if contender.ends_with_turn:
+            return self.fills_the_disk
         return contender.is_kafka or (self.batch == 1 and not self.consumers)
 
     def flow(self, run: Run) -> Run:
@@ -64,7 +66,9 @@ class Field:
         self.bench = bench
         self.contenders = contenders
         self.repeat_seconds = repeat_seconds  # left for repeated turns
-        self.servers = {start: running.enter_context(start()) for start in dict.fromkeys(c.servers for c in contenders)}
+        self.lasting = [one for one in contenders if not one.ends_with_turn]
+        starts = dict.fromkeys(one.servers for one in self.lasting)
+        self.servers = {start: running.enter_context(start()) for start in starts}
         self.pids = [pid for servers in self.servers.values() for pid in servers.pids]
         self.numbers = itertools.count()
         self.topics: dict[tuple[Contender, Load], str] = {}
@@ -72,7 +76,7 @@ class Field:
     def warm(self, loads: list[Load], seconds_max: float) -> Iterator[tuple[Contender, float, bool]]:
         """Gives each contender a mix of the loads. Yields it when it is done: after how long, and is its rate level?"""
         begin = time.monotonic()
-        rates: dict[Contender, list[tuple[float, float]]] = {one: [] for one in self.contenders}
+        rates: dict[Contender, list[tuple[float, float]]] = {one: [] for one in self.lasting}
         java_seconds = 0.0
         while rates:
             for one in list(rates):
@@ -112,8 +116,13 @@ class Field:
         return self.run(contender, load, seconds, is_warm_up)
 
     def run(self, contender: Contender, load: Load, seconds: float, is_warm_up: bool) -> Run:
-        servers = self.servers[contender.servers]
-        common = {"topic": self.topic(contender, load), "no_create": True, "set": contender.set,
+        if not contender.ends_with_turn:
+            return self.run_on(self.servers[contender.servers], contender, load, seconds, is_warm_up)
+        with contender.servers() as servers:
+            return self.run_on(servers, contender, load, seconds, is_warm_up)
+
+    def run_on(self, servers: rig.Servers, contender: Contender, load: Load, seconds: float, is_warm_up: bool) -> Run:
+        common = {"topic": self.topic(servers, contender, load), "no_create": True, "set": contender.set,
                   "partitions": load.partitions, "size": load.size,
                   "watch": list(dict.fromkeys([*servers.pids, *self.pids]))}  # idle contenders are no noise
         producing = {"producers": min(load.producers, self.bench.count(load.producers)), "batch": load.batch}
@@ -129,14 +138,14 @@ class Field:
                                 warmup=0 if is_warm_up else self.bench.warmup(LEAD_SECONDS))
         if (used := machine.disk_bytes(tempfile.gettempdir())) > DISK_BYTES_MAX:
             raise OSError(f"the servers' data has grown to {used / 1e9:.0f} GB; use fewer --seconds")
-        if load.batch * load.size > 10_000:  # such a load writes gigabytes
+        if contender.is_kafka and load.batch * load.size > 10_000:  # such a load writes gigabytes
             self.command(servers, "delete", "--yes", self.topics.pop((contender, load)))
         return dict(run if is_warm_up else checked(run))
 
-    def topic(self, contender: Contender, load: Load) -> str:
+    def topic(self, servers: rig.Servers, contender: Contender, load: Load) -> str:
         """Returns when each partition has taken a message: Kafka's followers begin to fetch up to a second late."""
         if (contender, load) not in self.topics:
-            servers, name = self.servers[contender.servers], f"{load.name}{next(self.numbers)}"
+            name = f"{load.name}{next(self.numbers)}"
             if contender.is_kafka:
                 self.command(servers, "create", name, "-p", str(load.partitions), "-r", str(servers.replicas),
                              *rig.flags({"config": contender.topic_settings}))

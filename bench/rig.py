@@ -206,6 +206,11 @@ def bare_batches() -> AbstractContextManager[Servers]:
     return bare_program("bare-batches")
 
 
+def bare_appends() -> AbstractContextManager[Servers]:
+    """The same for three brokers whose files grow until the program ends (load/bare_appends.h)."""
+    return bare_program("bare-appends")
+
+
 @contextmanager
 def encrypted_bare_batches() -> Iterator[Servers]:
     settings = {"security.protocol": "SSL", "enable.ssl.certificate.verification": "false"}

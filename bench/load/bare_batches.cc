@@ -3,46 +3,33 @@
 #include "bare_answers.h"
 #include "bare_replicas.h"
 #include "bare_stream.h"
-#include "posix/direct_io.h"
+#include "huge_pages.h"
 
 #include <atomic>
 #include <csignal>
 #include <deque>
 #include <mutex>
-#include <sys/mman.h>
 #include <thread>
 #include <utility>
 
 namespace kontiki::bench {
 namespace {
 
-// A request has one huge page, since a virtual disk takes less from small ones.
+// A request has one huge page.
 class RequestPage {
  public:
-  RequestPage() : memory_(2 * kBytes) {
-    const auto address = reinterpret_cast<std::uintptr_t>(memory_.data());
-    page_ = Slice(memory_).sub((kBytes - address % kBytes) % kBytes, kBytes);
-    ::madvise(page_.writable().data(), kBytes, MADV_HUGEPAGE);  // best effort
-  }
-
   // Returns nothing at the end of the stream. The result is valid until the next call.
   Slice receive(BareStream& from) {
-    const std::span<char> room(reinterpret_cast<char*>(page_.writable().data()), kBytes);
+    const std::span<char> room(reinterpret_cast<char*>(page_.writable().data()), page_.size());
     if (!from.receive(room.first(kafka::kFrameSizeBytes))) return {};
     const std::size_t bytes = BareAnswers::frame_bytes(page_.text());
-    if (bytes > kBytes) fail(fmt::format("the bare program takes requests of at most {} bytes", kBytes));
+    if (bytes > room.size())
+      fail(fmt::format("the bare program takes requests of at most {} bytes", room.size()));
     return from.receive(room.first(bytes).subspan(kafka::kFrameSizeBytes)) ? page_.sub(0, bytes) : Slice();
   }
 
-  static std::string_view in_whole_pages(const Slice& request) {
-    const std::size_t pages = (request.size() + posix::kDirectPageBytes - 1) / posix::kDirectPageBytes;
-    return {request.text().data(), pages * posix::kDirectPageBytes};
-  }
-
  private:
-  static constexpr std::size_t kBytes = 2U << 20;
-  Buffer memory_;
-  Slice page_;
+  Slice page_ = huge_pages(1);
 };
 
 // Lives as long as the process.
@@ -60,7 +47,7 @@ class BarePartition {
   void replicate(const Slice& request) {
     const std::lock_guard leading(mutex_);
     for (Follower& follower : followers_) follower.from_leader.send(request.text());
-    log_.append(RequestPage::in_whole_pages(request));
+    log_.append(in_whole_pages(request.text()));
     acknowledged_.wait(forwarded_++);
   }
 
@@ -80,7 +67,7 @@ class BarePartition {
     BareStream stream(follower.connection.server(), tls, BareStream::Side::kServer);
     RequestPage page;
     for (std::uint32_t flushed = 0;; ++flushed) {
-      follower.log.append(RequestPage::in_whole_pages(page.receive(stream)));
+      follower.log.append(in_whole_pages(page.receive(stream).text()));
       std::uint32_t before = flushed;
       if (acknowledged_.compare_exchange_strong(before, flushed + 1)) acknowledged_.notify_one();
     }

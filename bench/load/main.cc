@@ -1,5 +1,6 @@
 // kontiki_bench: the load generator and the measure of the machine's limits. Prints one JSON object;
 // bench/run.py calls it, and a person can.
+#include "bare_appends.h"
 #include "bare_batches.h"
 #include "bare_kafka.h"
 #include "cli/command.h"
@@ -172,8 +173,9 @@ int main(int argc, char** argv) {
   CLI::App* bare = app.add_subcommand(
       "bare-kafka", "be a broker for producers that does nothing but replicate, until it is killed");
   CLI::App* batches = app.add_subcommand("bare-batches", "the same for large batches of twelve partitions");
+  CLI::App* appends = app.add_subcommand("bare-appends", "the same for three brokers whose files grow");
   std::uint16_t port = 0;
-  for (CLI::App* one : {bare, batches}) {
+  for (CLI::App* one : {bare, batches, appends}) {
     one->add_option("--folder", limits.folder, "where its logs lie");
     one->add_option("--port", port)->required();
   }
@@ -192,6 +194,7 @@ int main(int argc, char** argv) {
   if (creating->parsed()) return load.create_topic();
   if (bare->parsed()) kontiki::bench::serve_bare_kafka(limits.folder, port);
   if (batches->parsed()) kontiki::bench::serve_bare_batches(limits.folder, port, has_tls);
+  if (appends->parsed()) kontiki::bench::serve_bare_appends(limits.folder, port);
   if (tls->parsed()) {
     fmt::print("{}\n", report(measure_tls_overhead(limits)));
     return 0;
