@@ -1,7 +1,6 @@
 #include "multiraft/learner_budget.h"
 
-#include "multiraft/node.h"
-#include "multiraft/shard_parts.h"
+#include "multiraft/log_reader.h"
 
 #include <algorithm>
 #include <utility>
@@ -36,7 +35,7 @@ bool LearnerBudget::may_fill(const Replica& replica, NodeId peer) {
   if (!is_being_filled(replica, peer)) return true;
   was_wanted_ = true;
   set_filling(true);
-  const std::int64_t now = shard_.clock.monotonic_us();
+  const std::int64_t now = clock_.monotonic_us();
   const std::int64_t rate = static_cast<std::int64_t>(rate_) / (1 + other_shards_);
   const std::int64_t passed = std::min(now - learner_at_us_, kBurstUs);
   const std::int64_t burst = std::max<std::int64_t>(1, rate * kBurstUs / kSecondUs);
@@ -58,13 +57,7 @@ void LearnerBudget::release_unused_share() {
 }
 
 void LearnerBudget::set_filling(bool is_filling) {
-  if (std::exchange(is_filling_, is_filling) == is_filling) return;
-  for (std::size_t i = 0; i < shard_.shard_count; ++i) {
-    if (i == shard_.number) continue;
-    Shard& other = shard_.node.shard(i);
-    other.executor().post(
-        [&other, is_filling] { other.parts().learners.other_shards_ += is_filling ? 1 : -1; });
-  }
+  if (std::exchange(is_filling_, is_filling) != is_filling) announce_(is_filling);
 }
 
 }  // namespace kontiki::multiraft

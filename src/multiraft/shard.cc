@@ -233,6 +233,14 @@ std::size_t Shard::replicas_in_doubt() const {
   return parts_->repairs.replicas_in_doubt();
 }
 
+void ShardParts::announce_filling(bool is_filling) {
+  for (std::size_t i = 0; i < shard_count; ++i) {
+    if (i == number) continue;
+    Shard& other = node.shard(i);
+    other.executor().post([&other, is_filling] { other.parts().learners.count_other_shard(is_filling); });
+  }
+}
+
 void Shard::set_learner_bytes_per_second(std::size_t rate) {
   parts_->learners.set_rate(rate);
 }

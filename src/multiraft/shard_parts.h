@@ -59,12 +59,14 @@ struct ShardParts {
   Calls calls{*this};
   Leaders leaders{*this};
   EarlyMessages early{};
-  LearnerBudget learners{*this, options.learner_bytes_per_second};
+  LearnerBudget learners{clock, options.learner_bytes_per_second,
+                         [this](bool is_filling) { announce_filling(is_filling); }};
   DiskRooms rooms{*this};
   SnapshotTransfers transfers{*this};
   LogUpkeep upkeep{*this};
   Repairs repairs{*this};
 
+  void announce_filling(bool is_filling);
   Replica* find(LogId id) const {
     const auto at = replicas.find(id);
     return at == replicas.end() ? nullptr : at->second.get();
