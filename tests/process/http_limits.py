@@ -58,7 +58,8 @@ class Limits(ProcessTest):
                      "/queues/t/w/take", self.v3):
             self.assertEqual(self.http.code("POST", path, nested), TOO_LARGE, path)
             self.assertEqual(self.http.code("POST", path, bomb, Content_Encoding="gzip"), TOO_LARGE, path)
-        self.assertLess(peak_bytes(self.broker) - before, MEMORY // 16)
+        # Either body would take at least 64 MiB if it were unpacked or parsed whole. Huge pages round the peak up.
+        self.assertLess(peak_bytes(self.broker) - before, 48 * MIB)
 
     def test_the_text_of_a_string_counts_as_text(self):
         self.with_little_memory()
