@@ -16,6 +16,11 @@ constexpr std::int64_t kOwedBytesMax = 64 << 20;
 
 }  // namespace
 
+// The bytes that a higher rate has saved would let a whole move pass a new throttle.
+void LearnerBudget::set_rate(std::size_t rate) {
+  if (rate < std::exchange(rate_, rate)) learner_bytes_ = std::min<std::int64_t>(learner_bytes_, 0);
+}
+
 // What is written meanwhile is added to the bucket. Otherwise a replica that is written to faster than the
 // bucket fills up would leave its learners ever further behind.
 void LearnerBudget::add_proposed(const Replica& replica, std::span<const Entry> entries) {

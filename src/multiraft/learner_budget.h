@@ -21,7 +21,7 @@ class LearnerBudget {
   LearnerBudget(const env::Clock& clock, std::size_t rate, Announce announce)
       : clock_(clock), announce_(std::move(announce)), rate_(rate) {}
 
-  void set_rate(std::size_t rate) { rate_ = rate; }
+  void set_rate(std::size_t rate);
   void add_proposed(const Replica& replica, std::span<const Entry> entries);
   // Both do nothing for a voter.
   bool may_fill(const Replica& replica, NodeId peer);

@@ -5,18 +5,21 @@
 namespace kontiki::multiraft::test {
 namespace {
 
-// Node 1 has one log on each of two of its eight shards. Node 2 gets replicas of them.
+// Node 1 has logs on two of its eight shards. Node 2 gets replicas of them.
 class LearnerRate : public testing::Test {
  protected:
   static constexpr LogId kShort{5};
   static constexpr LogId kLong{6};
+  static constexpr LogId kBesideShort{13};  // on the same shard
   static constexpr int kEntriesPerSecond = 10;
   static constexpr std::size_t kEntryBytes = 100'000;
+  static constexpr std::size_t kRate = kEntriesPerSecond * kEntryBytes;
 
   LearnerRate() {
-    world_.base_options.learner_bytes_per_second = kEntriesPerSecond * kEntryBytes;
+    world_.base_options.learner_bytes_per_second = kRate;
     world_.first_members = {1};
-    world_.start_all({kShort, kLong});
+    world_.start_all({kShort, kLong, kBesideShort});
+    write(kBesideShort, 10);
     write(kShort, 10);
     write(kLong, 30);
   }
@@ -24,6 +27,11 @@ class LearnerRate : public testing::Test {
   void add_replica(LogId log) {
     world_.join(2, log, Membership{1, Term()});
     MemberChange().drive(*world_.host(1).replicas.at(log), 1, {NodeId(1), NodeId(2)});
+  }
+
+  void set_rate(std::size_t rate) {
+    Node& node = *world_.host(1).node;
+    for (std::size_t i = 0; i < node.shard_count(); ++i) node.shard(i).set_learner_bytes_per_second(rate);
   }
 
   // Counts from the start of the test.
@@ -56,6 +64,15 @@ TEST_F(LearnerRate, TwoShardsShareTheRateUntilOneHasFinished) {
   add_replica(kLong);
   EXPECT_NEAR(seconds_until_filled(kShort), 20, 3);
   EXPECT_NEAR(seconds_until_filled(kLong), 40, 3);
+}
+
+TEST_F(LearnerRate, ALowerRateHoldsAtOnce) {
+  set_rate(1000 * kRate);
+  add_replica(kShort);
+  EXPECT_LT(seconds_until_filled(kShort), 2);
+  set_rate(kRate);
+  add_replica(kBesideShort);
+  EXPECT_NEAR(seconds_until_filled(kBesideShort), 10, 2);
 }
 
 }  // namespace
