@@ -32,6 +32,7 @@ kontiki_external(rdkafka PKG rdkafka)
 kontiki_external(rdkafka++ PKG rdkafka++)  # tests/clients only
 kontiki_external(openssl PKG openssl)
 kontiki_external(curl PKG libcurl)
+kontiki_external(uring PKG liburing)
 kontiki_external(asio LINK Threads::Threads)  # Boost.Asio is headers only
 
 # Boost.Asio: compile its code once per binary is not worth a separate library yet; cut the parts that we do not use.

@@ -40,6 +40,7 @@ constexpr std::size_t kBusyWork = 4;              // tasks and events of the loo
 // A receive stops before these, so it may return few bytes although the kernel has more to tell.
 constexpr std::uint32_t kMarks = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI;
 constexpr std::size_t kAnswersInTurnMin = 16;  // in a row, of a client that waits for each answer
+static_assert(SocketCalls::kReceivedBytesMax <= ReadBuffer::kFewBytes);
 
 // A counter of all threads together. Each adds to a cache line of its own.
 class Counter {
@@ -121,7 +122,8 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     queue_.append(std::move(pieces));
     if (queue_.empty() || std::exchange(writing_, true)) return;
     // At the end of the turn, so that all that the shard sends in it leaves in one call.
-    post([this] { write_on(); });
+    if (!has_small_send()) return post([this] { write_on(); });
+    context_.post_sender([self = shared_from_this()] { self->send_with_others(); });
   }
 
   std::size_t unsent_bytes() const { return unsent_bytes_; }
@@ -213,7 +215,15 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     if ((events & (EPOLLIN | kMarks)) == 0) return;
     may_have_bytes_ = true;
     for (const Bytes reader : readers_) prefetch(reader);
-    if (waits_for_bytes_ && buffer_.size() == 0 && read_->size <= ReadBuffer::kFewBytes) try_receive();
+    if (!waits_for_bytes_ || buffer_.size() > 0 || read_->size > ReadBuffer::kFewBytes) return;
+    if (receives_much_) {
+      try_receive();
+    } else {
+      context_.socket_calls().add_receive(socket_, [this](Bytes bytes, int error) {
+        buffer_.fill(bytes);
+        after_receive(bytes.size(), SocketCalls::kReceivedBytesMax, error);
+      });
+    }
   }
 
   void ready(std::uint32_t events) override {
@@ -263,11 +273,38 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
 
   // Returns false if the kernel has nothing for the pending read.
   bool try_receive() {
-    const ssize_t n = retried([this] { return receive(); });
-    if (n < 0 && errno == EAGAIN) return false;
+    const std::size_t lacking = read_->size - read_->have;
+    const bool direct = lacking >= (read_->exact ? kDirectBytes : ReadBuffer::kBytes);
+    if (direct && read_->into.size() == 0) read_->into = Buffer(read_->size);
+    const auto space = direct ? read_->into.span().subspan(read_->have) : buffer_.free_space();
+    const ssize_t n = retried([&] { return ::recv(socket_, space.data(), space.size(), MSG_DONTWAIT); });
+    if (n <= 0) return after_receive(0, space.size(), n < 0 ? errno : 0);
+    const auto bytes = static_cast<std::size_t>(n);
+    if (direct) {
+      read_->have += bytes;
+    } else {
+      buffer_.filled(bytes);
+    }
+    return after_receive(bytes, space.size(), 0);
+  }
+
+  // Returns false if the kernel had nothing.
+  bool after_receive(std::size_t bytes, std::size_t room, int error) {
+    if (error == EAGAIN) {
+      may_have_bytes_ = false;
+      return false;
+    }
     // A peer that has ended its side may still want its answers; after an error nobody is there.
-    if (n == 0) peer_ended_ = true;
-    if (n < 0) end();
+    if (error != 0) end();
+    if (error == 0 && bytes == 0) peer_ended_ = true;
+    if (bytes == 0) return true;
+    may_have_bytes_ = has_mark_ || bytes == room;
+    receives_much_ = bytes >= SocketCalls::kReceivedBytesMax;
+    transferred.add(bytes);
+    receives_done.add(1);
+    received_bytes_ += bytes;
+    unacknowledged_ = acknowledges_at_once_;
+    answers_in_turn_ = std::exchange(has_answered_, false) ? answers_in_turn_ + 1 : 0;
     return true;
   }
 
@@ -279,32 +316,21 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     return part.size() >= all.size() / 2 ? part : Slice::copy_of(part.bytes());
   }
 
-  ssize_t receive() {
-    const std::size_t lacking = read_->size - read_->have;
-    const bool direct = lacking >= (read_->exact ? kDirectBytes : ReadBuffer::kBytes);
-    if (direct && read_->into.size() == 0) read_->into = Buffer(read_->size);
-    const auto space = direct ? read_->into.span().subspan(read_->have) : buffer_.free_space();
-    const ssize_t n = ::recv(socket_, space.data(), space.size(), MSG_DONTWAIT);
-    if (n < 0 && errno == EAGAIN) may_have_bytes_ = false;
-    if (n <= 0) return n;
-    may_have_bytes_ = has_mark_ || static_cast<std::size_t>(n) == space.size();
-    transferred.add(static_cast<std::uint64_t>(n));
-    receives_done.add(1);
-    received_bytes_ += static_cast<std::uint64_t>(n);
-    unacknowledged_ = acknowledges_at_once_;
-    answers_in_turn_ = std::exchange(has_answered_, false) ? answers_in_turn_ + 1 : 0;
-    if (direct) {
-      read_->have += static_cast<std::size_t>(n);
-    } else {
-      buffer_.filled(static_cast<std::size_t>(n));
-    }
-    return n;
-  }
-
   void finish_read(Result<Slice, NetworkError> result) {
     auto done = std::move(read_->done);
     read_.reset();
     done(std::move(result));
+  }
+
+  bool has_small_send() const { return queue_.size() == 1 && unsent_bytes_ <= ReadBuffer::kFewBytes; }
+
+  // write_on() deals with the rest of a send, and meets its error again.
+  void send_with_others() {
+    if (!has_small_send()) return write_on();
+    context_.socket_calls().add_send(socket_, queue_.front().bytes(), [this](Bytes bytes, int /*error*/) {
+      sent(bytes.size());
+      write_on();
+    });
   }
 
   void write_on() {
@@ -316,7 +342,6 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
       }
       const ssize_t n = send_some(left);
       if (n >= 0) {
-        transferred.add(static_cast<std::uint64_t>(n));
         sent(static_cast<std::size_t>(n));
         left -= static_cast<std::size_t>(n);
       } else if (errno == EAGAIN) {
@@ -348,6 +373,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   }
 
   void sent(std::size_t n) {
+    transferred.add(n);
     has_answered_ = true;
     unsent_bytes_ -= n;
     sent_of_first_ += n;
@@ -373,6 +399,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   bool is_watched_ = false;
   bool may_have_bytes_ = false;  // false: an event will tell of the next ones
   bool has_mark_ = false;        // one of kMarks was told
+  bool receives_much_ = false;   // the last receive was too large for SocketCalls
   bool waits_for_bytes_ = false;
   bool waits_for_room_ = false;
   bool acknowledges_at_once_ = false;

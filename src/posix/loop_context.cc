@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 namespace kontiki::posix {
@@ -43,6 +44,7 @@ void LoopContext::await_events() {
 void LoopContext::tell_events() {
   const bool was_due = std::exchange(is_due_, true);
   events_ = std::max(readiness_.look(), events_ * 7 / 8);
+  socket_calls_.run();
   while (!stopped() && readiness_.tell_next()) {
   }
   if (!was_due) run_posted();
@@ -67,7 +69,25 @@ void LoopContext::run_posted() {
   if (is_due_) boost::asio::post(*this, [this] { run_posted(); });
 }
 
+void LoopContext::post_sender(env::Task task) {
+  if (!get_executor().running_in_this_thread())
+    return post([this, task = std::move(task)]() mutable {
+      task();
+      socket_calls_.run();
+    });
+  if (senders_.size() % SocketCalls::kCallsMax == 0) post([this] { run_senders(); });
+  senders_.push_back(std::move(task));
+}
+
+void LoopContext::run_senders() {
+  const std::size_t count = std::min(senders_.size(), SocketCalls::kCallsMax);
+  for (std::size_t i = 0; i < count; ++i) senders_[i]();
+  socket_calls_.run();
+  senders_.erase(senders_.begin(), senders_.begin() + static_cast<std::ptrdiff_t>(count));
+}
+
 std::deque<env::Task> LoopContext::empty() {
+  std::ranges::move(std::exchange(senders_, {}), std::back_inserter(posted_));
   return std::exchange(posted_, {});
 }
 

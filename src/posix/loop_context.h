@@ -7,6 +7,7 @@
 #include "env/executor.h"
 #include "posix/durable_writes.h"
 #include "posix/readiness.h"
+#include "posix/socket_calls.h"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -24,10 +25,15 @@ class LoopContext : public boost::asio::io_context {
   LoopContext& operator=(const LoopContext&) = delete;
 
   void post(env::Task task);
+  // Like post(), but `task` may run earlier, in a row with other senders. Their socket calls are made together. A
+  // sender must not touch the socket of another one, or post a sender.
+  void post_sender(env::Task task);
+  // Only senders and Watcher::prepare() may add calls.
+  SocketCalls& socket_calls() { return socket_calls_; }
   Readiness& readiness() { return readiness_; }
   DurableWrites& durable_writes();
   // The tasks that wait, and the events that the kernel reported lately. The events of one look fade over the next ones.
-  std::size_t work() const { return posted_.size() + events_; }
+  std::size_t work() const { return posted_.size() + senders_.size() + events_; }
   // Takes out what was not run.
   std::deque<env::Task> empty();
 
@@ -35,9 +41,12 @@ class LoopContext : public boost::asio::io_context {
   void await_events();
   void tell_events();
   void run_posted();
+  void run_senders();
 
-  std::deque<env::Task> posted_;  // by the loop's own thread
-  bool is_due_ = false;           // they will be run
+  std::deque<env::Task> posted_;   // by the loop's own thread
+  bool is_due_ = false;            // they will be run
+  std::deque<env::Task> senders_;  // Invariant: one run_senders() is posted for each kCallsMax of them
+  SocketCalls socket_calls_;
   Readiness readiness_;
   boost::asio::posix::stream_descriptor has_events_;  // borrows the descriptor of readiness_
   std::size_t events_ = 0;

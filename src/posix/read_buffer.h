@@ -25,9 +25,16 @@ class ReadBuffer {
   // A few bytes are copied out. Else each of the connections that became readable together would take a whole buffer,
   // which is neither in the processor's cache nor in the allocator's.
   void filled(std::size_t n) {
+    if (n <= kFewBytes) return fill({spare().get(), n});
     end_ = n;
-    bytes_ = n <= kFewBytes ? std::make_unique_for_overwrite<std::byte[]>(n) : std::move(spare());
-    if (n <= kFewBytes) std::memcpy(bytes_.get(), spare().get(), n);
+    bytes_ = std::move(spare());
+  }
+  // Requires: it is empty, and `few` has at most kFewBytes.
+  void fill(std::span<const std::byte> few) {
+    if (few.empty()) return;
+    end_ = few.size();
+    bytes_ = std::make_unique_for_overwrite<std::byte[]>(few.size());
+    std::memcpy(bytes_.get(), few.data(), few.size());
   }
   void take(std::span<std::byte> into) {
     if (!into.empty()) std::memcpy(into.data(), bytes_.get() + begin_, into.size());

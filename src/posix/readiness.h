@@ -16,8 +16,8 @@ namespace kontiki::posix {
 class Watcher {
  public:
   virtual ~Watcher() = default;
-  // Runs for all events of a look before the first ready(), and calls no other code of the loop. The same system call
-  // for many descriptors in a row keeps the kernel's code in the processor's cache.
+  // Runs for all events of a look before the first ready(), and calls no other code of the loop. It may add socket
+  // calls, which are made before the first ready().
   virtual void prepare(std::uint32_t /*events*/) {}
   // `events` are epoll's. Each change is told once (EPOLLET).
   virtual void ready(std::uint32_t events) = 0;
