@@ -25,11 +25,11 @@ namespace {
 
 constexpr std::size_t kManySockets = (2 * SocketCalls::kCallsMax) + 9;
 
-// The system call fails on this thread from now on, as in a container that forbids it.
-void forbid(std::uint32_t system_call) {
+// The system call is forbidden on this thread from now on.
+void forbid(std::uint32_t system_call, std::uint32_t action = SECCOMP_RET_ERRNO | EPERM) {
   std::array<sock_filter, 4> filter{{{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
                                      {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, system_call},
-                                     {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | EPERM},
+                                     {BPF_RET | BPF_K, 0, 0, action},
                                      {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}}};
   const sock_fprog program{filter.size(), filter.data()};
   ASSERT_EQ(::prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L), 0);
@@ -37,6 +37,7 @@ void forbid(std::uint32_t system_call) {
 }
 
 bool has_io_uring() {
+  if (::prctl(PR_GET_SECCOMP) != 0) return false;
   io_uring ring{};
   if (io_uring_queue_init(1, &ring, IORING_SETUP_SUBMIT_ALL) != 0) return false;
   io_uring_queue_exit(&ring);
@@ -68,7 +69,8 @@ class SocketCallsTest : public testing::TestWithParam<Forbidden> {
   template <typename Work>
   void on_restricted_thread(Work work) {
     std::thread([&] {
-      if (GetParam() == Forbidden::kRing) forbid(SYS_io_uring_setup);
+      if (GetParam() == Forbidden::kRing) forbid(SYS_io_uring_setup, SECCOMP_RET_KILL_PROCESS);
+      receive_from_all();  // makes the ring, so the other filters meet it
       if (GetParam() == Forbidden::kSubmission) forbid(SYS_io_uring_enter);
       if (GetParam() == Forbidden::kSingleCalls) forbid(SYS_sendto);
       if (GetParam() == Forbidden::kSingleCalls) forbid(SYS_recvfrom);
