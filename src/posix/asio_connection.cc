@@ -233,12 +233,17 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   }
 
   void wait_readable() {
-    // The packet costs a tenth of a small request. A client that waits for each answer does not need it.
-    const bool is_spared = answers_in_turn_ >= kAnswersInTurnMin && context_.work() >= kBusyWork;
-    if (std::exchange(unacknowledged_, false) && !is_spared) acknowledge();
+    if (std::exchange(unacknowledged_, false)) acknowledge_soon();
     if (may_have_bytes_) return post([this] { read_on(); });
     waits_for_bytes_ = true;
     watch();
+  }
+
+  // The packet costs a tenth of a small request, and a client that waits for each answer does not need it. Such a client
+  // gets none from a busy shard. A quiet shard first runs the request's task, and then the sends and flush that it posts.
+  void acknowledge_soon() {
+    if (answers_in_turn_ < kAnswersInTurnMin) return acknowledge();
+    if (context_.work() < kBusyWork) post([this] { post([this] { acknowledge(); }); });
   }
 
   // Each time anew: with every answer the kernel goes back to acknowledging late.
