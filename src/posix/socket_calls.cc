@@ -55,7 +55,7 @@ void SocketCalls::run() {
   calls_.clear();
 }
 
-// Only Linux 5.18 and later know the flag. Some earlier kernels ignore MSG_DONTWAIT.
+// Kernels before 5.18 refuse IORING_SETUP_SUBMIT_ALL, so they get no ring.
 bool SocketCalls::has_ring() {
   if (ring_ != nullptr || is_ring_refused_) return ring_ != nullptr;
   auto ring = std::make_unique<io_uring>();
