@@ -39,13 +39,14 @@ bool names_unique_id(const records::RecordView& message, const std::string& body
 }
 
 void append_report(std::string& text, const Outbox::Written& written) {
+  constexpr std::ptrdiff_t kNumberBytesMax = 20;
   std::array<char, 128> room;  // the longest report has 105 bytes
   char* end = room.data();
   const auto put = [&](std::string_view words) { end += words.copy(end, words.size()); };
   put(R"({"partition":)");
-  end = std::to_chars(end, room.end(), written.partition).ptr;
+  end = std::to_chars(end, end + kNumberBytesMax, written.partition).ptr;
   put(R"(,"offset":)");
-  end = std::to_chars(end, room.end(), written.offset).ptr;
+  end = std::to_chars(end, end + kNumberBytesMax, written.offset).ptr;
   if (written.is_repeat) put(R"(,"is_repeat":true)");
   put(R"(,"error_code":null,"error":null},)");
   text.append(room.data(), static_cast<std::size_t>(end - room.data()));
