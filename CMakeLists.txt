@@ -4,6 +4,7 @@ project(kontiki LANGUAGES CXX)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(KontikiCompiler)      # language level, warnings, sanitizers, linker
 include(KontikiDependencies)  # the Debian packages as targets
+include(KontikiProfile)       # profile-guided optimisation
 include(KontikiBatch)         # files that are compiled together
 include(KontikiModule)        # kontiki_module, kontiki_test, ...
 include(KontikiCommit)        # kontiki_commit
@@ -41,6 +42,7 @@ kontiki_module(gateway LIBS json zlib pugixml COLD *.cc HOT calls/json_spans.cc 
 kontiki_module(server LIBS spdlog cli11 yaml json COLD *.cc)
 kontiki_module(main LIBS cli11 EXECUTABLE kontiki)
 kontiki_commit(kontiki)
+kontiki_profile_program(kontiki)
 kontiki_console(kontiki_gateway)
 if(KONTIKI_SANITIZE AND NOT KONTIKI_FUZZ)
   # No simulation runs these, so optimising them would take longer than their tests.

@@ -11,6 +11,11 @@ DESTDIR ?=
 STATES ?= 60000000
 FILES ?= $(wildcard src tests bench)
 PRESET ?= release
+# The broker that is installed, packed and measured: tuned, or release, which is quicker to build.
+BUILD = tuned
+$(if $(filter tuned release,$(BUILD)),,$(error BUILD is "$(BUILD)". It must be tuned or release))
+# The tests of `make test-tuned`.
+LABELS = crossings|chaos
 # The bare systems of tools/in_system.sh.
 SYSTEMS ?= build/systems
 # ON: a file that you edit is compiled by itself, not in a batch (docs/hacking.md).
@@ -18,7 +23,7 @@ EDITED_ALONE ?= ON
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
-.PHONY: tar-arm64 image deploy-test settings-page test-other-builds
+.PHONY: tar-arm64 image deploy-test settings-page test-other-builds release tuned test-tuned
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
@@ -29,12 +34,14 @@ help:
 	@echo 'make run                 build and start a broker on localhost:9092, data in $(DATA) (ARGS=... adds options)'
 	@echo 'make install PREFIX=dir  build and install it (default /usr/local; docs/installing.md)'
 	@echo 'make package             build a Debian package;   make tar: an archive for any Linux; both into build/packages'
+	@echo 'make tuned               build the profile-guided broker of install, package, tar, image and bench (BUILD=release: they do without)'
 	@echo 'make tar-arm64           cross-compile that archive for arm64, in a Debian 12 of its own; needs root'
 	@echo 'make image               build a container image into build/packages, without a Docker daemon'
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and docs/start with the real tools; needs root (ONLY=chart)'
 	@echo 'make settings-page       write the tables of docs/settings.md from the code'
 	@echo 'make test                build with and without sanitizers and run all tests'
 	@echo 'make test-other-builds   run the unit tests again in the release build, and a few scripts under the thread sanitizer'
+	@echo 'make test-tuned          pack the profile-guided broker, and run tests with real processes against it (LABELS=process)'
 	@echo 'make sim SEED=n          run the simulator with one seed'
 	@echo 'make sim-soak MINUTES=m run fresh seeds on all cores for that long'
 	@echo 'make explore             explore every state of small raft groups (STATES=n of each, ARGS="--scenario NAME")'
@@ -58,26 +65,31 @@ run: setup-build
 build: setup-build
 	@$(call build,$(PRESET),$(TARGETS))
 
-install: setup-build setup-package
+release: setup-build
 	@$(call build,release,kontiki)
-	@packaging/install.sh build/release/kontiki "$(PREFIX)" "$(DESTDIR)"
 
-package: setup-build setup-package
-	@$(call build,release,kontiki)
-	@packaging/deb.sh build/release/kontiki build/packages
+tuned: setup-build setup-package
+	@$(call build,release,kontiki kontiki_bench)
+	@$(call build,training,kontiki)
+	@KONTIKI=build/release/kontiki flock build/tuned.lock python3 -B bench/train.py build/training build/tuned
+	@$(call build,tuned,kontiki)
 
-tar: setup-build setup-package
-	@$(call build,release,kontiki)
-	@packaging/tar.sh build/release/kontiki build/packages
+install: setup-package $(BUILD)
+	@packaging/install.sh build/$(BUILD)/kontiki "$(PREFIX)" "$(DESTDIR)"
+
+package: setup-package $(BUILD)
+	@packaging/deb.sh build/$(BUILD)/kontiki build/packages
+
+tar: setup-package $(BUILD)
+	@packaging/tar.sh build/$(BUILD)/kontiki build/packages
 
 tar-arm64:
 	@./setup.sh chroot
 	@packaging/arm64.sh $(SYSTEMS)/arm64 build/packages $(JOBS)
 
-image: setup-build setup-package
+image: setup-package $(BUILD)
 	@./setup.sh image
-	@$(call build,release,kontiki)
-	@packaging/image.sh build/release/kontiki build/packages
+	@packaging/image.sh build/$(BUILD)/kontiki build/packages
 
 deploy-test: setup-build setup-test setup-clients
 	@./setup.sh deploy
@@ -103,6 +115,11 @@ test-other-builds: setup-build setup-test
 	@ctest --preset release -j $(JOBS) -L '^unit$$'
 	@$(call build,tsan,kontiki)
 	@ctest --preset tsan -j $(JOBS) -L sanitized
+
+test-tuned: setup-test tuned
+	@$(call build,release,kontiki_programs)
+	@KONTIKI=$(CURDIR)/build/tuned/kontiki /usr/bin/python3 -B tests/packaging/installed.py
+	@KONTIKI_BROKER=$(CURDIR)/build/tuned/kontiki ctest --preset release -j $$(($(JOBS) + 1)) -L '$(LABELS)'
 
 sim: setup-build setup-test
 	@$(call build,release,kontiki_sim_main)
@@ -154,9 +171,9 @@ beside-kafka: setup-build setup-test setup-clients
 	  KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/kafka/$$test.py || exit; done
 
 # Debian's own Python, for which python3-matplotlib is.
-bench: setup-build setup-test setup-bench
-	@$(call build,release,kontiki kontiki_bench)
-	@/usr/bin/python3 -B bench/run.py $(ARGS)
+bench: setup-test setup-bench $(BUILD)
+	@$(call build,release,kontiki_bench)
+	@KONTIKI=$${KONTIKI:-$(CURDIR)/build/$(BUILD)/kontiki} /usr/bin/python3 -B bench/run.py $(ARGS)
 
 demo: setup-build
 	@$(call build,release,kontiki kontiki_demo)

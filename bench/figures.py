@@ -28,8 +28,9 @@ def rows(result: dict[str, Any]) -> Iterator[str]:
 def section(report: dict[str, Any], name: str, has_plot: bool) -> Iterator[str]:
     machine, result = report["machine"], report["scenarios"][name]
     yield f"## {name}\n"
+    build = " The brokers are the tuned build." if report.get("build") == "tuned" else ""
     yield f"Brokers and client share one machine: {machine['cores']} cores of {machine['processor']}, " \
-        f"{machine['memory_bytes'] / 2**30:.0f} GiB.\n"
+        f"{machine['memory_bytes'] / 2**30:.0f} GiB.{build}\n"
     yield f"    {report['command']}\n"
     if has_plot:
         yield f"![Messages per second of each contender]({name}.svg)\n"

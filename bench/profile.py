@@ -125,7 +125,6 @@ def main():
     options = parse()
     if not shutil.which("perf"):
         sys.exit("profile.py: there is no perf; install Debian's linux-perf")
-    os.environ.setdefault("KONTIKI_BENCH", str(rig.ROOT / "build/release/kontiki_bench"))
     out = Path(options.out or rig.ROOT / f"build/bench/profile-{options.path}.svg")
     out.parent.mkdir(parents=True, exist_ok=True)
     rig.use_folder(rig.ROOT / "build/bench-data")

@@ -28,7 +28,7 @@ COUNTERS = ("kontiki_wal_flushes_total", "kontiki_wal_flushed_bytes_total", "kon
 
 
 def program():
-    return os.environ.get("KONTIKI_BENCH", str(Path(os.environ["KONTIKI"]).parent / "kontiki_bench"))
+    return os.environ.get("KONTIKI_BENCH", str(ROOT / "build/release/kontiki_bench"))
 
 
 def call(*words, seconds=LOAD_GRACE_SECONDS, yields=False, client_config=None):

@@ -7,7 +7,7 @@
 set(KONTIKI_BATCH 80 CACHE STRING "about how many files are compiled together; 1: each by itself")
 option(KONTIKI_EDITED_ALONE "compile each file by itself that differs from git's HEAD" OFF)
 
-if(KONTIKI_EDITED_ALONE)
+if(KONTIKI_EDITED_ALONE AND NOT KONTIKI_PROFILE)  # the counts of a profile belong to one set of batches
   execute_process(COMMAND git status --porcelain --no-renames --untracked-files=all -- *.cc
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE status ERROR_QUIET)
   string(REGEX MATCHALL "[^ \n]+\\.cc" changed "${status}")
