@@ -99,7 +99,10 @@ def count_with(shard_count: int, bench: Any) -> dict[str, Count]:
         servers.create_topic("first", shard_count)
         time.sleep(bench.warmup(SETTLE_SECONDS))
         servers.host.kontiki("topic", "delete", "first", "--yes", "-b", servers.addresses)
-        return {name: counted(servers, work) for name, work in works(servers, bench, shard_count).items()}
+        counts = {name: counted(servers, work) for name, work in works(servers, bench, shard_count).items()}
+        if shard_count > 1 and not any(count.messages for count in counts.values()):
+            raise RuntimeError("callgrind saw no call of Mailbox::put(); the broker needs its symbols and that call")
+        return counts
     finally:
         host.remove()
 
