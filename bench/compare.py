@@ -64,7 +64,7 @@ def measure(options, broker, out):
     words = [*(word for name in options.scenario for word in ("--scenario", name)), "--seconds", str(options.seconds),
              "--limit-seconds", "0.05", "--out", str(out), "--no-plots", *(["--tiny"] if options.tiny else [])]
     subprocess.run([sys.executable, "-B", ROOT / "bench/run.py", *words], check=True, stdout=subprocess.DEVNULL,
-                   env={**os.environ, "KONTIKI": str(broker), "KONTIKI_BENCH": str(ROOT / "build/release/kontiki_bench")})
+                   env={**os.environ, "KONTIKI": str(broker)})
     return json.loads((out / "results.json").read_text())
 
 
@@ -89,7 +89,7 @@ def in_turns(options, brokers):
     subprocess.run([sys.executable, "-B", ROOT / "bench/run.py", "--scenario", "other_build", "--limit-seconds", "0.05",
                     "--out", BUILD, "--no-plots", *(["--tiny"] if options.tiny else [])], check=True,
                    env={**os.environ, "KONTIKI": str(brokers[1]), "KONTIKI_OTHER": str(brokers[0]),
-                        "KONTIKI_OTHER_NAME": options.commits[0], "KONTIKI_BENCH": str(ROOT / "build/release/kontiki_bench")})
+                        "KONTIKI_OTHER_NAME": options.commits[0]})
     save(json.loads((BUILD / "results.json").read_text()))
     return 0
 
