@@ -20,6 +20,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "topic ids in requests, transactions 2, groups that change protocol, rules for groups of users, quotas, "
     "the list of clients, reading from followers",
     "one commit less for transactions that follow each other at once",
+    "more settings of topics and queues",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 

@@ -28,7 +28,7 @@ inline constexpr std::uint32_t kLevelOfGroupPrincipals = 5;  // also of address 
 inline constexpr std::uint32_t kLevelOfQuotas = 5;
 inline constexpr std::uint32_t kLevelOfFollowerReads = 5;
 inline constexpr std::uint32_t kLevelOfReservedTransactions = 6;
-inline constexpr std::uint32_t kLevelMax = 6;  // known to this program
+inline constexpr std::uint32_t kLevelMax = 7;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.
 std::string_view features_of_level(std::uint32_t level);
