@@ -1,22 +1,53 @@
 #include "remote/queue_json.h"
 
-namespace kontiki::remote {
+#include "metadata/queue_configs.h"
 
+#include <string>
+
+namespace kontiki::remote {
+namespace {
+
+using metadata::QueueRule;
 using records::number_json;
 
+records::json::value rule_json(const QueueRule& rule, const std::string& value) {
+  if (rule.form == QueueRule::Form::kSwitch) return value == "true";
+  if (rule.form != QueueRule::Form::kTopic) return number_json(std::stoll(value));
+  if (value.empty()) return nullptr;
+  return records::json::string(value);
+}
+
+std::string rule_in(const QueueRule& rule, const records::JsonFields& fields) {
+  const bool is_null = !fields.has(rule.json);
+  if (rule.form == QueueRule::Form::kTopic) return is_null ? "" : std::string(fields.text(rule.json));
+  if (rule.form == QueueRule::Form::kSwitch) {
+    if (is_null) fields.reject(rule.json, "true or false");
+    return fields.flag(rule.json) ? "true" : "false";
+  }
+  if (is_null && !rule.no_limit.empty()) return "-1";
+  return std::to_string(fields.number(rule.json, rule.lowest(), rule.config.max));
+}
+
+}  // namespace
+
+std::string queue_rule_fields() {
+  std::string names;
+  for (const QueueRule& rule : metadata::queue_rule_table())
+    names.append(names.empty() ? "" : " ").append(rule.json);
+  return names;
+}
+
+SettingChanges queue_rules_in(const records::json::object& body, const records::JsonFields& fields) {
+  SettingChanges rules;
+  for (const QueueRule& rule : metadata::queue_rule_table())
+    if (body.contains(rule.json)) rules[std::string(rule.config.name)] = rule_in(rule, fields);
+  return rules;
+}
+
 records::json::object queue_json(const Queue& queue) {
-  const metadata::QueueRules& rules = queue.rules;
-  records::json::object shown{{"name", queue.name},
-                              {"partitions", queue.partitions},
-                              {"paused", rules.is_paused},
-                              {"tries", number_json(rules.tries)},
-                              {"backoff_ms", rules.backoff_ms},
-                              {"backoff_max_ms", rules.backoff_max_ms},
-                              {"lock_ms", rules.lock_ms},
-                              {"ordered", rules.is_ordered},
-                              {"unique_ms", rules.unique_ms},
-                              {"dead_letters", nullptr}};
-  if (!rules.dead_letter_topic.empty()) shown["dead_letters"] = rules.dead_letter_topic;
+  records::json::object shown{{"name", queue.name}, {"partitions", queue.partitions}};
+  for (const QueueRule& rule : metadata::queue_rule_table())
+    if (rule.has_field()) shown[rule.json] = rule_json(rule, rule.value_in(queue.rules));
   return shown;
 }
 

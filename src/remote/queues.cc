@@ -113,20 +113,9 @@ Task<> refuse_existing(Client& client, const std::string& name, bool adopts) {
 }  // namespace
 
 Outcome<SettingChanges> settings_of(const QueueChange& change) {
-  SettingChanges settings;
-  const auto add = [&](std::string_view name, const auto& value) {
-    if (value) settings[std::string(name)] = fmt::format("{}", *value);
-  };
-  add(metadata::kQueueTries, change.tries);
-  add(metadata::kQueueBackoff, change.backoff_ms);
-  add(metadata::kQueueBackoffMax, change.backoff_max_ms);
-  add(metadata::kQueueLock, change.lock_ms);
-  add(metadata::kQueueOrdered, change.is_ordered);
-  add(metadata::kQueueUnique, change.unique_ms);
-  add(metadata::kQueuePaused, change.is_paused);
-  add(metadata::kQueueDeadLetters, change.dead_letter_topic);
-  add("retention.finished.ms", change.keep_ms);
-  if (change.keep_ms) settings["retention.ms"] = "-1";  // it would end them sooner
+  SettingChanges settings = change.rules;
+  if (settings.contains(std::string(metadata::kRetentionFinished)))
+    settings["retention.ms"] = "-1";  // it would end finished jobs sooner
   for (const auto& [name, value] : change.settings)
     if (!settings.emplace(name, value).second || name == metadata::kQueueEnable)
       return refuse(Code::kBadRequest,
@@ -170,6 +159,12 @@ Task<Queue> create_queue(Client& client, const NewQueue& wanted) {
 Task<Queue> alter_queue(Client& client, const std::string& name, const QueueChange& change) {
   co_await find_queue(client, name);
   co_return co_await change_topic(client, name, change, false);
+}
+
+Task<Queue> set_paused(Client& client, const std::string& name, bool is_paused) {
+  QueueChange change;
+  change.rules[std::string(metadata::kQueuePaused)] = is_paused ? "true" : "false";
+  co_return co_await alter_queue(client, name, change);
 }
 
 Task<Queue> find_queue(Client& client, const std::string& name) {

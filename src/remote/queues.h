@@ -20,17 +20,9 @@ struct Queue {
   metadata::QueueRules rules = {};
 };
 
-// What a user chooses. A field without a value keeps its default, or stays as it is.
+// What a user chooses. A rule that is left out keeps its default, or stays as it is.
 struct QueueChange {
-  std::optional<std::int32_t> tries = {};  // or metadata::kUnlimitedTries
-  std::optional<std::int64_t> backoff_ms = {};
-  std::optional<std::int64_t> backoff_max_ms = {};
-  std::optional<std::int64_t> lock_ms = {};
-  std::optional<bool> is_ordered = {};
-  std::optional<std::int64_t> unique_ms = {};
-  std::optional<std::int64_t> keep_ms = {};  // of finished jobs; -1: for ever
-  std::optional<bool> is_paused = {};
-  std::optional<std::string> dead_letter_topic = {};  // a topic or a queue; empty: none
+  SettingChanges rules = {};  // settings of metadata::queue_rule_table()
   std::optional<std::int32_t> partitions = {};
   SettingChanges settings = {};  // further settings of the topic
 };
@@ -42,11 +34,12 @@ struct NewQueue {
   bool adopts = false;                   // the topic exists, and becomes a queue
 };
 
-// The change as settings of the topic. Fails if a field and `settings` name the same one.
+// The change as settings of the topic. Fails if `rules` and `settings` name the same one.
 Outcome<SettingChanges> settings_of(const QueueChange& change);
 // Code::kTopicExists if there is a topic or queue of that name; Code::kConflict if a consumer group has it.
 Task<Queue> create_queue(Client& client, const NewQueue& wanted);
 Task<Queue> alter_queue(Client& client, const std::string& name, const QueueChange& change);
+Task<Queue> set_paused(Client& client, const std::string& name, bool is_paused);
 
 // Both take only the right to describe the topic. Code::kNoTopic if there is none, or if it is not a queue.
 Task<Queue> find_queue(Client& client, const std::string& name);

@@ -4,6 +4,7 @@
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/queue_flags.h"
+#include "client/commands/queue_rule_text.h"
 #include "client/commands/queue_work.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
@@ -40,22 +41,12 @@ std::string age_of_jobs(const remote::JobCounts& counts) {
 }
 
 void print_rules(Io& io, const remote::Queue& queue) {
-  const metadata::QueueRules& rules = queue.rules;
   const auto line = [&](std::string_view name, const std::string& value) {
-    fmt::print(io.out, "  {:<14}{}\n", name, value);
+    fmt::print(io.out, "  {:<13} {}\n", name, value);
   };
   line("partitions", std::to_string(queue.partitions));
-  line("tries", rules.tries == metadata::kUnlimitedTries ? "unlimited" : std::to_string(rules.tries));
-  std::string backoff = rules.backoff_ms == 0 ? "none" : cli::duration_text(rules.backoff_ms);
-  if (rules.backoff_ms > 0 && rules.backoff_max_ms > rules.backoff_ms)
-    backoff += ".." + cli::duration_text(rules.backoff_max_ms);
-  line("backoff", backoff);
-  line("lock", cli::duration_text(rules.lock_ms));
-  line("dead letters",
-       rules.dead_letter_topic.empty() ? "none: failed jobs are dropped" : rules.dead_letter_topic);
-  if (rules.is_ordered) line("ordered", "by key");
-  if (rules.unique_ms > 0) line("unique for", cli::duration_text(rules.unique_ms));
-  if (rules.is_paused) line("paused", fmt::format("until `kontiki queue resume {}`", queue.name));
+  for (const metadata::QueueRule& rule : metadata::queue_rule_table())
+    if (is_worth_showing(rule, queue.rules)) line(rule_label(rule), rule_text(rule, queue));
 }
 
 Outcome<void> print_change(Io& io, const Outcome<remote::Queue>& queue, std::string_view verb, bool as_json) {
@@ -92,8 +83,7 @@ Outcome<void> run_queue_alter(Io& io, Session& session, const QueueOptions& opti
 
 template <bool kPauses>
 Outcome<void> run_queue_pause(Io& io, Session& session, const QueueOptions& options) {
-  const remote::QueueChange change{.is_paused = kPauses};
-  const auto queue = run_on_queue(session, remote::alter_queue(session.client(), options.name, change),
+  const auto queue = run_on_queue(session, remote::set_paused(session.client(), options.name, kPauses),
                                   kPauses ? "pause" : "resume", options);
   if (!queue || options.json) return print_change(io, queue, "", true);
   fmt::print(io.out, "{} queue {}\n", kPauses ? "paused" : "resumed", options.name);

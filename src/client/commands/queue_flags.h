@@ -7,7 +7,7 @@
 namespace kontiki::client {
 
 struct QueueFlags {
-  remote::QueueChange rules = {};
+  remote::QueueChange chosen = {};
   NamedValues settings = {};
 
   Outcome<remote::QueueChange> change() const;

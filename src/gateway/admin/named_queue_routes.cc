@@ -1,7 +1,6 @@
 // Queues: their list and counts; making, changing, purging, pausing and deleting them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
-#include "metadata/group_configs.h"
 #include "remote/queue_json.h"
 
 #include <fmt/format.h>
@@ -12,35 +11,13 @@
 namespace kontiki::gateway {
 namespace {
 
-constexpr std::string_view kQueueFields =
-    "tries backoff_ms backoff_max_ms lock_ms ordered unique_ms keep_ms paused dead_letters partitions settings";
+std::string queue_change_fields() {
+  return remote::queue_rule_fields() + " partitions settings";
+}
 
-// A null means "no limit" or "none", as in the answers.
 remote::QueueChange queue_change_in(const json::value& body, const JsonFields& fields) {
-  const auto is_null = [&](std::string_view name) {
-    return body.get_object().contains(name) && !fields.has(name);
-  };
-  const auto is_given = [&](std::string_view name) { return body.get_object().contains(name); };
-  const auto time = [&](std::string_view name) {
-    return is_given(name) ? std::optional(fields.number(name, 0, metadata::kHalfADayMs)) : std::nullopt;
-  };
-  const auto flag = [&](std::string_view name) {
-    if (is_null(name)) fields.reject(name, "true or false");
-    return is_given(name) ? std::optional(fields.flag(name)) : std::nullopt;
-  };
-  remote::QueueChange change{.backoff_ms = time("backoff_ms"),
-                             .backoff_max_ms = time("backoff_max_ms"),
-                             .lock_ms = time("lock_ms"),
-                             .is_ordered = flag("ordered"),
-                             .unique_ms = time("unique_ms"),
-                             .is_paused = flag("paused")};
-  if (is_given("tries"))
-    change.tries = is_null("tries") ? metadata::kUnlimitedTries
-                                    : static_cast<std::int32_t>(fields.number("tries", 1, 1000));
-  if (is_given("keep_ms")) change.keep_ms = is_null("keep_ms") ? -1 : fields.number("keep_ms", 0, INT64_MAX);
-  if (is_given("dead_letters"))
-    change.dead_letter_topic = is_null("dead_letters") ? "" : fields.text("dead_letters");
-  if (is_given("partitions"))
+  remote::QueueChange change{.rules = remote::queue_rules_in(body.get_object(), fields)};
+  if (body.get_object().contains("partitions"))
     change.partitions = static_cast<std::int32_t>(fields.number("partitions", 1, INT32_MAX));
   if (fields.has("settings")) change.settings = settings_in(fields);
   return change;
@@ -66,7 +43,7 @@ Task<Answer> show_queue(Call& call) {
 }
 
 Task<Answer> make_queue(Call& call) {
-  const std::string known = fmt::format("name adopt replication_factor {}", kQueueFields);
+  const std::string known = "name adopt replication_factor " + queue_change_fields();
   const json::value body = co_await call.json_body(known);
   std::string error;
   const JsonFields fields(body, error);
@@ -83,7 +60,8 @@ Task<Answer> make_queue(Call& call) {
 }
 
 Task<Answer> change_queue(Call& call) {
-  const json::value body = co_await call.json_body(kQueueFields);
+  const std::string known = queue_change_fields();
+  const json::value body = co_await call.json_body(known);
   std::string error;
   const remote::QueueChange change = queue_change_in(body, JsonFields(body, error));
   co_await check_body(error);
@@ -94,8 +72,7 @@ Task<Answer> change_queue(Call& call) {
 
 Task<Answer> pause_queue(Call& call, bool is_paused) {
   co_await call.json_body("");
-  const remote::QueueChange change{.is_paused = is_paused};
-  const remote::Queue queue = co_await remote::alter_queue(*call.client, call.arguments[0], change);
+  const remote::Queue queue = co_await remote::set_paused(*call.client, call.arguments[0], is_paused);
   co_return Answer(remote::queue_json(queue));
 }
 

@@ -1,0 +1,110 @@
+// The settings that a user chooses for a queue. docs/hacking.md says how to add one.
+#include "metadata/group_configs.h"
+#include "metadata/queue_configs.h"
+
+#include <limits>
+#include <vector>
+
+namespace kontiki::metadata {
+namespace {
+
+TopicConfig number_config(std::string_view name, std::string_view value, std::int64_t min, std::int64_t max,
+                          std::string_view text) {
+  const bool is_long = max > std::numeric_limits<std::int32_t>::max();
+  return {name, is_long ? ConfigType::kLong : ConfigType::kInt, value, text, min, max};
+}
+
+TopicConfig switch_config(std::string_view name, std::string_view text) {
+  return {name, ConfigType::kBoolean, "false", text};
+}
+
+using RuleForm = QueueRule::Form;
+
+}  // namespace
+
+std::span<const QueueRule> queue_rule_table() {
+  static const std::vector<QueueRule> kRules = {
+      {.config =
+           number_config(kQueueTries, "5", kUnlimitedTries, 1'000,
+                         "How often a job is handed out before it becomes a dead letter. -1: unlimited."),
+       .form = RuleForm::kCount,
+       .field = &QueueRules::tries,
+       .json = "tries",
+       .flag = "--tries N",
+       .help = "tries before a job becomes a dead letter: 1 to 1000, or unlimited",
+       .no_limit = "unlimited"},
+      {.config = number_config(
+           kQueueBackoff, "1000", 0, kHalfADayMs,
+           "The wait after a job's first failed try. It grows with each further try. 0: no wait."),
+       .form = RuleForm::kWaits,
+       .field = &QueueRules::backoff_ms,
+       .json = "backoff_ms",
+       .flag = "--backoff FIRST..LAST",
+       .help = "waits between tries; one duration is a fixed wait, and 0 is none",
+       .state = "none"},
+      {.config = number_config(
+           kQueueBackoffMax, "300000", 0, kHalfADayMs,
+           "The longest wait between two tries of a job. The wait before the last try is this long."),
+       .form = RuleForm::kDuration,
+       .field = &QueueRules::backoff_max_ms,
+       .json = "backoff_max_ms"},
+      {.config = number_config(kQueueLock, "30000", 0, kHalfADayMs,
+                               "How long a worker may work on a job before another worker gets it."),
+       .form = RuleForm::kDuration,
+       .field = &QueueRules::lock_ms,
+       .json = "lock_ms",
+       .flag = "--lock DURATION",
+       .help = "time for a job before another worker gets it",
+       .flag_min_ms = 1'000},
+      {.config = number_config(
+           kRetentionFinished, "-1", -1, std::numeric_limits<std::int64_t>::max(),
+           "Like retention.ms, for records that all share groups have finished. -1: not sooner."),
+       .form = RuleForm::kDuration,
+       .json = "keep_ms",
+       .flag = "--keep DURATION",
+       .help = "age at which finished jobs are deleted, or forever",
+       .no_limit = "forever",
+       .initial = "1m"},
+      {.config =
+           {kQueueDeadLetters, ConfigType::kString, "",
+            "The topic or queue for copies of the jobs that were rejected, expired or tried too often. A queue "
+            "without this setting gets dlq.NAME. Empty: such jobs are dropped."},
+       .form = RuleForm::kTopic,
+       .field = &QueueRules::dead_letter_topic,
+       .json = "dead_letters",
+       .flag = "--dead-letters TOPIC",
+       .help = "topic or queue for dead letters",
+       .off_flag = "--no-dead-letters",
+       .off_help = "drop a job after its last try",
+       .initial = "dlq.NAME",
+       .state = "none: failed jobs are dropped"},
+      {.config = switch_config(
+           kQueueOrdered, "Whether a job is handed out only when every earlier job of its key is finished."),
+       .form = RuleForm::kSwitch,
+       .field = &QueueRules::is_ordered,
+       .json = "ordered",
+       .flag = "--ordered",
+       .help = "hand out a job only when every earlier job of its key is finished",
+       .off_flag = "--unordered",
+       .off_help = "hand out jobs whatever their keys, as a new queue does",
+       .state = "by key"},
+      {.config = number_config(
+           kQueueUnique, "0", 0, kHalfADayMs,
+           "A job is not stored if a job with its id came within this time. 0: repeats are stored."),
+       .form = RuleForm::kDuration,
+       .field = &QueueRules::unique_ms,
+       .json = "unique_ms",
+       .flag = "--unique-for DURATION",
+       .help = "drop a job whose id came within this time",
+       .initial = "0, which takes repeats"},
+      {.config = switch_config(kQueuePaused,
+                               "Whether workers get no jobs. The queue still takes new jobs and verdicts."),
+       .form = RuleForm::kSwitch,
+       .field = &QueueRules::is_paused,
+       .json = "paused",
+       .state = "until `kontiki queue resume {}`"},
+  };
+  return kRules;
+}
+
+}  // namespace kontiki::metadata
