@@ -1,8 +1,9 @@
-// The version of this build, as `kontiki version` and the logs say it.
+// The version of this build, as `kontiki version` and the logs say it. docs/upgrading.md says how it counts.
+// `make format` copies it into the chart, the compose file and the manual (tools/version.py).
 #pragma once
 
 namespace kontiki::cli {
 
-inline constexpr const char* kVersion = "0.1.0";
+inline constexpr const char* kVersion = "0.2.0";
 
 }  // namespace kontiki::cli

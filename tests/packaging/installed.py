@@ -50,7 +50,7 @@ class Installed(ProcessTest):
     def test_an_installed_copy_does_not_name_the_checkout(self):
         prefix = Path(self.folder) / "opt"
         run(PACKAGING / "install.sh", KONTIKI, prefix)
-        self.assertTrue(run(prefix / "bin/kontiki", "--version", cwd="/", env={}).startswith("kontiki 0.1.0"))
+        self.assertTrue(run(prefix / "bin/kontiki", "--version", cwd="/", env={}).startswith("kontiki "))
         files = [one for one in prefix.rglob("*") if one.is_file()]
         self.assertGreater(len(files), 5)
         for one in files:

@@ -15,8 +15,9 @@ TEST(LevelTable, TheManualHasARowForEachLevel) {
   std::ifstream manual(support::source_dir() / "docs" / "upgrading.md");
   std::uint32_t level = 0;
   for (std::string line; level <= kLevelMax && std::getline(manual, line);) {
-    if (!line.starts_with("| " + std::to_string(level) + " |")) continue;
-    EXPECT_TRUE(line.ends_with("| " + std::string(features_of_level(level)) + " |")) << line;
+    const std::string cell = " | " + std::to_string(level) + " | ";
+    if (!line.contains(cell)) continue;
+    EXPECT_TRUE(line.contains(cell + std::string(features_of_level(level)) + " |")) << line;
     ++level;
   }
   EXPECT_EQ(level, kLevelMax + 1);

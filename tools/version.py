@@ -1,0 +1,73 @@
+#!/usr/bin/env python3
+"""The version is set in src/cli/version.h alone. Helm and Compose cannot read it there, so their files get copies.
+
+    tools/version.py            fails if a copy differs, or if the number does not follow the feature level
+    tools/version.py --write    renews the copies
+"""
+import re
+import sys
+from pathlib import Path
+
+NUMBER = r"\d+\.\d+\.\d+"
+# The text before each copy.
+COPIES = {
+    "packaging/chart/Chart.yaml": r"^version: |^appVersion: ",
+    "packaging/compose.yaml": r"localhost/kontiki:",
+    "docs/installing.md": r"localhost/kontiki:|packages/kontiki-",
+}
+# Version 0.2 has level 7. The middle part rises with each further level.
+LEVEL_MINUS_MIDDLE = 5
+
+
+def constant(file: Path, pattern: str) -> str:
+    found = re.search(pattern, file.read_text())
+    if not found:
+        sys.exit(f"version.py: {file} has no text that matches {pattern}")
+    return found[1]
+
+
+def version_of(root: Path) -> str:
+    return constant(root / "src/cli/version.h", f'kVersion = "({NUMBER})"')
+
+
+def renewed(root: Path) -> dict[Path, str]:
+    """The right text of each file whose copy differs."""
+    version = version_of(root)
+    texts = {}
+    for name, before in COPIES.items():
+        old = (root / name).read_text()
+        new, count = re.subn(f"(?m)({before}){NUMBER}", rf"\g<1>{version}", old)
+        if count == 0:
+            sys.exit(f"version.py: {name} has no version behind {before}; correct COPIES")
+        if new != old:
+            texts[root / name] = new
+    return texts
+
+
+def problems(root: Path) -> list[str]:
+    version = version_of(root)
+    level = int(constant(root / "src/metadata/levels.h", r"kLevelMax = (\d+)"))
+    found = [f"{file.relative_to(root)} does not name version {version}; run `make format`" for file in renewed(root)]
+    middle = level - LEVEL_MINUS_MIDDLE
+    if int(version.split(".")[1]) != middle:
+        found.append(f"src/cli/version.h has {version}, but feature level {level} needs the middle part {middle}")
+    if f"\n| {version} | {level} |" not in (root / "docs/upgrading.md").read_text():
+        found.append(f"docs/upgrading.md has no row for version {version} with level {level}; add it to the table")
+    return found
+
+
+def main() -> int:
+    root = Path(__file__).resolve().parent.parent
+    if sys.argv[1:] not in ([], ["--write"]):
+        sys.exit(__doc__)
+    if sys.argv[1:]:
+        for file, text in renewed(root).items():
+            file.write_text(text)
+    found = problems(root)
+    for problem in found:
+        print(problem)
+    return 1 if found else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
