@@ -13,4 +13,5 @@ inside=("$(dirname "$0")/../tools/in_system.sh" bookworm "$system")
 archive=$("${inside[@]}" packaging/tar.sh build/arm64/kontiki build/packages)
 mkdir -p "$folder"
 mv "$system$archive" "$folder/"
+cp -r "$system${archive%/*}/symbols" "$folder/"
 realpath "$folder/${archive##*/}"

@@ -53,4 +53,5 @@ Description: durable, distributed message queue
 END
 package=$folder/kontiki_${version}_$architecture.deb
 dpkg-deb --root-owner-group -Zxz --build "$root" "$package" >/dev/null
+./symbols.sh "$binary" "$folder"
 echo "$package"

@@ -50,4 +50,5 @@ builder config --user "$user:$user" --env PATH=/bin --env KONTIKI_DATA=/var/lib/
 builder commit --quiet --format docker "$container" "docker-archive:$work/image.tar:localhost/kontiki:$version" >/dev/null
 image=$folder/kontiki-$version-image.tar
 mv "$work/image.tar" "$image"
+./symbols.sh "$binary" "$folder"
 echo "$image"

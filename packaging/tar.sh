@@ -50,4 +50,5 @@ exec "\$here/lib/${loader##*/}" --inhibit-cache --library-path "\$here/lib" --ar
 END
 chmod 755 "$root/kontiki"
 tar -C "$work" --owner=0 --group=0 --sort=name -cJf "$folder/$name.tar.xz" "$name"
+OBJCOPY=$processor-linux-gnu-objcopy ./symbols.sh "$binary" "$folder"
 echo "$folder/$name.tar.xz"
