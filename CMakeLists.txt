@@ -63,10 +63,9 @@ enable_testing()
 kontiki_add_tests()
 kontiki_bench_tests()
 
-# The programs that `make test` needs of the release build.
+# The programs that the tests with real processes need of the release build.
 add_custom_target(kontiki_programs)
-foreach(program kontiki kontiki_demo kontiki_verifier kontiki_client_librdkafka kontiki_bench kontiki_sim_main
-    kontiki_explore test_posix)
+foreach(program kontiki kontiki_demo kontiki_verifier kontiki_client_librdkafka kontiki_bench)
   if(TARGET ${program})
     add_dependencies(kontiki_programs ${program})
   endif()

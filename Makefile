@@ -5,15 +5,22 @@ DATA ?= ./kontiki-data
 SEED ?= 1
 SECONDS ?= 60
 MINUTES ?= 10
-VERSION ?= b2995b6 1b495fe
+# The released versions, oldest first.
+BEFORE_QUEUES = b2995b6 1b495fe
+RELEASES = $(BEFORE_QUEUES) ca227f1
+VERSION ?= $(RELEASES)
 PREFIX ?= /usr/local
 DESTDIR ?=
 STATES ?= 60000000
 FILES ?= $(wildcard src tests bench)
 PRESET ?= release
 # The broker that is installed, packed and measured: tuned, or release, which is quicker to build.
-BUILD = tuned
-$(if $(filter tuned release,$(BUILD)),,$(error BUILD is "$(BUILD)". It must be tuned or release))
+BUILD =
+$(if $(filter-out tuned release,$(BUILD)),$(error BUILD is "$(BUILD)". It must be tuned or release))
+INSTALLED = $(or $(BUILD),release)
+PACKED = $(or $(BUILD),tuned)
+# The tests of `make test`. `make test-all` adds all others.
+FIRST_TESTS = ^(unit|sim|process|house)$$
 # The tests of `make test-tuned`.
 LABELS = crossings|chaos
 # The bare systems of tools/in_system.sh.
@@ -23,7 +30,7 @@ EDITED_ALONE ?= ON
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
-.PHONY: tar-arm64 image deploy-test settings-page test-other-builds release tuned test-tuned
+.PHONY: tar-arm64 image deploy-test settings-page test-all sanitizer-builds release tuned test-tuned release-check
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
@@ -32,21 +39,22 @@ build = mkdir -p build && flock build/$(1).lock sh -c \
 
 help:
 	@echo 'make run                 build and start a broker on localhost:9092, data in $(DATA) (ARGS=... adds options)'
-	@echo 'make install PREFIX=dir  build and install it (default /usr/local; docs/installing.md)'
+	@echo 'make install PREFIX=dir  build and install it (default /usr/local; BUILD=tuned: the broker of the packages)'
 	@echo 'make package             build a Debian package;   make tar: an archive for any Linux; both into build/packages'
-	@echo 'make tuned               build the profile-guided broker of install, package, tar, image and bench (BUILD=release: they do without)'
+	@echo 'make tuned               build the profile-guided broker of package, tar, image and bench (BUILD=release: they do without)'
 	@echo 'make tar-arm64           cross-compile that archive for arm64, in a Debian 12 of its own; needs root'
 	@echo 'make image               build a container image into build/packages, without a Docker daemon'
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and docs/start with the real tools; needs root (ONLY=chart)'
 	@echo 'make settings-page       write the tables of docs/settings.md from the code'
-	@echo 'make test                build with and without sanitizers and run all tests'
-	@echo 'make test-other-builds   run the unit tests again in the release build, and a few scripts under the thread sanitizer'
+	@echo 'make test                run the unit, simulator and process tests on the build of make run'
+	@echo 'make test-all            the same, then crossings, console, packages, clients, chaos, and the sanitizers'
+	@echo 'make release-check       the slow checks before a release: test-tuned, released, clients and mutants'
 	@echo 'make test-tuned          pack the profile-guided broker, and run tests with real processes against it (LABELS=process)'
 	@echo 'make sim SEED=n          run the simulator with one seed'
 	@echo 'make sim-soak MINUTES=m run fresh seeds on all cores for that long'
 	@echo 'make explore             explore every state of small raft groups (STATES=n of each, ARGS="--scenario NAME")'
 	@echo 'make mutants             break the code on purpose, see that a test notices (ONLY=name)'
-	@echo 'make released            build each released version once, and replace it broker by broker under load (VERSION=1b495fe: one)'
+	@echo 'make released            build each released version once, and replace it broker by broker under load (VERSION=newest, or a commit)'
 	@echo 'make fuzz SECONDS=n      run each fuzzer (FUZZ=name: one) for that long'
 	@echo 'make chaos SECONDS=n     cut links, break disks and kill brokers of a real cluster, at random for that long'
 	@echo 'make clients             real Kafka clients against three brokers: every client, every scenario (ONLY="kafkajs ...")'
@@ -74,22 +82,22 @@ tuned: setup-build setup-package
 	@KONTIKI=build/release/kontiki flock build/tuned.lock python3 -B bench/train.py build/training build/tuned
 	@$(call build,tuned,kontiki)
 
-install: setup-package $(BUILD)
-	@packaging/install.sh build/$(BUILD)/kontiki "$(PREFIX)" "$(DESTDIR)"
+install: setup-package $(INSTALLED)
+	@packaging/install.sh build/$(INSTALLED)/kontiki "$(PREFIX)" "$(DESTDIR)"
 
-package: setup-package $(BUILD)
-	@packaging/deb.sh build/$(BUILD)/kontiki build/packages
+package: setup-package $(PACKED)
+	@packaging/deb.sh build/$(PACKED)/kontiki build/packages
 
-tar: setup-package $(BUILD)
-	@packaging/tar.sh build/$(BUILD)/kontiki build/packages
+tar: setup-package $(PACKED)
+	@packaging/tar.sh build/$(PACKED)/kontiki build/packages
 
 tar-arm64:
 	@./setup.sh chroot
 	@packaging/arm64.sh $(SYSTEMS)/arm64 build/packages $(JOBS)
 
-image: setup-package $(BUILD)
+image: setup-package $(PACKED)
 	@./setup.sh image
-	@packaging/image.sh build/$(BUILD)/kontiki build/packages
+	@packaging/image.sh build/$(PACKED)/kontiki build/packages
 
 deploy-test: setup-build setup-test setup-clients
 	@./setup.sh deploy
@@ -102,19 +110,25 @@ settings-page: setup-build
 	@sed -i '/^`make settings-page`/q' docs/settings.md
 	@build/release/kontiki server --list-settings >>docs/settings.md
 
-# Unit tests run under the address sanitizer. That build runs beside the tests with real processes, at the lowest priority.
 test: setup-build setup-test
-	@$(call build,release,kontiki_programs)
-	@nice -n 19 $(MAKE) --no-print-directory build PRESET=debug TARGETS="kontiki_tests kontiki" >build/sanitizers.log 2>&1 & \
-	  ctest --preset release -j $$(($(JOBS) + 1)) -LE '^unit$$'; tested=$$?; \
-	  wait $$! || { cat build/sanitizers.log; exit 1; }; exit $$tested
-	@ctest --preset debug -j $(JOBS)
+	@$(call build,release,kontiki kontiki_verifier kontiki_tests)
+	@ctest --preset release -j $$(($(JOBS) + 1)) -L '$(FIRST_TESTS)'
 
-test-other-builds: setup-build setup-test
+# The tests with real processes mostly wait, so the sanitizers are built beside them, at the lowest priority.
+test-all: test
 	@$(call build,release,)
-	@ctest --preset release -j $(JOBS) -L '^unit$$'
-	@$(call build,tsan,kontiki)
+	@nice -n 19 $(MAKE) --no-print-directory sanitizer-builds >build/sanitizers.log 2>&1 & \
+	  ctest --preset release -j $$(($(JOBS) + 1)) -LE '$(FIRST_TESTS)'; tested=$$?; \
+	  wait $$! || { cat build/sanitizers.log; exit 1; }; exit $$tested
+	@ctest --preset debug -j $$(($(JOBS) + 1))
 	@ctest --preset tsan -j $(JOBS) -L sanitized
+
+sanitizer-builds: setup-build setup-test
+	@$(call build,debug,kontiki_tests kontiki)
+	@$(call build,tsan,kontiki)
+
+release-check:
+	@for check in test-tuned released clients mutants; do $(MAKE) --no-print-directory $$check || exit; done
 
 test-tuned: setup-test tuned
 	@$(call build,release,kontiki_programs)
@@ -139,9 +153,10 @@ mutants: setup-build setup-test
 
 released: setup-build setup-test
 	@$(call build,release,kontiki kontiki_verifier)
-	@for version in $(VERSION); do \
-	    tests/released/build.sh $$version && RELEASED=build/released/$$version/kontiki KONTIKI=build/release/kontiki \
-	        /usr/bin/python3 -B tests/released/upgrade.py || exit; \
+	@export KONTIKI=$(CURDIR)/build/release/kontiki; for version in $(VERSION:newest=$(lastword $(RELEASES))); do \
+	  export RELEASED=build/released/$$version-quick/kontiki; \
+	  tests/released/build.sh --quick $$version && /usr/bin/python3 -B tests/released/upgrade.py || exit; \
+	  case " $(BEFORE_QUEUES) " in *" $$version "*) ;; *) /usr/bin/python3 -B tests/released/upgrade_queues.py || exit ;; esac; \
 	done
 
 fuzz: setup-build setup-test
@@ -171,9 +186,9 @@ beside-kafka: setup-build setup-test setup-clients
 	  KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/kafka/$$test.py || exit; done
 
 # Debian's own Python, for which python3-matplotlib is.
-bench: setup-test setup-bench $(BUILD)
+bench: setup-test setup-bench $(PACKED)
 	@$(call build,release,kontiki_bench)
-	@KONTIKI=$${KONTIKI:-$(CURDIR)/build/$(BUILD)/kontiki} /usr/bin/python3 -B bench/run.py $(ARGS)
+	@KONTIKI=$${KONTIKI:-$(CURDIR)/build/$(PACKED)/kontiki} /usr/bin/python3 -B bench/run.py $(ARGS)
 
 demo: setup-build
 	@$(call build,release,kontiki kontiki_demo)
@@ -181,6 +196,7 @@ demo: setup-build
 
 format: setup-test
 	@tools/format.sh write $(FILES)
+	@python3 -B tools/version.py --write
 
 format-check: setup-test
 	@tools/format.sh check $(FILES)
@@ -188,6 +204,7 @@ format-check: setup-test
 check: format-check
 	@python3 -B tools/check_layers.py
 	@python3 -B tools/tidy.py
+	@python3 -B tools/version.py
 	@python3 -B -m unittest discover -q -s tools -p '*_test.py'
 
 tidy: setup-build setup-test

@@ -20,7 +20,7 @@ SEED = int(os.environ.get("CHAOS_SEED", str(random.SystemRandom().randrange(10**
 
 
 def scenario(name, section, text, quick=False):
-    """Registers a function of a Run as the proof of a capability; quick: a part of `make test`."""
+    """Registers a function of a Run as the proof of a capability; quick: a part of `make test-all`."""
     def register(function):
         SCENARIOS.append((name, section, text, quick, function))
         return function

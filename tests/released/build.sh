@@ -1,10 +1,20 @@
 #!/usr/bin/env bash
 # Builds a released version once: tests/released/build.sh b2995b6 makes build/released/b2995b6/kontiki.
+# With --quick before the version, the folder is b2995b6-quick and nothing is optimised. That suits tests, not benchmarks.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+suffix=
+options=()
+if [[ ${1:-} == --quick ]]; then
+    shift
+    suffix=-quick
+    # The last -O counts, so this one stands behind the flags of each file.
+    options=(-DCMAKE_CXX_COMPILER=clang++-19
+        "-DCMAKE_CXX_COMPILE_OBJECT=<CMAKE_CXX_COMPILER> <DEFINES> <INCLUDES> <FLAGS> -O0 -o <OBJECT> -c <SOURCE>")
+fi
 version=${1:?say which version: a commit}
-folder=build/released/$version
+folder=build/released/$version$suffix
 if [[ -x $folder/kontiki ]]; then
     exit 0
 fi
@@ -17,6 +27,6 @@ source=$PWD/$folder/source
 git worktree remove --force "$source" 2>/dev/null || rm -rf "$source"
 trap 'git worktree remove --force "$source"' EXIT
 git worktree add -q --detach "$source" "$version"
-cmake -S "$source" --preset release --log-level=WARNING >/dev/null
+cmake -S "$source" --preset release --log-level=WARNING "${options[@]}" >/dev/null
 cmake --build "$source/build/release" -j "${JOBS:-$(nproc)}" --target kontiki
 mv "$source/build/release/kontiki" "$folder/"

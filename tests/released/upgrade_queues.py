@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""Three brokers of a release with queues get this version, one after the other, while jobs are sent and done.
+
+    RELEASED=build/released/ca227f1/kontiki KONTIKI=build/release/kontiki python3 -B tests/released/upgrade_queues.py
+"""
+import itertools
+import threading
+import unittest
+
+from upgrade import RELEASED
+from _cluster import HANG_SECONDS, KONTIKI, wait_until
+from _commands import CommandTest
+
+KEYS = "abcdefgh"
+ROUNDS_MAX = 10_000
+# A job's value is its key and its number. Each key's job 0 is rejected, and so becomes a dead letter.
+WORK = 'job=$(cat); echo "$job" >>done; test "${job#?}" != 0 || exit 65'
+
+
+class UpgradeQueues(CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.all = self.use(*self.make_brokers(1, 2, 3))
+        for broker in self.all:
+            broker.binary = RELEASED
+            broker.start()
+        for broker in self.all:
+            broker.wait_ready()
+        self.wait_for_brokers(self.all, 3)
+        self.rounds = 0
+        self.has_ended = threading.Event()
+
+    def send_jobs(self):
+        while self.rounds < ROUNDS_MAX and not self.has_ended.wait(0.2):
+            self.do("produce jobs --key-delimiter :", stdin="".join(f"{key}:{key}{self.rounds}\n" for key in KEYS))
+            self.rounds += 1
+
+    def done(self):
+        file = self.home / "done"
+        return file.read_text().split() if file.exists() else []
+
+    def wait_for_work(self):
+        last = f"{KEYS[-1]}{self.rounds + 1}"
+        wait_until("a new job is done", lambda: last in self.done(), HANG_SECONDS)
+
+    def replace_all(self):
+        for broker in self.all:
+            self.wait_for_work()
+            broker.stop()
+            broker.binary = KONTIKI
+            broker.start()
+            broker.wait_ready()
+            self.wait_in_step(self.all, "jobs", 3, seconds=HANG_SECONDS)
+        health = self.ask("cluster health --wait")
+        self.assertEqual(health["level_held_back_by"], [])
+        self.wait_for_work()
+
+    def test_each_job_is_done_in_order_and_letters_ids_and_delays_stay(self):
+        self.do("queue create jobs --ordered --partitions 3 --lock 5s --backoff 1ms --tries 100")
+        self.do("queue create mail --unique-for 1h")
+        self.do("produce mail --id one", stdin="first\n")
+        self.do("produce mail --delay 1h", stdin="later\n")
+        self.spawn("queue work jobs --exec", WORK)
+        with self.background(self.send_jobs):
+            try:
+                self.replace_all()
+            finally:
+                self.has_ended.set()
+        wait_until("all jobs are done", lambda: len(set(self.done())) == self.rounds * len(KEYS), HANG_SECONDS)
+        for key in KEYS:  # a job may come twice in a row
+            numbers = [number for number, _ in itertools.groupby(int(one[1:]) for one in self.done() if one[0] == key)]
+            self.assertEqual(numbers, list(range(self.rounds)), key)
+        self.assertCountEqual(self.values("dlq.jobs"), [f"{key}0" for key in KEYS])
+        self.do("produce mail --id one", stdin="repeat\n")
+        self.assertEqual(self.values("mail"), ["first", "later"])
+        self.assertEqual(len(self.ask("topic delayed mail")["messages"]), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
