@@ -1,7 +1,7 @@
 // PartitionHost: a queue with queue.unique.ms takes the repeats out of its producers' batches.
 
+#include "broker/intake/unique_batch.h"
 #include "broker/replicas/partition_host.h"
-#include "broker/replicas/unique_batch.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/group_configs.h"
 

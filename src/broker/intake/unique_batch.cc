@@ -1,4 +1,4 @@
-#include "broker/replicas/unique_batch.h"
+#include "broker/intake/unique_batch.h"
 
 #include "base/check.h"
 #include "kafka/compression.h"
