@@ -86,47 +86,19 @@ TimestampRange TimestampRange::of(const PartitionConfig& config, std::int64_t no
           saturated_sum(now_ms, config.message_timestamp_after_max_ms)};
 }
 
-// Sets `newest` to the time by which records expire and are found: what the records say, not the header,
-// which some clients get wrong. The records of a compressed batch stay closed here; its header speaks for
-// them, or, where that says nothing, the latest that they can be. Who looks for a time too early in the log
-// misses nothing.
-std::optional<Admission> refused_by_time(const RecordBatchView& batch,
-                                         const std::optional<RecordBatchView::Times>& times,
-                                         const PartitionConfig& config, std::int64_t now_ms,
-                                         std::int64_t& newest) {
-  const auto refuse = [](std::vector<std::int32_t> records, std::string message) {
-    Admission refusal = refused(AdmitError::kInvalidTimestamp, std::move(message));
-    refusal.bad_records = std::move(records);
-    return refusal;
-  };
-  if (batch.is_log_append_time())
-    return refuse({0}, "only the broker may set the timestamp type to log append time");
-  if (config.timestamp_type == TimestampType::kLogAppendTime) return std::nullopt;
-  const auto range = TimestampRange::of(config, now_ms);
-  std::optional<std::int64_t> bad;  // the first one
-  std::vector<std::int32_t> places;
-  if (batch.codec() == Codec::kNone) {
-    if (!times) return std::nullopt;
-    newest = std::max(newest, times->newest);
-    if (range.has(times->oldest) && range.has(times->newest)) return std::nullopt;
-    batch.for_each([&](const RecordBatchView::Record& record) {
-      if (range.has(record.timestamp)) return true;
-      if (!bad) bad = record.timestamp;
-      note_bad_record(places, record.offset_delta);
-      return true;
-    });
-  } else {
-    const std::int64_t first = batch.base_timestamp(), last = batch.max_timestamp();
-    newest = std::max(first, last == -1 && first != -1 ? now_ms : last);
-    if (!range.has(first)) {
-      bad = first;
-      places = {0};
-    } else if (!range.has(last)) {
-      bad = last;  // one of them
-    }
-  }
-  if (!bad) return std::nullopt;
-  return refuse(std::move(places), range.why_not(*bad));
+// The two timestamps that admit() judges. They come from the records, since some clients get the header wrong. The
+// records of a compressed batch stay closed here, so its header speaks for them.
+RecordBatchView::Times judged_times(const RecordBatchView& batch,
+                                    const std::optional<RecordBatchView::Times>& of_records) {
+  if (batch.codec() != Codec::kNone) return {batch.base_timestamp(), batch.max_timestamp()};
+  return of_records.value_or(RecordBatchView::Times{-1, -1});
+}
+
+// The time by which a batch expires and is found. If a header names no newest time, this is the latest that the
+// records can have: a lookup by time then begins too early, and misses nothing.
+std::int64_t newest_of(const RecordBatchView::Times& times, std::int64_t now_ms) {
+  const bool is_unknown = times.newest == -1 && times.oldest != -1;
+  return std::max({std::int64_t{-1}, times.oldest, is_unknown ? now_ms : times.newest});
 }
 
 Admission duplicate_of(const ProducerBatch& original, Offset high_watermark, TimestampType type) {
@@ -167,9 +139,13 @@ const char* to_string(AdmitError error) {
   return "?";
 }
 
-bool Partition::takes_time(std::int64_t timestamp_ms, std::int64_t now_ms) const {
-  return config_.timestamp_type == TimestampType::kLogAppendTime ||
-         TimestampRange::of(config_, now_ms).has(timestamp_ms);
+std::optional<std::string> Partition::objection_to_time(const RecordBatchView& batch,
+                                                        std::int64_t timestamp_ms,
+                                                        std::int64_t now_ms) const {
+  if (batch.is_log_append_time()) return "only the broker may set the timestamp type to log append time";
+  const auto range = TimestampRange::of(config_, now_ms);
+  if (config_.timestamp_type == TimestampType::kLogAppendTime || range.has(timestamp_ms)) return std::nullopt;
+  return range.why_not(timestamp_ms);
 }
 
 Admission Partition::admit(const Slice& bytes, std::int64_t now_ms) const {
@@ -182,15 +158,17 @@ Admission Partition::admit(const Slice& bytes, std::int64_t now_ms) const {
   const auto batch = RecordBatchView::validate(bytes.bytes(), times);
   if (!batch) return refused_by_validation(batch.error(), bytes.bytes());
   if (auto refusal = refused_by_header(*batch)) return *refusal;
-  std::int64_t newest = -1;
-  if (auto refusal = refused_by_time(*batch, times, config_, now_ms, newest)) return *refusal;
+  const RecordBatchView::Times judged = judged_times(*batch, times);
+  for (const std::int64_t timestamp_ms : {judged.oldest, judged.newest})
+    if (auto objection = objection_to_time(*batch, timestamp_ms, now_ms))
+      return refused(AdmitError::kInvalidTimestamp, std::move(*objection));
   Admission admission = judge_producer(*batch);
   if (admission.verdict != Admission::Verdict::kAppend) return admission;
   if (config_.timestamp_type == TimestampType::kLogAppendTime) admission.log_append_time_ms = now_ms;
   admission.base_offset = log_end_offset();
   admission.last_offset = admission.base_offset + batch->last_offset_delta();
   admission.offset_count = static_cast<std::uint32_t>(batch->record_count());
-  admission.max_timestamp = admission.log_append_time_ms >= 0 ? now_ms : newest;
+  admission.max_timestamp = admission.log_append_time_ms >= 0 ? now_ms : newest_of(judged, now_ms);
   admission.admitted_ms = now_ms;
   return admission;
 }

@@ -72,26 +72,18 @@ enum class AdmitError : std::uint8_t {
 };
 const char* to_string(AdmitError error);
 
-inline constexpr std::size_t kBadRecordsMax = 1000;  // that are named in one refusal
-// The next one.
-inline void note_bad_record(std::vector<std::int32_t>& records, std::int32_t place) {
-  if (records.size() < kBadRecordsMax) records.push_back(place);
-}
-
 struct Admission {
   enum class Verdict : std::uint8_t { kAppend, kDuplicate, kRefused };
 
   Verdict verdict = Verdict::kRefused;
   AdmitError error = AdmitError::kNone;  // kNone unless refused
   std::string message;                   // for people; empty unless refused
-  // Those for which the batch is refused, by their places, if that can be told; the first kBadRecordsMax.
-  std::vector<std::int32_t> bad_records;
-  Offset base_offset = kNoOffset;   // to be given, or the original's
-  Offset last_offset = kNoOffset;   // likewise; acknowledged once high_watermark() is above it
-  bool pending = false;             // kDuplicate: the original is not committed yet
-  std::uint32_t offset_count = 0;   // kAppend: for the entry header
-  std::int64_t max_timestamp = -1;  // kAppend: for the entry header
-  std::int64_t admitted_ms = 0;     // kAppend: the time by which it was judged
+  Offset base_offset = kNoOffset;        // to be given, or the original's
+  Offset last_offset = kNoOffset;        // likewise; acknowledged once high_watermark() is above it
+  bool pending = false;                  // kDuplicate: the original is not committed yet
+  std::uint32_t offset_count = 0;        // kAppend: for the entry header
+  std::int64_t max_timestamp = -1;       // kAppend: for the entry header
+  std::int64_t admitted_ms = 0;          // kAppend: the time by which it was judged
   // For the answer: now, or the original's; -1 when the topic keeps create time.
   std::int64_t log_append_time_ms = -1;
   // An earlier batch of the producer is missing, and may be on its way, as the producer wrote to another
@@ -113,9 +105,10 @@ class Partition {
   // Judges one batch as a producer sent it, against applied and pending batches; changes nothing. The checks
   // and their order are Kafka's: size, CRC, structure, timestamps, then duplicate, epoch, sequence.
   Admission admit(const Slice& batch, std::int64_t now_ms) const;
-  // Whether a record may have this timestamp now. admit() sees those of compressed batches only in their
-  // header.
-  bool takes_time(std::int64_t timestamp_ms, std::int64_t now_ms) const;
+  // A sentence for the producer, if a record of this batch may not have this timestamp now. admit() sees the
+  // timestamps of a compressed batch only in its header.
+  std::optional<std::string> objection_to_time(const RecordBatchView& batch, std::int64_t timestamp_ms,
+                                               std::int64_t now_ms) const;
   // Makes of an admitted batch what goes into the log: base offset, leader epoch and, if configured, log
   // append time. With the last it is not admitted a second time.
   void stamp(std::span<std::byte> batch, const Admission& admission) const;

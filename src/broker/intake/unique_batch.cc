@@ -1,7 +1,5 @@
 #include "broker/intake/unique_batch.h"
 
-#include "base/check.h"
-#include "kafka/compression.h"
 #include "kafka/job_headers.h"
 #include "sasl/crypto.h"
 
@@ -13,7 +11,7 @@
 #include <unordered_map>
 #include <utility>
 
-namespace kontiki::broker {
+namespace kontiki::broker::intake {
 namespace {
 
 using kafka::ErrorCode;
@@ -31,29 +29,20 @@ IdHash hash_of_id(Bytes id) {
   return hash;
 }
 
-Result<RecordIds, UniqueRefusal> ids_in(const RecordBatchView& batch, std::size_t bytes_max) {
+Result<RecordIds, Refusal> ids_in(const OpenBatch& batch) {
   RecordIds ids;
-  std::vector<std::int32_t> empty_ids;
-  const auto unpacked = kafka::unpack_each(batch, bytes_max, [&](const RecordBatchView::Record& record) {
-    if (record.offset_delta != std::ssize(ids)) return false;
+  BadRecords bad;
+  batch.for_each([&](const OpenBatch::Record& record) {
     const auto header = kafka::last_header(record, kafka::kUniqueIdHeader);
     const Bytes id = header ? header->value.value_or(Bytes()) : Bytes();
-    if (header && id.empty()) partition::note_bad_record(empty_ids, record.offset_delta);
+    if (header && id.empty())
+      bad.add(record.offset_delta, ErrorCode::kInvalidRecord,
+              fmt::format("the header {} is empty: give the job an id, or leave the header out",
+                          kafka::kUniqueIdHeader));
     ids.push_back(id.empty() ? std::nullopt : std::optional(hash_of_id(id)));
-    return true;
   });
-  if (!unpacked && unpacked.error() == kafka::UnpackError::kTooLarge)
-    return unexpected(UniqueRefusal{
-        ErrorCode::kMessageTooLarge,
-        fmt::format("the batch has more than {} bytes without compression: send smaller ones", bytes_max)});
-  if (!unpacked || std::ssize(ids) != batch.record_count())
-    return unexpected(UniqueRefusal{ErrorCode::kInvalidRecord, "the compressed records cannot be read"});
-  if (empty_ids.empty()) return ids;
-  return unexpected(
-      UniqueRefusal{ErrorCode::kInvalidRecord,
-                    fmt::format("the header {} is empty: give the job an id, or leave the header out",
-                                kafka::kUniqueIdHeader),
-                    std::move(empty_ids)});
+  if (auto refusal = std::move(bad).refusal()) return unexpected(std::move(*refusal));
+  return ids;
 }
 
 std::optional<UniqueIds::Known> known_job(const partition::Partition& partition, const IdHash& id) {
@@ -61,43 +50,32 @@ std::optional<UniqueIds::Known> known_job(const partition::Partition& partition,
   return pending ? pending : partition.uniqueness().applied.find(id);
 }
 
-// The other records keep their order, and the batch keeps its producer and its compression.
-Slice new_jobs_of(const RecordBatchView& batch, const ProducedRecords& records, std::size_t bytes_max) {
-  std::vector<NewRecord> kept;
-  const auto unpacked = kafka::unpack_each(batch, bytes_max, [&](const RecordBatchView::Record& record) {
-    if (records[static_cast<std::size_t>(record.offset_delta)].is_repeat) return true;
-    NewRecord& copy = kept.emplace_back(record.timestamp, record.key, record.value);
-    for_each_header(record, [&](const RecordHeader& header) { copy.add(header); });
-    return true;
-  });
-  CHECK(unpacked.has_value(), "the batch was read before");
-  const ProducerStamp producer{batch.producer_id(), batch.producer_epoch(), batch.base_sequence()};
-  const std::int16_t attributes = batch.is_transactional() ? kTransactionalBatch : std::int16_t{0};
-  return kafka::compressed(batch_from(kept, producer, attributes), batch.codec());
-}
-
 // Gives the command the ids that may be forgotten. The refusal, if the new ones do not fit even then.
-std::optional<UniqueRefusal> make_room(const partition::Uniqueness& known, const UniqueRule& rule,
-                                       partition::UniqueJobs& jobs) {
+std::optional<Refusal> make_room(const partition::Uniqueness& known, const UniqueRule& rule,
+                                 partition::UniqueJobs& jobs) {
   if (jobs.ids.size() > partition::kUniqueIdsMax)
-    return UniqueRefusal{ErrorCode::kMessageTooLarge,
-                         "the batch has more ids than a queue remembers: send smaller ones"};
+    return Refusal{ErrorCode::kMessageTooLarge,
+                   "the batch has more ids than a queue remembers: send smaller ones"};
   const auto expired =
       known.applied.expired(rule.now_ms, rule.window_ms, std::max(kIdsForgottenAtOnce, jobs.ids.size()));
   jobs.forget_below = expired.below;
   const std::size_t count = known.applied.size() - expired.count + known.pending.size() + jobs.ids.size();
   if (jobs.ids.empty() || count <= partition::kUniqueIdsMax) return std::nullopt;
-  return UniqueRefusal{ErrorCode::kNotEnoughReplicas,
-                       fmt::format("a queue remembers at most {} ids: try later, or lower queue.unique.ms",
-                                   partition::kUniqueIdsMax)};
+  return Refusal{ErrorCode::kNotEnoughReplicas,
+                 fmt::format("a queue remembers at most {} ids: try later, or lower queue.unique.ms",
+                             partition::kUniqueIdsMax)};
 }
 
 }  // namespace
 
-Result<UniqueBatch, UniqueRefusal> without_repeats(const partition::Partition& partition, const Slice& batch,
-                                                   const UniqueRule& rule) {
-  const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
-  const auto ids = ids_in(view, rule.unpacked_bytes_max);
+std::int64_t unique_window_ms(const metadata::QueueSettings& queue, const metadata::Cluster& cluster) {
+  return queue.rules && cluster.level() >= metadata::kLevelOfQueues ? queue.rules->unique_ms : 0;
+}
+
+Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
+                                          const UniqueRule& rule) {
+  const RecordBatchView& view = batch.header();
+  const auto ids = ids_in(batch);
   if (!ids) return unexpected(ids.error());
   UniqueBatch unique;
   unique.jobs.at_ms = rule.now_ms;
@@ -112,8 +90,8 @@ Result<UniqueBatch, UniqueRefusal> without_repeats(const partition::Partition& p
       // If that transaction is aborted, this job is no repeat.
       if (known->transaction != kNoProducer && known->transaction != view.producer_id())
         return unexpected(
-            UniqueRefusal{ErrorCode::kNotEnoughReplicas,
-                          "an open transaction has a job with the same id: try again when it has ended"});
+            Refusal{ErrorCode::kNotEnoughReplicas,
+                    "an open transaction has a job with the same id: try again when it has ended"});
       offset = known->offset;
     } else if (id) {
       offset = in_batch.try_emplace(*id, next).first->second;
@@ -126,8 +104,7 @@ Result<UniqueBatch, UniqueRefusal> without_repeats(const partition::Partition& p
   if (auto refusal = make_room(partition.uniqueness(), rule, unique.jobs))
     return unexpected(std::move(*refusal));
   unique.jobs.has_batch = stored > 0;
-  if (stored == view.record_count()) return UniqueBatch{std::move(unique.jobs), batch, {}};
-  if (stored > 0) unique.batch = new_jobs_of(view, unique.records, rule.unpacked_bytes_max);
+  if (stored == view.record_count()) return UniqueBatch{std::move(unique.jobs), {}};
   if (view.producer_id() <= kNoProducer) return unique;
   unique.jobs.producer = view.producer_id();
   unique.jobs.epoch = view.producer_epoch();
@@ -136,10 +113,9 @@ Result<UniqueBatch, UniqueRefusal> without_repeats(const partition::Partition& p
   return unique;
 }
 
-ProducedRecords records_of_retry(const partition::Partition& partition, const Slice& batch,
-                                 const partition::Admission& stored, const UniqueRule& rule) {
-  const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
-  const auto ids = ids_in(view, rule.unpacked_bytes_max);
+ProducedRecords records_of_retry(const partition::Partition& partition, const OpenBatch& batch,
+                                 const partition::Admission& stored) {
+  const auto ids = ids_in(batch);
   if (!ids) return {{}};  // it is not the batch that was sent before
   ProducedRecords records;
   Offset next = stored.base_offset;
@@ -166,4 +142,4 @@ std::int64_t base_offset_of(const ProducedRecords& records) {
   return std::ranges::adjacent_find(records, is_gap) == records.end() ? records.front().offset : -1;
 }
 
-}  // namespace kontiki::broker
+}  // namespace kontiki::broker::intake

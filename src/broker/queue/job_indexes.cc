@@ -5,8 +5,8 @@
 #include "broker/queue/moved_batch.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
-#include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
 
@@ -148,8 +148,8 @@ std::size_t JobIndexes::add(const Place& at, const RecordBatchView& batch) {
   if (at.index.end() > last) return batch.size();
   witness_ms_ = std::max(witness_ms_, batch.max_timestamp());
   bool is_full = false;
-  const auto unpacked =
-      kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+  const auto unpacked = shard_.replicas().recent_batches().unpack_each(
+      batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
         is_full = at.index.size() >= kEntriesMax + kLookAhead;
         if (!is_full) add(at, batch, record);
         return !is_full;
@@ -170,7 +170,7 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
   if (times.is_set_aside || (partition::move_number(batch) && !kafka::is_for_group(record, at.group))) return;
   share::Job job;
   if (times.due_ms > 0) {
-    const std::int64_t left_ms = wait_left_ms(times, !headers.delivery_time_ms && batch.is_log_append_time());
+    const std::int64_t left_ms = wait_left_ms(times, !headers.delivery_time_ms);
     if (left_ms > 0) job.due_ms = steady_ms() + left_ms;
   }
   if (rules.is_ordered) job.key = record.key.transform(as_text);

@@ -3,9 +3,9 @@
 #include "broker/queue/due_clock.h"
 #include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
-#include "kafka/compression.h"
 #include "metadata/move_targets.h"
 #include "metadata/queues.h"
 #include "partition/record_times.h"
@@ -97,7 +97,10 @@ void RecordMover::add_jobs_to(partition::ScheduleRecords& schedule, const Record
     return true;
   };
   if (host_.partition().has_committed_records(batch))
-    bytes += kafka::unpack_each(batch, limits::kRequestBytesMax, add).value_or(kStepBytes);
+    bytes += shard_.replicas()
+                 .recent_batches()
+                 .unpack_each(batch, limits::kRequestBytesMax, add)
+                 .value_or(kStepBytes);
   schedule.end = std::max(schedule.end, end);
 }
 
@@ -107,8 +110,8 @@ bool RecordMover::add_to(partition::ScheduleRecords& schedule, const RecordBatch
   bool is_whole = true;
   if (host_.partition().has_committed_records(batch)) {
     const auto arrival_ms = shard_.due_clock().arrival_ms(witness_ms());
-    const auto unpacked =
-        kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+    const auto unpacked = shard_.replicas().recent_batches().unpack_each(
+        batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
           const Offset offset = batch.base_offset() + record.offset_delta;
           if (offset < schedule.end) return true;
           const auto times = partition::RecordTimes::of(record);

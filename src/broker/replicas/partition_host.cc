@@ -1,6 +1,7 @@
 #include "broker/replicas/partition_host.h"
 
 #include "broker/replicas/queue_events.h"
+#include "broker/replicas/replicas.h"
 #include "broker/replicas/usable_state.h"
 #include "broker/shard/shard_context.h"
 
@@ -29,12 +30,15 @@ static_assert(sizeof(PartitionHost) <= 640, "what few partitions need belongs in
 
 PartitionHost::PartitionHost(ShardContext& shard, LogId log_id, TopicPartition name,
                              const metadata::TopicSettings& settings)
-    : ReplicaHost(shard, log_id, std::move(name)), partition_(config_of(settings, shard.options().limits)) {}
+    : ReplicaHost(shard, log_id, std::move(name)),
+      partition_(config_of(settings, shard.options().limits)),
+      checks_(intake::CheckList::of(settings)) {}
 
 PartitionHost::~PartitionHost() = default;
 
 void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
   partition_.set_config(config_of(settings, shard_.options().limits));
+  checks_ = intake::CheckList::of(settings);
   set_queue_settings(settings.queue);
   compacted_.reset();
   if (settings.is_compacted)
@@ -65,6 +69,7 @@ void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   if (rare_->is_empty()) rare_.reset();
   reader_.upkeep();
+  shard_.replicas().recent_batches().clear();
   shard_.queue_events().upkeep(*this);
   forget_expired_ids();
   // Once it was asked for, a command is due again only a whole period later.

@@ -4,6 +4,7 @@
 
 #include "base/lazy.h"
 #include "base/queue.h"
+#include "broker/intake/check_list.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/replicas/partition_reader.h"
 #include "broker/replicas/producer_order.h"
@@ -27,6 +28,12 @@ namespace kontiki::broker {
 
 class ShareHost;
 struct ShareMetrics;
+namespace intake {
+struct Accepted;
+struct Arrival;
+struct Budget;
+struct Refusal;
+}  // namespace intake
 
 // The answer to one produced batch.
 struct ProduceResult {
@@ -34,8 +41,8 @@ struct ProduceResult {
   std::int64_t base_offset = -1;
   std::int64_t log_append_time_ms = -1;
   std::int64_t log_start_offset = -1;
-  std::string message = {};                    // for people; empty unless an error
-  std::vector<std::int32_t> bad_records = {};  // by partition::Admission
+  std::string message = {};  // for people; empty unless an error
+  std::vector<kafka::ProduceResponse::RecordError> bad_records = {};
   NodeId leader = kNoNode;
   std::int32_t leader_epoch = -1;
   std::vector<kafka::ProduceResponse::Record> records = {};  // empty unless the batch had repeats
@@ -186,8 +193,11 @@ class PartitionHost final : public ReplicaHost {
 
   // For another batch.
   bool has_room() const { return !replica_->is_busy() && !replica_->is_disk_behind(); }
-  // False if the replica has no room for it: nothing has happened, and it is untouched.
-  bool try_produce(Queued& next);
+  enum class Progress : std::uint8_t {
+    kHandled,  // the batch is proposed, held or answered
+    kNoRoom,  // in the replica, or in the budget for unpacking. Nothing has happened, and the batch is untouched
+  };
+  Progress try_produce(Queued& next);
   void produce(Queued next);
   // partition_join.cc
   bool needs_coordinator(const BatchSequence& batch, bool is_version2) const;
@@ -198,16 +208,21 @@ class PartitionHost final : public ReplicaHost {
   void hold(Queued next);
   void try_held();
   void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
-  // The refusal, if a consumer could not read it or the topic does not take it; else sets what only the
-  // records tell.
-  std::optional<ProduceResult> look_into(const Slice& batch, partition::Admission& admission) const;
-  bool propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
-               const partition::UniqueJobs* jobs = nullptr);
-  // partition_unique.cc. The values are as of try_produce().
-  std::int64_t unique_ms() const;                                     // 0: repeats are stored
-  bool produce_unique(Queued& next, partition::Admission admission);  // requires has_room()
-  bool answer_retry_with_repeats(Queued& next, const partition::Admission& stored);
-  bool answer_behind(const partition::UniqueJobs& jobs, Queued& next);  // when that command is committed
+  Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
+                   const partition::UniqueJobs* jobs = nullptr);
+  // partition_intake.cc
+  intake::Arrival arrival(intake::Origin origin) const;
+  intake::Budget unpacking_budget() const;
+  Progress take_in(const Slice& batch, partition::Admission admission, intake::Origin origin,
+                   std::int64_t deadline_us, ProduceDone& done);
+  Progress refuse_timestamps(Queued& next, const partition::Admission& refused);
+  Progress refuse(const Slice& batch, intake::Refusal refusal, ProduceDone& done);
+  // partition_unique.cc
+  Progress propose_unique(intake::Accepted& accepted, std::int64_t deadline_us, ProduceDone& done);
+  Progress answer_retry_with_repeats(Queued& next, const partition::Admission& stored);
+  // Answers when that command is committed.
+  Progress answer_behind(const partition::UniqueJobs& jobs, const Slice& batch, std::int64_t deadline_us,
+                         ProduceDone done);
   void forget_expired_ids();
   void enqueue(Queued next);
   bool has_queue_room(const Slice& batch) const;
@@ -223,10 +238,6 @@ class PartitionHost final : public ReplicaHost {
   void fail_all(kafka::ErrorCode error);
   void set_queue_settings(const metadata::QueueSettings& settings);
   Offset to_be_moved_from() const;  // no record below has yet to be moved
-  // The refusal, if too many records wait, or a header with a time is wrong. A batch with a relative delay for
-  // a queue gets the broker's time.
-  std::optional<ProduceResult> refused_by_queue(const Slice& batch, partition::Admission& admission);
-  bool has_room_to_wait(std::int64_t records) const;
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;
   ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const;
 
@@ -245,6 +256,7 @@ class PartitionHost final : public ReplicaHost {
   Queue<Repeat> repeats_;   // bounded by the shard's budget for requests, as is
   Queue<Queued> queue_;     // this, and by produce_queue_bytes_max
   std::size_t queue_bytes_ = 0;
+  intake::CheckList checks_;
   bool drain_posted_ = false;
   bool deadline_posted_ = false;  // of the queue's first
   PartitionReader reader_{*this, partition_};

@@ -1,4 +1,4 @@
-// PartitionHost: what producers write. A batch is judged, looked into and proposed, or waits for its place;
+// PartitionHost: what producers write. A batch is judged, taken in and proposed, or waits for its place;
 // it is answered when it is committed. What was refused for a reason that passes keeps its producer's later
 // batches waiting.
 
@@ -8,7 +8,6 @@
 #include "broker/replicas/queue_events.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
-#include "kafka/compression.h"
 
 #include <algorithm>
 #include <array>
@@ -51,19 +50,19 @@ void PartitionHost::produce(const Slice& batch, std::int64_t deadline_us, Produc
 
 void PartitionHost::produce(Queued next) {
   // What waits already goes first.
-  if (!queue_.empty() || !try_produce(next)) enqueue(std::move(next));
+  if (!queue_.empty() || try_produce(next) == Progress::kNoRoom) enqueue(std::move(next));
 }
 
-bool PartitionHost::try_produce(Queued& next) {
+PartitionHost::Progress PartitionHost::try_produce(Queued& next) {
   const Slice& batch = next.batch;
   ProduceDone& done = next.done;
   if (!serves()) {
     // Elected, but the entry that opens the term is not applied yet: that takes one flush. Clients know
     // already that we lead, and one that asks for no acknowledgement cannot be told to try again.
-    if (leads()) return false;
+    if (leads()) return Progress::kNoRoom;
     note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
-    return true;
+    return Progress::kHandled;
   }
   partition::Admission admission = partition_.admit(batch, shard_.dating_ms());
   if (next.is_version2 && admission.lacks_earlier &&
@@ -78,19 +77,21 @@ bool PartitionHost::try_produce(Queued& next) {
     note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotEnoughReplicas,
                  "the disks of too many brokers are nearly full: delete topics, or keep less of them"));
-    return true;
+    return Progress::kHandled;
   }
   // What was held is not judged yet: the earlier one may have waited for its answer.
   const bool was_held = next.held_until_us != 0;
   if (has_new_sequence &&
       (must_wait(batch, admission.lacks_earlier) || (was_held && admission.lacks_earlier))) {
     hold(std::move(next));
-    return true;
+    return Progress::kHandled;
   }
   switch (admission.verdict) {
     case partition::Admission::Verdict::kRefused:
+      if (admission.error == partition::AdmitError::kInvalidTimestamp)
+        return refuse_timestamps(next, admission);
       refuse(admission, sequence_of(batch), std::move(done));
-      return true;
+      return Progress::kHandled;
     case partition::Admission::Verdict::kDuplicate:
       if (admission.last_offset - admission.base_offset <
           RecordBatchView::parse(batch.bytes())->last_offset_delta())
@@ -100,20 +101,11 @@ bool PartitionHost::try_produce(Queued& next) {
             {admission.base_offset, admission.last_offset, admission.log_append_time_ms, std::move(done)});
       else
         done(success(admission.base_offset, admission.log_append_time_ms));
-      return true;
+      return Progress::kHandled;
     case partition::Admission::Verdict::kAppend:
-      if (!has_room()) return false;
-      if (auto refusal = refused_by_queue(batch, admission)) {
-        done(std::move(*refusal));
-        return true;
-      }
-      if (auto refusal = look_into(batch, admission)) {
-        done(std::move(*refusal));
-        return true;
-      }
-      return unique_ms() > 0 ? produce_unique(next, admission) : propose(batch, admission, done);
+      return take_in(batch, std::move(admission), intake::Origin::kProducer, next.deadline_us, done);
   }
-  return true;
+  return Progress::kHandled;
 }
 
 ProducerOrder::Now PartitionHost::order_now() const {
@@ -139,7 +131,7 @@ void PartitionHost::try_held() {
   if (rare_->held.empty()) return;
   for (Queued& next : std::exchange(rare_.edit().held, {})) {
     count_queued(-static_cast<std::int64_t>(next.batch.size()));
-    if (!try_produce(next)) enqueue(std::move(next));
+    if (try_produce(next) == Progress::kNoRoom) enqueue(std::move(next));
   }
 }
 
@@ -152,11 +144,7 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
   const bool is_about_the_past = admission.error == partition::AdmitError::kOutOfOrderSequence ||
                                  admission.error == partition::AdmitError::kInvalidProducerEpoch ||
                                  admission.error == partition::AdmitError::kInvalidTxnState;
-  if (!is_about_the_past) {
-    ProduceResult refusal = failure(error, admission.message);
-    refusal.bad_records = admission.bad_records;
-    return done(std::move(refusal));
-  }
+  if (!is_about_the_past) return done(failure(error, admission.message));
   replica_->confirm_lead(
       [this, error, sequence, message = admission.message, done = std::move(done)](bool leads) mutable {
         if (leads && error == kafka::ErrorCode::kOutOfOrderSequenceNumber)
@@ -165,57 +153,10 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
       });
 }
 
-// Consumers stop for good at what they cannot read. So what is compressed is unpacked once, as they will do
-// it, which also tells what its header does not: times, and whether each record has a key. What would be too
-// large, or too much just now, is taken unseen.
-std::optional<ProduceResult> PartitionHost::look_into(const Slice& batch,
-                                                      partition::Admission& admission) const {
-  const auto view = RecordBatchView::parse(batch.bytes());
-  const bool is_compressed = view->codec() != Codec::kNone;
-  if (!is_compressed && !compacted_) return std::nullopt;
-  const std::int64_t now_ms = shard_.dating_ms();
-  std::int32_t seen = 0;
-  std::vector<std::int32_t> without_key, out_of_time;
-  std::int64_t newest = -1;
-  bool in_order = true;
-  const auto look = [&](const RecordBatchView::Record& record) {
-    if (!record.key) partition::note_bad_record(without_key, seen);
-    if (!partition_.takes_time(record.timestamp, now_ms)) partition::note_bad_record(out_of_time, seen);
-    newest = std::max(newest, record.timestamp);
-    return in_order = record.offset_delta == seen++;
-  };
-  const auto refused_for = [&](kafka::ErrorCode error, std::vector<std::int32_t>& records,
-                               std::string message) {
-    ProduceResult refusal = failure(error, std::move(message));
-    refusal.bad_records = std::move(records);
-    return refusal;
-  };
-  if (is_compressed) {
-    Allowance& allowance = shard_.unpacking();
-    const std::size_t allowed = std::min(shard_.options().limits.decompressed_bytes_max,
-                                         allowance.left(shard_.clock().monotonic_us()));
-    const auto records = kafka::decompress(view->codec(), view->records(), allowed);
-    allowance.take(records ? records->size() : allowed);
-    if (!records && records.error() == kafka::UnpackError::kTooLarge) return std::nullopt;
-    const bool is_readable = records && view->for_each(records->bytes(), look);
-    if (!is_readable || !in_order || seen != view->record_count())
-      return failure(kafka::ErrorCode::kInvalidRecord, "the compressed records cannot be read");
-    if (!out_of_time.empty())
-      return refused_for(kafka::ErrorCode::kInvalidTimestamp, out_of_time,
-                         "the topic does not allow the timestamp now");
-    if (admission.log_append_time_ms < 0) admission.max_timestamp = newest;
-  } else {
-    view->for_each(look);
-  }
-  if (!compacted_ || without_key.empty()) return std::nullopt;
-  return refused_for(kafka::ErrorCode::kInvalidRecord, without_key,
-                     "the topic is compacted, so every record needs a key: cleanup.policy says so");
-}
-
-bool PartitionHost::propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
-                            const partition::UniqueJobs* jobs) {
+PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partition::Admission& admission,
+                                               ProduceDone& done, const partition::UniqueJobs* jobs) {
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
-  if (!has_room()) return false;
+  if (!has_room()) return Progress::kNoRoom;
   partition_.stamp(batch.writable(), admission);
   const std::array<multiraft::Proposal, 2> both{
       {{.kind = EntryKind::kCommand, .payload = jobs == nullptr ? Slice() : partition::encode(*jobs)},
@@ -229,7 +170,7 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   if (!index) {
     note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
-    return true;
+    return Progress::kHandled;
   }
   const auto view = RecordBatchView::parse(batch.bytes());
   CHECK(view.has_value(), "an admitted batch parses");
@@ -245,7 +186,7 @@ bool PartitionHost::propose(const Slice& batch, const partition::Admission& admi
   shard_.metrics().produce_bytes += batch.size();
   ++shard_.metrics().produce_batches;
   shard_.queue_events().appended(*this, batch);
-  return true;
+  return Progress::kHandled;
 }
 
 // A connection that ends gives its part of the budget for requests back, but what it sent stays here. A batch
@@ -290,10 +231,11 @@ void PartitionHost::drain() {
     // What is told may call back and add to the queue, so nothing in it is held meanwhile.
     Queued next = std::move(queue_.front());
     const std::size_t bytes = next.batch.size();
+    // Room is asked for first, since judging reads the whole batch.
     if (next.deadline_us <= now) {
       note_refused(sequence_of(next.batch));
       next.done(failure(kafka::ErrorCode::kRequestTimedOut));
-    } else if (!rare_->events.empty() || !has_room() || !try_produce(next)) {  // judging reads all of it
+    } else if (!rare_->events.empty() || !has_room() || try_produce(next) == Progress::kNoRoom) {
       queue_.front() = std::move(next);
       return;
     }

@@ -2,6 +2,7 @@
 // The ShardBroker creates and removes them as the metadata says.
 #pragma once
 
+#include "broker/intake/recent_batches.h"
 #include "broker/replicas/replica_host.h"
 #include "metadata/cluster.h"
 #include "model/ids.h"
@@ -53,6 +54,7 @@ class Replicas {
   void count_queued(std::int64_t bytes) { queued_bytes_ += static_cast<std::size_t>(bytes); }
   // Calls between leaders and followers for consumers with a rack, which have no answer yet.
   std::size_t& rack_calls() { return rack_calls_; }
+  intake::RecentBatches& recent_batches() { return recent_batches_; }
 
  private:
   const Hosted& find(LogId log_id) const;
@@ -62,6 +64,7 @@ class Replicas {
   std::unordered_map<LogId, Hosted> hosts_;
   std::size_t queued_bytes_ = 0;  // Invariant: the sum of the partitions'
   std::size_t rack_calls_ = 0;
+  intake::RecentBatches recent_batches_;
 };
 
 }  // namespace kontiki::broker

@@ -19,7 +19,8 @@ std::int64_t due_ms_of(const RecordBatchView& batch, const RecordBatchView::Reco
   for_each_header(record, [&](const RecordHeader& header) {
     const auto number = [&] { return std::stoll(std::string(as_text(*header.value))); };
     if (header.name == "x-opt-delivery-time") due_ms = number();
-    if (header.name == "x-opt-delivery-delay") due_ms = batch.max_timestamp() + number();
+    if (header.name == "x-opt-delivery-delay")
+      due_ms = (batch.is_log_append_time() ? batch.max_timestamp() : record.timestamp) + number();
   });
   return due_ms;
 }

@@ -32,11 +32,10 @@ TEST(RecordTimes, ARecordWithoutATimestampPasses) {
   EXPECT_EQ(none.max_timestamp, -1);
 }
 
-TEST(RecordTimes, OneRecordOutOfTimeIsRefusedAndNamed) {
+TEST(RecordTimes, OneRecordOutOfTimeIsRefused) {
   for (const std::int64_t time : {-2, 899, 1011}) {
     const Admission admission = admission_of_times({950, -1, time, 1000});
     EXPECT_EQ(admission.error, AdmitError::kInvalidTimestamp) << time;
-    EXPECT_EQ(admission.bad_records, std::vector<std::int32_t>{2}) << time;
   }
 }
 

@@ -1,5 +1,6 @@
 #include "broker/api/queues/batch_cutter.h"
 
+#include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 
@@ -68,7 +69,8 @@ const BatchCutter::Unpacked& BatchCutter::unpacked(const SharePartition& partiti
 void BatchCutter::unpack(const RecordBatchView& batch, Unpacked& into) const {
   Bytes records = batch.records();
   if (batch.codec() != Codec::kNone) {
-    auto bytes = kafka::decompress(batch.codec(), records, shard_.options().limits.decompressed_bytes_max);
+    auto bytes =
+        shard_.replicas().recent_batches().decompress(batch, shard_.options().limits.decompressed_bytes_max);
     if (!bytes) return;
     into.bytes = std::move(*bytes);
     records = into.bytes.bytes();

@@ -116,8 +116,7 @@ kafka::ProduceResponse ProduceRun::take_response() {
     partition.log_append_time_ms = result.log_append_time_ms;
     partition.log_start_offset = result.log_start_offset;
     partition.records = std::move(result.records);
-    for (const std::int32_t record : result.bad_records)
-      partition.record_errors.push_back({record, result.message});
+    partition.record_errors = std::move(result.bad_records);
     if (!result.message.empty()) partition.error_message = std::move(result.message);
     if (result.leader == kNoNode) continue;
     partition.current_leader = {result.leader.value, result.leader_epoch};

@@ -1,0 +1,57 @@
+// The headers for delay and ttl must be readable, and the partition must have room for the records that will wait.
+
+#include "broker/intake/checks.h"
+#include "partition/record_times.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::broker::intake {
+namespace {
+
+// A queue notes how far it has read only now and then, and few of its unread records wait.
+bool has_room_to_wait(const Arrival& arrival, std::int64_t records) {
+  const partition::Moves& moves = arrival.partition.moves();
+  std::int64_t unread =
+      arrival.partition.log_end_offset() - std::max(moves.scheduled_end(), arrival.log_start);
+  if (arrival.queue.delays_jobs()) unread = std::max<std::int64_t>(unread - partition::kUnnotedRecordsMax, 0);
+  for (const partition::MovePlan& plan : moves.plans())
+    if (plan.target == arrival.id) records += std::ssize(plan.due);
+  return std::ssize(moves.waiting()) + unread + records <= partition::kWaitingRecordsMax;
+}
+
+}  // namespace
+
+std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
+  const metadata::QueueSettings& topic = arrival.queue;
+  const bool moves_all = !topic.delivery_topic.empty();
+  const partition::ObeyedTimes obeyed{
+      .delays = moves_all || topic.delays_jobs(), .ttl = topic.obeys_ttl(), .is_queue = topic.delays_jobs()};
+  BadRecords bad;
+  std::int64_t waiting = moves_all ? batch.header().record_count() : 0;
+  facts.has_time_headers = false;
+  batch.for_each([&](const OpenBatch::Record& record) {
+    const auto times = partition::RecordTimes::of(record);
+    if (!times.has_headers) return;
+    facts.has_time_headers = true;
+    if (obeyed.is_queue && times.delivery_delay_ms) ++facts.relative_delays;
+    if (obeyed.is_queue && partition::JobTimes::of(arrival.id, batch.header(), record, times).is_set_aside)
+      ++waiting;
+    if (auto mistake = partition::mistake_in_times(record, obeyed))
+      bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord, std::move(mistake));
+  });
+  if (!bad.is_empty()) return std::move(bad).refusal();
+  if (waiting > partition::kWaitingRecordsMax)
+    return Refusal{kafka::ErrorCode::kMessageTooLarge,
+                   fmt::format("the batch has {} delayed records; the limit is {}: send smaller batches",
+                               waiting, partition::kWaitingRecordsMax)};
+  if (waiting > 0 && !has_room_to_wait(arrival, waiting))
+    return Refusal{kafka::ErrorCode::kNotEnoughReplicas,
+                   fmt::format("at most {} records wait in a partition: try later, or add partitions",
+                               partition::kWaitingRecordsMax)};
+  return std::nullopt;
+}
+
+}  // namespace kontiki::broker::intake

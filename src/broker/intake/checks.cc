@@ -1,0 +1,53 @@
+#include "broker/intake/checks.h"
+
+#include <array>
+#include <limits>
+
+namespace kontiki::broker::intake {
+namespace {
+
+using Topic = metadata::TopicSettings;
+using enum Check::Batches;
+using enum UnderLoad;
+
+bool delivers_elsewhere(const Topic& topic) {
+  return !topic.queue.delivery_topic.empty();
+}
+
+// A refusal of a moved batch would block its source for good. So moved batches are exempt from these checks:
+// - structure: a broker has built the batch.
+// - timestamps: the records have waited, so they may be old.
+// - keys and delays: check_target() and the redrive look at the records before they leave their source.
+// - ids: a job that comes back is no repeat.
+constexpr auto kChecks = std::to_array<Check>({
+    {check_structure, [](const Topic&) { return true; }, kCompressed, kSkip},
+    {check_timestamps, [](const Topic&) { return true; }, kCompressed, kSkip},
+    {check_keys, [](const Topic& topic) { return topic.is_compacted; }, kProduced, kSkip},
+    {check_delays, [](const Topic& topic) { return delivers_elsewhere(topic) || topic.queue.obeys_ttl(); },
+     kProduced, kWait},
+    {check_target, delivers_elsewhere, kProduced, kWait},
+    {check_ids, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->unique_ms > 0; },
+     kProduced, kWait},
+});
+static_assert(kChecks.size() <= std::numeric_limits<decltype(CheckList::of_moved)>::digits);
+
+}  // namespace
+
+std::span<const Check> all_checks() {
+  return kChecks;
+}
+
+CheckList CheckList::of(const metadata::TopicSettings& topic) {
+  CheckList list;
+  for (std::size_t row = 0; row < kChecks.size(); ++row) {
+    const Check& check = kChecks[row];
+    if (!check.is_needed(topic)) continue;
+    const auto bit = static_cast<std::uint16_t>(1u << row);
+    list.of_compressed |= bit;
+    if (check.batches != kCompressed) list.of_uncompressed |= bit;
+    if (check.batches == kAll) list.of_moved |= bit;
+  }
+  return list;
+}
+
+}  // namespace kontiki::broker::intake

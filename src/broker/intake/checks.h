@@ -1,0 +1,58 @@
+// The checks of an arriving batch. Each is a pure function in a file of its name, and has a row in checks.cc. It
+// returns a refusal, or adds to the facts. See docs/design/intake.md.
+#pragma once
+
+#include "broker/intake/check_list.h"
+#include "broker/intake/open_batch.h"
+#include "broker/intake/refusal.h"
+#include "broker/intake/unique_batch.h"
+#include "metadata/cluster.h"
+#include "partition/partition.h"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+
+namespace kontiki::broker::intake {
+
+// Where and when a batch arrives. Checks only read it.
+struct Arrival {
+  Origin origin;
+  LogId id;
+  const partition::Partition& partition;
+  const metadata::QueueSettings& queue;
+  const metadata::Cluster& cluster;
+  Offset log_start;
+  std::int64_t now_ms;
+};
+
+// What the checks have found out, for later checks and for the rewriting.
+struct Facts {
+  std::optional<RecordBatchView::Times> times = {};  // none: not known, or no record has a timestamp
+  std::optional<bool> has_time_headers = {};         // none: the topic obeys no such header
+  std::int32_t relative_delays = 0;                  // jobs whose delay counts from their arrival
+  std::optional<UniqueBatch> unique = {};            // none: no ids and no repeats
+};
+
+using CheckFunction = std::optional<Refusal>(const OpenBatch& batch, const Arrival& arrival, Facts& facts);
+CheckFunction check_structure;
+CheckFunction check_timestamps;
+CheckFunction check_keys;
+CheckFunction check_delays;
+CheckFunction check_target;
+CheckFunction check_ids;
+
+struct Check {
+  enum class Batches : std::uint8_t {
+    kCompressed,  // of producers. Partition::admit does the same for the others, in the pass that it makes anyway
+    kProduced,
+    kAll,  // also moved ones
+  };
+  CheckFunction* run;
+  bool (*is_needed)(const metadata::TopicSettings& topic);
+  Batches batches;
+  UnderLoad under_load;
+};
+std::span<const Check> all_checks();  // in the order in which they run
+
+}  // namespace kontiki::broker::intake

@@ -1,0 +1,35 @@
+// The way of every batch into a partition's log, between Partition::admit and the proposal: the batch is unpacked
+// once, checked, and rewritten at most once. Nothing changes here but the budget. See docs/design/intake.md.
+#pragma once
+
+#include "broker/intake/checks.h"
+
+#include <optional>
+#include <variant>
+
+namespace kontiki::broker::intake {
+
+struct Accepted {
+  Slice batch;  // to be stamped and proposed, unless all its jobs are repeats
+  partition::Admission admission;
+  Facts facts = {};
+  Slice unpacked = {};  // the records of `batch`, if it is compressed and was unpacked
+};
+struct Postponed {};  // the budget is used up; ask again later
+using Outcome = std::variant<Accepted, Refusal, Postponed>;
+
+// `admission` has the verdict kAppend.
+Outcome take_in(const Slice& batch, partition::Admission admission, CheckList checks, const Arrival& arrival,
+                const Budget& budget);
+
+// For a producer's batch that Partition::admit has refused for its timestamps: the refusal with the records that
+// cause it. None if the budget is used up.
+std::optional<Refusal> name_bad_records(const Slice& batch, const partition::Admission& refused,
+                                        CheckList checks, const Arrival& arrival, const Budget& budget);
+
+// For a producer's batch that the log has without its repeats: the answer for each record, as at the first attempt.
+// `stored` has the verdict kDuplicate. None if the budget is used up.
+std::optional<ProducedRecords> answer_retry(const Slice& batch, const partition::Admission& stored,
+                                            const Arrival& arrival, const Budget& budget);
+
+}  // namespace kontiki::broker::intake

@@ -1,0 +1,59 @@
+// PartitionHost: the calls into the room intake, and what follows from their outcomes.
+
+#include "broker/intake/intake.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
+#include "broker/shard/shard_context.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace kontiki::broker {
+
+intake::Arrival PartitionHost::arrival(intake::Origin origin) const {
+  return {origin, id_, partition_, rare_->queue, shard_.cluster(), log_start(), shard_.dating_ms()};
+}
+
+intake::Budget PartitionHost::unpacking_budget() const {
+  return {shard_.unpacking(), shard_.clock().monotonic_us(), shard_.options().limits.decompressed_bytes_max};
+}
+
+PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Admission admission,
+                                               intake::Origin origin, std::int64_t deadline_us,
+                                               ProduceDone& done) {
+  if (!has_room()) return Progress::kNoRoom;
+  if (checks_.rows(origin, RecordBatchView::parse(batch.bytes())->codec() != Codec::kNone) == 0)
+    return propose(batch, admission, done);
+  intake::Outcome outcome =
+      intake::take_in(batch, std::move(admission), checks_, arrival(origin), unpacking_budget());
+  if (auto* refusal = std::get_if<intake::Refusal>(&outcome)) return refuse(batch, std::move(*refusal), done);
+  auto* accepted = std::get_if<intake::Accepted>(&outcome);
+  if (accepted == nullptr) return Progress::kNoRoom;
+
+  if (const std::optional<bool> has_times = accepted->facts.has_time_headers)
+    rare_.edit().plain_from =
+        *has_times ? share::kOffsetMax : std::min(plain_from(), accepted->admission.base_offset);
+  const bool is_read_again = accepted->facts.has_time_headers.has_value() || origin == intake::Origin::kMove;
+  if (is_read_again && !accepted->unpacked.empty())
+    shard_.replicas().recent_batches().add(accepted->batch, std::move(accepted->unpacked));
+  if (accepted->facts.unique) return propose_unique(*accepted, deadline_us, done);
+  return propose(accepted->batch, accepted->admission, done);
+}
+
+PartitionHost::Progress PartitionHost::refuse_timestamps(Queued& next, const partition::Admission& refused) {
+  auto refusal = intake::name_bad_records(next.batch, refused, checks_, arrival(intake::Origin::kProducer),
+                                          unpacking_budget());
+  return refusal ? refuse(next.batch, std::move(*refusal), next.done) : Progress::kNoRoom;
+}
+
+PartitionHost::Progress PartitionHost::refuse(const Slice& batch, intake::Refusal refusal,
+                                              ProduceDone& done) {
+  if (kafka::is_retriable(refusal.error)) note_refused(sequence_of(batch));
+  ProduceResult result = failure(refusal.error, std::move(refusal.message));
+  for (auto& [place, mistake] : refusal.records) result.bad_records.push_back({place, std::move(mistake)});
+  done(std::move(result));
+  return Progress::kHandled;
+}
+
+}  // namespace kontiki::broker
