@@ -4,7 +4,7 @@ A scenario's `comparison` has, for each load and contender: rate, rate_min, rate
 """
 from typing import Any, Iterator
 
-from peers.contenders import BARE_KAFKA, KONTIKI
+from peers.contenders import KONTIKI
 from table import number, target
 
 OURS = KONTIKI.name
@@ -43,9 +43,8 @@ def targets_by_load(result: dict[str, Any]) -> dict[str, list[str]]:
 def peers_ahead(comparison: dict[str, Any]) -> Iterator[str]:
     for load, figures in comparison.items():
         ours = figures[OURS]
-        peers = {name: its for name, its in figures.items() if name != BARE_KAFKA.name}
-        by_rate = [f"{name} (rate)" for name, its in peers.items() if its["rate"] > ours["rate"]]
-        by_p99 = [f"{name} (p99)" for name, its in peers.items() if its["p99_ms"] < ours["p99_ms"]]
+        by_rate = [f"{name} (rate)" for name, its in figures.items() if its["rate"] > ours["rate"]]
+        by_p99 = [f"{name} (p99)" for name, its in figures.items() if its["p99_ms"] < ours["p99_ms"]]
         if by_rate or by_p99:
             yield f"- {load}: {', '.join(by_rate + by_p99)}"
 

@@ -44,8 +44,6 @@ class Load:
 
     def applies_to(self, contender: Contender) -> bool:
         """Batches and consumers are Kafka's; the other protocols have none that compare."""
-        if contender.ends_with_turn:
-            return self.fills_the_disk
         return contender.is_kafka or (self.batch == 1 and not self.consumers)
 
     def flow(self, run: Run) -> Run:
@@ -66,8 +64,7 @@ class Field:
         self.bench = bench
         self.contenders = contenders
         self.repeat_seconds = repeat_seconds  # left for repeated turns
-        self.lasting = [one for one in contenders if not one.ends_with_turn]
-        starts = dict.fromkeys(one.servers for one in self.lasting)
+        starts = dict.fromkeys(one.servers for one in self.contenders)
         self.servers = {start: running.enter_context(start()) for start in starts}
         self.pids = [pid for servers in self.servers.values() for pid in servers.pids]
         self.numbers = itertools.count()
@@ -76,7 +73,7 @@ class Field:
     def warm(self, loads: list[Load], seconds_max: float) -> Iterator[tuple[Contender, float, bool]]:
         """Gives each contender a mix of the loads. Yields it when it is done: after how long, and is its rate level?"""
         begin = time.monotonic()
-        rates: dict[Contender, list[tuple[float, float]]] = {one: [] for one in self.lasting}
+        rates: dict[Contender, list[tuple[float, float]]] = {one: [] for one in self.contenders}
         java_seconds = 0.0
         while rates:
             for one in list(rates):
@@ -116,12 +113,7 @@ class Field:
         return self.run(contender, load, seconds, is_warm_up)
 
     def run(self, contender: Contender, load: Load, seconds: float, is_warm_up: bool) -> Run:
-        if not contender.ends_with_turn:
-            return self.run_on(self.servers[contender.servers], contender, load, seconds, is_warm_up)
-        with contender.servers() as servers:
-            return self.run_on(servers, contender, load, seconds, is_warm_up)
-
-    def run_on(self, servers: rig.Servers, contender: Contender, load: Load, seconds: float, is_warm_up: bool) -> Run:
+        servers = self.servers[contender.servers]
         common = {"topic": self.topic(servers, contender, load), "no_create": True, "set": contender.set,
                   "partitions": load.partitions, "size": load.size,
                   "watch": list(dict.fromkeys([*servers.pids, *self.pids]))}  # idle contenders are no noise

@@ -4,11 +4,10 @@ Python's standard library only, and the brokers of the process tests. Everything
 """
 import json
 import os
-import socket
 import subprocess
 import sys
 import tempfile
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Iterator
@@ -18,7 +17,7 @@ os.environ.setdefault("KONTIKI", str(ROOT / "build/release/kontiki"))
 sys.path.insert(0, str(ROOT / "tests/process"))
 
 from _certificates import Certificates, client_settings, write_settings  # noqa: E402
-from _cluster import Brokers, die_with_parent, free_ports, wait_until  # noqa: E402
+from _cluster import Brokers, die_with_parent, wait_until  # noqa: E402, F401
 from _metrics import series  # noqa: E402
 
 LOAD_GRACE_SECONDS = 400  # creating topics, warming up and draining, before a load counts as stuck
@@ -182,47 +181,6 @@ def kontiki_with_login(count: int, user: str, password: str) -> Iterator[Kontiki
                 yield servers
         finally:
             del os.environ[CLIENT_CONFIG]
-
-
-@contextmanager
-def bare_program(*words: str, client_config: str | None = None) -> Iterator[Servers]:
-    port, = free_ports(1)
-    with subprocess.Popen([program(), *words, "--folder", tempfile.gettempdir(), "--port", str(port)],
-                          preexec_fn=die_with_parent) as process:
-        try:
-            wait_until("the bare program listens", lambda: is_open(port))
-            yield Servers(f"127.0.0.1:{port}", [process.pid], client_config=client_config)
-        finally:
-            process.kill()
-
-
-def bare_kafka() -> AbstractContextManager[Servers]:
-    """A program that speaks enough Kafka for producers and does nothing but replicate what they send (load/bare_kafka.h)."""
-    return bare_program("bare-kafka")
-
-
-def bare_batches() -> AbstractContextManager[Servers]:
-    """The same for large batches (load/bare_batches.h)."""
-    return bare_program("bare-batches")
-
-
-def bare_appends() -> AbstractContextManager[Servers]:
-    """The same for three brokers whose files grow until the program ends (load/bare_appends.h)."""
-    return bare_program("bare-appends")
-
-
-@contextmanager
-def encrypted_bare_batches() -> Iterator[Servers]:
-    settings = {"security.protocol": "SSL", "enable.ssl.certificate.verification": "false"}
-    with tempfile.TemporaryDirectory() as folder:
-        client_config = write_settings(Path(folder) / "client.conf", settings)
-        with bare_program("bare-batches", "--tls", client_config=client_config) as servers:
-            yield servers
-
-
-def is_open(port):
-    with socket.socket() as one:
-        return one.connect_ex(("127.0.0.1", port)) == 0
 
 
 def use_folder(folder):

@@ -20,7 +20,6 @@ class BareLog {
   BareLog(const std::string& folder, Placement placement);
   // Written and flushed when this returns.
   void append(std::string_view messages);
-  void bypass_cache() { file_.bypass_cache(); }
 
  private:
   ScratchFile file_;

@@ -42,14 +42,11 @@ BareStream::BareStream(int socket, ssl_ctx_st* tls, Side side) : socket_(socket)
 }
 
 void BareStream::send(std::string_view bytes) {
-  if (!try_send(bytes)) fail_socket("send");
-}
-
-bool BareStream::try_send(std::string_view bytes) {
-  if (!ssl_) return try_send_all(socket_, bytes);
+  if (!ssl_) return send_all(socket_, bytes);
   std::size_t written = 0;
-  return SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written) == 1 &&
-         BIO_flush(SSL_get_wbio(ssl_.get())) == 1;
+  require(SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written) == 1 &&
+              BIO_flush(SSL_get_wbio(ssl_.get())) == 1,
+          "send");
 }
 
 bool BareStream::receive(std::span<char> bytes) {

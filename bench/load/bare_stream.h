@@ -22,8 +22,6 @@ class BareStream {
   BareStream(int socket, ssl_ctx_st* tls, Side side);
 
   void send(std::string_view bytes);
-  // Returns false if the other end is gone.
-  bool try_send(std::string_view bytes);
   // Returns false at the end of the stream.
   bool receive(std::span<char> bytes);
 

@@ -133,9 +133,4 @@ std::string report(const StreamCost& cost) {
                                       {"receive_cpu_ns_per_byte", cost.receive_cpu_ns_per_byte}});
 }
 
-std::string report(const TransactionLimit& limit) {
-  return json::serialize(
-      json::object{{"alone_us", limit.alone_us}, {"transaction_us", limit.transaction_us}});
-}
-
 }  // namespace kontiki::bench

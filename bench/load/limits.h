@@ -60,12 +60,6 @@ struct ReplicatedLimit {
   std::vector<BandwidthLimit> bandwidths;
 };
 
-// Mean times of a bare program: see limits_transaction.cc.
-struct TransactionLimit {
-  double alone_us = 0;
-  double transaction_us = 0;
-};
-
 struct Limits {
   std::vector<FlushLimit> flushes;
   std::vector<BandwidthLimit> bandwidths;
@@ -81,7 +75,6 @@ NetworkLimit measure_network(const LimitOptions& options);
 ReplicatedLimit measure_replicated_latency(const LimitOptions& options);  // no bandwidths
 ReplicatedLimit measure_replicated(const LimitOptions& options);
 StreamCost measure_tls_overhead(const LimitOptions& options);  // beside the same stream without TLS
-TransactionLimit measure_transaction(const LimitOptions& options);
 Limits measure_limits(const LimitOptions& options);
 
 double thread_cpu_seconds();  // of the calling thread
@@ -90,6 +83,5 @@ double process_cpu_seconds();
 std::string report(const Limits& limits);
 std::string report(const ReplicatedLimit& limit);
 std::string report(const StreamCost& cost);
-std::string report(const TransactionLimit& limit);
 
 }  // namespace kontiki::bench

@@ -27,13 +27,11 @@ inline void switch_on(int fd, int tcp_option) {
   ::setsockopt(fd, IPPROTO_TCP, tcp_option, &on, sizeof on);
 }
 
-// Listens on 127.0.0.`host`. Port 0 stands for a free one.
-inline int listen_on(std::uint16_t port, std::uint32_t host = 1) {
+inline int listen_on_free_port() {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
-  address.sin_port = htons(port);
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   if (::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 || ::listen(fd, SOMAXCONN) != 0)
     fail_socket("listen");
   return fd;
@@ -49,7 +47,7 @@ inline int accept_from(int listener) {
 class Connection {
  public:
   Connection() {
-    const int listener = listen_on(0);
+    const int listener = listen_on_free_port();
     sockaddr_in address{};
     socklen_t bytes = sizeof address;
     auto* generic = reinterpret_cast<sockaddr*>(&address);
@@ -76,18 +74,12 @@ class Connection {
   int server_ = -1;
 };
 
-// Returns false if the other end is gone.
-inline bool try_send_all(int fd, std::string_view bytes) {
+inline void send_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t done = ::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    if (done <= 0) return false;
+    if (done <= 0) fail_socket("send");
     bytes.remove_prefix(static_cast<std::size_t>(done));
   }
-  return true;
-}
-
-inline void send_all(int fd, std::string_view bytes) {
-  if (!try_send_all(fd, bytes)) fail_socket("send");
 }
 
 // False at the end of the stream.

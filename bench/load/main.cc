@@ -1,8 +1,5 @@
 // kontiki_bench: the load generator and the measure of the machine's limits. Prints one JSON object;
 // bench/run.py calls it, and a person can.
-#include "bare_appends.h"
-#include "bare_batches.h"
-#include "bare_kafka.h"
 #include "cli/command.h"
 #include "client/connection/client_config.h"
 #include "clock.h"
@@ -162,25 +159,12 @@ int main(int argc, char** argv) {
   CLI::App* measuring = app.add_subcommand("limits", "measure what disk, memory and loopback can do");
   CLI::App* replicating =
       app.add_subcommand("replicated", "of these limits the latency of a bare replicated write");
-  CLI::App* transacting = app.add_subcommand(
-      "transaction", "measure the three commits of a bare transaction, and a message alone");
-  for (CLI::App* one : {measuring, replicating, transacting}) {
+  for (CLI::App* one : {measuring, replicating}) {
     one->add_option("--folder", limits.folder, "on the file system to measure");
     one->add_option("--seconds", limits.seconds, "of each measurement");
   }
   CLI::App* tls = app.add_subcommand("tls", "measure the CPU time that OpenSSL adds to a bare stream");
   tls->add_option("--seconds", limits.seconds, "with TLS, and as many without");
-  CLI::App* bare = app.add_subcommand(
-      "bare-kafka", "be a broker for producers that does nothing but replicate, until it is killed");
-  CLI::App* batches = app.add_subcommand("bare-batches", "the same for large batches of twelve partitions");
-  CLI::App* appends = app.add_subcommand("bare-appends", "the same for three brokers whose files grow");
-  std::uint16_t port = 0;
-  for (CLI::App* one : {bare, batches, appends}) {
-    one->add_option("--folder", limits.folder, "where its logs lie");
-    one->add_option("--port", port)->required();
-  }
-  bool has_tls = false;
-  batches->add_flag("--tls", has_tls, "encrypt all connections");
   CLI::App* listing = app.add_subcommand("drivers", "list the queues that it can drive");
   CLI11_PARSE(app, argc, argv);
   // As the client commands do, for brokers that want TLS or a login.
@@ -192,15 +176,8 @@ int main(int argc, char** argv) {
   if (loading->parsed()) return load.run(kontiki::bench::run_load);
   if (light->parsed()) return load.run(kontiki::bench::run_light);
   if (creating->parsed()) return load.create_topic();
-  if (bare->parsed()) kontiki::bench::serve_bare_kafka(limits.folder, port);
-  if (batches->parsed()) kontiki::bench::serve_bare_batches(limits.folder, port, has_tls);
-  if (appends->parsed()) kontiki::bench::serve_bare_appends(limits.folder, port);
   if (tls->parsed()) {
     fmt::print("{}\n", report(measure_tls_overhead(limits)));
-    return 0;
-  }
-  if (transacting->parsed()) {
-    fmt::print("{}\n", report(measure_transaction(limits)));
     return 0;
   }
   if (listing->parsed()) {

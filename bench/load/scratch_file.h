@@ -40,8 +40,6 @@ class ScratchFile {
   void flush() {
     if (::fdatasync(fd_) != 0) fail(fmt::format("fdatasync: {}", std::strerror(errno)));
   }
-  // From now on, writes must have whole pages. A file system that refuses keeps its cache, as it does for a broker.
-  void bypass_cache() { ::fcntl(fd_, F_SETFL, O_DIRECT); }
   // The file gets this length, and its room on the disk.
   void reserve(std::size_t bytes) {
     const int error = ::posix_fallocate(fd_, 0, static_cast<off_t>(bytes));

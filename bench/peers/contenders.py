@@ -33,13 +33,11 @@ class Contender:
     program: str = ""  # empty: it is built here
     set: list[str] = field(default_factory=list)  # settings of the client
     topic_settings: list[str] = field(default_factory=list)
-    is_bare: bool = False  # no queue: it shows the best that a queue which flushes can reach on this machine
-    ends_with_turn: bool = False  # its files only grow, so each turn has new servers
 
     @property
     def is_kafka(self) -> bool:
         """Has it Kafka's topics, batches and consumers?"""
-        return self.driver == "kafka" and not self.is_bare
+        return self.driver == "kafka"
 
     @property
     def is_java(self) -> bool:
@@ -53,8 +51,6 @@ class Contender:
 
 
 KONTIKI = Contender("Kontiki", "kafka", lambda: rig.kontiki(NODES))
-BARE_KAFKA = Contender("The bare program", "kafka", rig.bare_kafka, is_bare=True)
-BARE_APPENDS = Contender(BARE_KAFKA.name, "kafka", rig.bare_appends, is_bare=True, ends_with_turn=True)
 
 # Kafka keeps the files of a deleted topic for a minute by default, which would fill the disk.
 KAFKA_SERVERS = peer_servers(lambda folder: Kafka(folder, log_segment_delete_delay_ms=100))

@@ -1,8 +1,7 @@
 """What TLS and transactions cost beside Kontiki's plain mode. Both sides take turns on warm brokers."""
-import tempfile
 from typing import Any, Callable
 
-from rig import bare_batches, bare_kafka, call, encrypted_bare_batches, kontiki, locked_kontiki
+from rig import call, kontiki, locked_kontiki
 from scenarios import Result, Row, Run
 from scenarios.producing import KIB, PARTITIONS
 from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
@@ -22,25 +21,20 @@ def transactions(bench: Any) -> Result:
     many = {"topic": "many", "partitions": PARTITIONS, "window": 1000, "linger_ms": 5,
             "set": ["enable.idempotence=true"]}
     each: dict[str, Any] = {"transaction": 1}
-    with kontiki(3) as servers, bare_kafka() as bare:
+    with kontiki(3) as servers:
         turns = warm_turns(bench, TURNS, {
             "light": (servers.load, light), "light, transaction": (servers.load, light | each),
             "alone": (servers.load, alone), "transaction": (servers.load, alone | each),
-            "bare program, transaction": (bare.load, alone | each),
             "many": (servers.load, many),
             "many, transaction": (servers.load, {**many, "transaction": bench.count(1000)})})
     rates = {side: turns.median(side, rate) for side in turns.runs}
-    steps = call("transaction", "--folder", tempfile.gettempdir(), "--seconds", bench.seconds)
 
     def beside_alone(name: str, side: str, plain: str, at_most: float | None = None) -> Row:
         return Row(name, 1e6 / rates[side], "us", 1e6 / rates[plain], "the message alone", at_most=at_most)
 
     return without_plots(turns, [
         beside_alone("of 1 message, without a library", "light, transaction", "light", at_most=4),
-        Row("  a bare program with the same three commits", steps["transaction_us"], "us", steps["alone_us"],
-            "its own message alone"),
         beside_alone("of 1 message, with librdkafka", "transaction", "alone", at_most=4),
-        beside_alone("  a bare program that replicates the message and the end", "bare program, transaction", "alone"),
         Row("of 1,000 messages, messages", rates["many, transaction"], "1/s", rates["many"],
             "as many under way, without transactions")])
 
@@ -51,31 +45,22 @@ def tls(bench: Any) -> Result:
     full = {"topic": "many", "no_create": True, "partitions": PARTITIONS}
     large = {**full, "producers": 2 * PARTITIONS, "batch": bench.count(250)}
     many = {**full, "window": bench.count(50_000), "linger_ms": 5}
-    with kontiki(3) as plain, bare_batches() as bare, encrypted_bare_batches() as bare_tls:
+    with kontiki(3) as plain:
         plain.create_topic("many", PARTITIONS, **KEPT)
         with locked_kontiki(3) as locked:
             locked.create_topic("many", PARTITIONS, **KEPT)
             turns = warm_turns(bench, TURNS, {
                 "plain, large": (plain.light, large), "TLS, large": (locked.light, large),
-                "bare plain, large": (bare.light, large), "bare TLS, large": (bare_tls.light, large),
                 "plain, many": (plain.load, many), "TLS, many": (locked.load, many),
-                "bare plain, many": (bare.load, many), "bare TLS, many": (bare_tls.load, many),
                 "plain, alone": (plain.load, alone), "TLS, alone": (locked.load, alone)})
 
     def without(side: str, figure: Callable[[Run], float]) -> tuple[float, str]:
         return turns.median(f"plain, {side}", figure), "without TLS"
 
-    def beside_bare(name: str, side: str, figure: Callable[[Run], float], unit: str, **target: Any) -> list[Row]:
-        bare_value = turns.median(f"bare TLS, {side}", figure)
-        return [Row(name, turns.median(f"TLS, {side}", figure), unit, *without(side, figure), **target),
-                Row("  a bare program that only replicates with TLS", bare_value, unit,
-                    turns.median(f"plain, {side}", figure), "Kontiki without TLS"),
-                Row("    the same", bare_value, unit,
-                    turns.median(f"bare plain, {side}", figure), "itself without TLS")]
-
     def rows_of(name: str, side: str) -> list[Row]:
-        return [*beside_bare(f"{name}, messages", side, rate, "1/s", at_least=0.8),
-                *beside_bare(f"{name}, CPU of brokers", side, brokers_us, "us/message", at_most=1.4)]
+        return [Row(f"{name}, messages", turns.median(f"TLS, {side}", rate), "1/s", *without(side, rate), at_least=0.8),
+                Row(f"{name}, CPU of brokers", turns.median(f"TLS, {side}", brokers_us), "us/message",
+                    *without(side, brokers_us), at_most=1.4)]
 
     # The leader decrypts a byte and encrypts it twice, and each follower decrypts it.
     added = call("tls", "--seconds", min(BARE_SECONDS, bench.seconds))

@@ -1,11 +1,11 @@
-"""Kontiki beside RabbitMQ, Redis and bare programs, each with the client library that its users have."""
+"""Kontiki beside RabbitMQ, Redis and a bare program, each with the client library that its users have."""
 import statistics
 import tempfile
 from contextlib import ExitStack, contextmanager
 
 import machine
 import rig
-from peers.contenders import BARE_KAFKA, KONTIKI, RABBITMQ, REDIS
+from peers.contenders import KONTIKI, RABBITMQ, REDIS
 from scenarios import Result, Row, available, checked
 
 SIZE = 1024
@@ -69,16 +69,15 @@ def installed(bench, result, wanted=(RABBITMQ, REDIS)):
 
 
 def in_turn(bench):
-    """The p99 with few messages under way, of Kontiki, RabbitMQ, Redis and bare programs in short turns."""
+    """The p99 with few messages under way, of Kontiki, RabbitMQ, Redis and a bare program in short turns."""
     result = Result()
     durable = list(installed(bench, result))
-    p99 = take_turns(bench, [KONTIKI, BARE_KAFKA, *durable], result)
+    p99 = take_turns(bench, [KONTIKI, *durable], result)
     for what in LATENCY_LOADS:
         bounds = {f"Kontiki, {what}, p99": p99[KONTIKI.name, what],
-                  f"{BARE_KAFKA.name} with librdkafka, {what}, p99": p99[BARE_KAFKA.name, what],
                   f"{BARE_NAME.capitalize()}, {what}, p99": p99[BARE_NAME, what]}
-        ours, least, _ = bounds
-        result.rows.append(Row(ours, bounds[ours], "us", bounds[least], f"{BARE_KAFKA.name} with librdkafka"))
+        ours, least = bounds
+        result.rows.append(Row(ours, bounds[ours], "us", bounds[least], BARE_NAME))
         best = min(durable, key=lambda one: p99[one.name, what], default=None)
         for row, value in bounds.items() if best else ():
             result.rows.append(Row(row, value, "us", p99[best.name, what], best.name, at_most=0.5 if row == ours else None))

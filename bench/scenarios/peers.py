@@ -7,7 +7,7 @@ from typing import Any, Callable, Iterator
 from bare_work import append_bytes_per_second
 from field import TURN_SECONDS, Field, Load
 from peers import NODES, programs
-from peers.contenders import BARE_APPENDS, BARE_KAFKA, FLUSHING_KAFKA, KAFKA, KONTIKI, NATS, REDIS, VALKEY, Contender
+from peers.contenders import FLUSHING_KAFKA, KAFKA, KONTIKI, NATS, REDIS, VALKEY, Contender
 from peers.kafka import kafka_version
 from scenarios import Result, Row, Run, available
 from turns import STOLEN_SHARE_MAX, order_in_round, stolen_share
@@ -108,7 +108,6 @@ def compare(bench: Any, loads: list[Load]) -> Result:
     for peer in others:
         version = kafka_version() if peer.is_java else programs.version(programs.path(peer.program))
         result.notes[peer.name] = f"version {version}"
-    others += [bare for bare in (BARE_KAFKA, BARE_APPENDS) if any(load.applies_to(bare) for load in loads)]
     with ExitStack() as running:
         field = Field(bench, [KONTIKI, *others], running, REPEAT_SHARE_MAX * seconds)
         warm_up(field, loads, 0 if bench.tiny else WARM_SHARE_MAX * seconds, result)

@@ -1,6 +1,6 @@
 """How fast messages are taken: latency, throughput, small messages, many partitions."""
 from bounds import Throughput, disk_bytes_per_second, flush_us, replicated_bytes_per_second, replicated_us, round_trip_us
-from rig import bare_kafka, kontiki
+from rig import kontiki
 from scenarios import Result, Row, brokers_of, checked, cpu_us_per_message
 
 KIB = 1024
@@ -12,30 +12,24 @@ def latency(bench):
     """1,000 messages/s of 1 KiB, one partition, three brokers, acks=all: how far from one flush and one round trip?"""
     at_rate = {"rate": 1000, "size": KIB, "window": 10000, "warmup": bench.warmup(2), "seconds": bench.seconds}
     one = {"topic": "one", "size": KIB, "window": 1, "seconds": bench.seconds / 2}
-    with bare_kafka() as servers:
-        least = checked(servers.load(**at_rate))["produced"]["latency_us"]
-        least_at_a_time = checked(servers.load(**one))["produced"]["latency_us"]
     with kontiki(3) as servers:
         run = checked(servers.load(consumers=1, **at_rate))
         at_a_time = checked(servers.load(**one))
     limit = flush_us(bench.limits) + round_trip_us(bench.limits)
     limit_is = (f"median fdatasync {flush_us(bench.limits):.0f} + round trip {round_trip_us(bench.limits):.0f}")
     bare_is = "a bare program that only replicates, at the same rate"
-    least_is = "the same with librdkafka as its client"
     took = run["produced"]["latency_us"]
     rows = [Row("1,000/s, median", took["p50"], "us", limit, limit_is, at_most=1.5),
             Row("1,000/s, p99", took["p99"], "us", limit, limit_is, at_most=5),
             Row("1,000/s, median", took["p50"], "us", replicated_us(bench.limits, "at_rate"), bare_is),
             Row("1,000/s, p99", took["p99"], "us", replicated_us(bench.limits, "at_rate", "p99"), bare_is),
-            Row("1,000/s, median", took["p50"], "us", least["p50"], least_is),
-            Row("1,000/s, p99", took["p99"], "us", least["p99"], least_is),
             Row("1,000/s, p99.99", took["p99.99"], "us"),
             Row("1,000/s, end to end, median", run["consumed"]["latency_us"]["p50"], "us", limit, limit_is),
             Row("1,000/s, client late, p99", run["produced"]["lateness_us"]["p99"], "us"),
             Row("one at a time, median", at_a_time["produced"]["latency_us"]["p50"], "us", replicated_us(bench.limits, "one_at_a_time"),
                 "the bare program, one at a time"),
-            Row("one at a time, median", at_a_time["produced"]["latency_us"]["p50"], "us", least_at_a_time["p50"], least_is),
-            Row("one at a time, p99", at_a_time["produced"]["latency_us"]["p99"], "us", least_at_a_time["p99"], least_is)]
+            Row("one at a time, p99", at_a_time["produced"]["latency_us"]["p99"], "us",
+                replicated_us(bench.limits, "one_at_a_time", "p99"), "the bare program, one at a time")]
     return Result(rows, {"1,000/s": run, "one at a time": at_a_time})
 
 
