@@ -29,7 +29,8 @@ def section(report: dict[str, Any], name: str, has_plot: bool) -> Iterator[str]:
     machine, result = report["machine"], report["scenarios"][name]
     yield f"## {name}\n"
     build = " The brokers are the tuned build." if report.get("build") == "tuned" else ""
-    yield f"Brokers and client share one machine: {machine['cores']} cores of {machine['processor']}, " \
+    yield f"Version {report['version']} ({report['commit'][:7] or 'no commit'}). " \
+        f"Brokers and client share one machine: {machine['cores']} cores of {machine['processor']}, " \
         f"{machine['memory_bytes'] / 2**30:.0f} GiB.{build}\n"
     yield f"    {report['command']}\n"
     if has_plot:

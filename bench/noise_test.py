@@ -40,7 +40,8 @@ def compare(disturbed=None, cold=None, load="connections"):
     bench = SimpleNamespace(peers=[], minutes=1, tiny=False, repeats=lambda number: 1)
     with mock.patch.object(peers, "Field", return_value=FakeField(disturbed, cold)):
         result = peers.compare(bench, [LOADS[load]]).as_json()
-    report = {"command": "bench/run.py", "tiny": False, "scenarios": {load: result},
+    report = {"command": "bench/run.py", "version": "0.2.0", "commit": "", "tiny": False,
+              "scenarios": {load: result},
               "machine": {"cores": CORES, "processor": "any", "memory_bytes": 1 << 30}}
     with tempfile.TemporaryDirectory() as folder:
         page = Path(folder, "figures.md")

@@ -30,6 +30,11 @@ def program():
     return os.environ.get("KONTIKI_BENCH", str(ROOT / "build/release/kontiki_bench"))
 
 
+def broker_version() -> str:
+    done = subprocess.run([os.environ["KONTIKI"], "version"], capture_output=True, text=True, check=True)
+    return done.stdout.split()[1]
+
+
 def call(*words, seconds=LOAD_GRACE_SECONDS, yields=False, client_config=None):
     """The JSON that the load generator prints. `yields`: it gets a core only while nobody else wants it."""
     env = {name: value for name, value in {**os.environ, CLIENT_CONFIG: client_config}.items() if value is not None}

@@ -138,7 +138,7 @@ def run_all(options, out, scratch):
     bench = Bench(options)
     report = {"command": " ".join(["bench/run.py", *sys.argv[1:]]), "commit": machine.commit(rig.ROOT),
               "date": datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="seconds"),
-              "build": Path(os.environ["KONTIKI"]).parent.name,
+              "version": rig.broker_version(), "build": Path(os.environ["KONTIKI"]).parent.name,
               "machine": machine.describe(scratch), "tiny": options.tiny, "scenarios": {}}
     bench.limits = report["limits"] = rig.call("limits", "--folder", scratch, "--seconds", options.limit_seconds)
     print("\n".join(table.limit_lines(bench.limits)), flush=True)

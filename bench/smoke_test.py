@@ -35,7 +35,7 @@ class Smoke(unittest.TestCase):
         self.assertEqual(list(Path(self.folder.name, "data").iterdir()), [])
 
     def test_it_says_where_and_on_what_it_was_measured(self):
-        for key in ("command", "commit", "date"):
+        for key in ("command", "version", "commit", "date"):
             self.assertIsInstance(self.report[key], str)
         for key in ("processor", "cores", "memory_bytes", "kernel", "file_system"):
             self.assertTrue(self.report["machine"][key], key)
