@@ -8,6 +8,8 @@
 
 namespace kontiki::remote {
 
+inline constexpr std::string_view kSettleAction = "settle the job";
+
 // The cluster is known to be at level 4, so a broker that refuses the version has yet to apply that.
 inline Outcome<> check_jobs(kafka::ErrorCode error, std::string_view action) {
   return check(error == kafka::ErrorCode::kUnsupportedVersion ? kafka::ErrorCode::kLeaderNotAvailable : error,

@@ -1,6 +1,9 @@
 #include "remote/job_source.h"
 
+#include "remote/share_sessions.h"
+
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace kontiki::remote {
@@ -17,6 +20,7 @@ JobSource::JobSource(ClientRef client, Wanted wanted)
     : client_(std::move(client)), wanted_(std::move(wanted)), takers_(client_->loop()) {
   wanted_.wait_ms = kSourceWaitMs;
   wanted_.tether = new_tether(client_);
+  wanted_.protocol = &own_requests();
 }
 
 Task<> JobSource::open(bool takes_by_session) {
@@ -28,13 +32,15 @@ Task<> JobSource::open(bool takes_by_session) {
                     "Share sessions allow one queue and no choice of the lock. Upgrade every broker.");
   for (const Wanted::Queue& queue : wanted_.queues)
     co_await members_.emplace_back(*client_, queue.name, member_of(*wanted_.tether)).join();
-  if (!is_served) sessions_.emplace(*client_, members_.front());
+  if (is_served) co_return;
+  sessions_ = std::make_unique<ShareSessions>(*client_, members_.front());
+  wanted_.protocol = sessions_.get();
 }
 
 Task<> JobSource::leave() {
   // Sessions and members also expire, so their failures do not matter.
   std::vector<Task<>> leaving;
-  if (sessions_) leaving.push_back(sessions_->close());
+  leaving.push_back(wanted_.protocol->close());
   for (ShareMember& member : members_) leaving.push_back(member.leave());
   for (const Task<>& one : leaving) co_await attempt(one);
 }
@@ -50,7 +56,7 @@ Task<> JobSource::close() {
 Task<Jobs> JobSource::take(std::int32_t jobs_max) {
   for (const ShareMember& member : members_) co_await member.state();
   wanted_.jobs_max = jobs_max;
-  const Task<Jobs> taking = sessions_ ? sessions_->take(jobs_max) : takers_.take(client_, wanted_);
+  const Task<Jobs> taking = takers_.take(client_, wanted_);
   auto taken = co_await attempt(taking);
   if (!taken) client_->forget_topics();
   co_return co_await std::move(taken);
@@ -81,8 +87,7 @@ Task<std::vector<Outcome<Ruling>>> JobSource::settle(std::size_t queue, std::vec
       if (!attempts.empty()) client_->close_idle_links();  // they may lead to the broker that hangs
       next_us = loop.now_us() + patience_us;
       if (attempts.size() == kAttemptsAtOnceMax) continue;
-      attempts.push_back(sessions_ ? sessions_->settle(verdicts)
-                                   : remote::settle(*client_, wanted_.queues[queue].name, verdicts));
+      attempts.push_back(remote::settle(*client_, wanted_.queues[queue].name, verdicts, wanted_.protocol));
       attempts.back().when_done([&ended] { ended.notify(); });
     }
   }

@@ -1,16 +1,15 @@
 // JobSource: the jobs of a worker that runs for long. It is a member of the share group of each queue, and its locks end
-// with its process. It takes by the requests of jobs.h, or by share sessions where the cluster lacks those.
+// with its process. It takes by our own requests, or by ShareSessions where the cluster lacks those.
 #pragma once
 
+#include "remote/job_protocol.h"
 #include "remote/jobs.h"
 #include "remote/share_member.h"
-#include "remote/share_sessions.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <list>
 #include <memory>
-#include <optional>
 #include <vector>
 
 namespace kontiki::remote {
@@ -32,7 +31,7 @@ class JobSource {
   Task<std::vector<Outcome<Ruling>>> settle(std::size_t queue, std::vector<Verdict> verdicts,
                                             std::int64_t patience_us);
   // False: Verdict::Kind::kGiveBack costs a try.
-  bool gives_back() const { return !sessions_; }
+  bool gives_back() const { return wanted_.protocol->gives_back(); }
 
  private:
   Task<> leave();
@@ -41,7 +40,7 @@ class JobSource {
   Wanted wanted_;
   Takers takers_;
   std::list<ShareMember> members_;
-  std::optional<ShareSessions> sessions_;
+  std::unique_ptr<JobProtocol> sessions_;  // if wanted_.protocol is one with state
 };
 
 }  // namespace kontiki::remote

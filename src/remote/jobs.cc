@@ -8,8 +8,8 @@
 #include "kafka/messages/api_versions.h"
 #include "metadata/types.h"
 #include "remote/job_errors.h"
+#include "remote/job_protocol.h"
 #include "remote/job_watch.h"
-#include "remote/jobs_by_session.h"
 #include "remote/new_group.h"
 #include "remote/taken.h"
 #include "remote/tether.h"
@@ -27,7 +27,7 @@ namespace {
 constexpr std::int64_t kBacklogUs =
     2 * kSecondUs;  // for which a take asks a leader that has jobs and gives none
 constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
-constexpr std::int64_t kSessionTurnMs = 50;       // below level 4, a take waits at one leader at a time
+constexpr std::int64_t kSessionTurnMs = 50;       // without a watch, a take waits at one leader at a time
 constexpr std::int64_t kJoiningWaitMsMin = 1000;  // a shorter wait could end before a watch has told of a job
 constexpr std::int64_t kAtLeaderMs =
     50;  // short, because the leader checks the rights only when a take comes
@@ -114,12 +114,14 @@ class Takers::State {
       auto find = [&] { return client->topic(queue.name.topic); };
       co_await client->insist(find);
     }
-    if (!is_served_) {
+    if (wanted.protocol == nullptr && !is_served_) {
       auto ask = [&] { return serves_jobs(*client); };
       const bool is_served = co_await client->insist(ask);
       is_served_ = is_served_ || is_served;
     }
-    if (!is_served_) co_return co_await take_in_sessions(*client, wanted, deadline_us);
+    JobProtocol& protocol = protocol_for(wanted);
+    co_await protocol.prepare(*client, wanted);
+    if (!protocol.can_watch()) co_return co_await take_in_turns(*client, wanted, deadline_us);
 
     auto round = [&] { return take_first(*client, wanted, deadline_us); };
     const std::optional<std::int32_t> idle_lock_ms = lock_while_idle(*client, wanted);
@@ -140,6 +142,11 @@ class Takers::State {
 
  private:
   using WatchKey = std::pair<const Client*, QueueName>;
+
+  JobProtocol& protocol_for(const Wanted& wanted) const {
+    if (wanted.protocol != nullptr) return *wanted.protocol;
+    return is_served_ ? own_requests() : short_sessions();
+  }
 
   // One take of a client and queue waits at the leader, and only if it passes no take that came before it.
   Task<Taken> take_first(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
@@ -195,11 +202,7 @@ class Takers::State {
     return all;
   }
 
-  Task<Taken> take_in_sessions(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
-    if (wanted.lock_ms || wanted.tether != nullptr)
-      co_await refuse(Code::kUnavailable, metadata::level_refusal("A take that chooses its lock needs",
-                                                                  metadata::kLevelOfQueues));
-    for (const Wanted::Queue& queue : wanted.queues) co_await prepare_group(client, queue.name);
+  Task<Taken> take_in_turns(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
     std::int64_t wait_ms = 0;
     auto round = [&] { return take_from_any(client, wanted, wait_ms); };
     while (true) {
@@ -256,21 +259,17 @@ class Takers::State {
     const QueueName& name = wanted.queues[queue].name;
     const std::int64_t since_us = loop_.now_us();
     kafka::TakeJobsRequest request = first;
-    if (wanted.tether != nullptr) co_await wanted.tether->tie(leader, request);
     while (true) {
       co_await client.answers().wait_while_overdrawn();
-      request.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
-                                 name.group, request.topic_id);
-      const Receipt take{.member = request.member_id, .is_of_session = !is_served_};
-      const auto asking = is_served_ ? client.call(leader, request, Wait(request.max_wait_ms))
-                                     : take_by_session(client, leader, request);
-      const kafka::TakeJobsResponse response = co_await asking;
+      JobProtocol& protocol = protocol_for(wanted);
+      const JobProtocol::Answer answer = co_await protocol.take(client, leader, wanted, request);
+      const kafka::TakeJobsResponse& response = answer.response;
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
         co_await prepare_group(client, name);
         request.may_begin = true;
         continue;
       }
-      Taken taken(queue, name, take, response);
+      Taken taken(queue, name, protocol, answer);
       if (taken.has_more()) co_return taken;
       const bool had_gaps = taken.has_leftovers();
       co_await taken.settle_leftovers(client);

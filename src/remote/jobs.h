@@ -1,4 +1,4 @@
-// Takes jobs from queues, and settles them, without a share session. Arguments outlive the Tasks.
+// Takes jobs from queues, and settles them, by any JobProtocol. Arguments outlive the Tasks.
 //
 //   Takers takers(loop);                        // one for the process; its takes share their waiting
 //   Jobs jobs = co_await takers.take(client, wanted);
@@ -37,6 +37,7 @@ struct Wanted {
   bool takes_several_of_a_key = false;       // of an ordered queue, in their order
   bool isolates_suspects = true;  // a job that has often failed comes with fewer others, the last time alone
   std::shared_ptr<Tether> tether = {};  // null: the locks last for their time
+  JobProtocol* protocol = nullptr;      // null: the best one without state that the cluster has
 };
 
 // All are of one queue.

@@ -1,32 +1,27 @@
 #include "remote/settle.h"
 
-#include "kafka/messages/settle_jobs.h"
 #include "remote/job_errors.h"
-#include "remote/jobs_by_session.h"
+#include "remote/job_protocol.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
-#include <tuple>
 #include <utility>
 
 namespace kontiki::remote {
 namespace {
 
-static_assert(kJobsAtOnceMax == kafka::SettleJobsRequest::kVerdictsMax);
-
-constexpr std::string_view kSettleAction = "settle the job";
-constexpr std::size_t kSessionsAtOnce = 16;
-
 // Works in rounds: each asks all leaders at once for the verdicts that are still open.
 class Settlement {
  public:
-  Settlement(Client& client, const QueueName& queue, const std::vector<Verdict>& verdicts)
+  Settlement(Client& client, const QueueName& queue, const std::vector<Verdict>& verdicts,
+             JobProtocol* protocol)
       : outcomes(verdicts.size(), Outcome<Ruling>(unanswered(client.home()))),
         client_(client),
         queue_(queue),
-        verdicts_(verdicts) {}
+        verdicts_(verdicts),
+        protocol_(protocol) {}
 
   std::vector<Outcome<Ruling>> outcomes;
 
@@ -44,6 +39,11 @@ class Settlement {
 
  private:
   using Places = std::vector<std::size_t>;
+  struct LeaderCall {
+    std::int32_t leader = -1;
+    JobProtocol* protocol = nullptr;
+    JobProtocol::Verdicts verdicts = {};
+  };
 
   bool is_open(std::size_t place) const { return !outcomes[place] && outcomes[place].error().passes(); }
   void fail(const Places& places, const Problem& problem) {
@@ -67,27 +67,24 @@ class Settlement {
     const TopicRef topic = co_await client_.topic(queue_.topic);
     if (!own.empty()) co_await require_own(client_, queue_, verdicts_[own.front()].receipt);
 
-    std::map<std::int32_t, Places> by_leader;
-    std::map<std::tuple<std::string, std::int32_t, Verdict::Kind, bool>, Places> by_session;
+    std::vector<LeaderCall> calls;
     for (const std::size_t place : own) {
       const Verdict& verdict = verdicts_[place];
       const Outcome<std::int32_t> leader = leader_for(*topic, verdict.receipt.partition);
-      if (!leader)
+      if (!leader) {
         outcomes[place] = unexpected(leader.error());
-      else if (verdict.receipt.is_of_session)
-        by_session[{verdict.receipt.member, verdict.receipt.partition, verdict.kind, verdict.ms.has_value()}]
-            .push_back(place);
-      else
-        by_leader[*leader].push_back(place);
+        continue;
+      }
+      JobProtocol* protocol = protocol_ != nullptr ? protocol_ : &protocol_of(verdict.receipt);
+      auto at = std::ranges::find_if(
+          calls, [&](const LeaderCall& one) { return one.leader == *leader && one.protocol == protocol; });
+      if (at == calls.end()) at = calls.insert(at, {*leader, protocol, {queue_, topic->topic_id}});
+      at->verdicts.open.push_back({&verdict, &outcomes[place]});
     }
     std::vector<Task<>> asking;
-    for (const auto& one : by_leader) asking.push_back(ask_leader(one.first, topic->topic_id, one.second));
-    std::size_t finished = 0;
-    for (auto& one : by_session) {
-      for (; asking.size() - finished >= kSessionsAtOnce; ++finished) co_await asking[finished];
-      asking.push_back(ask_by_session(std::move(one.second)));
-    }
-    for (; finished < asking.size(); ++finished) co_await asking[finished];
+    asking.reserve(calls.size());
+    for (const LeaderCall& one : calls) asking.push_back(ask_leader(one));
+    for (const Task<>& one : asking) co_await one;
   }
 
   Outcome<std::int32_t> leader_for(const kafka::MetadataResponse::Topic& topic,
@@ -100,57 +97,17 @@ class Settlement {
                           .error());
   }
 
-  Task<> ask_leader(std::int32_t leader, Uuid topic_id, const Places& places) {
-    kafka::SettleJobsRequest request{queue_.group, topic_id};
-    for (const std::size_t place : places) {
-      const Verdict& one = verdicts_[place];
-      request.verdicts.push_back({one.receipt.partition, one.receipt.offset, one.receipt.deliveries,
-                                  one.receipt.member, static_cast<std::int8_t>(one.kind), one.ms.value_or(-1),
-                                  one.reason.substr(0, kafka::SettleJobsRequest::kReasonBytesMax)});
-    }
-    const auto calling = client_.call(leader, request);
-    const auto response = co_await attempt(calling);
-    Outcome<> answered =
-        response ? check_jobs(response->error_code, kSettleAction) : unexpected(response.error());
-    if (answered && response->results.size() != places.size()) answered = unanswered(leader);
-    if (!answered) co_return fail(places, answered.error());
-    for (std::size_t i = 0; i < places.size(); ++i) outcomes[places[i]] = outcome_of(response->results[i]);
-  }
-
-  static Outcome<Ruling> outcome_of(const kafka::SettleJobsResponse::Result& result) {
-    if (result.error_code == kafka::ErrorCode::kNone) return static_cast<Ruling>(result.ruling);
-    std::optional<std::string> reason;
-    if (result.error_code == kafka::ErrorCode::kInvalidRecordState)
-      reason = "this share group does not renew locks (share.renew.acknowledge.enable=false)";
-    return unexpected(check(result.error_code, kSettleAction, reason).error());
-  }
-
-  // One stale receipt refuses the others of its session, so they are sent again in halves.
-  Task<> ask_by_session(Places places) {
-    std::ranges::sort(places, {}, [&](std::size_t place) { return verdicts_[place].receipt.offset; });
-    std::vector<Places> left{std::move(places)};
-    while (!left.empty()) {
-      const Places now = std::move(left.back());
-      left.pop_back();
-      std::vector<const Verdict*> together;
-      for (const std::size_t place : now) together.push_back(&verdicts_[place]);
-      const Task<> telling = settle_by_session(client_, queue_, together);
-      const Outcome<> told = co_await attempt(telling);
-      if (told) {
-        for (const std::size_t place : now) outcomes[place] = Ruling::kDone;
-      } else if (now.size() > 1 && told.error().error == kafka::ErrorCode::kInvalidRecordState) {
-        const auto middle = now.begin() + std::ssize(now) / 2;
-        left.emplace_back(middle, now.end());
-        left.emplace_back(now.begin(), middle);
-      } else {
-        fail(now, told.error());
-      }
-    }
+  Task<> ask_leader(const LeaderCall& call) {
+    const Task<> asking = call.protocol->settle(client_, call.leader, call.verdicts);
+    const Outcome<> asked = co_await attempt(asking);
+    if (asked) co_return;
+    for (const JobProtocol::OpenVerdict& open : call.verdicts.open) *open.outcome = unexpected(asked.error());
   }
 
   Client& client_;
   const QueueName& queue_;
   const std::vector<Verdict>& verdicts_;
+  JobProtocol* const protocol_;
 };
 
 }  // namespace
@@ -164,10 +121,10 @@ Outcome<> check(Ruling ruling) {
 }
 
 Task<std::vector<Outcome<Ruling>>> settle(Client& client, const QueueName& queue,
-                                          const std::vector<Verdict>& verdicts) {
+                                          const std::vector<Verdict>& verdicts, JobProtocol* protocol) {
   if (std::ssize(verdicts) > kJobsAtOnceMax)
     co_await refuse(Code::kBadRequest, fmt::format("Settle at most {} jobs at once.", kJobsAtOnceMax));
-  Settlement settlement(client, queue, verdicts);
+  Settlement settlement(client, queue, verdicts, protocol);
   auto round = [&] { return settlement.round(); };
   const Task<> settling = client.insist(round);
   // The Problem of the last round stands in the outcomes.

@@ -1,7 +1,6 @@
 #include "remote/share_sessions.h"
 
 #include "kafka/messages/share_acknowledge.h"
-#include "records/fetched_records.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +10,6 @@
 namespace kontiki::remote {
 namespace {
 
-constexpr std::int32_t kSessionRoundMs = 150;  // an idle member asks every leader once in this time
 constexpr std::int32_t kLastSessionEpoch = -1;
 
 template <class T>
@@ -88,100 +86,37 @@ Task<kafka::ShareFetchResponse> ShareSessions::fetch(std::int32_t node, std::set
   return send(node, std::move(request), wait_ms);
 }
 
-Outcome<Jobs> ShareSessions::jobs_in(const kafka::ShareFetchResponse& answer) const {
-  const std::string& topic = member_.queue().topic;
-  Jobs taken;
-  taken.lock_ms = answer.acquisition_lock_timeout_ms;
-  Outcome<> refusal;
-  for (const auto& answered : answer.responses)
-    for (const auto& one : answered.partitions) {
-      if (refusal) refusal = check(one.error_code, fmt::format("read topic '{}'", topic), one.error_message);
-      if (!one.records || one.acquired_records.empty()) continue;
-      const auto deliveries = [&](std::int64_t offset) -> std::int16_t {
-        for (const auto& range : one.acquired_records)
-          if (range.first_offset <= offset && offset <= range.last_offset) return range.delivery_count;
-        return 0;
-      };
-      auto unpacked =
-          records::unpack(topic, one.partition_index, one.records->whole(),
-                          {.wanted = [&](std::int64_t offset) { return deliveries(offset) > 0; }});
-      if (!unpacked)
-        return refuse(Code::kKafka,
-                      fmt::format("Partition {} of topic '{}' has a damaged batch at offset {}.",
-                                  one.partition_index, topic, unpacked.error().first_offset));
-      const auto memory = std::make_shared<const records::FetchedRecords>(std::move(*unpacked));
-      for (const records::RecordView& record : memory->records)
-        taken.jobs.push_back(
-            {record, {member_.id(), one.partition_index, record.offset, deliveries(record.offset)}, memory});
-    }
-  if (taken.jobs.empty() && !refusal) return unexpected(refusal.error());
-  return taken;
-}
-
-Task<Jobs> ShareSessions::take(std::int32_t jobs_max) {
-  std::vector<TopicPartition> assigned;
-  for (const std::int32_t one : member_.assigned()) assigned.push_back({member_.queue().topic, one});
-  co_await client_.topic(member_.queue().topic);
-  const auto led = co_await client_.by_leader(assigned);
-  if (led.empty()) co_await client_.loop().pause(kSessionRoundMs * kMillisecondUs);
-  // While one leader has jobs, an empty partition must not delay the others.
-  const bool is_busy =
-      std::ranges::any_of(led, [&](const auto& one) { return session_at(one.first).had_jobs; });
-  const auto wait_ms =
-      is_busy || led.empty() ? 0 : kSessionRoundMs / static_cast<std::int32_t>(led.size()) + 1;
-  for (std::size_t turn = 0; turn < led.size(); ++turn) {
-    auto next = led.upper_bound(asked_last_);
-    if (next == led.end()) next = led.begin();
-    asked_last_ = next->first;
-    std::set<std::int32_t> partitions;
-    for (const TopicPartition& one : next->second) partitions.insert(one.partition);
-    Session& session = session_at(asked_last_);
-    while (session.users > 0) co_await session.freed.wait();
-    const SessionTurn own(session.users, session.freed);
-    session.had_jobs = false;
-    const auto answer = co_await fetch(asked_last_, partitions, jobs_max, wait_ms);
-    Jobs taken = co_await jobs_in(answer);
-    co_await finish_gaps(asked_last_, answer, taken);
-    session.had_jobs = !taken.jobs.empty();
-    if (session.had_jobs) co_return taken;
+Task<JobProtocol::Answer> ShareSessions::take(Client&, std::int32_t leader, const Wanted&,
+                                              kafka::TakeJobsRequest request) {
+  Answer answer{.take = {.member = member_.id(), .is_of_session = true}};
+  std::set<std::int32_t> partitions;
+  for (const std::int32_t one : request.partitions)
+    if (std::ranges::count(member_.assigned(), one) > 0) partitions.insert(one);
+  if (partitions.empty()) {
+    co_await client_.loop().pause(request.max_wait_ms * kMillisecondUs);
+    co_return answer;
   }
-  co_return Jobs{};
-}
-
-// Compaction and transactions leave acquired offsets without a record. The caller has the session's turn.
-Task<> ShareSessions::finish_gaps(std::int32_t node, const kafka::ShareFetchResponse& answer,
-                                  const Jobs& taken) {
-  kafka::ShareAcknowledgeRequest request;
-  auto& partitions = request.topics.emplace_back().partitions;
-  request.topics.front().topic_id = member_.topic_id();
-  auto job = taken.jobs.begin();
-  for (const auto& answered : answer.responses)
-    for (const auto& one : answered.partitions) {
-      kafka::ShareAcknowledgeRequest::Partition gaps{one.partition_index, {}};
-      const auto add = [&](std::int64_t first, std::int64_t last) {
-        if (first <= last)
-          gaps.acknowledgement_batches.push_back(
-              {first, last, {static_cast<std::int8_t>(Verdict::Kind::kAccept)}});
-      };
-      for (const auto& range : one.acquired_records) {
-        std::int64_t next = range.first_offset;
-        for (; job != taken.jobs.end() && job->receipt.partition == one.partition_index &&
-               job->receipt.offset <= range.last_offset;
-             ++job)
-          add(std::exchange(next, job->receipt.offset + 1), job->receipt.offset - 1);
-        add(next, range.last_offset);
-      }
-      if (!gaps.acknowledgement_batches.empty()) partitions.push_back(std::move(gaps));
-    }
-  if (!partitions.empty()) co_await send(node, request, 0);
+  Session& session = session_at(leader);
+  while (session.users > 0) co_await session.freed.wait();
+  const SessionTurn own(session.users, session.freed);
+  const auto fetched = co_await fetch(leader, partitions, request.max_records, request.max_wait_ms);
+  answer.response = as_take_response(fetched);
+  const auto has_jobs = [](const auto& one) { return !one.acquired_records.empty(); };
+  if (std::ranges::any_of(answer.response.partitions, has_jobs)) co_return answer;
+  for (const auto& answered : fetched.responses)
+    for (const auto& one : answered.partitions)
+      co_await check(one.error_code, fmt::format("read topic '{}'", member_.queue().topic),
+                     one.error_message);
+  co_return answer;
 }
 
 // Locks survive a change of leaders, so the verdicts follow the partition to its new leader.
-Task<Ruling> ShareSessions::acknowledge(std::vector<Verdict> verdicts) {
-  const TopicPartition partition{member_.queue().topic, verdicts.front().receipt.partition};
+Task<Ruling> ShareSessions::acknowledge(std::int32_t leader, std::vector<Verdict> verdicts) {
+  const std::int32_t partition = verdicts.front().receipt.partition;
+  std::ranges::sort(verdicts, {}, [](const Verdict& one) { return one.receipt.offset; });
   kafka::ShareAcknowledgeRequest request;
   request.is_renew_ack = verdicts.front().kind == Verdict::Kind::kExtend;
-  request.topics.push_back({member_.topic_id(), {{partition.partition, {}}}});
+  request.topics.push_back({member_.topic_id(), {{partition, {}}}});
   auto& batches = request.topics.front().partitions.front().acknowledgement_batches;
   for (const Verdict& one : verdicts) {
     const auto type =
@@ -192,12 +127,11 @@ Task<Ruling> ShareSessions::acknowledge(std::vector<Verdict> verdicts) {
     else
       batches.push_back({one.receipt.offset, one.receipt.offset, {type}});
   }
-  const std::int32_t leader = co_await client_.leader_of(partition);
   Session& session = session_at(leader);
   while (session.users > 0) co_await session.freed.wait();
   const SessionTurn own(session.users, session.freed);
   // Only a fetch opens a session. This one asks for no records.
-  const std::set<std::int32_t> only{partition.partition};
+  const std::set<std::int32_t> only{partition};
   if (session.epoch == 0) co_await fetch(leader, only, 0, 0);
   const auto answer = co_await send(leader, request, 0);
   const auto* of_topic = co_await only_entry(answer.responses);
@@ -207,17 +141,16 @@ Task<Ruling> ShareSessions::acknowledge(std::vector<Verdict> verdicts) {
   co_return Ruling::kDone;
 }
 
-Task<std::vector<Outcome<Ruling>>> ShareSessions::settle(const std::vector<Verdict>& verdicts) {
-  std::vector<Outcome<Ruling>> outcomes;
-  for (auto first = verdicts.begin(); first != verdicts.end();) {
-    const auto end = std::find_if(first, verdicts.end(), [&](const Verdict& one) {
-      return one.receipt.partition != first->receipt.partition;
-    });
-    const Task<Ruling> asking = shielded(acknowledge(std::vector(first, end)));
+Task<> ShareSessions::settle(Client&, std::int32_t leader, const Verdicts& verdicts) {
+  std::map<std::int32_t, std::vector<Verdict>> by_partition;
+  for (const OpenVerdict& open : verdicts.open)
+    by_partition[open.verdict->receipt.partition].push_back(*open.verdict);
+  for (auto& one : by_partition) {
+    const Task<Ruling> asking = shielded(acknowledge(leader, std::move(one.second)));
     const auto outcome = co_await attempt(asking);
-    for (; first != end; ++first) outcomes.push_back(outcome);
+    for (const OpenVerdict& open : verdicts.open)
+      if (open.verdict->receipt.partition == one.first) *open.outcome = outcome;
   }
-  co_return outcomes;
 }
 
 Task<> ShareSessions::close() {

@@ -22,12 +22,13 @@ struct JobMemory {
 
 }  // namespace
 
-Taken::Taken(std::size_t queue, QueueName name, Receipt take, const kafka::TakeJobsResponse& response)
+Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const JobProtocol::Answer& answer)
     : queue_(queue),
       name_(std::make_shared<const QueueName>(std::move(name))),
-      take_(std::move(take)),
-      lock_ms_(response.lock_ms) {
-  for (const auto& one : response.partitions) {
+      protocol_(&protocol),
+      take_(answer.take),
+      lock_ms_(answer.response.lock_ms) {
+  for (const auto& one : answer.response.partitions) {
     Part part{one.partition_index, one.records ? one.records->whole() : Slice()};
     for (const auto& range : one.acquired_records)
       for (std::int64_t offset = range.first_offset; offset <= range.last_offset; ++offset)
@@ -107,7 +108,7 @@ Task<> Taken::settle_leftovers(Client& client) {
   std::vector<Verdict> verdicts = std::exchange(leftovers_, {});
   for (Verdict& verdict : verdicts)
     if (problem_ && verdict.kind == Verdict::Kind::kRelease) verdict.reason = problem_->message;
-  const auto rulings = co_await settle(client, *name_, verdicts);
+  const auto rulings = co_await settle(client, *name_, verdicts, protocol_);
   const auto failed = std::ranges::find_if(rulings, [](const Outcome<Ruling>& one) { return !one; });
   if (failed != rulings.end())
     log(LogLevel::kWarning, "A take leaves offsets locked that it did not hand out: {}",

@@ -2,8 +2,7 @@
 // all that it has locked, however large that is unpacked. Owned by the caller of the take.
 #pragma once
 
-#include "kafka/messages/take_jobs.h"
-#include "remote/job.h"
+#include "remote/job_protocol.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,8 +18,8 @@ namespace kontiki::remote {
 class Taken {
  public:
   explicit Taken(std::int32_t lock_ms) : lock_ms_(lock_ms) {}  // nothing
-  // `take` has the member of the receipts. `queue`: the place of `name` in Wanted::queues.
-  Taken(std::size_t queue, QueueName name, Receipt take, const kafka::TakeJobsResponse& response);
+  // `queue`: the place of `name` in Wanted::queues. `protocol` has given the answer, and outlives this object.
+  Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const JobProtocol::Answer& answer);
 
   std::size_t queue() const { return queue_; }
   std::int32_t lock_ms() const { return lock_ms_; }
@@ -46,6 +45,7 @@ class Taken {
 
   std::size_t queue_ = 0;
   std::shared_ptr<const QueueName> name_;
+  JobProtocol* protocol_ = nullptr;
   Receipt take_;
   std::int32_t lock_ms_ = 0;
   bool is_compressed_ = false;

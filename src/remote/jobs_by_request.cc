@@ -1,0 +1,62 @@
+// own_requests() of job_protocol.h: TakeJobs and SettleJobs.
+#include "kafka/messages/settle_jobs.h"
+#include "remote/job_errors.h"
+#include "remote/job_protocol.h"
+#include "remote/jobs.h"
+
+#include <optional>
+#include <string>
+
+namespace kontiki::remote {
+namespace {
+
+static_assert(kJobsAtOnceMax == kafka::SettleJobsRequest::kVerdictsMax);
+
+Outcome<Ruling> ruling_in(const kafka::SettleJobsResponse::Result& result) {
+  if (result.error_code == kafka::ErrorCode::kNone) return static_cast<Ruling>(result.ruling);
+  std::optional<std::string> reason;
+  if (result.error_code == kafka::ErrorCode::kInvalidRecordState)
+    reason = "this share group does not renew locks (share.renew.acknowledge.enable=false)";
+  return unexpected(check(result.error_code, kSettleAction, reason).error());
+}
+
+class OwnRequests final : public JobProtocol {
+ public:
+  bool can_watch() const override { return true; }
+  bool gives_back() const override { return true; }
+
+  Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
+                    kafka::TakeJobsRequest request) override {
+    if (wanted.tether != nullptr) co_await wanted.tether->tie(leader, request);
+    request.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
+                               request.group_id, request.topic_id);
+    Answer answer;
+    answer.take.member = request.member_id;
+    answer.response = co_await client.call(leader, request, Wait(request.max_wait_ms));
+    co_return answer;
+  }
+
+  Task<> settle(Client& client, std::int32_t leader, const Verdicts& verdicts) override {
+    kafka::SettleJobsRequest request{verdicts.queue.group, verdicts.topic_id};
+    for (const OpenVerdict& open : verdicts.open) {
+      const Verdict& one = *open.verdict;
+      request.verdicts.push_back({one.receipt.partition, one.receipt.offset, one.receipt.deliveries,
+                                  one.receipt.member, static_cast<std::int8_t>(one.kind), one.ms.value_or(-1),
+                                  one.reason.substr(0, kafka::SettleJobsRequest::kReasonBytesMax)});
+    }
+    const auto response = co_await client.call(leader, request);
+    co_await check_jobs(response.error_code, kSettleAction);
+    if (response.results.size() != verdicts.open.size()) co_await unanswered(leader);
+    for (std::size_t i = 0; i < verdicts.open.size(); ++i)
+      *verdicts.open[i].outcome = ruling_in(response.results[i]);
+  }
+};
+
+}  // namespace
+
+JobProtocol& own_requests() {
+  static OwnRequests protocol;
+  return protocol;
+}
+
+}  // namespace kontiki::remote
