@@ -112,6 +112,14 @@ class GatewayTest : public ::testing::Test {
     finish(*asked);
     return records::parse_json(asked->body()).value_or(nullptr);
   }
+  // Puts a job into the topic t, and returns the receipt of the group w for it.
+  std::string take_new_job(const std::string& query = "") {
+    ask("POST /topics/t", R"({"records":[{"value":"job","partition":0}]})");
+    const auto taking = begin("POST /queues/t/w/take?wait=5s" + query);
+    finish(*taking);
+    return std::string(
+        records::parse_json(taking->body()).value().at_pointer("/messages/0/receipt").as_string());
+  }
   static std::string to_all_partitions(int round) {
     return fmt::format(R"({{"records":[{{"value":"<{0}>","partition":0}},{{"value":"<{0}>","partition":1}},)"
                        R"({{"value":"<{0}>","partition":2}}]}})",
@@ -256,6 +264,35 @@ TEST_F(GatewayTest, WorkersGoOnThroughTheUpgradeToTakesWithoutASession) {
   EXPECT_THAT(ask("POST /queues/t/w/accept", fmt::format(R"({{"receipts":["{}","{}"]}})", second, third)),
               HasSubstr(R"("done":2)"));
   EXPECT_EQ(get("/api/group?name=w").at("lag_messages"), 0);
+}
+
+TEST_F(GatewayTest, AReceiptCountsOnlyForItsGroupAndItsTopic) {
+  start();
+  const std::string accept = "/accept?receipt=" + take_new_job();
+  EXPECT_THAT(ask("POST /queues/t/other" + accept), HasSubstr("not of the group 'other'"));
+  ASSERT_THAT(ask("DELETE /api/topics/t"), HasSubstr("200 OK"));
+  ASSERT_THAT(ask("POST /api/topics", R"({"name":"t","partitions":3})"), HasSubstr("200 OK"));
+  take_new_job();
+  EXPECT_THAT(ask("POST /queues/t/w" + accept), HasSubstr("deleted and created again"));
+}
+
+TEST_F(GatewayTest, ARenewedLockLastsForTheChosenTime) {
+  start();
+  EXPECT_THAT(ask("POST /queues/t/w/extend?lock=5s&receipt=" + take_new_job("&lock=2s")),
+              HasSubstr(R"("done":1)"));
+  world_.run_for(4 * sim::kSecond);
+  EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
+  EXPECT_THAT(ask("POST /queues/t/w/take?wait=10s"), HasSubstr(R"("delivery_count":2)"));
+}
+
+TEST_F(GatewayTest, ASessionRenewsALockOfThirtySeconds) {
+  last_brokers_level_ = metadata::kLevelOfQueues - 1;
+  start();
+  const std::string receipt = take_new_job();
+  world_.run_for(20 * sim::kSecond);
+  EXPECT_THAT(ask("POST /queues/t/w/extend?receipt=" + receipt), HasSubstr(R"("done":1)"));
+  world_.run_for(20 * sim::kSecond);
+  EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
 }
 
 TEST_F(GatewayTest, AQueueHasASampleForEachMinute) {
