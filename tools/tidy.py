@@ -10,6 +10,8 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
+import coroutine_rules
+
 LINES_AIM = 300  # most files stay under this
 LINES_MAX = 500  # none goes over this
 FUNCTION_LINES_MAX = 100
@@ -142,6 +144,8 @@ def check_file(path, text):
         yield from check_header(path, text)
     if suffix in CODE:
         yield from check_functions(path, text)
+    if suffix in CODE and "co_await" in text:
+        yield from coroutine_rules.check(path, without_comments_and_strings(text))
 
 
 def text_files(root):

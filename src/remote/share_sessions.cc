@@ -54,7 +54,7 @@ Task<ResponseTo<Request>> ShareSessions::send(std::int32_t node, Request request
   request.group_id = member_.queue().group;
   request.member_id = member_.id();
   request.share_session_epoch = epoch;
-  auto answer = co_await link->call(request, Wait{wait_ms});
+  auto answer = co_await link->call(request, Wait(wait_ms));
   session.link = std::move(link);
   co_await check(
       answer.error_code,
