@@ -12,7 +12,6 @@ except ImportError:
 
 PARTITIONS = 3
 MESSAGES = 1500
-TRIES = 3
 PADDING = b"x" * 2000
 
 
@@ -51,37 +50,54 @@ class NearestReplicaTest(ProcessTest):
         wait_until(f"{count} messages are read", has_all, HANG_SECONDS)
         return values
 
-    def bytes_between_zones(self, values, **settings):
-        """A consumer in zone-1 reads all messages, and counts the bytes on its connections to the other brokers."""
+    def observed_consumer(self, **settings):
+        """A consumer in zone-1, and a function that returns the next statistics that librdkafka makes of it."""
         reports = []
         consumer = self.consumer(PARTITIONS, stats_cb=reports.append, **{"statistics.interval.ms": 100}, **settings)
-        self.assertCountEqual(self.read(consumer, len(values)), values)
-        reports.clear()
-        wait_until("librdkafka reports its bytes", lambda: consumer.poll(0.05) is None and len(reports) > 1)
-        return sum(one["rxbytes"] + one["txbytes"] for one in json.loads(reports[-1])["brokers"].values()
+
+        def statistics():
+            self.assertIsNone(consumer.poll(0))
+            reports.clear()
+            wait_until("librdkafka reports its bytes", lambda: consumer.poll(0.05) is None and len(reports) > 1)
+            return json.loads(reports[-1])
+        return consumer, statistics
+
+    def bytes_between_zones(self, statistics):
+        return sum(one["rxbytes"] + one["txbytes"] for one in statistics["brokers"].values()
                    if one["nodename"] != self.all[0].kafka)
 
     def test_a_rack_keeps_the_records_in_the_zone(self):
         self.make_topic(PARTITIONS)
         values = [b"%d" % number + PADDING for number in range(MESSAGES)]
         producer = self.producer()
-        for number, value in enumerate(values):
-            producer.produce("t", value, partition=number % PARTITIONS)
-        self.assertEqual(producer.flush(HANG_SECONDS), 0)
+
+        def produce():
+            for number, value in enumerate(values):
+                producer.produce("t", value, partition=number % PARTITIONS)
+            self.assertEqual(producer.flush(HANG_SECONDS), 0)
+        produce()
         led_elsewhere = sum(one["leader"] != 1 for one in self.describe(self.all, "t"))
         elsewhere = led_elsewhere * MESSAGES // PARTITIONS * len(PADDING)
         self.assertGreater(elsewhere, 0)
 
-        without = self.bytes_between_zones(values)
+        consumer, statistics = self.observed_consumer()
+        self.assertCountEqual(self.read(consumer, MESSAGES), values)
+        without = self.bytes_between_zones(statistics())
         self.assertEqual(series(self.all, "kontiki_follower_fetched_bytes_total"), {"": 0})
         self.assertGreater(without, elsewhere)
-        # On a busy machine a follower may answer the leader too late, and then the leader serves the first fetch.
-        for _ in range(TRIES):
-            with_rack = self.bytes_between_zones(values, **{"client.rack": "zone-1"})
-            if with_rack < without / 50:
-                break
-        print(f"bytes between zones: {without} without client.rack, {with_rack} with it")
-        self.assertLess(with_rack, without / 50)
+
+        # The leader serves a fetch itself while the follower has not answered it, so the count begins at the redirect.
+        consumer, statistics = self.observed_consumer(**{"client.rack": "zone-1"})
+        self.assertCountEqual(self.read(consumer, MESSAGES), values)
+
+        def is_redirected():
+            partitions = statistics()["topics"]["t"]["partitions"]
+            return all(partitions[str(number)]["broker"] == 1 for number in range(PARTITIONS))
+        wait_until("the consumer fetches all partitions in its zone", is_redirected)
+        before = self.bytes_between_zones(statistics())
+        produce()
+        self.assertCountEqual(self.read(consumer, MESSAGES), values)
+        self.assertLess(self.bytes_between_zones(statistics()) - before, without / 50)
         self.assertGreater(series(self.all[:1], "kontiki_follower_fetched_bytes_total")[""], elsewhere)
 
     def test_committed_transactions_arrive_once_while_the_leader_and_then_the_follower_die(self):

@@ -12,7 +12,8 @@ from _cluster import HANG_SECONDS, KONTIKI, ProcessTest, die_with_parent, wait_u
 
 COMPRESSIONS = ("none", "gzip", "snappy", "lz4", "zstd")
 START_SECONDS_MAX = 0.5
-IDLE_RESIDENT_BYTES_MAX = 50 << 20
+IDLE_BASE_BYTES_MAX = 24 << 20
+THREAD_BYTES_MAX = 4 << 20  # two huge pages
 IDLE_CPU_SHARE_MAX = 0.02
 
 
@@ -57,16 +58,12 @@ class Starting(ProcessTest):
     def test_idle_costs_next_to_nothing(self):
         broker = self.one_broker()
         self.create_topic([broker], "t", partitions=100)
-
-        def is_small():
-            if broker.resident_bytes() < IDLE_RESIDENT_BYTES_MAX:
-                return True
-            broker.stop()  # on a busy machine flushes overlap, and each further thread for them takes 4 MiB
-            broker.start()
-            broker.wait_ready()
-            return False
-        wait_until(f"it takes less than {IDLE_RESIDENT_BYTES_MAX >> 20} MiB", is_small)
         wait_until("the start has settled", lambda: self.cpu_share(broker) < IDLE_CPU_SHARE_MAX)
+        resident_bytes = broker.resident_bytes()
+        # On a busy machine flushes overlap, and get further threads. The allocator's own threads allocate nothing.
+        names = Path(f"/proc/{broker.process.pid}/task").glob("*/comm")
+        threads = sum(not name.read_text().startswith("jemalloc") for name in names)
+        self.assertLess(resident_bytes, IDLE_BASE_BYTES_MAX + threads * THREAD_BYTES_MAX, f"{threads} threads")
 
     @staticmethod
     def cpu_share(broker, seconds=2):
