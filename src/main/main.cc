@@ -3,6 +3,7 @@
 #include "cli/version.h"
 #include "client/commands/client_commands.h"
 #include "main/commit.h"
+#include "posix/crash_report.h"
 #include "server/server_commands.h"
 
 #include <CLI/CLI.hpp>
@@ -96,6 +97,7 @@ void hold_standard_files() {
 int main(int argc, char** argv) {
   using namespace kontiki;
   hold_standard_files();
+  posix::report_crashes(version());
   CLI::App app("Kontiki: a durable, distributed message queue that every Kafka client can talk to.",
                "kontiki");
   app.require_subcommand(1);

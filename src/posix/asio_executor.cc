@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "posix/asio_executor_impl.h"
+#include "posix/crash_report.h"
 
 #include <algorithm>
 #include <pthread.h>
@@ -94,7 +95,10 @@ void AsioExecutor::stop() {
 
 void AsioExecutor::start(const std::string& name) {
   CHECK(!thread_.joinable(), "the executor runs already");
-  thread_ = std::thread([this] { run(); });
+  thread_ = std::thread([this] {
+    const CrashStack for_crashes;
+    run();
+  });
   pthread_setname_np(thread_.native_handle(), name.substr(0, 15).c_str());
 }
 

@@ -1,6 +1,7 @@
 #include "posix/workers.h"
 
 #include "base/log.h"
+#include "posix/crash_report.h"
 
 #include <pthread.h>
 #include <system_error>
@@ -13,7 +14,10 @@ Workers::Workers(std::size_t threads_max, const char* name) : name_(name), threa
 }
 
 void Workers::start_thread() {
-  threads_.emplace_back([this] { run(); });
+  threads_.emplace_back([this] {
+    const CrashStack for_crashes;
+    run();
+  });
   pthread_setname_np(threads_.back().native_handle(), name_);
 }
 
