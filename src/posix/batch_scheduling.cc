@@ -1,5 +1,7 @@
 #include "posix/batch_scheduling.h"
 
+#include "posix/call_filter.h"
+
 #include <charconv>
 #include <filesystem>
 #include <sched.h>
@@ -25,7 +27,8 @@ void change_policies(int from, int to) {
 
 }  // namespace
 
-BatchScheduling::BatchScheduling() : is_allowed_(::sched_getscheduler(0) == SCHED_OTHER) {}
+BatchScheduling::BatchScheduling()
+    : is_allowed_(survives(OptionalCall::kSetScheduler) && ::sched_getscheduler(0) == SCHED_OTHER) {}
 
 void BatchScheduling::look(std::uint64_t receives) {
   if (!is_allowed_) return;

@@ -13,7 +13,7 @@ class BatchScheduling {
   static constexpr std::uint64_t kManyReceives = 2000;  // between two looks
   static constexpr int kCalmLooks = 5;                  // in a row with fewer, until the usual policy returns
 
-  // Does nothing from now on if the operator has chosen a policy for the process.
+  // Does nothing from now on if the operator has chosen a policy for the process, or if a filter forbids the call.
   BatchScheduling();
 
   // Called every kLookUs. `receives`: how often all connections together have received bytes until now.

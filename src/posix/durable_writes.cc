@@ -1,6 +1,7 @@
 #include "posix/durable_writes.h"
 
 #include "base/check.h"
+#include "posix/call_filter.h"
 
 #include <algorithm>
 #include <array>
@@ -20,7 +21,7 @@ constexpr std::size_t kWritesMax = 4;  // a shard has one log, and one flush at 
 // Returns 0 if the system has none left, or forbids a call that it needs.
 aio_context_t new_context() {
   aio_context_t context = 0;
-  if (::syscall(SYS_io_setup, kWritesMax, &context) != 0) return 0;
+  if (!survives(OptionalCall::kNativeAio) || ::syscall(SYS_io_setup, kWritesMax, &context) != 0) return 0;
   io_event event{};
   timespec no_wait{};
   return ::syscall(SYS_io_getevents, context, 0L, 1L, &event, &no_wait) == 0 ? context : 0;

@@ -1,5 +1,6 @@
 #include "posix/page_cache.h"
 
+#include "posix/call_filter.h"
 #include "posix/descriptor.h"
 #include "posix/direct_io.h"
 #include "posix/posix_clock.h"
@@ -21,12 +22,6 @@ namespace {
 // of them; without flushes, one small one after the other would leave the device idle half of the time.
 constexpr off_t kRequestBytes = 256 << 10;
 constexpr off_t kRequestBytesAlone = 2 << 20;
-
-#ifdef SYS_cachestat
-constexpr long kCachestat = SYS_cachestat;
-#else
-constexpr long kCachestat = 451;  // x86-64, arm64 and most others
-#endif
 
 struct CachestatRange {
   std::uint64_t offset, length;
@@ -53,7 +48,8 @@ enum class Cached : std::uint8_t { kAll, kNotAll, kUnknown };
 Cached cached(int file, Pages pages) {
   CachestatRange range{pages.first * page_bytes(), pages.count * page_bytes()};
   Cachestat found{};
-  if (::syscall(kCachestat, file, &range, &found, 0u) != 0) return Cached::kUnknown;
+  if (!survives(OptionalCall::kCachestat) || ::syscall(kCachestatCall, file, &range, &found, 0u) != 0)
+    return Cached::kUnknown;
   return found.cached >= pages.count ? Cached::kAll : Cached::kNotAll;
 }
 

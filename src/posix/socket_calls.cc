@@ -1,14 +1,13 @@
 #include "posix/socket_calls.h"
 
 #include "base/check.h"
+#include "posix/call_filter.h"
 #include "posix/descriptor.h"
 
 #include <liburing.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <fstream>
-#include <string>
 #include <sys/socket.h>
 #include <utility>
 
@@ -17,14 +16,6 @@ namespace {
 
 constexpr std::size_t kCallsTogetherMin = 4;
 constexpr int kCallFlags = MSG_DONTWAIT | MSG_NOSIGNAL;
-
-// A seccomp filter may end the process at a call that it forbids, and a thread cannot read its filter.
-bool has_no_seccomp_filter() {
-  std::ifstream status("/proc/thread-self/status");
-  for (std::string line; std::getline(status, line);)
-    if (line.starts_with("Seccomp:")) return line.ends_with('0');
-  return false;
-}
 
 }  // namespace
 
@@ -59,8 +50,8 @@ void SocketCalls::run() {
 bool SocketCalls::has_ring() {
   if (ring_ != nullptr || is_ring_refused_) return ring_ != nullptr;
   auto ring = std::make_unique<io_uring>();
-  is_ring_refused_ =
-      !has_no_seccomp_filter() || io_uring_queue_init(kCallsMax, ring.get(), IORING_SETUP_SUBMIT_ALL) != 0;
+  is_ring_refused_ = !survives(OptionalCall::kIoUring) ||
+                     io_uring_queue_init(kCallsMax, ring.get(), IORING_SETUP_SUBMIT_ALL) != 0;
   if (!is_ring_refused_) ring_ = std::move(ring);
   return !is_ring_refused_;
 }

@@ -1,5 +1,7 @@
 #include "posix/spare_memory.h"
 
+#include "posix/call_filter.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -42,6 +44,7 @@ struct SchedulingAttributes {
 // A thread that wakes up takes the core of one with a longer time slice (since Linux 6.12). The priority must stay: a
 // page fault holds locks of the process, and on a busy machine the shards would wait for them for many seconds.
 void give_way() {
+  if (!survives(OptionalCall::kSetAttributes)) return;
   SchedulingAttributes attributes{};
   attributes.size = sizeof attributes;
   attributes.flags = kKeepPolicy;
