@@ -95,7 +95,7 @@ class Bench {
                                    {"queue.buffering.max.kbytes", "32768"}},
                                   io_.err);
     if (!sender) return sender;
-    if (const auto known = (*sender)->client().topic(topic_); !known) return unexpected(known.error());
+    if (const auto known = (*sender)->use_topic(topic_); !known) return unexpected(known.error());
     for (std::int32_t partition = 0; partition < options_.topic.partitions; ++partition)
       send(**sender, partition);
     if (const auto flushed = (*sender)->flush(); !flushed) return unexpected(flushed.error());

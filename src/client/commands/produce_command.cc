@@ -3,6 +3,7 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/produce_delay.h"
+#include "client/commands/produce_effects.h"
 #include "client/connection/client.h"
 #include "client/connection/session.h"
 #include "client/records/key_router.h"
@@ -31,14 +32,17 @@ class LineParser {
         options_(options),
         partitions_(partitions),
         is_json_(options.input == "json"),
-        detects_(options.json && options.input.empty() && options.key_delimiter.empty()) {}
+        detects_(options.json && options.input.empty() && options.key_delimiter.empty()),
+        idle_(io, options) {}
 
   // None for a blank line between JSON records. The record is valid until the next call.
   Outcome<std::optional<RecordView>> parse(std::string_view line) {
     ++lines_;
     if (detects_) detect_json(line);
     has_only_returns_ = lines_ == 1 && !options_.keeps_cr && line.contains('\r');
-    if (is_json_ && line.find_first_not_of(" \t") == line.npos) return std::nullopt;
+    const bool is_blank = line.find_first_not_of(" \t") == line.npos;
+    if (is_blank && is_json_) return std::nullopt;
+    if (is_blank) idle_.note_blank_line(lines_);
     auto record = is_json_ ? json_.parse(line) : split(line);
     if (!record)
       return failed(ExitCode::kUsage,
@@ -48,6 +52,7 @@ class LineParser {
     has_folded_ |= record->partition >= partitions_;
     if (record->partition >= 0) record->partition %= partitions_;
     for (const auto& [name, value] : options_.headers) record->headers.emplace_back(name, value);
+    idle_.check_headers(*record);
     has_key_ |= record->key.has_value();
     return std::move(*record);
   }
@@ -98,6 +103,7 @@ class LineParser {
   const std::int32_t partitions_;
   bool is_json_;
   bool detects_;  // until the format is chosen or the warning is printed
+  IdleInputs idle_;
   records::JsonRecord json_;
   std::uint64_t lines_ = 0;
   bool has_key_ = false;
@@ -155,7 +161,7 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
                       io.err);
   if (!connected) return unexpected(connected.error());
   Sender& sender = **connected;
-  const auto topic = sender.client().topic(options.topic);
+  const auto topic = sender.use_topic(options.topic);
   if (!topic) return unexpected(topic.error());
   if (const auto exists = choose_partitions(*topic, {options.partition}); !exists)
     return unexpected(exists.error());

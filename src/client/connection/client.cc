@@ -55,6 +55,7 @@ struct Client::Log {
   std::string last_error;
   std::string last_refusal;             // of a batch; librdkafka logs it with debug=msg
   bool was_throttled = false;           // only the thread that polls uses it
+  Prepare prepare;                      // keeps what its callbacks use
   std::shared_ptr<TokenSource> tokens;  // of OAUTHBEARER
 
   static void throttled(rd_kafka_t*, const char*, std::int32_t, int ms, void* log) {
@@ -110,7 +111,8 @@ Client::~Client() {
 }
 
 Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std::string& named,
-                                                 const Settings& settings, DeliveryCallback delivered) {
+                                                 const Settings& settings, DeliveryCallback delivered,
+                                                 Prepare prepare) {
   auto session = Session::open(named);
   if (!session) return unexpected(session.error());
   const std::string brokers = (*session)->brokers();
@@ -153,6 +155,8 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
     rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf.get(), &Log::renew_token);
     rd_kafka_conf_enable_sasl_queue(conf.get(), 1);
   }
+  if (prepare) prepare(conf.get());
+  client->log_->prepare = std::move(prepare);
   client->handle_.reset(rd_kafka_new(type, conf.get(), error, sizeof error));
   if (!client->handle_) return unexpected(Failure{ExitCode::kUsage, error});
   static_cast<void>(conf.release());  // taken over by rd_kafka_new

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,12 +25,14 @@ class Client {
  public:
   using Settings = std::vector<std::pair<std::string, std::string>>;
   using DeliveryCallback = void (*)(rd_kafka_t*, const rd_kafka_message_t*, void*);
+  // Adds to the configuration. The function is kept until librdkafka's threads have ended.
+  using Prepare = std::function<void(rd_kafka_conf_t*)>;
 
   // Makes a client and waits until a broker has answered, at most kReachTimeout; a second where nobody listens.
   // `brokers`: HOST:PORT,...; empty: those of the ClientConfig, else localhost:9092.
   static Outcome<std::unique_ptr<Client>> connect(rd_kafka_type_t type, const std::string& brokers,
                                                   const Settings& settings = {},
-                                                  DeliveryCallback delivered = nullptr);
+                                                  DeliveryCallback delivered = nullptr, Prepare prepare = {});
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;

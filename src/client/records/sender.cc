@@ -53,11 +53,22 @@ Outcome<std::unique_ptr<Sender>> Sender::connect(const std::string& brokers, con
       {"debug", "msg"},  // a timeout does not tell which error was retried, but the log does
       {"linger.ms", "5"}};
   all.insert(all.end(), settings.begin(), settings.end());
-  auto client = Client::connect(RD_KAFKA_PRODUCER, brokers, all, &on_report);
-  if (!client) return unexpected(client.error());
   std::unique_ptr<Sender> sender(new Sender(err));
+  Client::Prepare prepare;
+  if (std::ranges::count(settings, Client::Settings::value_type("enable.idempotence", "false")) == 0) {
+    sender->brake_ = std::make_shared<StallBrake>();
+    prepare = [brake = sender->brake_](rd_kafka_conf_t* conf) { brake->listen(conf); };
+  }
+  auto client = Client::connect(RD_KAFKA_PRODUCER, brokers, all, &on_report, std::move(prepare));
+  if (!client) return unexpected(client.error());
   sender->client_ = std::move(*client);
   return sender;
+}
+
+Outcome<TopicInfo> Sender::use_topic(const std::string& name) {
+  auto topic = client_->topic(name);
+  if (topic && brake_ != nullptr) braking_ = brake_->start(client_->handle(), name, topic->partitions.size());
+  return topic;
 }
 
 // Runs inside rd_kafka_poll and rd_kafka_flush.

@@ -3,6 +3,7 @@
 
 #include "client/connection/client.h"
 #include "client/records/record_format.h"
+#include "client/records/stall_brake.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/shared.h"
 
@@ -12,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 
 namespace kontiki::client {
 
@@ -22,6 +24,8 @@ class Sender {
                                                   const Client::Settings& settings, std::FILE* err);
 
   Client& client() { return *client_; }
+  // Looks up the one topic of the records. Before the first send().
+  Outcome<TopicInfo> use_topic(const std::string& name);
   // Copies the record into the queue, and waits while that is full. Partition -1 chooses by key; timestamp -1 is now.
   void send(const RecordView& record);
   // Waits for the answers to all records. kNotDelivered if any record so far has failed.
@@ -49,7 +53,9 @@ class Sender {
   std::optional<std::string> mistaken_time_;  // the first header that a topic with delays would refuse
   std::string failed_topic_;                  // of the latest failure
   std::string topic_;                         // of the latest record
+  std::shared_ptr<StallBrake> brake_;         // null: the producer is not idempotent
   std::unique_ptr<Client> client_;
+  std::jthread braking_;
 };
 
 }  // namespace kontiki::client
