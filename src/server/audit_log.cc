@@ -69,7 +69,25 @@ bool AuditLog::open() {
   return true;
 }
 
+bool AuditLog::is_late_in_series(const broker::AuditEvent& event) {
+  if (event.series.empty() || event.kind != broker::AuditEvent::Kind::kChange) return false;
+  const std::size_t key = std::hash<std::string>()(
+      fmt::format("{:?} {} {} {}", event.user, event.remote, event.request, event.series));
+  const std::int64_t now_us = clock_.monotonic_us();
+  const auto is_over = [&](const auto& one) { return now_us - one.second.last_us >= kSeriesPauseUs; };
+  const std::lock_guard lock(mutex_);
+  if (now_us - swept_us_ >= kSeriesPauseUs) {
+    std::erase_if(series_, is_over);
+    swept_us_ = now_us;
+  }
+  if (series_.size() >= kSeriesMax && !series_.contains(key)) return false;
+  auto& found = *series_.try_emplace(key).first;
+  found.second = {is_over(found) ? 1 : found.second.events + 1, now_us};
+  return found.second.events > kSeriesLinesMax;
+}
+
 void AuditLog::add(const broker::AuditEvent& event) {
+  if (is_late_in_series(event)) return;
   const char* name = kAuditNames[std::to_underlying(event.kind)];
   const std::string line = audit_line(audit_heading(name, clock_.wall_ms(), broker_), event);
   const std::size_t bytes_max = kQueueBytesMax / (event.kind == broker::AuditEvent::Kind::kChange ? 1 : 2);

@@ -11,7 +11,9 @@
 
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -34,6 +36,15 @@ class AuditLog {
     void operator()(std::FILE* file) const { std::fclose(file); }
   };
 
+  static constexpr std::size_t kSeriesMax = 10'000;  // a further one gets all its lines
+  static constexpr std::size_t kSeriesLinesMax = 20;
+  static constexpr std::int64_t kSeriesPauseUs = 60'000'000;  // ends a series
+  struct Series {
+    std::size_t events = 0;
+    std::int64_t last_us = 0;
+  };
+
+  bool is_late_in_series(const broker::AuditEvent& event);
   bool open();
   void run(const std::stop_token& stop);
   void write(const std::string& lines);
@@ -51,6 +62,8 @@ class AuditLog {
   std::condition_variable_any woken_;
   std::string queue_;
   std::size_t dropped_ = 0;
+  std::map<std::size_t, Series> series_;  // by a hash of the client and the subject
+  std::int64_t swept_us_ = 0;
   bool opens_again_ = false;
   std::jthread thread_;  // writes the queue before it ends
 };

@@ -19,7 +19,13 @@ AuditTrail::AuditTrail(const RequestContext& context, boost::json::value change,
              .client_id = short_text(context.header.client_id.value_or(""), kAuditClientIdBytesMax),
              .missing = std::move(missing),
              .is_answered = false} {
-  if (!change.is_null()) details_["request"] = std::move(change);
+  if (change.is_null()) return;
+  // A consumer without a group's membership commits in the same way as a tool, and a client asks for a topic until it is there.
+  if (context.header.api_key == kafka::ApiKey::kOffsetCommit)
+    event_.series = boost::json::serialize(change.at("group_id"));
+  if (context.header.api_key == kafka::ApiKey::kMetadata)
+    event_.series = boost::json::serialize(change.at("topics"));
+  details_["request"] = std::move(change);
 }
 
 AuditTrail::~AuditTrail() {

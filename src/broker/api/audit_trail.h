@@ -2,6 +2,7 @@
 // the access rules refuse a part of it. Shared with the request's Respond, on the connection's shard.
 #pragma once
 
+#include "broker/api/audit_changes.h"
 #include "broker/api/audit_json.h"
 #include "broker/api/request.h"
 #include "broker/shard/audit.h"
@@ -13,7 +14,7 @@
 
 namespace kontiki::broker {
 
-// Producing, consuming and committing offsets are no changes in this sense.
+// Producing and consuming are no changes in this sense. audit_changes.h has the requests that are one only at times.
 constexpr bool may_change_cluster(kafka::ApiKey key) {
   using enum kafka::ApiKey;
   for (const kafka::ApiKey one : {kCreateTopics,
@@ -48,6 +49,8 @@ class AuditTrail {
   static boost::json::value change_in(const RequestContext& context, const Request& request) {
     if constexpr (may_change_cluster(kafka::MessageOf<Request>::kKey))
       if (!only_looks(request)) return AuditJson(context.header.api_key, context.version()).json_of(request);
+    if constexpr (requires { occasional_change(context, request); })
+      return occasional_change(context, request);
     return nullptr;
   }
 

@@ -33,6 +33,8 @@ struct AuditEvent {
   std::vector<std::string> errors = {};  // of the answer, each once
   std::vector<Right> missing = {};       // the first rights that the user lacked
   bool is_answered = true;               // false: the client left before, and a change may have happened
+  // Not empty: clients repeat this change about this subject as their daily work, so the log keeps only the first ones.
+  std::string series = {};
 };
 
 // Called from any thread, and never blocks.
