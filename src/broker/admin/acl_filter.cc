@@ -69,6 +69,16 @@ AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation, std:
       (is_group ? named == metadata::kAnyName : !principal.starts_with(metadata::kUserPrefix)))
     return wrong(
         "The principal of a rule must be one user, as in User:alice, or all users, as in User:*, or one group, as in Group:ops.");
+  // The name of a certificate's user may begin with a star.
+  if (is_group ? named.contains('*') : named != metadata::kAnyName && named.ends_with('*'))
+    return wrong(fmt::format("A star in the principal {} is no wildcard. Make a rule for each {}.", principal,
+                             is_group ? "group" : "user, or for a group"));
+  if (creation.host != metadata::kAnyName && creation.host.contains('*'))
+    return wrong(
+        "A star in the host of a rule is no wildcard. Name a range of addresses, as in 10.1.0.0/16.");
+  if (resource == AclResource::kTopic && creation.resource_name.contains('*') &&
+      creation.resource_name != metadata::kAnyName)
+    return wrong("No topic has a star in its name. For names with a common beginning, make a prefixed rule.");
   const bool is_range = creation.host.contains('/');
   if (is_range && !metadata::AddressRange::parse(creation.host))
     return wrong("A range of addresses must be its first address and a prefix length, as in 10.1.0.0/16.");

@@ -78,11 +78,31 @@ bool may_know_rules(const CallerRef& caller, const Resource& topic) {
   return false;
 }
 
+// A refusal may name another topic, because of a rule between the two. `asked`: the topics or resources of the request.
+template <class Response, class Result, class Asked>
+Permit<Response> with_discreet_errors(const CallerRef& caller, Permit<Response> permit,
+                                      const std::vector<Asked>& asked,
+                                      std::vector<Result> Response::* results) {
+  std::set<std::string> known;
+  if constexpr (requires(Asked one) { one.configs; })
+    for (const Asked& one : asked) {
+      if constexpr (requires { one.name; })
+        known.insert({one.name, metadata::own_dead_letter_topic(one.name)});
+      if constexpr (requires { one.resource_name; })
+        known.insert({one.resource_name, metadata::own_dead_letter_topic(one.resource_name)});
+      for (const auto& config : one.configs) known.insert(config.value.value_or(""));
+    }
+  return amended(std::move(permit), [caller, known, results](Response& response) {
+    for (Result& result : response.*results)
+      if (result.error_message) hide_topics_in_text(*caller, known, *result.error_message);
+  });
+}
+
 // Of each topic or group, or of the cluster.
 template <class Response, class Result, class Request>
 Permit<Response> need_for_settings(const CallerRef& caller, Request& request, AclOperation operation,
                                    std::vector<Result> Response::* results) {
-  return take_out(
+  auto permit = take_out(
       request.resources, results,
       [&](const auto& resource) {
         if (resource.resource_type == kTopicResource && may_know_rules(caller, resource)) return true;
@@ -104,6 +124,7 @@ Permit<Response> need_for_settings(const CallerRef& caller, Request& request, Ac
         refused.error_message = kRefused;
         return refused;
       });
+  return with_discreet_errors(caller, std::move(permit), request.resources, results);
 }
 
 }  // namespace
@@ -131,7 +152,7 @@ Permit<kafka::CreateTopicsResponse> permit(const CallerRef& caller, kafka::Creat
     }
     if (more) more(response);
   };
-  return permit;
+  return with_discreet_errors(caller, std::move(permit), request.topics, &Response::topics);
 }
 
 Permit<kafka::DeleteTopicsResponse> permit(const CallerRef& caller, kafka::DeleteTopicsRequest& request) {
@@ -139,10 +160,13 @@ Permit<kafka::DeleteTopicsResponse> permit(const CallerRef& caller, kafka::Delet
   const auto may_delete = [&](const std::string& name) {
     return caller->may(AclOperation::kDelete, AclResource::kTopic, name);
   };
+  const auto discreet = [&](Permit<Response> permitted) {
+    return with_discreet_errors(caller, std::move(permitted), request.topics, &Response::responses);
+  };
   if (!request.topic_names.empty())  // before version 6
-    return take_out(request.topic_names, &Response::responses, may_delete,
-                    [](const std::string& name) { return refuse_topic<Response::Topic>(name); });
-  return take_out(
+    return discreet(take_out(request.topic_names, &Response::responses, may_delete,
+                             [](const std::string& name) { return refuse_topic<Response::Topic>(name); }));
+  return discreet(take_out(
       request.topics, &Response::responses,
       [&](const auto& topic) {
         if (topic.name) return may_delete(*topic.name);
@@ -154,14 +178,15 @@ Permit<kafka::DeleteTopicsResponse> permit(const CallerRef& caller, kafka::Delet
         refused.name = topic.name;
         refused.topic_id = topic.topic_id;
         return refused;
-      });
+      }));
 }
 
 Permit<kafka::CreatePartitionsResponse> permit(const CallerRef& caller,
                                                kafka::CreatePartitionsRequest& request) {
   using Response = kafka::CreatePartitionsResponse;
-  return take_out(request.topics, &Response::results, may_topic(caller, AclOperation::kAlter),
-                  [](const auto& topic) { return refuse_topic<Response::Topic>(topic.name); });
+  auto permit = take_out(request.topics, &Response::results, may_topic(caller, AclOperation::kAlter),
+                         [](const auto& topic) { return refuse_topic<Response::Topic>(topic.name); });
+  return with_discreet_errors(caller, std::move(permit), request.topics, &Response::results);
 }
 
 Permit<kafka::DeleteRecordsResponse> permit(const CallerRef& caller, kafka::DeleteRecordsRequest& request) {
@@ -180,8 +205,18 @@ Permit<kafka::DeleteRecordsResponse> permit(const CallerRef& caller, kafka::Dele
 
 Permit<kafka::DescribeConfigsResponse> permit(const CallerRef& caller,
                                               kafka::DescribeConfigsRequest& request) {
-  return need_for_settings(caller, request, AclOperation::kDescribeConfigs,
-                           &kafka::DescribeConfigsResponse::results);
+  using Response = kafka::DescribeConfigsResponse;
+  return amended(need_for_settings(caller, request, AclOperation::kDescribeConfigs, &Response::results),
+                 [caller](Response& response) {
+                   for (auto& result : response.results)
+                     for (auto& config : result.configs) {
+                       if (!setting_names_hidden_topic(*caller, result.resource_name, config.name,
+                                                       config.value.value_or("")))
+                         continue;
+                       config.value = kHiddenTopic;
+                       config.synonyms.clear();
+                     }
+                 });
 }
 Permit<kafka::AlterConfigsResponse> permit(const CallerRef& caller, kafka::AlterConfigsRequest& request) {
   return need_for_settings(caller, request, AclOperation::kAlterConfigs,
@@ -208,19 +243,50 @@ Permit<kafka::DescribeClusterResponse> permit(const CallerRef& caller, kafka::De
     return need_cluster<kafka::name##Response>(caller, AclOperation::operation);         \
   }
 KONTIKI_NEEDS_CLUSTER(AlterPartitionReassignments, kAlter)
-KONTIKI_NEEDS_CLUSTER(ListPartitionReassignments, kDescribe)
-KONTIKI_NEEDS_CLUSTER(DescribeLogDirs, kDescribe)
 KONTIKI_NEEDS_CLUSTER(DescribeQuorum, kDescribe)
 KONTIKI_NEEDS_CLUSTER(UnregisterBroker, kAlter)
 KONTIKI_NEEDS_CLUSTER(DescribeClientQuotas, kDescribeConfigs)
 KONTIKI_NEEDS_CLUSTER(DescribeClients, kDescribe)
 KONTIKI_NEEDS_CLUSTER(DescribeUserScramCredentials, kDescribe)
-KONTIKI_NEEDS_CLUSTER(DescribeAcls, kDescribe)
 #undef KONTIKI_NEEDS_CLUSTER
 
+Permit<kafka::ListPartitionReassignmentsResponse> permit(const CallerRef& caller,
+                                                         kafka::ListPartitionReassignmentsRequest&) {
+  using Response = kafka::ListPartitionReassignmentsResponse;
+  return amended(need_cluster<Response>(caller, AclOperation::kDescribe), [caller](Response& response) {
+    drop_hidden(*caller, response.topics, &Response::Topic::name);
+  });
+}
+
+Permit<kafka::DescribeLogDirsResponse> permit(const CallerRef& caller, kafka::DescribeLogDirsRequest&) {
+  using Response = kafka::DescribeLogDirsResponse;
+  return amended(need_cluster<Response>(caller, AclOperation::kDescribe), [caller](Response& response) {
+    for (auto& folder : response.results) drop_hidden(*caller, folder.topics, &Response::Topic::name);
+  });
+}
+
+// A user who may change the rules needs all of them, and can grant itself each right.
+Permit<kafka::DescribeAclsResponse> permit(const CallerRef& caller, kafka::DescribeAclsRequest&) {
+  using Response = kafka::DescribeAclsResponse;
+  return amended(need_cluster<Response>(caller, AclOperation::kDescribe), [caller](Response& response) {
+    if (caller->may_cluster(AclOperation::kAlter)) return;
+    std::erase_if(response.resources, [&](const auto& one) {
+      const auto resource = static_cast<AclResource>(one.resource_type);
+      if (resource == AclResource::kGroup) return is_group_of_hidden_topic(*caller, one.resource_name);
+      return resource == AclResource::kTopic && one.resource_name != metadata::kAnyName &&
+             hides_topic(*caller, one.resource_name);
+    });
+  });
+}
+
 Permit<kafka::ElectLeadersResponse> permit(const CallerRef& caller, kafka::ElectLeadersRequest& request) {
-  auto permit = need_cluster<kafka::ElectLeadersResponse>(caller, AclOperation::kAlter);
-  if (!permit.refusal || !request.topic_partitions) return permit;
+  using Response = kafka::ElectLeadersResponse;
+  auto permit = need_cluster<Response>(caller, AclOperation::kAlter);
+  if (!request.topic_partitions)
+    return amended(std::move(permit), [caller](Response& response) {
+      drop_hidden(*caller, response.replica_election_results, &Response::Topic::topic);
+    });
+  if (!permit.refusal) return permit;
   for (const auto& topic : *request.topic_partitions) {  // version 0 has no other place for it
     auto& refused = permit.refusal->replica_election_results.emplace_back();
     refused.topic = topic.topic;

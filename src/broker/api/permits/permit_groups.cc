@@ -2,6 +2,7 @@
 #include "broker/api/permits/permit_parts.h"
 #include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/consumer_group_heartbeat.h"
+#include "kafka/messages/consumer_protocol.h"
 #include "kafka/messages/delete_groups.h"
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/find_coordinator.h"
@@ -13,6 +14,7 @@
 #include "kafka/messages/offset_delete.h"
 #include "kafka/messages/offset_fetch.h"
 #include "kafka/messages/sync_group.h"
+#include "kafka/reader.h"
 
 #include <algorithm>
 #include <limits>
@@ -189,21 +191,72 @@ Permit<kafka::OffsetDeleteResponse> permit(const CallerRef& caller, kafka::Offse
 
 // ---- looking at groups ----------------------------------------------------------------------------------
 
+namespace {
+
+// Of the bytes that a consumer has written. `drop` returns whether it has found a hidden topic.
+template <class Embedded, class Drop>
+void hide_in_embedded(Slice& bytes, Drop drop) {
+  auto message = kafka::decode_embedded<Embedded>(bytes);
+  if (!message) {
+    bytes = {};
+    return;
+  }
+  if (!drop(*message) && message->user_data.value_or(Slice()).empty()) return;
+  message->user_data.reset();  // sticky assignors keep earlier partitions there
+  const std::int16_t version = kafka::Reader(bytes).i16();
+  bytes = kafka::encode_embedded(*message, std::min(version, kafka::MessageOf<Embedded>::kCodec.max));
+}
+
+void hide_in_member(const Caller& caller, kafka::DescribeGroupsResponse::Member& member) {
+  using Subscription = kafka::ConsumerProtocolSubscription;
+  using Assignment = kafka::ConsumerProtocolAssignment;
+  hide_in_embedded<Subscription>(member.member_metadata, [&](Subscription& one) {
+    const bool owns = drop_hidden(caller, one.owned_partitions, &Subscription::TopicPartitions::topic);
+    return drop_hidden(caller, one.topics) || owns;
+  });
+  hide_in_embedded<Assignment>(member.member_assignment, [&](Assignment& one) {
+    return drop_hidden(caller, one.assigned_partitions, &Assignment::TopicPartitions::topic);
+  });
+}
+
+void hide_in_member(const Caller& caller, kafka::ConsumerGroupDescribeResponse::Member& member) {
+  constexpr auto kName = &kafka::ConsumerGroupDescribeResponse::TopicPartitions::topic_name;
+  drop_hidden(caller, member.subscribed_topic_names);
+  const bool holds = drop_hidden(caller, member.assignment.topic_partitions, kName);
+  // An expression may spell out the name.
+  if (drop_hidden(caller, member.target_assignment.topic_partitions, kName) || holds)
+    member.subscribed_topic_regex.reset();
+}
+
+}  // namespace
+
+// Kafka refuses a whole group that has a hidden topic. Here the user still sees the rest of it.
 Permit<kafka::DescribeGroupsResponse> permit(const CallerRef& caller, kafka::DescribeGroupsRequest& request) {
-  return permit_to_describe<kafka::DescribeGroupsResponse>(caller, request.groups,
-                                                           request.include_authorized_operations);
+  using Response = kafka::DescribeGroupsResponse;
+  return amended(permit_to_describe<Response>(caller, request.groups, request.include_authorized_operations),
+                 [caller](Response& response) {
+                   for (auto& group : response.groups)
+                     if (group.protocol_type == "consumer")
+                       for (auto& member : group.members) hide_in_member(*caller, member);
+                 });
 }
 Permit<kafka::ConsumerGroupDescribeResponse> permit(const CallerRef& caller,
                                                     kafka::ConsumerGroupDescribeRequest& request) {
-  return permit_to_describe<kafka::ConsumerGroupDescribeResponse>(caller, request.group_ids,
-                                                                  request.include_authorized_operations);
+  using Response = kafka::ConsumerGroupDescribeResponse;
+  return amended(
+      permit_to_describe<Response>(caller, request.group_ids, request.include_authorized_operations),
+      [caller](Response& response) {
+        for (auto& group : response.groups)
+          for (auto& member : group.members) hide_in_member(*caller, member);
+      });
 }
 
 Permit<kafka::ListGroupsResponse> permit(const CallerRef& caller, kafka::ListGroupsRequest&) {
-  if (caller->may_cluster(AclOperation::kDescribe)) return {};
-  return {.amend = [caller](kafka::ListGroupsResponse& response) {
+  return {.amend = [caller, may_all = caller->may_cluster(AclOperation::kDescribe)](
+                       kafka::ListGroupsResponse& response) {
     std::erase_if(response.groups, [&](const auto& group) {
-      return !caller->may(AclOperation::kDescribe, AclResource::kGroup, group.group_id);
+      return (!may_all && !caller->may(AclOperation::kDescribe, AclResource::kGroup, group.group_id)) ||
+             is_group_of_hidden_topic(*caller, group.group_id);
     });
   }};
 }

@@ -1,10 +1,12 @@
 // The building blocks of the rules in permissions.h. For permit_*.cc only.
 #pragma once
 
+#include "broker/api/hidden_topics.h"
 #include "broker/api/permissions.h"
 #include "kafka/error.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <limits>
 #include <string>
@@ -39,6 +41,24 @@ Permit<Response> take_out(std::vector<Asked>& asked, std::vector<Answered> Respo
     std::ranges::copy(refused, std::back_inserter(response.*in));
   };
   return permit;
+}
+
+// Adds a change of the handler's answer, which runs before the permit's own.
+template <class Response, class Change>
+Permit<Response> amended(Permit<Response> permit, Change change) {
+  if (permit.refusal) return permit;
+  permit.amend = [change = std::move(change), more = std::move(permit.amend)](Response& response) {
+    change(response);
+    if (more) more(response);
+  };
+  return permit;
+}
+
+// Takes the topics that the user may not describe out of a list of an answer. Returns whether there were any.
+template <class Topic, class Name = std::identity>
+bool drop_hidden(const Caller& caller, std::vector<Topic>& topics, Name name = {}) {
+  return std::erase_if(topics,
+                       [&](const Topic& one) { return hides_topic(caller, std::invoke(name, one)); }) > 0;
 }
 
 // A topic that the request may name by its id. An unknown id needs no right: the handler refuses it.

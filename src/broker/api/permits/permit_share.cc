@@ -1,4 +1,5 @@
 // Who may use share groups and look at them.
+#include "broker/admin/config_change.h"
 #include "broker/api/permits/permit_parts.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/delete_share_group_offsets.h"
@@ -62,8 +63,16 @@ Permit<kafka::ShareGroupHeartbeatResponse> permit(const CallerRef& caller,
 
 Permit<kafka::ShareGroupDescribeResponse> permit(const CallerRef& caller,
                                                  kafka::ShareGroupDescribeRequest& request) {
-  return permit_to_describe<kafka::ShareGroupDescribeResponse>(caller, request.group_ids,
-                                                               request.include_authorized_operations);
+  using Response = kafka::ShareGroupDescribeResponse;
+  return amended(
+      permit_to_describe<Response>(caller, request.group_ids, request.include_authorized_operations),
+      [caller](Response& response) {
+        for (auto& group : response.groups)
+          for (auto& member : group.members) {
+            drop_hidden(*caller, member.subscribed_topic_names);
+            drop_hidden(*caller, member.assignment.topic_partitions, &Response::TopicPartitions::topic_name);
+          }
+      });
 }
 
 Permit<kafka::DescribeShareGroupOffsetsResponse> permit(const CallerRef& caller,
@@ -134,7 +143,14 @@ Permit<kafka::DeleteShareGroupOffsetsResponse> permit(const CallerRef& caller,
 
 Permit<kafka::ListConfigResourcesResponse> permit(const CallerRef& caller,
                                                   kafka::ListConfigResourcesRequest&) {
-  return need_cluster<kafka::ListConfigResourcesResponse>(caller, AclOperation::kDescribeConfigs);
+  using Response = kafka::ListConfigResourcesResponse;
+  return amended(need_cluster<Response>(caller, AclOperation::kDescribeConfigs), [caller](
+                                                                                     Response& response) {
+    std::erase_if(response.config_resources, [&](const auto& one) {
+      return (one.resource_type == kTopicResource && hides_topic(*caller, one.resource_name)) ||
+             (one.resource_type == kGroupResource && is_group_of_hidden_topic(*caller, one.resource_name));
+    });
+  });
 }
 
 }  // namespace kontiki::broker
