@@ -156,6 +156,17 @@ void show_consumers(Page& page, const broker::Usage& usage) {
              seconds(usage.oldest_transaction_ms * 1000));
 }
 
+void show_providers(Page& page, const std::vector<ProcessFacts::Provider>& providers) {
+  if (providers.empty()) return;
+  page.family("kontiki_oauth_keys",
+              "Keys of the identity provider that this broker has. With 0, no token logs in.",
+              MetricType::Gauge);
+  for (const auto& one : providers) page.series({{"issuer", one.issuer}}, static_cast<double>(one.keys));
+  page.family("kontiki_oauth_keys_failures",
+              "Fetches of the identity provider's keys that have failed in a row.", MetricType::Gauge);
+  for (const auto& one : providers) page.series({{"issuer", one.issuer}}, static_cast<double>(one.failures));
+}
+
 void show_vitals(Page& page, const Vitals& vitals) {
   page.gauge("kontiki_ready", "1 if this broker can serve clients, else 0; /ready says what is missing.",
              vitals.ready ? 1.0 : 0.0);
@@ -175,6 +186,7 @@ void show_vitals(Page& page, const Vitals& vitals) {
   if (vitals.process->certificate_days)
     page.gauge("kontiki_certificate_days", "Until the first of this broker's certificates expires.",
                static_cast<double>(*vitals.process->certificate_days));
+  show_providers(page, vitals.process->providers);
   auto& build = page.family("kontiki_build_info", "Always 1. The label has the version of this broker.",
                             MetricType::Gauge);
   ClientMetric metric;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace kontiki::http {
 
@@ -15,6 +16,11 @@ inline constexpr std::string_view kMetricsContentType = "text/plain; version=0.0
 
 // What only the operating system knows; the composition root asks it.
 struct ProcessFacts {
+  struct Provider {
+    std::string issuer;
+    std::uint64_t keys = 0;
+    std::uint64_t failures = 0;  // of the last fetches, in a row
+  };
   std::uint64_t resident_bytes = 0;
   std::uint64_t open_files = 0;
   double cpu_seconds = 0;
@@ -24,7 +30,8 @@ struct ProcessFacts {
   std::string version;
   std::uint64_t virtual_bytes = 0;
   std::uint64_t open_files_max = 0;
-  std::int64_t started_ms = 0;  // by the wall clock
+  std::int64_t started_ms = 0;           // by the wall clock
+  std::vector<Provider> providers = {};  // of identities
 };
 
 struct Vitals {

@@ -102,6 +102,10 @@ Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::
   for (const auto& [name, value] : request.form)
     form += fmt::format("{}{}={}", form.empty() ? "" : "&", name, form_encoded(value));
   if (!form.empty()) set(CURLOPT_POSTFIELDS, form.c_str());
+  if (!request.bearer.empty()) {
+    set(CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    set(CURLOPT_XOAUTH2_BEARER, request.bearer.c_str());
+  }
   if (!request.user.empty()) {  // encoded as RFC 6749, 2.3.1 says
     set(CURLOPT_USERNAME, form_encoded(request.user).c_str());
     set(CURLOPT_PASSWORD, form_encoded(request.password).c_str());

@@ -16,6 +16,7 @@ struct WebRequest {
   std::vector<std::pair<std::string, std::string>> form = {};  // empty: GET
   std::string user = {};                                       // empty: no login
   std::string password = {};
+  std::string bearer = {};  // a token in place of a user
 };
 
 struct WebAnswer {

@@ -50,14 +50,13 @@ std::optional<Jwt> parse_jwt(std::string_view token) {
   return Jwt{std::move(*header), std::move(*claims), token.substr(0, last), std::move(*signature)};
 }
 
-// Null if there is none. A name that is a URL has dots of its own, so the whole name comes first.
+// Null if there is none. Each name of the path may have dots of its own, as a URL and kubernetes.io do.
 const boost::json::value* claim_at(const boost::json::object& claims, std::string_view path) {
-  for (const boost::json::object* inside = &claims; inside != nullptr;) {
-    if (const boost::json::value* whole = inside->if_contains(path)) return whole;
-    const std::size_t dot = path.find('.');
-    const boost::json::value* outer = dot == path.npos ? nullptr : inside->if_contains(path.substr(0, dot));
-    inside = outer == nullptr ? nullptr : outer->if_object();
-    path.remove_prefix(dot + 1);
+  if (const boost::json::value* whole = claims.if_contains(path)) return whole;
+  for (std::size_t dot = path.find('.'); dot != path.npos; dot = path.find('.', dot + 1)) {
+    const boost::json::value* outer = claims.if_contains(path.substr(0, dot));
+    if (outer == nullptr || !outer->is_object()) continue;
+    if (const boost::json::value* inner = claim_at(outer->get_object(), path.substr(dot + 1))) return inner;
   }
   return nullptr;
 }
@@ -102,7 +101,12 @@ Checked check_signature(const Jwt& jwt, const KeySet& keys) {
 }
 
 Checked check_audience(const boost::json::object& claims, const TokenRules& rules) {
-  Names named = names_in(claims.if_contains("aud")).value_or(Names());
+  const boost::json::value* claim = claim_at(claims, rules.audience_claim);
+  if (claim == nullptr && rules.audience_claim == "aud" && claims.contains("client_id"))
+    return bad_token(
+        "the token names no audience; for tokens like Cognito's, start the broker with "
+        "--oauth-audience-claim client_id");
+  Names named = names_in(claim).value_or(Names());
   if (std::ranges::find_first_of(named, rules.audiences) != named.end()) return {};
   named.resize(std::min(named.size(), kShownAudiencesMax));
   for (std::string& one : named) one = shown(one);
@@ -171,7 +175,14 @@ Result<Token, TokenError> check_jwt(std::string_view token, const KeySet& keys, 
   auto groups = groups_in(jwt->claims, rules.groups_claim);
   if (!groups) return unexpected(groups.error());
   checked.groups = std::move(*groups);
+  checked.user.insert(0, rules.name_prefix);
+  for (std::string& group : checked.groups) group.insert(0, rules.name_prefix);
   return checked;
+}
+
+std::string unchecked_issuer(std::string_view token) {
+  const auto jwt = token.size() > kTokenBytesMax ? std::nullopt : parse_jwt(token);
+  return jwt ? std::string(text_in(jwt->claims, "iss")) : std::string();
 }
 
 std::optional<std::int64_t> unchecked_expiry_ms(std::string_view token) {

@@ -19,11 +19,15 @@ struct TokenRules {
   std::string user_claim = "sub";
   std::string groups_claim = "groups";
   std::int64_t skew_ms = 30'000;  // between the provider's clock and the broker's
+  std::string audience_claim = "aud";
+  std::string name_prefix = {};  // goes before the user and each group
 };
 
 Result<Token, TokenError> check_jwt(std::string_view token, const KeySet& keys, const TokenRules& rules,
                                     std::int64_t wall_ms);
 
+// Chooses the provider whose keys and rules apply. The signature is not checked. Empty if the token does not say.
+std::string unchecked_issuer(std::string_view token);
 // For a client that holds the token. The signature is not checked. None if the token does not say.
 std::optional<std::int64_t> unchecked_expiry_ms(std::string_view token);
 

@@ -24,15 +24,25 @@ struct Token {
 struct TokenError {
   enum class Kind : std::uint8_t {
     kRefused,
-    kUnknownKey,   // newer keys may accept the token
-    kAwaitingKeys  // newer keys are on their way: ask again after kTokenRetryUs
+    kUnknownKey,    // newer keys may accept the token
+    kAwaitingKeys,  // newer keys are on their way: ask again after kTokenRetryUs
+    kLacksKeys      // newer keys cannot be had now. The token may be valid, so its client has to come again
   };
   std::string reason;  // "the token ...", for the client and the log; it never holds the token
   Kind kind = Kind::kRefused;
 };
 inline constexpr std::int64_t kTokenRetryUs = 50'000;
 
-// Called from any thread, and never blocks. It answers kAwaitingKeys for some seconds at most.
+// The state of the keys of one identity provider.
+struct KeysReport {
+  std::string issuer = {};
+  std::size_t keys = 0;
+  std::size_t failures = 0;  // of the last fetches, in a row
+};
+// Called from any thread, and never blocks.
+using ReportKeys = std::function<std::vector<KeysReport>()>;
+
+// Called from any thread, and never blocks. It answers kAwaitingKeys until the next fetch has ended.
 using CheckToken = std::function<Result<Token, TokenError>(std::string_view token, std::int64_t wall_ms)>;
 
 }  // namespace kontiki::sasl

@@ -35,6 +35,8 @@ constexpr AlertRule kAlertRules[] = {
      "{{ $labels.instance }} takes no messages. Delete topics, lower retention or enlarge the disk."},
     {"KontikiCertificateExpires", "warning", "1h", "kontiki_certificate_days < 14",
      "A certificate of {{ $labels.instance }} expires in {{ $value }} days. Replace its file."},
+    {"KontikiProviderKeysFail", "warning", "10m", "kontiki_oauth_keys_failures > 0",
+     "{{ $labels.instance }} cannot fetch the keys of {{ $labels.issuer }}. Its log says why."},
     {"KontikiConsumerBehind", "warning", "10m",
      "max by (job, group, topic) (kontiki_consumer_lag_seconds{group!~\"kontiki-dlq[.].+\"}) > 900"
      " unless on (job, group) label_replace(kontiki_queue_paused, \"group\", \"$1\", \"queue\", \"(.+)\")",

@@ -6,9 +6,77 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <sstream>
+#include <string_view>
+#include <utility>
 
 namespace kontiki::server {
+namespace {
+
+std::vector<std::string> oauth_items(const std::string& value) {
+  std::vector<std::string> items;
+  std::istringstream list(value + ",");
+  for (std::string one; std::getline(list >> std::ws, one, ',');)
+    items.push_back(one.substr(0, one.find_last_not_of(' ') + 1));
+  return items;
+}
+
+// Leaves the item of one issuer in each list.
+ConfigResult choose_items(OauthConfig& provider, std::size_t number, std::size_t issuers) {
+  struct List {
+    std::string_view flag;
+    std::string& value;
+    std::string_view of_empty_item = {};
+    bool may_be_shared = true;
+  };
+  // One provider must not get the token of another, or sign for another, because an item is missing.
+  const List lists[] = {{"oauth-keys", provider.keys, {}, false},
+                        {"oauth-keys-token", provider.keys_token, {}, false},
+                        {"oauth-ca", provider.authorities},
+                        {"oauth-audience-claim", provider.rules.audience_claim, "aud"},
+                        {"oauth-user-claim", provider.rules.user_claim, "sub"},
+                        {"oauth-groups-claim", provider.rules.groups_claim, "groups"},
+                        {"oauth-name-prefix", provider.rules.name_prefix}};
+  for (const List& list : lists) {
+    const std::vector<std::string> items = oauth_items(list.value);
+    if (list.value.empty() || (items.size() == 1 && list.may_be_shared)) continue;
+    if (items.size() != issuers)
+      return wrong(
+          fmt::format("--{} must have {} items with commas between them, one for each of --oauth-issuer, "
+                      "not {}; an empty item stands for the default",
+                      list.flag, issuers, items.size()));
+    list.value = items[number].empty() ? std::string(list.of_empty_item) : items[number];
+  }
+  return {};
+}
+
+// Checks the addresses, and completes the paths of files.
+ConfigResult find_sources(OauthConfig& provider) {
+  constexpr std::string_view kFileScheme = "file://";  // as Kafka takes a file
+  if (provider.keys.empty())
+    if (const auto checked = posix::check_url(provider.rules.issuer); !checked)
+      return wrong(fmt::format("without --oauth-keys, --oauth-issuer {}", checked.error()));
+  if (const std::string keys = provider.keys; !keys.empty()) {
+    const ConfigResult set = keys.starts_with(kFileScheme)
+                                 ? set_file(provider.keys, keys.substr(kFileScheme.size()))
+                             : provider.has_key_file() ? set_file(provider.keys, keys)
+                                                       : posix::check_url(keys);
+    if (!set) return wrong("--oauth-keys " + set.error());
+  }
+  for (const auto& [flag, file] :
+       {std::pair("oauth-ca", &provider.authorities), std::pair("oauth-keys-token", &provider.keys_token)}) {
+    if (file->empty()) continue;
+    if (const auto set = set_file(*file, std::string(*file)); !set)
+      return wrong(fmt::format("--{} {}", flag, set.error()));
+    if (const auto read = cli::read_text(*file, file == &provider.authorities ? "certificates" : "the token");
+        !read)
+      return wrong(fmt::format("--{} {}: {}", flag, *file, read.error()));
+  }
+  return {};
+}
+
+}  // namespace
 
 ConfigResult set_oauth_text(std::string& into, const std::string& value) {
   if (value.empty()) return wrong("must not be empty");
@@ -17,22 +85,28 @@ ConfigResult set_oauth_text(std::string& into, const std::string& value) {
 }
 
 ConfigResult set_oauth_audiences(OauthConfig& into, const std::string& value) {
-  into.rules.audiences.clear();
-  std::istringstream list(value + ",");
-  for (std::string one; std::getline(list >> std::ws, one, ',');) {
-    one.erase(one.find_last_not_of(' ') + 1);
-    if (one.empty()) return wrong(fmt::format("must be names with commas between them, not '{}'", value));
-    into.rules.audiences.push_back(one);
-  }
+  into.rules.audiences = oauth_items(value);
+  if (std::ranges::count(into.rules.audiences, "") > 0)
+    return wrong(fmt::format("must be names with commas between them, not '{}'", value));
   return {};
 }
 
-ConfigResult set_oauth_keys(OauthConfig& into, const std::string& value) {
-  constexpr std::string_view kFileScheme = "file://";  // as Kafka takes a file
-  if (value.starts_with(kFileScheme)) return set_file(into.keys, value.substr(kFileScheme.size()));
-  if (!value.contains("://")) return set_file(into.keys, value);
-  into.keys = value;
-  return posix::check_url(value);
+Result<std::vector<OauthConfig>, std::string> providers_of(const OauthConfig& given) {
+  std::vector<OauthConfig> providers;
+  if (!given.is_on()) return providers;
+  const std::vector<std::string> issuers = oauth_items(given.rules.issuer);
+  for (std::size_t number = 0; number < issuers.size(); ++number) {
+    if (issuers[number].empty() || std::ranges::count(issuers, issuers[number]) > 1)
+      return unexpected(fmt::format(
+          "--oauth-issuer must be different names with commas between them, not '{}'", given.rules.issuer));
+    OauthConfig& provider = providers.emplace_back(given);
+    provider.rules.issuer = issuers[number];
+    if (issuers.size() > 1)
+      if (auto chosen = choose_items(provider, number, issuers.size()); !chosen)
+        return unexpected(chosen.error());
+    if (auto found = find_sources(provider); !found) return unexpected(found.error());
+  }
+  return providers;
 }
 
 ConfigResult check_access(const ServerConfig& config) {
@@ -47,12 +121,7 @@ ConfigResult check_access(const ServerConfig& config) {
     return wrong(
         fmt::format("--{} needs --users FILE with an administrator, who makes the first access rules",
                     oauth.is_on() ? "oauth-issuer" : "tls-client-user"));
-  if (oauth.is_on() && oauth.keys.empty())
-    if (const auto checked = posix::check_url(oauth.rules.issuer); !checked)
-      return wrong(fmt::format("without --oauth-keys, --oauth-issuer {}", checked.error()));
-  if (!oauth.authorities.empty())
-    if (const auto read = cli::read_text(oauth.authorities, "certificates"); !read)
-      return wrong(fmt::format("--oauth-ca {}: {}", oauth.authorities, read.error()));
+  if (const auto providers = providers_of(oauth); !providers) return wrong(providers.error());
   if (names_by_certificate && config.client_tls.authorities.empty())
     return wrong("--tls-client-user needs --tls-client-ca FILE");
   if (config.access.allows_without_rule && !config.acls)

@@ -1,4 +1,4 @@
-// OauthConfig: the identity provider whose tokens a broker takes. A part of the ServerConfig.
+// OauthConfig: the identity providers whose tokens a broker takes. A part of the ServerConfig.
 #pragma once
 
 #include "base/result.h"
@@ -6,13 +6,16 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace kontiki::server {
 
+// As the operator gave it, a text may be a list with an item for each issuer. providers_of() splits the lists.
 struct OauthConfig {
   sasl::TokenRules rules;   // without an issuer, no token is taken
   std::string keys;         // a URL or a file; empty: the issuer's own description names the URL
   std::string authorities;  // of the provider's HTTPS; empty: those of the system
+  std::string keys_token;   // a file with the bearer token for the fetch of the keys; empty: none
   std::int64_t refresh_ms = 3'600'000;
 
   bool is_on() const { return !rules.issuer.empty(); }
@@ -22,7 +25,8 @@ struct OauthConfig {
 // The errors are those of ConfigResult.
 Result<void, std::string> set_oauth_text(std::string& into, const std::string& value);
 Result<void, std::string> set_oauth_audiences(OauthConfig& into, const std::string& value);
-Result<void, std::string> set_oauth_keys(OauthConfig& into, const std::string& value);
+// One for each issuer; none if no token is taken.
+Result<std::vector<OauthConfig>, std::string> providers_of(const OauthConfig& given);
 
 struct ServerConfig;
 // Checks the settings of tokens, certificates and rules against each other.

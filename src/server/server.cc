@@ -13,6 +13,7 @@
 #include "posix/asio_executor.h"
 #include "posix/asio_network.h"
 #include "posix/batch_scheduling.h"
+#include "posix/call_filter.h"
 #include "posix/data_folder.h"
 #include "posix/machine_share.h"
 #include "posix/posix_clock.h"
@@ -22,7 +23,7 @@
 #include "posix/workers.h"
 #include "server/audit_log.h"
 #include "server/local_clients.h"
-#include "server/provider_keys.h"
+#include "server/providers.h"
 #include "server/reload.h"
 #include "server/server_networks.h"
 #include "server/service_watch.h"
@@ -221,7 +222,7 @@ class Server {
                                         {&networks_.clients(), &networks_.external_clients()});
     if (!broker) fatal(broker.error().reason, broker.error().message);
     broker_ = std::move(*broker);
-    if (provider_) provider_->start();
+    if (providers_) providers_->start();
     show_pages();
     gateway_->open(*broker_);
     reload_.emplace(config_, networks_, *broker_);
@@ -263,8 +264,9 @@ class Server {
 
   void open_access() {
     if (config_.oauth.is_on()) {
-      provider_.emplace(config_, disk_);
-      access_.check_token = std::bind_front(&ProviderKeys::check, &*provider_);
+      providers_.emplace(config_, disk_);
+      access_.check_token = std::bind_front(&Providers::check, &*providers_);
+      access_.report_keys = std::bind_front(&Providers::report, &*providers_);
     }
     if (config_.audit_file.empty()) return;
     audit_.emplace(config_.audit_file, config_.node_id, clock_);
@@ -272,7 +274,7 @@ class Server {
   }
 
   void reload() {
-    if (provider_) provider_->read_again();
+    if (providers_) providers_->read_again();
     if (audit_) audit_->open_again();
     reload_->begin();
   }
@@ -284,6 +286,7 @@ class Server {
         files.all - files.own - std::min(files.all - files.own, config_.limits.connections_max);
     gateway::Options options = gateway_options(config_, spare_files);
     options.check_token = access_.check_token;
+    options.report_keys = access_.report_keys;
     options.audit = access_.audit;
     options.run_aside = std::bind_front(&posix::Workers::add_revocable, &http_workers_);
     gateway_.emplace(http_executor_, clock_, networks_.peers(), options, pages_.handler());
@@ -316,6 +319,9 @@ class Server {
       }
       facts.started_ms = started_wall_ms_;
       facts.certificate_days = networks_.certificate_days();
+      if (providers_)
+        for (const sasl::KeysReport& one : providers_->report())
+          facts.providers.push_back({one.issuer, one.keys, one.failures});
       return facts;
     };
     pages_.open(*executors_[0], http::pages(std::move(views), clock_));
@@ -390,7 +396,7 @@ class Server {
   // The first one runs on the main thread. They outlive the disk, whose threads post to them.
   std::vector<std::unique_ptr<posix::AsioExecutor>> executors_;
   posix::PosixDisk disk_;
-  std::optional<ProviderKeys> provider_;
+  std::optional<Providers> providers_;
   std::optional<AuditLog> audit_;
   broker::AccessOptions access_ = config_.access;  // with the functions of these two
   std::unique_ptr<broker::Broker> broker_;
@@ -411,6 +417,7 @@ class Server {
 
 void run_server(const ServerConfig& config) {
   set_up_log(config.log_format, config.log_level);
+  posix::try_optional_calls();
   raise_descriptor_limit();
   for (const std::string& warning : warnings_of(config)) log_line(LogLevel::kWarning, warning);
   ignore_signals();

@@ -130,9 +130,7 @@ Authenticator::Step Authenticator::next_with_token(std::string_view message) {
   if (!parsed) return unexpected(Refusal{.reason = "the OAUTHBEARER message does not parse"});
   const std::int64_t now_ms = shard_.clock().wall_ms();
   auto token = shard_.options().access.check_token(parsed->token, now_ms);
-  if (!token)
-    return unexpected(Refusal{.reason = token.error().reason,
-                              .awaits_keys = token.error().kind == sasl::TokenError::Kind::kAwaitingKeys});
+  if (!token) return unexpected(Refusal{.reason = token.error().reason, .kind = token.error().kind});
   if (!parsed->user.empty() && parsed->user != token->user)
     return unexpected(
         Refusal{.reason = "the client asks to act as another user than its token's", .user = token->user});
@@ -144,7 +142,8 @@ Authenticator::Step Authenticator::next_with_token(std::string_view message) {
 
 Authenticator::Step Authenticator::next(const Slice& message) {
   Step step = login_ ? next_with_password(message.text()) : next_with_token(message.text());
-  if (!step && !step.error().awaits_keys) shard_.count_error(ErrorCode::kSaslAuthenticationFailed);
+  if (!step && !step.error().awaits_keys() && !step.error().lacks_keys())
+    shard_.count_error(ErrorCode::kSaslAuthenticationFailed);
   return step;
 }
 
@@ -165,7 +164,9 @@ Authenticator::Answer Authenticator::authenticate(const kafka::RequestHeader& he
     response.session_lifetime_ms = lifetime_ms_;
     return {encode(header, response), {}};
   }
-  if (step.error().awaits_keys) return {.awaits_keys = true};
+  if (step.error().awaits_keys()) return {.awaits_keys = true};
+  // Clients take each error code of this answer for final. They come again after a closed connection.
+  if (step.error().lacks_keys()) return {{}, refuse(step.error())};
   response.error_code = ErrorCode::kSaslAuthenticationFailed;
   response.error_message = step.error().is_told
                                ? fmt::format("The login was refused: {}.", step.error().reason)
@@ -176,7 +177,7 @@ Authenticator::Answer Authenticator::authenticate(const kafka::RequestHeader& he
 Authenticator::Answer Authenticator::take_bare(const Slice& message) {
   const Step step = next(message);
   if (step) return {bare_frame(*step), {}};
-  if (step.error().awaits_keys) return {.awaits_keys = true};
+  if (step.error().awaits_keys()) return {.awaits_keys = true};
   return {{}, refuse(step.error())};  // there is no form for a refusal: the connection ends
 }
 

@@ -50,7 +50,10 @@ class Authenticator {
     std::string reason = {};
     std::string user = {};  // that the client has named
     bool is_told = true;    // to the client; it must not learn whether a user exists
-    bool awaits_keys = false;
+    sasl::TokenError::Kind kind = sasl::TokenError::Kind::kRefused;
+
+    bool awaits_keys() const { return kind == sasl::TokenError::Kind::kAwaitingKeys; }
+    bool lacks_keys() const { return kind == sasl::TokenError::Kind::kLacksKeys; }
   };
   using Step = Result<std::string, Refusal>;  // the mechanism's answer
 

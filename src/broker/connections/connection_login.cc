@@ -156,6 +156,7 @@ void Connection::users_changed() {
 void Connection::refuse_login(Authenticator::Answer refused, std::optional<std::uint64_t> place) {
   after_pause(kRefusalUs,
               [this, frame = std::move(refused.frame), why = std::move(refused.refusal), place]() mutable {
+                if (frame.empty()) return close(why);
                 place ? answer(*place, std::move(frame)) : connection_->send(std::move(frame));
                 if (connection_ == nullptr) return;
                 connection_->when_unsent_at_most(0, [weak = weak_from_this(), why] {

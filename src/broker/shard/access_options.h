@@ -16,9 +16,10 @@ enum class CertificateUser : std::uint8_t { kNone, kCommonName, kSubject };
 struct AccessOptions {
   sasl::CheckToken check_token = {};  // empty: OAUTHBEARER is not offered
   CertificateUser certificate_user = CertificateUser::kNone;
-  std::int64_t login_ms_max = 0;     // (connections.max.reauth.ms) 0: only a token ends a login
-  bool allows_without_rule = false;  // (allow.everyone.if.no.acl.found)
-  Audit audit = {};                  // empty: there is no audit log
+  std::int64_t login_ms_max = 0;      // (connections.max.reauth.ms) 0: only a token ends a login
+  bool allows_without_rule = false;   // (allow.everyone.if.no.acl.found)
+  Audit audit = {};                   // empty: there is no audit log
+  sasl::ReportKeys report_keys = {};  // empty: no identity provider is set
 };
 
 // The users of --users may do everything, so a provider or an authority must not be able to name one.

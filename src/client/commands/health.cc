@@ -137,10 +137,14 @@ Outcome<Survey> survey_from(Session& session, const ClusterInfo& cluster) {
       if (broker.is_fenced) survey.down.insert(broker.broker_id);
     add_level(*registered, survey);
   }
-  // During an upgrade only the new brokers name the level.
-  for (const auto& [id, view] : views)
-    if (!survey.level && id != running && !survey.down.contains(id))
-      if (const auto described = session.wait(client.call(id, describing))) add_level(*described, survey);
+  // Each broker names the keys that it lacks. During an upgrade only the new brokers name the level.
+  for (const auto& [id, view] : views) {
+    if (survey.down.contains(id)) continue;
+    const auto described = session.wait(client.call(id, describing));
+    if (!described) continue;
+    if (!survey.level) add_level(*described, survey);
+    for (const std::string& issuer : described->keyless_issuers) survey.keyless.emplace(id, issuer);
+  }
   return survey;
 }
 
@@ -164,6 +168,12 @@ std::size_t running_brokers(const Survey& survey) {
 Finding judge_health(const Survey& survey) {
   Finding finding{survey.down.empty() ? ExitCode::kOk : ExitCode::kDegraded, {}};
   for (const std::int32_t id : survey.down) finding.problems.push_back(fmt::format("broker {} is down", id));
+  for (const auto& [id, issuer] : survey.keyless) {
+    finding.code = ExitCode::kDegraded;
+    finding.problems.push_back(fmt::format(
+        "broker {} has no keys of the identity provider {}, so its tokens cannot log in; see the broker's log",
+        id, issuer));
+  }
   Affected behind, leaderless;
   for_each_log(survey, [&](const std::string& topic, const PartitionInfo& partition) {
     if (partition.leader < 0 || survey.down.contains(partition.leader))

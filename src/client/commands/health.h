@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace kontiki::client {
@@ -20,6 +21,8 @@ struct Survey {
   std::set<TopicPartition> moving;
   std::optional<std::uint32_t> level = {};  // the feature level; none: no broker names it, as in Kafka
   std::vector<metadata::LevelHolder> level_holders = {};
+  // The brokers that have no keys of an identity provider, and its issuer.
+  std::set<std::pair<std::int32_t, std::string>> keyless = {};
 };
 Outcome<Survey> survey_cluster(Session& session);
 std::size_t running_brokers(const Survey& survey);

@@ -42,7 +42,8 @@ constexpr JaasOption kJaasOptions[] = {
     {"ScramLoginModule", "password", "sasl.password"},
     {"OAuthBearerLoginModule", "clientId", "sasl.oauthbearer.client.id"},
     {"OAuthBearerLoginModule", "clientSecret", "sasl.oauthbearer.client.secret"},
-    {"OAuthBearerLoginModule", "scope", "sasl.oauthbearer.scope"}};
+    {"OAuthBearerLoginModule", "scope", "sasl.oauthbearer.scope"},
+    {"OAuthBearerLoginModule", "audience", "sasl.oauthbearer.audience"}};
 
 // MODULE required username="..." password="...";
 std::optional<LibrarySettings> jaas_login(const std::string& value) {
@@ -80,7 +81,7 @@ Result<LibrarySettings, std::string> from_java(const std::string& key, const std
   if (key == kJaasKey) {
     if (auto login = jaas_login(value)) return std::move(*login);
     return unexpected<std::string>(
-        "must name PlainLoginModule or ScramLoginModule with a username and a password, or OAuthBearerLoginModule with clientId, clientSecret and scope; or set sasl.username and sasl.password instead");
+        "must name PlainLoginModule or ScramLoginModule with a username and a password, or OAuthBearerLoginModule with clientId, clientSecret, scope and audience; or set sasl.username and sasl.password instead");
   }
   if (key == "sasl.login.callback.handler.class" && value.starts_with("org.apache.kafka.") &&
       value.ends_with(".OAuthBearerLoginCallbackHandler"))

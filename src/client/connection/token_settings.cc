@@ -44,9 +44,11 @@ Result<void, std::string> set_token_key(TokenSettings& settings, std::string_vie
     settings.client_secret = value;
   else if (key == "scope")
     settings.scope = value;
+  else if (key == "audience")
+    settings.audience = value;
   else if (key != "method" && key != "header.urlencode")
     return unexpected<std::string>(
-        "is not supported here; the commands take sasl.oauthbearer.token.endpoint.url, .client.id, .client.secret and .scope");
+        "is not supported here; the commands take sasl.oauthbearer.token.endpoint.url, .client.id, .client.secret, .scope and .audience");
   return {};
 }
 

@@ -14,6 +14,7 @@ struct TokenSettings {
   std::string client_id = {};
   std::string client_secret = {};
   std::string scope = {};
+  std::string audience = {};     // Auth0 issues a JWT only for a named one
   std::string authorities = {};  // of the provider's HTTPS
 };
 

@@ -93,6 +93,7 @@ Outcome<std::string> TokenSource::ask_provider(const std::stop_token& stop) cons
                             .user = settings_.client_id,
                             .password = settings_.client_secret};
   if (!settings_.scope.empty()) request.form.emplace_back("scope", settings_.scope);
+  if (!settings_.audience.empty()) request.form.emplace_back("audience", settings_.audience);
   const auto answer = posix::send_web_request(request, stop);
   if (!answer) return failed(ExitCode::kUnreachable, "cannot get a token: " + answer.error());
   const boost::json::object fields = sasl::parse_object(answer->body).value_or(boost::json::object());

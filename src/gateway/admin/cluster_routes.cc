@@ -62,6 +62,9 @@ json::array problems_of(const ClusterSurvey& survey, std::vector<json::object>& 
           fmt::format("Broker {} has {} behind.", broker.id,
                       counted(broker.behind, "replica that is", "replicas that are")),
           "Replicas catch up by themselves. If the number does not fall, read that broker's log.");
+    if (reports[i]["lacks_keys"] == true)
+      add(1, fmt::format("Broker {} has no keys of an identity provider.", broker.id),
+          "The provider's tokens cannot log in there. That broker's log says why.");
     if (reports[i]["is_disk_full"] == true)
       add(0, fmt::format("The disk of broker {} is full, and takes no messages.", broker.id), kDiskAdvice);
     else if (survey.may_describe && total.is_number() && free.is_number() &&

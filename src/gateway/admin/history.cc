@@ -160,6 +160,8 @@ json::object History::answer(const json::value& question) const {
   json::object report{{"version", services_.options.version},
                       {"is_disk_full", counters_.is_disk_full},
                       {"samples", std::move(all)}};
+  if (const auto& report_keys = services_.options.report_keys)
+    report["lacks_keys"] = std::ranges::count(report_keys(), std::size_t{0}, &sasl::KeysReport::keys) > 0;
   if (counters_.disk_total_bytes) {
     report["disk_total_bytes"] = *counters_.disk_total_bytes;
     report["disk_free_bytes"] = counters_.disk_free_bytes;

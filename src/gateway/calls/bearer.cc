@@ -12,6 +12,7 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr std::size_t kAuditUserBytesMax = 100;
+constexpr std::int64_t kKeysWaitUsMax = 10 * kSecondUs;
 
 // The reason for which the broker does not take a right token; empty if it does.
 Task<std::string> objection_to(LocalBroker& local, const sasl::Token& token) {
@@ -31,7 +32,11 @@ Task<std::string> objection_to(LocalBroker& local, const sasl::Token& token) {
 Task<Login> check_bearer(const Call& call, std::string token) {
   Services& services = call.services;
   auto checked = services.options.check_token(token, services.loop.clock.wall_ms());
+  const std::int64_t latest_us = services.loop.now_us() + kKeysWaitUsMax;
   while (!checked && checked.error().kind == sasl::TokenError::Kind::kAwaitingKeys) {
+    if (services.loop.now_us() >= latest_us)
+      co_await refuse(Code::kUnavailable,
+                      "The broker waits for the keys of the identity provider. Try again.");
     co_await services.loop.pause(sasl::kTokenRetryUs);
     checked = services.options.check_token(token, services.loop.clock.wall_ms());
   }
@@ -48,6 +53,8 @@ Task<Login> check_bearer(const Call& call, std::string token) {
   log(LogLevel::kWarning, "Refused the HTTP login of {}: {}.", call.request.remote, reason);
   audit_refused_login(call, "Bearer", login.user, reason);
   co_await services.loop.pause(100 * kMillisecondUs);
+  if (!checked && checked.error().kind == sasl::TokenError::Kind::kLacksKeys)
+    co_await refuse(Code::kUnavailable, fmt::format("Try again: {}.", reason));
   co_await refuse(Code::kNotLoggedIn, fmt::format("The login was refused: {}.", reason));
   co_return login;
 }

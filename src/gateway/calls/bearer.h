@@ -8,7 +8,7 @@
 
 namespace kontiki::gateway {
 
-// Fails with kNotLoggedIn and the reason.
+// Fails with kNotLoggedIn and the reason, or with kUnavailable while the provider's keys cannot be had.
 Task<Login> check_bearer(const Call& call, std::string token);
 
 void audit_login(const Call& call, const Login& login);

@@ -72,6 +72,8 @@ struct DescribeClusterResponse {
   std::int32_t cluster_authorized_operations = std::numeric_limits<std::int32_t>::min();
   std::int32_t feature_level = -1;  // -1: not asked for, or unknown to the broker
   std::vector<LevelHolder> level_holders = {};
+  // Kontiki's own, with the feature level: the identity providers of which the answering broker has no keys.
+  std::vector<std::string> keyless_issuers = {};
 
   friend bool operator==(const DescribeClusterResponse&, const DescribeClusterResponse&) = default;
   template <class V>
@@ -86,6 +88,7 @@ struct DescribeClusterResponse {
     v("cluster_authorized_operations", cluster_authorized_operations);
     v.tagged("feature_level", feature_level, 32000, since(0), std::int32_t{-1});
     v.tagged("level_holders", level_holders, 32001, since(0));
+    v.tagged("keyless_issuers", keyless_issuers, 32010, since(0));
   }
 };
 

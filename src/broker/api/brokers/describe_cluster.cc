@@ -63,6 +63,10 @@ void handle(const RequestContext& context, kafka::DescribeClusterRequest request
   }
   if (request.include_cluster_authorized_operations)
     response.cluster_authorized_operations = kClusterOperations;
+  if (const auto& report = context.shard.options().access.report_keys;
+      report && request.include_feature_level)
+    for (const sasl::KeysReport& provider : report())
+      if (provider.keys == 0) response.keyless_issuers.push_back(provider.issuer);
   if (request.include_feature_level)
     return respond_with_level(context.shard, std::move(response), std::move(respond));
   respond(response);
