@@ -15,6 +15,9 @@
 namespace kontiki::broker {
 namespace {
 
+constexpr std::int64_t kSendingAwayUsMax = 5'000'000;
+constexpr std::int64_t kSendingAwayRoundUs = 50'000;
+
 Problem storage_problem(const storage::Error& error) {
   switch (error.code) {
     case storage::ErrorCode::kFormat:
@@ -194,6 +197,32 @@ void Broker::on_all_shards(const std::function<void(ShardBroker&)>& task) {
 
 void Broker::stop(env::Task done) {
   CHECK(!std::exchange(stopping_, true), "a broker is stopped once");
+  if (options_.rack.empty()) return shut_down(std::move(done));
+  send_consumers_away(clock_.monotonic_us() + kSendingAwayUsMax,
+                      [this, done = std::move(done)]() mutable { shut_down(std::move(done)); });
+}
+
+// Some clients stay with a follower that is gone, and leave it only when one of its answers names the leader.
+void Broker::send_consumers_away(std::int64_t latest_us, env::Task then) {
+  struct Round {
+    std::size_t open = 0;
+    bool are_gone = true;
+    env::Task then;
+  };
+  auto round = std::make_shared<Round>(Round{shards_.size(), true, std::move(then)});  // used on shard 0 only
+  on_all_shards([this, round, latest_us](ShardBroker& at) {
+    at.post_to_shard(0, [this, round, latest_us, are_gone = at.send_consumers_away()](ShardContext& first) {
+      round->are_gone = round->are_gone && are_gone;
+      if (--round->open > 0) return;
+      if (round->are_gone || clock_.monotonic_us() >= latest_us) return round->then();
+      first.deadlines().after(kSendingAwayRoundUs, [this, round, latest_us] {
+        send_consumers_away(latest_us, std::move(round->then));
+      });
+    });
+  });
+}
+
+void Broker::shut_down(env::Task done) {
   listener_.reset();
   external_listener_.reset();
   controller_->stop();

@@ -52,8 +52,8 @@ class Broker final : public ClusterNode {
                                                         BrokerOptions options, ClientNetworks clients = {});
   ~Broker() override;
 
-  // Stops listening, closes the connections, moves what is committed to its place on disk; then `done`, on
-  // shard 0. Once.
+  // Sends the consumers of its rack back to the leaders, stops listening, closes the connections, moves what is
+  // committed to its place on disk; then `done`, on shard 0. Once.
   void stop(env::Task done);
 
   // A leader of the metadata is known, this broker is registered and all its shards are open: clients can be
@@ -95,6 +95,8 @@ class Broker final : public ClusterNode {
                                                                    std::vector<env::Executor*> executors,
                                                                    metadata::Listener listener);
   void begin();
+  void send_consumers_away(std::int64_t latest_us, env::Task then);
+  void shut_down(env::Task done);
   // Runs task(shard) on each shard: at once on shard 0, later on the others.
   void on_all_shards(const std::function<void(ShardBroker&)>& task);
 

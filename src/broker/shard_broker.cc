@@ -131,6 +131,13 @@ Metrics ShardBroker::collect() {
   return all;
 }
 
+bool ShardBroker::send_consumers_away() {
+  // A fetch reads on other shards, too. They all leave before the second call.
+  if (rack_consumers().is_leaving() && !rack_consumers().is_empty()) end_waiting();
+  rack_consumers().leave();
+  return rack_consumers().are_gone(clock().monotonic_us());
+}
+
 void ShardBroker::stop() {
   if (std::exchange(stopped_, true)) return;
   connections().close_all();

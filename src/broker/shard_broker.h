@@ -48,6 +48,8 @@ class ShardBroker final : public ShardContext {
   Metrics collect();
   // Takes the live settings of a configuration that was read again.
   void set_process_options(const BrokerOptions& options);
+  // Sends the consumers that read from followers to the leaders. True when none is left. Called again and again.
+  bool send_consumers_away();
   // Closes every connection and stops the groups of the shard.
   void stop();
   // Ends what users may no longer do, after a change of the users or the access rules.

@@ -94,6 +94,7 @@ void Connections::forget(std::uint64_t connection) {
   const auto gone = connections_.extract(connection);
   if (gone.empty()) return;
   guests_.erase(connection);
+  shard_.rack_consumers().remove(connection);
   release_quota(host_of(gone.mapped()->remote()));
 }
 
@@ -104,6 +105,7 @@ void Connections::release_quota(const std::string& host) {
 void Connections::hand_over(std::uint64_t connection, env::Connection& stream, const ClientIdentity& client,
                             const Incoming& incoming, std::size_t to) {
   connections_.erase(connection);
+  shard_.rack_consumers().remove(connection);
   send(stream, client, incoming, to, {shard_.number(), connections_.size()});
 }
 

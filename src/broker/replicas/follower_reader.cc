@@ -14,7 +14,8 @@ constexpr std::int64_t kUnreadableFollowerUs = 10'000'000;  // for so long the l
 }  // namespace
 
 bool PartitionReader::can_serve_as_follower() const {
-  if (replica() == nullptr || !replica()->follows_whole()) return false;
+  if (replica() == nullptr || !replica()->follows_whole() || shard().rack_consumers().is_leaving())
+    return false;
   // The leader's list leaves out learners, and replicas that are behind or held back for their disk.
   const multiraft::Leadership* known = shard().leaders().find(host_.id());
   if (known == nullptr || known->term != replica()->term() || known->leader != replica()->leader())

@@ -13,6 +13,7 @@
 #include "broker/shard/deadlines.h"
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
+#include "broker/shard/rack_consumers.h"
 #include "broker/shard/submit.h"
 #include "env/clock.h"
 #include "env/executor.h"
@@ -92,6 +93,7 @@ class ShardContext {
   Allowance& decompression() { return decompression_; }
   // Bytes of producers' batches that the shard may decompress to see that consumers can read them.
   Allowance& unpacking() { return unpacking_; }
+  RackConsumers& rack_consumers() { return rack_consumers_; }
 
   // This shard's copy of the metadata. What it hands out is valid until the caller returns to the event loop.
   const metadata::Cluster& cluster() const { return cluster_; }
@@ -212,6 +214,7 @@ class ShardContext {
   TopicMetrics other_topics_metrics_;
   Allowance decompression_;
   Allowance unpacking_;
+  RackConsumers rack_consumers_;
   std::uint64_t next_run_id_ = 1;
 };
 

@@ -70,6 +70,36 @@ class NearestReplicaTest : public testing::Test {
   World world;
 };
 
+TEST_F(NearestReplicaTest, AFollowerThatStopsSendsItsConsumersToTheLeaderFirst) {
+  store("a");
+  TestClient waiting = world.client(kNear), busy = world.client(kNear), sent_there = world.client(kNear);
+  expect_served(only(busy.call(from_rack(0), kFetchVersion)), {"a"});
+  const auto id = waiting.send(from_rack(1, kLongMs), kFetchVersion);
+  expect_sent_to(ask(kLeader, from_rack(1)), kNear);
+  bool has_stopped = false;
+  world.broker(kNear).shard(0).executor().post(
+      [&] { world.broker(kNear).stop([&] { has_stopped = true; }); });
+  expect_sent_to(only(waiting.receive<kafka::FetchRequest>(id, kFetchVersion)), kLeader);
+  expect_sent_to(only(sent_there.call(from_rack(1, kLongMs), kFetchVersion)), kLeader);
+  world.sim().run_for(3 * kSecond);
+  expect_served(ask(kLeader, from_rack(0)), {"a"});
+  expect_sent_to(only(busy.call(from_rack(1, kLongMs), kFetchVersion)), kLeader);
+  world.sim().run_for(kSecond);
+  EXPECT_TRUE(has_stopped);
+  world.crash(kNear);
+}
+
+TEST_F(NearestReplicaTest, AConsumerThatFetchesNoMoreDelaysAStopByFiveSeconds) {
+  store("a");
+  TestClient idle = world.client(kNear);
+  expect_served(only(idle.call(from_rack(0), kFetchVersion)), {"a"});
+  for (const auto& [broker, seconds] : {std::pair(kNear, 5), std::pair(kFar, 0)}) {
+    const std::int64_t since_us = world.sim().now_us();
+    EXPECT_TRUE(world.stop(broker));
+    EXPECT_EQ((world.sim().now_us() - since_us) / kSecond, seconds);
+  }
+}
+
 TEST_F(NearestReplicaTest, TheLeaderNamesTheFollowerAtOnceAndTheFollowerServes) {
   store("a");
   for (const std::int64_t offset : {0, 1}) {

@@ -60,7 +60,9 @@ bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& req
 
 bool keep_within_quota(const RequestContext& context, kafka::FetchRequest& request,
                        Respond<kafka::FetchResponse>& respond) {
-  if (context.throttle->is_denied()) {
+  // A follower that stops has to name the leader, and that takes no records.
+  const bool is_sent_away = context.shard.rack_consumers().is_sent_away(context.connection);
+  if (context.throttle->is_denied() && !is_sent_away) {
     respond(denied_fetch(context, request));
     return false;
   }

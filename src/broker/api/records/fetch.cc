@@ -19,8 +19,7 @@ void handle(const RequestContext& context, kafka::FetchRequest request,
     response.error_code = opened.error;
     return respond(response);
   }
-  auto run =
-      std::make_unique<FetchRun>(shard, context.version(), request, std::move(opened), std::move(respond));
+  auto run = std::make_unique<FetchRun>(context, request, std::move(opened), std::move(respond));
   FetchRun& made = *run;
   const std::uint64_t id = shard.new_run_id();
   shard.fetches().add(id, std::move(run), made.partitions());

@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::int64_t kCrowdedWaitUs = 100'000;
 constexpr std::int64_t kGatheringUs = 5'000;
+constexpr std::int64_t kLastRedirectUs = 200'000;  // for the answer to reach its client
 
 void come_home(ShardContext& home, std::unique_ptr<FetchPass> pass) {
   const std::size_t bytes = pass->overdrawn_bytes, shard = pass->overdrawn_shard;
@@ -54,22 +55,25 @@ void group_by_shard(std::vector<Found>& found, std::size_t shard_count) {
 
 }  // namespace
 
-FetchRun::FetchRun(ShardContext& shard, std::int16_t version, const kafka::FetchRequest& request,
+FetchRun::FetchRun(const RequestContext& context, const kafka::FetchRequest& request,
                    FetchSessions::Opened opened, Respond<kafka::FetchResponse> respond)
-    : shard_(shard),
-      version_(version),
+    : shard_(context.shard),
+      connection_(context.connection),
+      version_(context.version()),
       isolation_level_(request.isolation_level),
-      near_(brokers_in_rack(shard.cluster(), request.rack_id)),
+      near_(brokers_in_rack(shard_.cluster(), request.rack_id)),
       min_bytes_(static_cast<std::size_t>(std::max(request.min_bytes, 0))),
       max_bytes_(std::min(static_cast<std::size_t>(std::max(request.max_bytes, 0)),
-                          shard.options().limits.fetch_response_bytes_max)),
+                          shard_.options().limits.fetch_response_bytes_max)),
       wait_us_(std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000, 0,
-                                        shard.options().limits.fetch_wait_us_max)),
+                                        shard_.options().limits.fetch_wait_us_max)),
       session_id_(opened.session_id),
       incremental_(opened.incremental),
       respond_(std::move(respond)),
       expired_(wait_us_ == 0) {
   look_up(std::move(opened.items));
+  if (std::ranges::binary_search(near_, shard_.self()) && !shard_.rack_consumers().is_leaving())
+    shard_.rack_consumers().add(connection_);
 }
 
 void FetchRun::look_up(std::vector<FetchItem> items) {
@@ -273,7 +277,18 @@ void FetchRun::leave_purgatories() {
   if (std::exchange(watched_, false) && !reads_.empty()) send(FetchPass::Kind::kUnwatch);
 }
 
+// A consumer that no follower has answered does not depend on this broker.
+void FetchRun::note_rack_consumer() {
+  if (near_.empty() || !respond_.wanted()) return;
+  RackConsumers& consumers = shard_.rack_consumers();
+  if (any_answer(&FetchAnswer::from_follower)) return consumers.add(connection_);
+  if (consumers.is_sent_away(connection_) && any_answer(&FetchAnswer::redirects))
+    consumers.stay_until(shard_.clock().monotonic_us() + kLastRedirectUs);
+  consumers.remove(connection_);
+}
+
 void FetchRun::finish() {
+  note_rack_consumer();
   for (FetchRead& read : reads_) {
     // Some clients take an answer without records below the high watermark for a gap, and go on behind it.
     const bool is_gap = read.answer.undecided || (!has_room_ && read.answer.more);

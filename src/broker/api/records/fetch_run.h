@@ -28,8 +28,8 @@ namespace kontiki::broker {
 
 class FetchRun {
  public:
-  FetchRun(ShardContext& shard, std::int16_t version, const kafka::FetchRequest& request,
-           FetchSessions::Opened opened, Respond<kafka::FetchResponse> respond);
+  FetchRun(const RequestContext& context, const kafka::FetchRequest& request, FetchSessions::Opened opened,
+           Respond<kafka::FetchResponse> respond);
 
   // `id`: the number that the shard has given to this run.
   void start(std::uint64_t id);
@@ -69,11 +69,13 @@ class FetchRun {
   bool has_errors() const;
   bool any_answer(bool FetchAnswer::* flag) const;
   bool is_enough() const;
+  void note_rack_consumer();
   bool too_many() const;
   kafka::FetchResponse::Topic& topic_of(kafka::FetchResponse& response, const FetchKey& key) const;
   void name_leaders(kafka::FetchResponse& response) const;
 
   ShardContext& shard_;
+  const std::uint64_t connection_;
   const std::int16_t version_;
   const std::int8_t isolation_level_;
   const std::vector<NodeId> near_;  // the brokers in the consumer's rack
