@@ -49,6 +49,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<BacklogsCall>,         &answer_if_it_is<ReportCall>,
       &answer_if_it_is<ShareOffsetsCall>,     &answer_if_it_is<LateAcknowledgement>,
       &answer_if_it_is<MovedBatchCall>,       &answer_if_it_is<ReadRecordsCall>,
+      &answer_if_it_is<HasBegunCall>,
   };
   for (const auto answer : kCalls)
     if (answer(at, request, reply)) return;

@@ -58,6 +58,10 @@ void ShardBroker::notify(std::shared_ptr<ParticipantNotice> notice) {
   run(*this, std::move(notice));
 }
 
+void ShardBroker::ask_participants(const ParticipantQuestion& question, const std::function<void()>& found) {
+  run(*this, question, found);
+}
+
 void ShardBroker::wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) {
   post_to_shard(number, [fetches = std::move(fetches), from = number_](ShardContext& at) {
     for (const std::uint64_t id : fetches) {

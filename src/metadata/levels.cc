@@ -19,7 +19,8 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "queues and their settings, takes without a session, access keys, dead letters by reason or offset",
     "topic ids in requests, transactions 2, groups that change protocol, rules for groups of users, quotas, "
     "the list of clients, reading from followers",
-    "one commit less for transactions that follow each other at once",
+    "reserved transactions in a coordinator's log",
+    "one commit less for transactions that follow each other at once, "
     "more settings of topics and queues",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");

@@ -27,7 +27,8 @@ inline constexpr std::uint32_t kLevelOfGroupMigration = 5;
 inline constexpr std::uint32_t kLevelOfGroupPrincipals = 5;  // also of address ranges in access rules
 inline constexpr std::uint32_t kLevelOfQuotas = 5;
 inline constexpr std::uint32_t kLevelOfFollowerReads = 5;
-inline constexpr std::uint32_t kLevelOfReservedTransactions = 6;
+// A log of level 6 may hold reservations, too. Only at this level can a coordinator ask whether they were used.
+inline constexpr std::uint32_t kLevelOfReservedTransactions = 7;
 inline constexpr std::uint32_t kLevelMax = 7;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.

@@ -28,7 +28,8 @@ void Coordinator::start_serving(std::int64_t now_ms) {
   next_expiry_ms_ = now_ms + config_.expiry_interval_ms;
   for (const auto& [id, known] : transactions_.all()) {
     if (known.state != State::kOngoing && !is_decided(known.state)) continue;
-    live_.try_emplace(id);
+    Live& live = live_[id];
+    if (is_reservation(known)) live.dormant = Dormant{without_reservation(known, true), now_ms};
     go_on(id, now_ms);
   }
 }
@@ -44,6 +45,7 @@ void Coordinator::step_down() {
   in_flight_.clear();
   proposals_.clear();
   tellings_.clear();
+  inquiries_.clear();
   next_expiry_ms_ = kNever;
   leader_term_.reset();
   serving_ = false;
@@ -64,24 +66,28 @@ void Coordinator::applied(const Entry& entry, std::int64_t now_ms) {
 // ---- one id ---------------------------------------------------------------------------------------------
 
 const Transaction* Coordinator::find(std::string_view id) const {
-  const Transaction* unlogged = find_unlogged(id);
-  return unlogged != nullptr ? unlogged : transactions_.find(id);
+  if (const auto at = live_.find(id); at != live_.end())
+    if (const std::optional<Transaction>& actual = at->second.actual) return &*actual;
+  return transactions_.find(id);
 }
 
 const Transaction* Coordinator::find_unlogged(std::string_view id) const {
   const auto at = live_.find(id);
   if (at == live_.end()) return nullptr;
-  const std::optional<Transaction>& actual = at->second.actual;
-  return actual ? &*actual : nullptr;
+  const Live& live = at->second;
+  if (live.dormant) return &live.dormant->shown;
+  return live.actual ? &*live.actual : nullptr;
 }
 
 bool Coordinator::Live::is_needed() const {
-  return step != Step::kIdle || !waiting.empty() || is_ending || abort_ms != kNever || complete_ms != kNever;
+  return step != Step::kIdle || !waiting.empty() || is_ending || abort_ms != kNever ||
+         complete_ms != kNever || dormant;
 }
 
 // What is due while a step is under way has its turn after it.
 std::int64_t Coordinator::Live::deadline_ms() const {
   std::int64_t first_ms = step == Step::kIdle ? std::min(abort_ms, complete_ms) : kNever;
+  if (step == Step::kIdle && dormant) first_ms = std::min(first_ms, dormant->ask_ms);
   for (const Waiting& one : waiting) first_ms = std::min(first_ms, one.deadline_ms);
   return first_ms;
 }
@@ -111,6 +117,7 @@ void Coordinator::carry_on(const std::string& id, Live& live, const Transaction&
     tellings_.push_back({.id = id, .event = ending->event, .participants = std::move(ending->participants)});
   }
   if (live.is_ending) return;
+  if (live.dormant) return watch_dormant(id, live, known, now_ms);
   if (known.state == State::kOngoing) {
     live.abort_ms = std::min(live.abort_ms, now_ms + known.timeout_ms);
     // A producer of version 2 recovers: its EndTxn that aborts gets the new epoch.
@@ -223,6 +230,7 @@ void Coordinator::written(const std::string& id, Live& live) {
   live.step = Live::Step::kIdle;
   if (live.served) live.served->has_written = true;
   live.complete_ms = kNever;
+  live.dormant.reset();
   live.actual = std::exchange(live.reserving, std::nullopt);
   const Transaction* known = find(id);
   if (known == nullptr || known->state != State::kOngoing) {

@@ -18,6 +18,7 @@
 //   for (Slice& command : take_proposals()) propose it, in order; not the leader any more: step_down()
 //   for (Answer& answer : take_answers()) send it
 //   for (Telling& telling : take_tellings()) tell the participants, then told()
+//   for (Inquiry& inquiry : take_inquiries()) ask the participants; one says yes: found_begun()
 //   wake up at next_deadline_ms() and call tick()
 // and for each entry, on every replica: transactions.apply(entry); coordinator.applied(entry, now_ms).
 #pragma once
@@ -55,6 +56,14 @@ struct Telling {
   std::int64_t patience_ms = kNever;
 };
 
+// A question to participants: has the producer begun this transaction there? It is sent once, and may get lost.
+struct Inquiry {
+  std::string id;
+  ProducerId producer = kNoProducer;
+  std::uint64_t number = 0;
+  std::set<LogId> participants;
+};
+
 class Coordinator {
  public:
   Coordinator(const Transactions& transactions, const Config& config)
@@ -75,10 +84,11 @@ class Coordinator {
   // Whether all participants have heard it. Only of this lead: the host drops what an earlier one wanted
   // told.
   void told(const Telling& telling, bool all, std::int64_t now_ms);
+  void found_begun(const Inquiry& inquiry, std::int64_t now_ms);
 
   // The state of an id as its producer knows it. Null for an unknown id.
   const Transaction* find(std::string_view id) const;
-  // The same, but null unless the log has a reservation of this lead in its place.
+  // The state for clients and operators, if the log has a reservation in its place. Null otherwise.
   const Transaction* find_unlogged(std::string_view id) const;
 
   // ---- time ----
@@ -90,6 +100,7 @@ class Coordinator {
   std::vector<Slice> take_proposals() { return std::exchange(proposals_, {}); }
   std::vector<Answer> take_answers() { return std::exchange(answers_, {}); }
   std::vector<Telling> take_tellings() { return std::exchange(tellings_, {}); }
+  std::vector<Inquiry> take_inquiries() { return std::exchange(inquiries_, {}); }
 
  private:
   struct Waiting {
@@ -97,6 +108,12 @@ class Coordinator {
     Request request;
     std::int64_t deadline_ms = kNever;
     bool has_written = false;  // for its sake
+  };
+  // The reservation of an earlier leader, while no participant has said that it was used.
+  struct Dormant {
+    Transaction shown;
+    std::int64_t since_ms = 0;
+    std::int64_t ask_ms = kNever;
   };
   // What is known of a transactional id beside the log.
   struct Live {
@@ -113,6 +130,7 @@ class Coordinator {
     bool is_prompt = false;             // the newest transaction began before the one before it was complete
     std::optional<Transaction> actual;  // while the log has a reservation of this lead
     std::optional<Transaction> reserving;  // becomes `actual` when the command under way is applied
+    std::optional<Dormant> dormant;
 
     bool is_needed() const;
     std::int64_t deadline_ms() const;
@@ -140,6 +158,8 @@ class Coordinator {
   void add(const AddRequest& request, Live& live, std::int64_t now_ms);
   void use_reservation(const AddRequest& request, Live& live, Transaction open, std::int64_t now_ms);
   void tell_beginning(const AddRequest& request, Live& live);
+  // dormant.cc
+  void watch_dormant(const std::string& id, Live& live, const Transaction& known, std::int64_t now_ms);
   // ending.cc
   void end_in_version1(const EndRequest& request, Live& live, std::int64_t now_ms);
   void end_in_version2(const EndRequest& request, Live& live, std::int64_t now_ms);
@@ -166,6 +186,7 @@ class Coordinator {
   std::vector<Slice> proposals_;
   std::vector<Answer> answers_;
   std::vector<Telling> tellings_;
+  std::vector<Inquiry> inquiries_;
 };
 
 }  // namespace kontiki::transaction

@@ -28,6 +28,15 @@ bool is_reservation(const Transaction& transaction) {
   return transaction.state == State::kOngoing && transaction.earlier;
 }
 
+Transaction without_reservation(const Transaction& reserved, bool is_ending) {
+  Transaction before = reserved;
+  before.earlier.reset();
+  before.state = is_ending ? State::kPrepareCommit : State::kCompleteCommit;
+  --before.number;
+  if (!is_ending) before.participants.clear();
+  return before;
+}
+
 bool covers(const Transaction& logged, const Transaction& open) {
   return is_reservation(logged) && open.is_version2 &&
          std::ranges::includes(logged.participants, open.participants);

@@ -1,6 +1,6 @@
 // A commit may reserve the producer's next transaction: the log then has that one as open, with the same
-// participants, and its beginning needs no command. Only the leader that wrote a reservation knows whether the
-// producer has used it. Every later leader treats it as used. See docs/design/transactions.md.
+// participants, and its beginning needs no command. The leader that wrote a reservation knows whether the
+// producer has used it. A later leader asks the participants. See docs/design/transactions.md.
 #pragma once
 
 #include "transaction/types.h"
@@ -14,6 +14,8 @@ bool can_reserve_after(const Transaction& decided);
 // The state for the log in place of `decided`.
 Transaction reservation_after(const Transaction& decided, std::int64_t wall_ms);
 bool is_reservation(const Transaction& transaction);
+// The state of a producer that has not used the reservation. `is_ending`: a participant may lack the commit before.
+Transaction without_reservation(const Transaction& reserved, bool is_ending);
 // Whether a leader that knows only `logged` would end `open` in all its participants.
 bool covers(const Transaction& logged, const Transaction& open);
 

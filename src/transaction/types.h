@@ -107,7 +107,7 @@ struct EndRequest {
   bool commits = false;
   bool is_version2 = false;        // the end raises the epoch
   ProducerId fresh = kNoProducer;  // as in InitRequest; version 2 needs one with the last epoch
-  bool may_reserve = false;        // since level 6 (reservation.h)
+  bool may_reserve = false;        // reservation.h
 };
 using Request = std::variant<InitRequest, AddRequest, EndRequest>;
 const std::string& id_of(const Request& request);

@@ -3,6 +3,7 @@
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
 
 #include <algorithm>
 #include <map>
@@ -18,6 +19,15 @@ bool is_deleted(const metadata::Cluster& cluster, LogId log_id) {
   return log_id < cluster.next_log_id() && !cluster.partition(log_id);
 }
 
+std::map<NodeId, std::vector<LogId>> participants_by_leader(const ShardContext& home,
+                                                            const std::set<LogId>& participants) {
+  std::map<NodeId, std::vector<LogId>> by_leader;
+  for (const LogId log_id : participants)
+    if (const NodeId leader = home.leader_of(log_id).node; leader != kNoNode)
+      by_leader[leader].push_back(log_id);
+  return by_leader;
+}
+
 void end_round(ShardContext& home, const std::shared_ptr<ParticipantNotice>& notice) {
   if (notice->participants.empty()) return notice->done(true);
   if (home.clock().monotonic_us() >= notice->until_us) return notice->done(false);
@@ -29,11 +39,8 @@ void end_round(ShardContext& home, const std::shared_ptr<ParticipantNotice>& not
 
 void run(ShardContext& home, std::shared_ptr<ParticipantNotice> notice) {
   if (!notice->is_wanted()) return;
-  std::map<NodeId, std::vector<LogId>> by_leader;
   std::erase_if(notice->participants, [&](LogId log_id) { return is_deleted(home.cluster(), log_id); });
-  for (const LogId log_id : notice->participants)
-    if (const NodeId leader = home.leader_of(log_id).node; leader != kNoNode)
-      by_leader[leader].push_back(log_id);
+  const auto by_leader = participants_by_leader(home, notice->participants);
   if (by_leader.empty()) return end_round(home, notice);
   notice->open = by_leader.size();
   for (const auto& [leader, log_ids] : by_leader)
@@ -71,6 +78,39 @@ void serve(ShardContext& home, const TellParticipantsCall& call, CallDone<TellPa
       host->tell(event, std::move(back));
     });
   }
+}
+
+// Released brokers cannot answer. The transaction then counts as begun, so that it does not stay open for good.
+void run(ShardContext& home, const ParticipantQuestion& question, const std::function<void()>& found) {
+  if (home.cluster().level() < metadata::kLevelOfReservedTransactions) return home.executor().post(found);
+  for (const auto& [leader, log_ids] : participants_by_leader(home, question.participants))
+    ask_broker(home, leader, HasBegunCall{question.producer, question.number, log_ids},
+               [&home, found](const CallResult<HasBegunCall>& answer) {
+                 if (answer && answer->has_begun == 1) home.executor().post(found);
+               });
+}
+
+void serve(ShardContext& home, const HasBegunCall& call, CallDone<HasBegunCall> done) {
+  struct State {
+    HasBegunCall call;
+    HasBegunCall::Answer answer;  // this and the rest are read and written at home only
+    std::size_t open = 0;
+    CallDone<HasBegunCall> done;
+  };
+  auto state = std::make_shared<State>(State{call, {}, home.shard_count(), std::move(done)});
+  for (std::size_t shard = 0; shard < home.shard_count(); ++shard)
+    home.to_shard(shard, [state, from = home.number()](ShardContext& at) {
+      const bool has_begun = std::ranges::any_of(state->call.log_ids, [&](LogId log_id) {
+        const ReplicaHost* host = at.replicas().replica(log_id);
+        const Participation* known = host == nullptr ? nullptr : host->participation();
+        const auto* newest = known == nullptr ? nullptr : known->find(state->call.producer);
+        return newest != nullptr && newest->number >= state->call.number;
+      });
+      at.to_shard(from, [state, has_begun](ShardContext&) {
+        if (has_begun) state->answer.has_begun = 1;
+        if (--state->open == 0) state->done(state->answer);
+      });
+    });
 }
 
 }  // namespace kontiki::broker

@@ -30,4 +30,21 @@ struct TellParticipantsCall {
 };
 void serve(ShardContext& home, const TellParticipantsCall& call, CallDone<TellParticipantsCall> done);
 
+// See ShardContext::ask_participants().
+void run(ShardContext& home, const ParticipantQuestion& question, const std::function<void()>& found);
+
+// Asks logs that the broker should lead for a transaction.
+struct HasBegunCall {
+  static constexpr PeerCall kKind = PeerCall::kHasBegun;
+  struct Answer {
+    std::uint8_t has_begun = 0;  // 1: in one of them at least
+    static void fields(auto& io, auto& self) { io(self.has_begun); }
+  };
+  ProducerId producer = kNoProducer;
+  std::uint64_t number = 0;
+  std::vector<LogId> log_ids = {};
+  static void fields(auto& io, auto& self) { io(self.producer, self.number, self.log_ids); }
+};
+void serve(ShardContext& home, const HasBegunCall& call, CallDone<HasBegunCall> done);
+
 }  // namespace kontiki::broker

@@ -44,6 +44,8 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kJoinTransaction = 21,
   kFollowerOffer = 24,
   kSendCommits = 25,
+  // Since level 7.
+  kHasBegun = 29,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -91,6 +91,7 @@ class CoordinatorHost final : public CommandHost {
 
   // ReplicaHost
   void tell(const TransactionEvent& event, ToldDone done) override;
+  const Participation* participation() const override { return &groups_.transactions(); }
 
   // multiraft::StateMachine
   void apply(std::span<const Entry> entries) override;

@@ -23,4 +23,11 @@ struct ParticipantNotice {
   std::int64_t pause_us = 20'000;  // after it; each is longer
 };
 
+// Whether one of these logs has an event of the producer's transaction with this number.
+struct ParticipantQuestion {
+  ProducerId producer = kNoProducer;
+  std::uint64_t number = 0;
+  std::set<LogId> participants;
+};
+
 }  // namespace kontiki::broker

@@ -128,6 +128,7 @@ class PartitionHost final : public ReplicaHost {
   // Proposes what the partition has to say on its own (expiry of producers).
   void upkeep(std::int64_t steady_ms) override;
   void tell(const TransactionEvent& event, ToldDone done) override;
+  const Participation* participation() const override { return &partition_.transactions().known(); }
 
   // multiraft::StateMachine
   void apply(std::span<const Entry> entries) override;

@@ -48,6 +48,8 @@ class ReplicaHost : public multiraft::StateMachine {
   // be told again.
   using ToldDone = std::move_only_function<void(bool)>;
   virtual void tell(const TransactionEvent& event, ToldDone done) = 0;
+  // The applied transactions in which it takes part; null if it takes part in none.
+  virtual const Participation* participation() const { return nullptr; }
 
  protected:
   // For what is told of it.

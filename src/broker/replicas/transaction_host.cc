@@ -42,6 +42,17 @@ void TransactionHost::answer() {
 
 void TransactionHost::act() {
   for (transaction::Telling& telling : coordinator_.take_tellings()) carry_out(std::move(telling));
+  for (transaction::Inquiry& inquiry : coordinator_.take_inquiries()) carry_out(std::move(inquiry));
+}
+
+void TransactionHost::carry_out(transaction::Inquiry inquiry) {
+  const ParticipantQuestion question{inquiry.producer, inquiry.number, inquiry.participants};
+  shard_.ask_participants(question, [&shard = shard_, id = id_, inquiry = std::move(inquiry)] {
+    TransactionHost* host = shard.is_stopped() ? nullptr : shard.replicas().transaction_host(id);
+    if (host == nullptr) return;
+    host->coordinator_.found_begun(inquiry, host->tell_time());
+    host->pump_later();
+  });
 }
 
 void TransactionHost::carry_out(transaction::Telling telling) {

@@ -31,7 +31,10 @@ class TransactionHost final : public CommandHost {
   // For queries: kNone once a majority has confirmed that this broker leads and all that was committed before
   // is applied. Then, and only in `done`, find() and for_each() say nothing stale.
   void confirm(const std::vector<std::string>& ids, std::move_only_function<void(Error)> done);
-  const transaction::Transaction* find(std::string_view id) const { return coordinator_.find(id); }
+  const transaction::Transaction* find(std::string_view id) const {
+    const transaction::Transaction* unlogged = coordinator_.find_unlogged(id);
+    return unlogged != nullptr ? unlogged : transactions_.find(id);
+  }
   template <class Visit>
   void for_each(const Visit& visit) const {
     for (const auto& [id, logged] : transactions_.all()) {
@@ -63,6 +66,7 @@ class TransactionHost final : public CommandHost {
   void act() override;
   void set_wall_ahead(const WallAhead& ahead) override { coordinator_.set_wall_ahead(ahead); }
   void carry_out(transaction::Telling telling);
+  void carry_out(transaction::Inquiry inquiry);
 
   transaction::Transactions transactions_;
   transaction::Coordinator coordinator_;

@@ -22,6 +22,7 @@
 #include "multiraft/node.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -56,6 +57,7 @@ class ShareSessions;
 struct ConnectedClient;
 struct MetadataQuorum;
 struct ParticipantNotice;
+struct ParticipantQuestion;
 struct ReadAheadBudget;
 template <class Run>
 class RunTable;
@@ -152,6 +154,8 @@ class ShardContext {
   virtual void wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) = 0;
   // Brings the notice to all its participants. Not while a group applies.
   virtual void notify(std::shared_ptr<ParticipantNotice> notice) = 0;
+  // Asks each participant once. `found` runs for each yes, in a task of its own.
+  virtual void ask_participants(const ParticipantQuestion& question, const std::function<void()>& found) = 0;
   // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
   virtual Result<void, std::string> create_dead_letter_topic(const std::string& name) = 0;
   // Adds one for each connection of this shard that has sent a request.

@@ -138,6 +138,11 @@ TEST(PeerCallBytes, OfFollowersThatServeConsumers) {
                     "01190700000000000000030000002c01000000000000", {}, "0100");
 }
 
+TEST(PeerCallBytes, OfTheQuestionForAReservedTransaction) {
+  expect_peer_bytes(HasBegunCall{ProducerId(5), 3, {LogId(7)}},
+                    "011d05000000000000000300000000000000010000000700000000000000", {1}, "010001");
+}
+
 TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {
   EXPECT_FALSE(is_peer_call<LevelCall>("0209")) << "another version";
   EXPECT_FALSE(is_peer_call<TellRoomCall>("01080100000009")) << "no such room";

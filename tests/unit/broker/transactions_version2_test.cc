@@ -249,6 +249,44 @@ TEST_F(TransactionsVersion2Test, AReservedTransactionIsShownAsItIsAndOutlivesIts
   EXPECT_THAT(read(partition), ElementsAre("1", "2", "3"));
 }
 
+TEST_F(TransactionsVersion2Test, ANewCoordinatorShowsAndAbortsAReservationOnlyIfAParticipantHasBegunIt) {
+  enum class Use : std::uint8_t { kNone, kPartition, kGroup };
+  for (const Use use : {Use::kNone, Use::kPartition, Use::kGroup}) {
+    const std::string id = "reserving-" + std::to_string(static_cast<int>(use));
+    SCOPED_TRACE(id);
+    Producer producer = begin(id, 10'000);
+    const std::int32_t partition = remote_partition(producer);
+    const std::size_t coordinating = coordinator_node(id);
+    const auto take_part = [&] {
+      return use == Use::kGroup ? commit_offset(producer, 1) : write(producer, partition, "v", kAdding);
+    };
+    const auto shown = [&] {
+      return coordinator(id)
+          .call(kafka::DescribeTransactionsRequest{{id}}, 0)
+          .transaction_states.at(0)
+          .transaction_state;
+    };
+    for (int i = 0; i < 3; ++i) {
+      EXPECT_EQ(take_part(), ErrorCode::kNone);
+      EXPECT_EQ(end(producer, true, kRaising), ErrorCode::kNone);
+    }
+    if (use != Use::kNone) {
+      EXPECT_EQ(take_part(), ErrorCode::kNone);
+    }
+    ShardBroker& at = world.broker(coordinating).shard(shard().shard_of(log_of(id)));
+    ASSERT_TRUE(
+        transaction::is_reservation(*at.replicas().transaction_host(log_of(id))->transactions().find(id)));
+    world.crash(coordinating);
+    world.sim().run_for(3 * kSecond);
+    world.start(coordinating);
+    ASSERT_TRUE(world.wait_ready());
+    EXPECT_EQ(shown(), use == Use::kNone ? "CompleteCommit" : "Ongoing");
+    world.sim().run_for(25 * kSecond);
+    EXPECT_EQ(shown(), use == Use::kNone ? "CompleteCommit" : "CompleteAbort");
+    EXPECT_EQ(take_part() == ErrorCode::kNone, use == Use::kNone);
+  }
+}
+
 TEST_F(TransactionsVersion2Test, TheFeatureIsOfferedFromItsLevelOn) {
   kafka::ApiVersionsRequest request;
   request.client_software_name = request.client_software_version = "test";

@@ -49,7 +49,10 @@ class ReservationTest : public testing::Test {
     ASSERT_TRUE(is_reservation(logged()));
   }
   const Transaction& logged() const { return *world.transactions.find("id"); }
-  const Transaction& shown() const { return *world.coordinator->find("id"); }
+  const Transaction& shown() const {
+    const Transaction* unlogged = world.coordinator->find_unlogged("id");
+    return unlogged != nullptr ? *unlogged : logged();
+  }
   std::optional<EventKind> last_event(LogId log_id, std::uint64_t number) const {
     const auto at = world.ends.find({log_id, has.producer, number});
     return at == world.ends.end() ? std::nullopt : std::optional(at->second);
@@ -146,6 +149,42 @@ TEST_F(ReservationTest, TheNextLeaderAbortsItAtItsTimeoutAndTheProducerRecovers)
   transact({kOne});
 }
 
+TEST_F(ReservationTest, LaterLeadersNeitherShowNorAbortAnUnusedOne) {
+  reserve({kOne, kTwo});
+  const std::size_t ends = world.ends.size();
+  for (int leader = 0; leader < 2; ++leader) {
+    world.new_leader();
+    world.wait(3L * kTimeoutMs);
+    EXPECT_EQ(shown().state, State::kCompleteCommit);
+    EXPECT_EQ(shown().epoch, has.epoch);
+    EXPECT_TRUE(shown().participants.empty());
+  }
+  EXPECT_EQ(world.ends.size(), ends);
+  ASSERT_EQ(join(kOne), Error::kNone);
+  EXPECT_EQ(shown().state, State::kOngoing);
+  EXPECT_EQ(end(true), Error::kNone);
+}
+
+TEST_F(ReservationTest, ALateBeginningFromTheEarlierLeaderIsFoundAndAborted) {
+  reserve({kOne, kTwo});
+  const Answer late = world.call(AddRequest{"id", has.producer, has.epoch, {kTwo}, Way::kInAnswer, true});
+  world.new_leader();
+  world.wait(3L * kTimeoutMs);
+  world.participants[kTwo].take(late.beginning);
+  world.wait(kTimeoutMs);
+  EXPECT_EQ(last_event(kTwo, 3), EventKind::kAbort);
+}
+
+TEST_F(ReservationTest, TheIdOfAnUnusedOneExpires) {
+  reserve();
+  world.new_leader();
+  for (int age = 0; age < 2; ++age) {
+    world.now_ms += Config().id_expiration_ms;
+    world.wait(Config().expiry_interval_ms);
+  }
+  EXPECT_EQ(world.transactions.find("id"), nullptr);
+}
+
 TEST_F(ReservationTest, ItsTimeAtTheNextLeaderCountsFromItsFirstParticipant) {
   reserve();
   world.new_leader();
@@ -157,6 +196,7 @@ TEST_F(ReservationTest, ItsTimeAtTheNextLeaderCountsFromItsFirstParticipant) {
 
 TEST_F(ReservationTest, TheCommitThatMadeItIsConfirmedAlsoAfterItsAbort) {
   reserve();
+  ASSERT_EQ(join(kOne), Error::kNone);
   world.new_leader();
   for (const int raised : {0, 1}) {
     EXPECT_EQ(world.call(end_of(before, false)).error, Error::kInvalidTxnState);

@@ -5,6 +5,7 @@
 #include "gtest/gtest.h"
 #include "transaction/coordinator.h"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <memory>
@@ -112,6 +113,17 @@ class World {
     for (Slice& payload : coordinator->take_proposals()) held.push_back(std::move(payload));
     for (Answer& answer : coordinator->take_answers()) answers.push_back(answer);
     for (Telling& telling : coordinator->take_tellings()) tellings.push_back(std::move(telling));
+    for (const Inquiry& inquiry : coordinator->take_inquiries()) {
+      if (deaf || !has_begun(inquiry)) continue;
+      coordinator->found_begun(inquiry, now_ms);
+      take();
+    }
+  }
+  bool has_begun(const Inquiry& inquiry) {
+    return std::ranges::any_of(inquiry.participants, [&](LogId log_id) {
+      const Participation::Newest* newest = participants[log_id].find(inquiry.producer);
+      return newest != nullptr && newest->number >= inquiry.number;
+    });
   }
 
   Config config_;
