@@ -63,6 +63,12 @@ void QuotaBudgets::spend(QuotaBudget& budget, double amount) {
   }
 }
 
+void QuotaBudgets::spend_up_to(QuotaBudget& budget, double amount, std::int64_t debt_us_max) {
+  const double room = budget.credit(shard_.clock().monotonic_us()) +
+                      budget.rate_ * static_cast<double>(debt_us_max) / kMicrosPerSecond;
+  if (room > 0) spend(budget, std::min(amount, room));
+}
+
 // A new budget is full, so a full one that no connection uses says nothing.
 void QuotaBudgets::forget_idle() {
   const std::int64_t now_us = shard_.clock().monotonic_us();

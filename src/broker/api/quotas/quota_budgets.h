@@ -22,20 +22,25 @@ class ShardContext;
 // line of those who wait.
 class QuotaBudget {
  public:
+  // A part of a quota that is kept for the batches of HTTP and SQS while other clients use all of it.
+  enum class Part : std::uint8_t { kWhole, kSmallRelayed, kLargeRelayed };
   struct Key {
     metadata::QuotaKind kind = metadata::kProducerBytes;
     metadata::QuotaEntity sharers = {};  // with their own names in place of a default
+    Part part = Part::kWhole;
     friend auto operator<=>(const Key&, const Key&) = default;
   };
   static constexpr double kSavedSeconds = 1;  // an idle client saves up so much
 
   QuotaBudget(Key key, double rate, std::int64_t now_us);
 
+  const Key& key() const { return key_; }
   double rate() const { return rate_; }  // a second
   double spent() const { return spent_; }
   double credit(std::int64_t now_us) const { return earned(now_us) - spent_; }  // below 0: a debt
   // The time until the budget has earned `total`; 0 if it has.
   std::int64_t wait_us(double total, std::int64_t now_us) const;
+  std::int64_t debt_us(std::int64_t now_us) const { return wait_us(spent_, now_us); }
 
  private:
   friend class QuotaBudgets;
@@ -60,6 +65,8 @@ class QuotaBudgets {
   // The budget earns `rate` from now on, unless it has a rate from newer metadata than `as_of`.
   std::shared_ptr<QuotaBudget> open(QuotaBudget::Key key, double rate, Index as_of);
   void spend(QuotaBudget& budget, double amount);
+  // Leaves out what would raise the debt above `debt_us_max`.
+  void spend_up_to(QuotaBudget& budget, double amount, std::int64_t debt_us_max);
   std::size_t size() const { return budgets_.size(); }
 
  private:

@@ -7,7 +7,6 @@
 #include "kafka/messages/take_jobs.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace kontiki::broker {
@@ -16,8 +15,14 @@ namespace {
 constexpr std::int64_t kQuotaLookUs = 1'000'000;    // a waiting request notices a changed quota so soon
 constexpr std::int64_t kTimeWaitUsMax = 1'000'000;  // as in Kafka
 constexpr std::int64_t kTimeDebtUsMax = 10'000'000;
-constexpr std::int64_t kRelayedWaitUsMax = 2'000'000;
-constexpr std::int64_t kFetchPauseUsMax = 1'000'000;  // some clients pause their heartbeats, too
+// For a client that was not told to pause: a gateway, or the first batch of a connection.
+constexpr std::int64_t kUntoldWaitUsMax = 2'000'000;
+constexpr std::int64_t kProduceWaitUsMax = 20'000'000;  // Java and kafkajs give a request 30 s
+constexpr std::int64_t kProduceDebtUsMax = 60'000'000;  // Java gives a message 120 s
+constexpr std::size_t kBurstRequestsMax = 5;            // a producer sends so many before it has an answer
+constexpr double kRelayedPart = 0.25;                   // of a quota, for small batches and for large ones
+constexpr double kSmallBatchSeconds = 0.1;              // of the quota
+constexpr std::int64_t kFetchPauseUsMax = 1'000'000;    // some clients pause their heartbeats, too
 constexpr std::int64_t kShownThrottledUs = 5'000'000;
 constexpr std::int64_t kSocketWorkUs = 20;    // a request's reading and answering, which are not measured
 constexpr double kMicrosPerPercent = 10'000;  // of a second
@@ -86,7 +91,10 @@ bool may_be_urgent(kafka::ApiKey key) {
 }
 
 Throttle::Throttle(ShardContext& shard, const std::string& user, bool is_relayed)
-    : shard_(shard), user_(user.empty() ? metadata::kAnonymousUser : user), is_relayed_(is_relayed) {}
+    : shard_(shard),
+      user_(user.empty() ? metadata::kAnonymousUser : user),
+      is_relayed_(is_relayed),
+      produce_wait_us_max_(kUntoldWaitUsMax) {}
 
 std::int64_t Throttle::now_us() const {
   return shard_.clock().monotonic_us();
@@ -129,7 +137,7 @@ std::int64_t Throttle::until_turn_us(metadata::QuotaKind kind) const {
 
 std::int64_t Throttle::debt_us(metadata::QuotaKind kind) const {
   const auto& budget = accounts_[kind].budget;
-  return budget == nullptr ? 0 : budget->wait_us(budget->spent(), now_us());
+  return budget == nullptr ? 0 : budget->debt_us(now_us());
 }
 
 void Throttle::spend(metadata::QuotaKind kind, double amount) {
@@ -150,14 +158,42 @@ void Throttle::start(std::optional<metadata::QuotaKind> bytes_kind) {
   if (bytes_kind) take_turn(*bytes_kind);
 }
 
+// A batch waits for the pause that the answer before it has named (KIP-219), but never until its client's timeout. The
+// timeouts of a burst run side by side, so its requests share one limit.
 void Throttle::line_up_produce(std::size_t bytes) {
-  accounts_[metadata::kProducerBytes].turn.reset();
+  follow_quotas();
+  Account& account = accounts_[metadata::kProducerBytes];
+  if (is_relayed_) account.turn.reset();
+  const bool is_untold = !account.turn;
+  produce_bytes_ = static_cast<double>(bytes);
   start(metadata::kProducerBytes);
-  is_denied_ = is_relayed_ && until_turn_us(metadata::kProducerBytes) > kRelayedWaitUsMax;
+  if (account.budget == nullptr) return;
+  if (is_untold || until_turn_us(metadata::kProducerBytes) == 0) {
+    burst_since_us_ = since_us_;
+    burst_requests_ = 0;
+  }
+  const std::int64_t from_us = ++burst_requests_ <= kBurstRequestsMax ? burst_since_us_ : since_us_;
+  bytes_until_us_ = from_us + (is_untold ? kUntoldWaitUsMax : produce_wait_us_max_);
+  if (is_relayed_) line_up_relayed();
+}
+
+// Kafka's producers keep a budget in debt for as long as they run. The gateway's batch then passes by a part of the quota.
+void Throttle::line_up_relayed() {
+  QuotaBudgets& budgets = shard_.quota_budgets();
+  QuotaBudget& whole = *accounts_[metadata::kProducerBytes].budget;
+  QuotaBudget::Key key = whole.key();
+  key.part = produce_bytes_ <= whole.rate() * kSmallBatchSeconds ? QuotaBudget::Part::kSmallRelayed
+                                                                 : QuotaBudget::Part::kLargeRelayed;
+  const auto part = budgets.open(std::move(key), whole.rate() * kRelayedPart, shard_.cluster().applied());
+  const std::int64_t for_whole_us = whole.debt_us(since_us_);
+  const std::int64_t for_part_us = part->debt_us(since_us_);
+  denied_for_us_ = std::min(for_whole_us, for_part_us);
+  is_denied_ = denied_for_us_ > kUntoldWaitUsMax;
+  bytes_until_us_ = is_denied_ ? 0 : since_us_ + denied_for_us_;
   if (is_denied_) return;
-  // The gateway's wait also ends if the quota is lowered meanwhile.
-  bytes_until_us_ = is_relayed_ ? since_us_ + kRelayedWaitUsMax : std::numeric_limits<std::int64_t>::max();
-  spend(metadata::kProducerBytes, static_cast<double>(bytes));
+  budgets.spend_up_to(whole, produce_bytes_, kProduceDebtUsMax);
+  // A gateway that has the quota to itself gets no more than that, and owes the part no more than the whole.
+  budgets.spend_up_to(*part, produce_bytes_, std::min(whole.debt_us(since_us_), kProduceDebtUsMax));
 }
 
 void Throttle::line_up(const kafka::RequestHeader& header, const Slice& body) {
@@ -192,6 +228,11 @@ std::int64_t Throttle::wait_us() {
 void Throttle::begin_service() {
   is_lined_up_ = false;
   accounts_[metadata::kRequestTime].turn.reset();
+  Account& producer = accounts_[metadata::kProducerBytes];
+  if (bytes_kind_ == metadata::kProducerBytes && producer.budget != nullptr && !is_relayed_) {
+    shard_.quota_budgets().spend_up_to(*producer.budget, produce_bytes_, kProduceDebtUsMax);
+    producer.turn = producer.budget->spent();
+  }
   if (bytes_kind_ != metadata::kConsumerBytes) return;
   is_denied_ = until_turn_us(metadata::kConsumerBytes) > 0;
   if (!is_denied_) accounts_[metadata::kConsumerBytes].turn.reset();
@@ -205,6 +246,11 @@ void Throttle::worked(std::int64_t us) {
 
 std::int32_t Throttle::waited_ms() const {
   return static_cast<std::int32_t>((now_us() - since_us_) / 1000);
+}
+
+void Throttle::set_produce_timeout(std::int32_t timeout_ms) {
+  produce_wait_us_max_ =
+      std::clamp(std::int64_t{timeout_ms} * 1000 * 2 / 3, kUntoldWaitUsMax, kProduceWaitUsMax);
 }
 
 std::int32_t Throttle::fetch_bytes_max() const {
@@ -223,7 +269,9 @@ void Throttle::fetched(std::size_t bytes) {
 std::int32_t Throttle::pause_ms(metadata::QuotaKind kind) {
   const std::int64_t for_time_us = std::min(debt_us(metadata::kRequestTime), kTimeWaitUsMax);
   const std::int64_t for_bytes_us =
-      kind == metadata::kProducerBytes ? debt_us(kind) : std::min(debt_us(kind), kFetchPauseUsMax);
+      kind == metadata::kProducerBytes
+          ? std::min(is_denied_ ? denied_for_us_ : until_turn_us(kind), kProduceDebtUsMax)
+          : std::min(debt_us(kind), kFetchPauseUsMax);
   const std::int64_t us = std::max(for_time_us, for_bytes_us);
   if (us > 0) count_throttled(for_bytes_us >= for_time_us ? kind : metadata::kRequestTime, us);
   return whole_ms(us);

@@ -29,7 +29,7 @@ class Throttle {
   void set_client_id(const std::string& client_id);
 
   // ---- a request, in this order ----
-  // A Produce request is paid for at once, so it can wait before its records are read from the socket.
+  // A Produce request can wait before its records are read from the socket.
   void line_up_produce(std::size_t bytes);
   void line_up(const kafka::RequestHeader& header, const Slice& body);
   bool is_lined_up() const { return is_lined_up_; }
@@ -44,6 +44,8 @@ class Throttle {
   // Its turn has not come. It may neither read nor write records.
   bool is_denied() const { return is_denied_; }
   std::int32_t waited_ms() const;
+  // The timeout of a Produce request. It bounds the waits of the next ones.
+  void set_produce_timeout(std::int32_t timeout_ms);
   std::int32_t fetch_bytes_max() const;
 
   // ---- for answers ----
@@ -58,11 +60,13 @@ class Throttle {
   struct Account {
     std::shared_ptr<QuotaBudget> budget = {};  // null: no quota of this kind applies
     // The request may pass when the budget has earned this. A denied fetch leaves its turn to the next one.
+    // A producer keeps the total that its last batch has led to.
     std::optional<double> turn = {};
   };
 
   void follow_quotas();
   void start(std::optional<metadata::QuotaKind> bytes_kind);
+  void line_up_relayed();
   void take_turn(metadata::QuotaKind kind);
   std::int64_t until_turn_us(metadata::QuotaKind kind) const;
   std::int64_t debt_us(metadata::QuotaKind kind) const;
@@ -84,7 +88,14 @@ class Throttle {
   std::optional<metadata::QuotaKind> bytes_kind_;  // none: it moves no records
   std::int64_t since_us_ = 0;
   std::int64_t time_until_us_ = 0;   // then it is served, also without its turn for request time
-  std::int64_t bytes_until_us_ = 0;  // then it is denied, unless its turn for bytes has come
+  std::int64_t bytes_until_us_ = 0;  // then a batch is served without its turn, and a fetch is denied
+  double produce_bytes_ = 0;
+  std::int64_t denied_for_us_ = 0;  // of a gateway's batch
+
+  // A burst begins with a Produce request that has not waited for the one before it.
+  std::int64_t burst_since_us_ = 0;
+  std::size_t burst_requests_ = 0;
+  std::int64_t produce_wait_us_max_;
 
   std::int64_t throttled_us_ = 0;
   std::int64_t throttled_until_us_ = 0;

@@ -52,6 +52,7 @@ bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& req
     respond(response);
     return false;
   }
+  context.throttle->set_produce_timeout(request.timeout_ms);
   respond.amend([throttle = context.throttle](kafka::ProduceResponse& response) {
     response.throttle_time_ms = throttle->pause_ms(metadata::kProducerBytes);
   });
