@@ -32,8 +32,7 @@ Answer answer_to(const Call& call, const Problem& problem) {
                                         R"(Bearer realm="Kontiki", error="invalid_token")");
   else if (problem.code == Code::kNotLoggedIn && !call.request.field("x-kontiki-token"))
     answer.response.fields.emplace_back("WWW-Authenticate", R"(Basic realm="Kontiki", charset="UTF-8")");
-  if (problem.code == Code::kUnavailable || problem.code == Code::kTooMany)
-    answer.response.fields.emplace_back("Retry-After", "1");
+  answer.say_when_to_retry(problem);
   return answer;
 }
 

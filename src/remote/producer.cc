@@ -21,6 +21,7 @@ constexpr std::size_t kSequencesMax = 10'000;  // a producer that has written to
 constexpr std::int32_t kProduceMs = 5000;
 constexpr std::int32_t kThrottleMsMax = 3'600'000;
 constexpr std::int64_t kDeniedPauseUs = 500 * kMillisecondUs;
+constexpr std::int64_t kSlowFailureUs = kSecondUs;
 
 Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse::Topic& topic) {
   auto& idle = client.idle_producers();
@@ -128,9 +129,11 @@ void Outbox::note_packed(Part& part, std::int64_t timestamp_ms, std::size_t byte
 
 // A broker denies the gateway's batches while their client is far above its quota. A caller would repeat all records after a
 // refusal, so the Outbox gives up only if none of them can have been written.
-Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader, std::int32_t partition,
-                                         OutgoingBatch& batch) {
+Task<Produced> Outbox::call_within_quota(Client& client, Delivery& delivery, OutgoingBatch& batch) {
   while (!is_over_quota_) {
+    if (const std::int64_t left_us = paused_until_us_ - client.loop().now_us(); left_us > 0)
+      co_await client.loop().pause(left_us);
+    delivery.tried_us = client.loop().now_us();
     ++batches_not_denied_;
     std::int32_t* const throttle_ms = options_.throttle_ms;
     const Wait wait(kProduceMs + (throttle_ms == nullptr ? 0 : 2 * *throttle_ms));
@@ -138,14 +141,18 @@ Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader, st
     kafka::ProduceRequest request;
     request.acks = -1;
     request.timeout_ms = kProduceMs;
-    request.topic_data.push_back({*topic_->name, {{partition, outgoing.batch}}});
-    const auto response = co_await client.call(leader, request, wait, outgoing.memory);
-    if (throttle_ms != nullptr)
-      *throttle_ms = std::max(*throttle_ms, std::min(response.throttle_time_ms, kThrottleMsMax));
+    request.topic_data.push_back({*topic_->name, {{delivery.partition, outgoing.batch}}});
+    const auto response = co_await client.call(delivery.leader, request, wait, outgoing.memory);
+    const std::int32_t pause_ms = std::clamp(response.throttle_time_ms, 0, kThrottleMsMax);
+    if (throttle_ms != nullptr) {
+      *throttle_ms = std::max(*throttle_ms, pause_ms);
+      paused_until_us_ = std::max(paused_until_us_, client.loop().now_us() + pause_ms * kMillisecondUs);
+    }
     const auto* of_topic = co_await only_entry(response.responses);
     const Produced& answer = *co_await only_entry(of_topic->partition_responses);
     if (answer.error_code != kafka::ErrorCode::kThrottlingQuotaExceeded) co_return answer;
-    is_over_quota_ = --batches_not_denied_ == 0;
+    denied_ms_ = pause_ms;
+    is_over_quota_ = --batches_not_denied_ == 0 && !options_.waits_for_quota;
     if (!is_over_quota_) co_await client.loop().pause(kDeniedPauseUs);
   }
   Produced denied;
@@ -153,25 +160,52 @@ Task<Produced> Outbox::call_within_quota(Client& client, std::int32_t leader, st
   co_return denied;
 }
 
-Task<Produced> Outbox::send_batch(Client& client, std::int32_t partition, OutgoingBatch& batch,
-                                  bool& may_be_written) {
-  const TopicPartition to{*topic_->name, partition};
-  const std::int32_t leader = co_await client.leader_of(to);
-  const bool was_open = std::exchange(may_be_written, true);
-  const Produced answer = co_await call_within_quota(client, leader, partition, batch);
+// A Trouble is over when nothing has failed for half of the patience.
+bool Outbox::is_in_trouble(const Client& client, std::int64_t at_us) {
+  return trouble().since_us && at_us - trouble().latest_us < patience_us(client) / 2;
+}
+
+Task<Produced> Outbox::send_batch(Client& client, Delivery& delivery, OutgoingBatch& batch) {
+  const TopicPartition to{*topic_->name, delivery.partition};
+  delivery.leader = co_await client.leader_of(to);
+  const std::int64_t now_us = client.loop().now_us();
+  const bool is_late =
+      is_in_trouble(client, now_us) && now_us - trouble().since_us.value_or(now_us) >= patience_us(client);
+  if (is_late && trouble().slow_leaders.contains(delivery.leader)) co_await unanswered(delivery.leader);
+  const bool was_open = std::exchange(delivery.may_be_written, true);
+  const Produced answer = co_await call_within_quota(client, delivery, batch);
   if (answer.error_code == kafka::ErrorCode::kNone) co_return answer;
   if (is_over_quota_) {
-    may_be_written = false;
-    co_await refuse(Code::kTooMany,
-                    "This client is above its quota (producer_byte_rate), and nothing is written. "
-                    "Send the messages again later.");
+    delivery.may_be_written = false;
+    auto denial = refuse(Code::kTooMany,
+                         "This client is above its quota (producer_byte_rate), and nothing is written. "
+                         "Send the messages again later.");
+    denial.error().retry_after_s = std::max((denied_ms_ + 999) / 1000, 1);
+    co_await std::move(denial);
   }
   auto refusal =
-      check(answer.error_code, fmt::format("write to partition {} of the topic '{}'", partition, to.topic),
+      check(answer.error_code, fmt::format("write to partition {} of the topic '{}'", to.partition, to.topic),
             answer.error_message);
-  if (!refusal.error().passes() && refusal.error().code != Code::kKafka) may_be_written = was_open;
+  if (!refusal.error().passes() && refusal.error().code != Code::kKafka) delivery.may_be_written = was_open;
   co_await std::move(refusal);
   co_return Produced();
+}
+
+// As Client::insist(), but the patience counts from the first failure of any batch.
+Task<Produced> Outbox::deliver(Client& client, Delivery& delivery, OutgoingBatch& batch) {
+  while (true) {
+    delivery.leader = -1;
+    delivery.tried_us = client.loop().now_us();
+    const Task<Produced> sending = send_batch(client, delivery, batch);
+    Outcome<Produced> outcome = co_await attempt(sending);
+    if (outcome || !outcome.error().passes()) co_return co_await std::move(outcome);
+    if (!is_in_trouble(client, delivery.tried_us)) trouble() = Trouble{.since_us = delivery.tried_us};
+    trouble().latest_us = client.loop().now_us();
+    if (delivery.leader >= 0 && trouble().latest_us - delivery.tried_us >= kSlowFailureUs)
+      trouble().slow_leaders.insert(delivery.leader);
+    const std::int64_t since_us = trouble().since_us.value_or(delivery.tried_us);
+    co_await client.before_next_try(outcome.error(), since_us, options_.patience_us);
+  }
 }
 
 // False: the producer's sequence for the partition is not known any more.
@@ -188,11 +222,10 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
     }
     std::size_t count = unsent.back().count();
     OutgoingBatch batch(unsent.back(), {ProducerId(producer.id), producer.epoch, sequence}, options_.codec);
-    bool may_be_written = false;
-    auto step = [&] { return send_batch(client, partition, batch, may_be_written); };
-    const Task<Produced> sending = client.insist(step, options_.patience_us);
+    Delivery delivery{.partition = partition};
+    const Task<Produced> sending = deliver(client, delivery, batch);
     const Outcome<Produced> written = co_await attempt(sending);
-    if (!written && may_be_written) {
+    if (!written && delivery.may_be_written) {
       for (; first < part.records.size(); ++first)
         outcomes_[part.records[first].place] = refuse(Code::kUnavailable, written.error().message);
       co_return false;
@@ -236,6 +269,12 @@ Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
   if (is_usable && producer.sequences.size() <= kSequencesMax)
     client.idle_producers().push_back(std::move(producer));
   co_return std::move(outcomes_);
+}
+
+const Problem* quota_refusal_in(const std::vector<Outcome<Outbox::Written>>& outcomes) {
+  for (const auto& one : outcomes)
+    if (!one && one.error().code == Code::kTooMany) return &one.error();
+  return nullptr;
 }
 
 }  // namespace kontiki::remote

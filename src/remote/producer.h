@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -23,13 +24,23 @@ class Outbox {
     bool is_repeat = false;  // a queue has not stored it, because of its id. `offset` is the original's
   };
 
+  // The failures that pass, such as those of partitions without a leader. All batches share one patience with them.
+  struct Trouble {
+    std::optional<std::int64_t> since_us = {};
+    std::int64_t latest_us = 0;
+    std::set<std::int32_t> slow_leaders =
+        {};  // their failures took long. They get no batch after the patience
+  };
+
   struct Options {
     Codec codec = Codec::kNone;
-    std::optional<std::int64_t> patience_us = {};  // for each batch; none: the client's
+    std::optional<std::int64_t> patience_us = {};  // for a Trouble; none: the client's
     bool leaves_no_gap = false;                    // a refused record fails the later ones of its partition
-    // If set, it keeps the longest throttle time of the answers. A broker holds a command's batches back for its quota
-    // instead of denying them, so later batches wait that much longer for their answers.
+    // If set, it keeps the longest throttle time of the answers, and the Outbox pauses as they say. A broker holds a
+    // command's batches back for its quota instead of denying them, so later batches wait longer for their answers.
     std::int32_t* throttle_ms = nullptr;
+    bool waits_for_quota = false;  // also while nothing is written
+    Trouble* trouble = nullptr;    // of all Outboxes of one request; null: it has only this one
   };
 
   // Records without a key and a partition all go to one partition; `turn` chooses it.
@@ -66,10 +77,22 @@ class Outbox {
   Part& part_for(std::int32_t partition, const Bytes* key, std::int64_t timestamp_ms, std::size_t bytes);
   void note_packed(Part& part, std::int64_t timestamp_ms, std::size_t bytes);
   Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part);
-  Task<kafka::ProduceResponse::Partition> send_batch(Client& client, std::int32_t partition,
-                                                     OutgoingBatch& batch, bool& may_be_written);
-  Task<kafka::ProduceResponse::Partition> call_within_quota(Client& client, std::int32_t leader,
-                                                            std::int32_t partition, OutgoingBatch& batch);
+  struct Delivery {
+    std::int32_t partition = 0;
+    std::int32_t leader = -1;   // of the latest try
+    std::int64_t tried_us = 0;  // when that began, without its waits for a quota
+    bool may_be_written = false;
+  };
+  Task<kafka::ProduceResponse::Partition> deliver(Client& client, Delivery& delivery, OutgoingBatch& batch);
+  Task<kafka::ProduceResponse::Partition> send_batch(Client& client, Delivery& delivery,
+                                                     OutgoingBatch& batch);
+  Task<kafka::ProduceResponse::Partition> call_within_quota(Client& client, Delivery& delivery,
+                                                            OutgoingBatch& batch);
+  Trouble& trouble() { return options_.trouble != nullptr ? *options_.trouble : own_trouble_; }
+  std::int64_t patience_us(const Client& client) const {
+    return options_.patience_us.value_or(client.patience_us());
+  }
+  bool is_in_trouble(const Client& client, std::int64_t at_us);
 
   const TopicRef topic_;
   Options options_ = {};
@@ -84,6 +107,12 @@ class Outbox {
   std::vector<Outcome<Written>> outcomes_;
   std::size_t batches_not_denied_ = 0;  // under way, or answered otherwise
   bool is_over_quota_ = false;          // no batch is written, and none will be
+  std::int32_t denied_ms_ = 0;          // the throttle time of the latest denial
+  std::int64_t paused_until_us_ = 0;
+  Trouble own_trouble_;
 };
+
+// The refusal of an Outbox that has written nothing because of a quota. Null for other outcomes.
+const Problem* quota_refusal_in(const std::vector<Outcome<Outbox::Written>>& outcomes);
 
 }  // namespace kontiki::remote

@@ -45,9 +45,10 @@ struct Problem {
 
   Code code;
   std::string message;
-  kafka::ErrorCode error;  // kNone: no broker has reported it
-  std::string action;      // of check()
-  std::string reason;      // the broker's own words, if it gave any
+  kafka::ErrorCode error;          // kNone: no broker has reported it
+  std::string action;              // of check()
+  std::string reason;              // the broker's own words, if it gave any
+  std::int32_t retry_after_s = 1;  // of kTooMany and kUnavailable
 
   int status() const { return static_cast<int>(code) / 100; }
   // Whether the same request may succeed a moment later, as after an election.

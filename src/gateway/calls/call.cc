@@ -79,6 +79,11 @@ Answer Answer::of_text(std::string json_text) {
   return answer;
 }
 
+void Answer::say_when_to_retry(const Problem& problem) {
+  if (problem.code == Code::kUnavailable || problem.code == Code::kTooMany)
+    response.fields.emplace_back("Retry-After", std::to_string(problem.retry_after_s));
+}
+
 Answer Answer::no_content() {
   Answer answer{http::Response()};
   answer.response.status = http::Status::kNoContent;

@@ -45,6 +45,8 @@ struct Answer {
   explicit Answer(http::Response its_response) : response(std::move(its_response)) {}
   static Answer of_text(std::string json_text);
   static Answer no_content();
+  // Adds Retry-After if a later request may succeed.
+  void say_when_to_retry(const Problem& problem);
 
   http::Response response;
 };

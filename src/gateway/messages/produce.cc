@@ -78,7 +78,9 @@ Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
   text += first == nullptr ? "}" : "," + json_text(problem_json(*first)).substr(1);
   Answer answer = Answer::of_text(std::move(text));
   answer.response.content_type = kV2Type;
-  if (first != nullptr) answer.response.status = static_cast<http::Status>(first->status());
+  if (first == nullptr) return answer;
+  answer.response.status = static_cast<http::Status>(first->status());
+  answer.say_when_to_retry(*first);
   return answer;
 }
 

@@ -73,13 +73,15 @@ std::string failure_line(const Problem& problem) {
   return json_text(json::object{{"error_code", problem.status()}, {"message", problem.message}}) + "\r\n";
 }
 
-Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& texts, std::size_t turn) {
+Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& texts, std::size_t turn,
+                                   const Outbox::Options& options) {
   const TopicToWrite target = co_await topic_to_write(*call.client, call.arguments[1]);
   const Delay delay = co_await delay_of(call, call.arguments[1]);
   std::vector<Outcome<json::object>> added;
   std::size_t bytes = 0;
   for (const std::string& text : texts) bytes += text.size();
   Outbox outbox(*call.client, target.topic, turn);
+  outbox.set_options(options);
   outbox.expect(bytes);
   const Task<> filling = call.work_on_body(bytes, [&] {
     for (const std::string& text : texts)
@@ -88,6 +90,7 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   });
   co_await filling;
   const auto outcomes = co_await outbox.send(*call.client);
+  if (const Problem* denial = remote::quota_refusal_in(outcomes)) co_await unexpected(*denial);
   std::string lines;
   auto next = outcomes.begin();
   for (const auto& parts : added) {
@@ -119,6 +122,8 @@ Task<> send_reports(Call& call, std::string& reports) {
 Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
   ValueEnd ends;
   std::string unfinished;
+  Outbox::Trouble trouble;
+  Outbox::Options options{.trouble = &trouble};
   for (bool is_first = true, is_last = false; !is_last; is_first = false) {
     const http::BodyPiece piece = co_await call.body_piece();
     is_last = piece.is_last;
@@ -143,7 +148,8 @@ Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
     if (unfinished.find_first_not_of(" \t\r\n") == unfinished.npos) unfinished.clear();
     if (is_last && !is_garbage && !unfinished.empty()) texts.push_back(unfinished);
     if (texts.empty()) continue;
-    const std::string lines = co_await write_v3_records(call, texts, turn++);
+    const std::string lines = co_await write_v3_records(call, texts, turn++, options);
+    options.waits_for_quota = true;  // the request can no longer be refused as a whole
     reports += lines;
     if (is_garbage) break;
     const bool has_room = reports.size() < kUnreadReportsBytes && !call.services.answers.is_overdrawn();

@@ -106,6 +106,7 @@ Answer refusal(const Call& call, const Problem& problem) {
   answer.response.status = static_cast<http::Status>(info.status);
   answer.response.fields.emplace_back(
       "x-amzn-query-error", fmt::format("{};{}", info.code, info.is_of_sender() ? "Sender" : "Receiver"));
+  answer.say_when_to_retry(problem);
   return answer;
 }
 

@@ -97,6 +97,8 @@ Task<Results> send_entries(Request& request, const Entries& entries) {
   Outbox outbox(request.client(), queue.topic, static_cast<std::size_t>(request.call.services.loop.now_us()));
   Results results = co_await fill_outbox(outbox, entries, queue, request.now_ms());
   const auto all_written = co_await outbox.send(request.client());
+  // Amazon's clients repeat a refused call, but no failed entry of a batch.
+  if (const Problem* denial = remote::quota_refusal_in(all_written)) co_await unexpected(*denial);
   auto next = all_written.begin();
   for (Outcome<json::object>& result : results) {
     if (!result) continue;
