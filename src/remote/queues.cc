@@ -78,11 +78,33 @@ Task<> claim_group(Client& client, const std::string& name) {
   co_await std::move(claimed);
 }
 
+// settings_of() lifts retention.ms in favour of the time for finished jobs. Where it also ends unfinished jobs, it stays.
+Task<> keep_expiry(Client& client, const std::string& name, const QueueChange& change,
+                   SettingChanges& settings) {
+  if (!settings.contains("retention.ms") || change.settings.contains("retention.ms")) co_return;
+  const std::vector<Setting> current = co_await read_settings(client, SettingsOf::kTopic, name);
+  SettingValues own = own_values_of(current);
+  for (const auto& [setting, value] : change.settings)
+    own[setting] = metadata::tidy_topic_config(setting, value.value_or(""));
+  if (own["retention.unfinished"] != "false") co_return;
+  settings.erase("retention.ms");
+  const std::int64_t expiry_ms = std::stoll(values_of(current).at("retention.ms"));
+  const std::int64_t keep_ms = std::stoll(settings.at("retention.finished.ms").value_or("-1"));
+  if (expiry_ms >= 0 && (keep_ms < 0 || keep_ms > expiry_ms))
+    co_await refuse(
+        Code::kBadRequest,
+        fmt::format(
+            "The queue '{}' cannot keep finished jobs that long, because all of its jobs expire after "
+            "{} ms. Raise retention.ms first, which is MessageRetentionPeriod in SQS.",
+            name, expiry_ms));
+}
+
 // Checks all before it changes anything.
 Task<Queue> change_topic(Client& client, const std::string& name, const QueueChange& change, bool adopts) {
   SettingChanges settings = co_await settings_of(change);
   if (adopts) settings[std::string(metadata::kQueueEnable)] = "true";
   const TopicRef topic = co_await client.current_topic(name);
+  co_await keep_expiry(client, name, change, settings);
   const bool grows = change.partitions && *change.partitions != std::ssize(topic->partitions);
   if (grows && (settings.contains(std::string(metadata::kQueueOrdered)) ||
                 settings.contains(std::string(metadata::kQueueUnique))))
