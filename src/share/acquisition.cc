@@ -22,6 +22,11 @@ std::int64_t allowance(const Window& window, const std::string& member, const Se
   return std::min(records_max, locks_left);
 }
 
+std::optional<OffsetSet::Run> earlier_run(const std::optional<OffsetSet::Run>& one,
+                                          const std::optional<OffsetSet::Run>& other) {
+  return !one || (other && other->first < one->first) ? other : one;
+}
+
 }  // namespace
 
 Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lock, const Settings& settings,
@@ -38,7 +43,9 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
   if (window_.start() < log_start)
     change_.parts.push_back({.first = window_.start(), .last = log_start - 1, .state = State::kFinished});
   // Without room only a few jobs can go at all, so none is passed over.
-  if (choice.index != nullptr && room_ > 0) take_turns();
+  if (choice.index == nullptr || room_ <= 0) return;
+  take_turns();
+  if (choice.several_of_a_key) choose_keys();
 }
 
 // Fresh jobs follow a turn of old ones, and each old job comes again only after the other old ones.
@@ -51,15 +58,30 @@ void Acquisition::take_turns() {
     again_from_ = index.again_from();
 }
 
+// One job of each key would block all keys for the other members.
+void Acquisition::choose_keys() {
+  for (auto run = next_ready(from_); run && run->first < choice_.end && chosen_.count() < left_;
+       run = next_ready(run->first + 1)) {
+    unblocked_.insert(run->first, run->first);
+    for (std::optional<Offset> job = run->first; job && *job < choice_.end && chosen_.count() < left_;
+         job = choice_.index->follower(*job))
+      chosen_.insert(*job, *job);
+  }
+}
+
+std::optional<OffsetSet::Run> Acquisition::next_ready(Offset from) const {
+  return earlier_run(choice_.index->fresh().next(from),
+                     choice_.index->again().next(std::max(from, again_from_)));
+}
+
 std::optional<OffsetSet::Run> Acquisition::next_run() const {
   if (choice_.index == nullptr) {
     const auto range = window_.next_available(from_);
     if (range == window_.ranges().end()) return OffsetSet::Run{std::max(window_.end(), from_), kOffsetMax};
     return OffsetSet::Run{std::max(range->first, from_), range->second.last};
   }
-  std::optional<OffsetSet::Run> first = choice_.index->fresh().next(from_);
-  for (const auto& run : {choice_.index->again().next(std::max(from_, again_from_)), followers_.next(from_)})
-    if (run && (!first || run->first < first->first)) first = run;
+  std::optional<OffsetSet::Run> first = unblocked_.next(from_);
+  if (chosen_.empty()) first = earlier_run(first, next_ready(from_));
   if (first) first->last = std::min(first->last, window_.part_from(first->first).last);
   return first;
 }
@@ -134,8 +156,10 @@ void Acquisition::acquire(Offset first, std::int64_t count, std::int16_t deliver
   from_ = part.last + 1;
   left_ -= count;
   if (choice_.index == nullptr || !choice_.several_of_a_key) return;
-  for (Offset at = first; at <= part.last; ++at)
-    if (const auto follower = choice_.index->follower(at)) followers_.insert(*follower, *follower);
+  for (Offset at = first; at <= part.last; ++at) {
+    const auto follower = choice_.index->follower(at);
+    if (follower && (chosen_.empty() || chosen_.run_of(*follower))) unblocked_.insert(*follower, *follower);
+  }
 }
 
 void Acquisition::pass(Offset last) {

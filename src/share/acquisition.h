@@ -30,7 +30,7 @@ class JobIndex;
 struct Choice {
   const JobIndex* index = nullptr;  // none: every available record may go
   Offset end = kOffsetMax;          // of the records that can be handed out
-  bool several_of_a_key = false;    // a job may come together with all earlier ones of its key
+  bool several_of_a_key = false;    // a key gives all the jobs that it can before the next key gives one
   bool isolates_suspects = true;    // records that were delivered often
 };
 
@@ -55,6 +55,8 @@ class Acquisition {
  private:
   std::optional<OffsetSet::Run> next_run() const;  // of records that may go
   void take_turns();
+  void choose_keys();
+  std::optional<OffsetSet::Run> next_ready(Offset from) const;  // by the index
   bool take_new(Offset first, Offset last);
   bool take_again(Offset first, Offset last);
   bool is_last_delivery(std::int16_t deliveries_so_far) const;
@@ -68,10 +70,13 @@ class Acquisition {
   std::vector<Part> acquired_;
   Offset from_;            // everything below has been decided
   Offset again_from_{0};   // with an index: jobs below it are not delivered again in this turn
-  OffsetSet followers_;    // of acquired jobs, for Choice::several_of_a_key
   std::int64_t left_ = 0;  // records that the member may still get
   std::int64_t room_ = 0;  // ranges that may still be added
   mutable bool out_of_room_ = false;
+
+  // For Choice::several_of_a_key.
+  OffsetSet chosen_;     // the jobs that fill the answer key by key; empty: any job may go
+  OffsetSet unblocked_;  // chosen jobs that are the first of their key, and the followers of acquired jobs
 };
 
 // What an index has found to need no delivery: records that are gone, offsets without a job, and expired jobs.

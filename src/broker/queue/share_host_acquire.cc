@@ -62,7 +62,10 @@ bool ShareHost::read_index(const ShareRequest& request, const metadata::GroupSet
                            Decided& decided) {
   const share::JobIndex* index = indexes_->current(request.group, settings);
   if (index == nullptr) return false;
-  JobIndexes::Read read = indexes_->read(request.group, request.records_max, kPassedBytesMax);
+  // Further jobs of a key may stand far behind the first ready ones.
+  const std::int64_t wanted =
+      request.several_of_a_key ? std::int64_t{JobIndexes::kLookAhead} : request.records_max;
+  JobIndexes::Read read = indexes_->read(request.group, wanted, kPassedBytesMax);
   const bool is_behind = read.is_cut_short || read.missing;
   is_behind ? tend_in(0) : changed();
   if (read.missing && index->ready() == 0) {
