@@ -71,6 +71,7 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
     if (one.blocked > (counts.blocking_key ? counts.blocking_key->jobs : 0))
       counts.blocking_key = {std::string(one.blocking_key.text()), one.partition_index, one.blocked};
   }
+  counts.leaving = counts.dead + moving;
   // A letter on its way may be in its topic already, or not yet.
   counts.dead = letters ? counts.dead + std::max(*letters, moving) : -1;
   co_return counts;
@@ -151,6 +152,7 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
                           .waiting = -1,
                           .delayed = -1,
                           .dead = -1,
+                          .leaving = -1,
                           .oldest_ready_ms = -1,
                           .written = -1};
   std::vector<JobCounts> all;

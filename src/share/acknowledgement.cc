@@ -180,4 +180,17 @@ std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settin
   return parts;
 }
 
+std::vector<Part> reprieve(const Window& window, const Settings& settings) {
+  std::vector<Part> parts;
+  if (settings.has_dead_letters) return parts;
+  for (const Offset first : window.archiving()) {
+    const Window::Range& range = window.ranges().at(first);
+    if (range.cause == Cause::kDeliveryLimit && !is_last_try(range.deliveries, settings))
+      append(
+          parts,
+          {.first = first, .last = range.last, .state = State::kAvailable, .deliveries = range.deliveries});
+  }
+  return parts;
+}
+
 }  // namespace kontiki::share

@@ -70,5 +70,8 @@ inline constexpr char kTakeSeparator = '~';
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings);
 // Likewise, what is held by locks that have ended by `now_ms`. Records whose back-off has ended become available.
 std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settings& settings);
+// Records that wait for a dead letter after their last try become available, if the group has no dead letters any more
+// and allows further tries now.
+std::vector<Part> reprieve(const Window& window, const Settings& settings);
 
 }  // namespace kontiki::share

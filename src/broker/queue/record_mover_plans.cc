@@ -2,6 +2,7 @@
 
 #include "broker/queue/due_clock.h"
 #include "broker/queue/record_mover.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/live_settings.h"
@@ -205,6 +206,8 @@ metadata::GroupSettings RecordMover::settings_of(const std::string& group) const
 }
 
 void RecordMover::begin_dead_letters(const std::string& group, const share::Window& window) {
+  if (host_.queue_settings().rules && settings_of(group).dead_letter_topic.empty())
+    host_.share()->reprieve(group);
   const auto target = free_target(group);
   if (!target) return;
   Move& move = moves_.emplace_back();

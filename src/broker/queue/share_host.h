@@ -120,6 +120,7 @@ class ShareHost {
   // has no room for further gaps.
   kafka::ErrorCode prepare_redrive(partition::MovePlan& plan);
   void drop_letters(const partition::MovePlan& plan, std::move_only_function<void(kafka::ErrorCode)> done);
+  void reprieve(const std::string& group);  // see share::reprieve()
   // Reports the unfinished records below the log's start as lost, and finishes them soon, so that the next leader does
   // not report them again. It may be called while the log applies.
   void note_deleted();

@@ -56,6 +56,12 @@ void ShareHost::drop_letters(const partition::MovePlan& plan, Committed done) {
   propose(std::move(change), {}, std::move(done));
 }
 
+void ShareHost::reprieve(const std::string& group) {
+  const share::Window* window = leader_.live().find(group);
+  if (window != nullptr && may_decide())
+    give_back(group, share::reprieve(*window, rules_of(settings_of(group))));
+}
+
 void ShareHost::note_deleted() {
   const Offset start = host_.log_start();
   if (start <= noted_start_) return;

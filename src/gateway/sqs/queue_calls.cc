@@ -197,7 +197,7 @@ Task<json::object> get_attributes(Request& request) {
     const remote::JobCounts counts = co_await count_messages(request.client(), queue);
     all["ApproximateNumberOfMessages"] = std::to_string(counts.ready);
     all["ApproximateNumberOfMessagesNotVisible"] =
-        std::to_string(counts.locked + counts.waiting - counts.delayed);
+        std::to_string(counts.locked + counts.waiting - counts.delayed + counts.leaving);
     all["ApproximateNumberOfMessagesDelayed"] = std::to_string(counts.delayed);
   }
   json::object asked;
