@@ -79,6 +79,8 @@ const char* to_string(Error error) {
       return "partitions have replicas on the node";
     case Error::kInvalidAcl:
       return "the rule names no user, host or resource, or one that is too long";
+    case Error::kNotAsExpected:
+      return "a setting does not have the expected value";
   }
   return "?";
 }
@@ -413,6 +415,12 @@ void Cluster::execute(const CreatePartitions& command, const PreparedEntry& entr
 Error Cluster::check_command(const SetTopicConfigs& command) const {
   const Topic* found = topic(command.id);
   if (found == nullptr) return Error::kUnknownTopic;
+  if (!command.expected.empty() && level_ < kLevelOfExpectedConfigs) return Error::kInvalidRequest;
+  for (const auto& [name, value] : command.expected) {
+    const auto stored = found->configs.find(name);
+    if (stored == found->configs.end() ? !value.empty() : stored->second != value)
+      return Error::kNotAsExpected;
+  }
   return are_within_limits(changed(found->configs, command)) ? Error::kNone : Error::kInvalidConfig;
 }
 

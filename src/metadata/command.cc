@@ -33,6 +33,7 @@ enum class Kind : std::uint8_t {
   kMakeQueue = 20,
   kSetAccessKey = 30,
   kSetQuotas = 45,
+  kSetExpectedTopicConfigs = 50,
 };
 
 Kind kind_of(const SetClusterId&) {
@@ -51,8 +52,8 @@ Kind kind_of(const DeleteTopic&) {
 Kind kind_of(const CreatePartitions&) {
   return Kind::kCreatePartitions;
 }
-Kind kind_of(const SetTopicConfigs&) {
-  return Kind::kSetTopicConfigs;
+Kind kind_of(const SetTopicConfigs& command) {
+  return command.expected.empty() ? Kind::kSetTopicConfigs : Kind::kSetExpectedTopicConfigs;
 }
 Kind kind_of(const AllocateProducerIds&) {
   return Kind::kAllocateProducerIds;
@@ -136,6 +137,7 @@ void write(ByteWriter& out, const SetTopicConfigs& command) {
   out.uuid(command.id);
   write_configs(out, command.set);
   write_texts(out, command.remove);
+  if (!command.expected.empty()) write_configs(out, command.expected);
 }
 void write(ByteWriter& out, const SetAccessKey& command) {
   out.text(command.id);
@@ -332,6 +334,12 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
       return read_create_partitions(in);
     case Kind::kSetTopicConfigs:
       return read_set_topic_configs(in);
+    case Kind::kSetExpectedTopicConfigs: {
+      SetTopicConfigs command = read_set_topic_configs(in);
+      command.expected = read_configs(in);
+      if (in.ok() && command.expected.empty()) return std::nullopt;
+      return command;
+    }
     case Kind::kAllocateProducerIds:
       return read_allocate_producer_ids(in);
     case Kind::kReassignPartition:

@@ -65,6 +65,7 @@ struct SetTopicConfigs {
   TopicId id;
   Configs set;
   std::vector<std::string> remove;  // back to the default; applied after `set`
+  Configs expected = {};  // it applies only if these settings have these values; empty stands for unset too
   friend bool operator==(const SetTopicConfigs&, const SetTopicConfigs&) = default;
 };
 
@@ -152,7 +153,7 @@ struct MakeQueue {
     friend bool operator==(const Hold&, const Hold&) = default;
   };
   std::vector<CreateTopic> created = {};      // the outcome has the id of the first
-  std::vector<SetTopicConfigs> changed = {};  // topics that exist, each once
+  std::vector<SetTopicConfigs> changed = {};  // topics that exist, each once; without `expected`
   std::vector<Hold> holds = {};
   friend bool operator==(const MakeQueue&, const MakeQueue&) = default;
 };

@@ -140,6 +140,7 @@ enum class Error : std::uint8_t {
   kInvalidCredential = 18,         // of a user: no name, too long (93)
   kNodeInUse = 19,                 // partitions have replicas on the node (42)
   kInvalidAcl = 20,                // no name, no user, too long (42)
+  kNotAsExpected = 21,             // another change of a setting came first (95)
 };
 const char* to_string(Error error);
 

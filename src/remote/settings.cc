@@ -125,6 +125,19 @@ Task<> change_settings(Client& client, SettingsOf kind, const std::string& name,
     co_await check(one.error_code, fmt::format("change the settings of '{}'", name), one.error_message);
 }
 
+Task<bool> replace_setting(Client& client, const std::string& topic, const std::string& setting,
+                           const std::string& before, const std::string& after) {
+  kafka::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({static_cast<std::int8_t>(SettingsOf::kTopic), topic, {}});
+  request.resources[0].configs = {{setting, kafka::kExpectConfig, before}, {setting, 0, after}};
+  const auto response = co_await client.ask_any(request, Wait(kChangeMs));
+  for (const auto& one : response.responses) {
+    if (one.error_code == kafka::ErrorCode::kInvalidUpdateVersion) co_return false;
+    co_await check(one.error_code, fmt::format("change the settings of '{}'", topic), one.error_message);
+  }
+  co_return true;
+}
+
 Task<> await_setting(Client& client, SettingsOf kind, const std::string& name, const std::string& setting,
                      const std::string& value) {
   auto step = [&]() -> Task<> {

@@ -49,6 +49,9 @@ AdminError explain(metadata::Error error) {
       return {kUnacceptableCredential, "The user's name, or the salt, is empty or too long."};
     case metadata::Error::kInvalidAcl:
       return {kInvalidRequest, "A rule needs a user, a host and a resource, none of them too long."};
+    case metadata::Error::kNotAsExpected:
+      return {kInvalidUpdateVersion,
+              "Another request has changed the setting meanwhile. Read it, and try again."};
     case metadata::Error::kNodeInUse:
       return {kInvalidRequest, "Partitions have replicas on the broker: move them to others first."};
   }

@@ -12,6 +12,10 @@
 
 namespace kontiki::kafka {
 
+// An operation of Kontiki's own, for topics: the request applies only if the setting has this value. Otherwise it fails with
+// INVALID_UPDATE_VERSION. An empty value also stands for a setting that the topic lacks.
+inline constexpr std::int8_t kExpectConfig = 64;
+
 struct IncrementalAlterConfigsRequest {
   struct Config {
     std::string name;

@@ -2,9 +2,12 @@
 
 #include "broker/api/topics/topic_rights.h"
 #include "broker/cluster/cluster_view.h"
+#include "kafka/messages/incremental_alter_configs.h"
 #include "metadata/move_targets.h"
+#include "metadata/topic_configs.h"
 
 #include <algorithm>
+#include <variant>
 
 namespace kontiki::broker {
 
@@ -17,6 +20,23 @@ bool suits_internal_topic(const metadata::Topic& topic, std::span<const ConfigCh
   return !changes.empty() && std::ranges::all_of(changes, [&](const ConfigChange& change) {
     return change.is_throttle() || (change.is_deletion() && !topic.configs.contains(change.name));
   });
+}
+
+AdminResult<metadata::SetTopicConfigs> plan_expecting(const metadata::Topic& topic,
+                                                      std::span<const ConfigChange> entries, PlanTopic plan) {
+  metadata::Configs expected;
+  std::vector<ConfigChange> changes;
+  for (const ConfigChange& entry : entries) {
+    if (entry.operation != kafka::kExpectConfig)
+      changes.push_back(entry);
+    else if (metadata::find_topic_config(entry.name) == nullptr ||
+             !expected.emplace(entry.name, entry.value.value_or("")).second)
+      return refused(ErrorCode::kInvalidRequest,
+                     fmt::format("The expected setting \"{}\" is unknown, or named twice.", entry.name));
+  }
+  auto command = plan(topic, changes);
+  if (command) command->expected = std::move(expected);
+  return command;
 }
 
 // None: it changes nothing.
@@ -58,16 +78,20 @@ AdminResult<std::optional<metadata::CommandBody>> plan_resource(const RequestCon
   if (topic == nullptr) return unexpected(explain(metadata::Error::kUnknownTopic));
   if (metadata::is_internal_topic(name) && !suits_internal_topic(*topic, changes))
     return unexpected(internal_topic(name));
-  auto command = plan(*topic, changes);
+  auto command = plan_expecting(*topic, changes, plan);
   if (!command) return unexpected(command.error());
   if (auto message = metadata::check_queue_configs(cluster, name, command->set))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (auto change = checked(cluster, *command); !change || !*change) return change;
+  const bool is_conditional = !command->expected.empty();
   const auto view = view_of(shard);
   TopicPlanner topics(view, shard.options(), shard.prng());
   auto whole = QueuePlanner(cluster, shard.options(), topics, topic_rights_of(context.caller))
                    .change(std::move(*command));
   if (!whole) return unexpected(whole.error());
+  if (is_conditional && !std::holds_alternative<metadata::SetTopicConfigs>(*whole))
+    return refused(ErrorCode::kInvalidRequest,
+                   "A change of a queue's dead letters cannot expect values of settings.");
   return std::optional(std::move(*whole));
 }
 
