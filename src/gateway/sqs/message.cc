@@ -24,6 +24,7 @@ constexpr std::string_view kEscapePrefix = "AWS.Attribute.";  // before a name t
 constexpr std::string_view kDueHeader = "x-opt-delivery-time";
 constexpr std::string_view kTraceAttribute = "AWSTraceHeader";
 constexpr std::size_t kAttributesMax = 10;
+constexpr std::size_t kTraceBytesMax = 4096;
 constexpr std::size_t kAttributeNameBytesMax = 256;  // also of its type
 
 bool is_read_by_brokers(std::string_view name) {
@@ -109,7 +110,7 @@ Outcome<Attributes> read_attributes(const json::object& given) {
   return attributes;
 }
 
-Outcome<> add_attributes(const json::object& entry, NewMessage& message) {
+Outcome<> add_attributes(const json::object& entry, std::string_view trace, NewMessage& message) {
   const auto attributes = read_attributes(map_in(entry, "MessageAttributes"));
   const auto of_system = read_attributes(map_in(entry, "MessageSystemAttributes"));
   if (!attributes || !of_system) return unexpected(attributes ? of_system.error() : attributes.error());
@@ -121,11 +122,15 @@ Outcome<> add_attributes(const json::object& entry, NewMessage& message) {
       message.headers.emplace_back(fmt::format("{}{}", kTypePrefix, name), attribute.type);
   }
   for (const auto& [name, attribute] : *of_system) {
-    if (name != kTraceAttribute || attribute.type != "String" || attribute.value.size() > 4096)
+    if (name != kTraceAttribute || attribute.type != "String" || attribute.value.size() > kTraceBytesMax)
       return invalid(
           "The only system attribute of a message is AWSTraceHeader, a String of up to 4096 bytes.");
-    message.headers.emplace_back(kTraceHeader, attribute.value);
+    trace = attribute.value;
   }
+  if (trace.size() > kTraceBytesMax)
+    return invalid(
+        fmt::format("The header X-Amzn-Trace-Id may have {} bytes, not {}.", kTraceBytesMax, trace.size()));
+  if (!trace.empty()) message.headers.emplace_back(kTraceHeader, trace);
   if (!attributes->empty()) message.answer["MD5OfMessageAttributes"] = md5_of(*attributes);
   if (!of_system->empty()) message.answer["MD5OfMessageSystemAttributes"] = md5_of(*of_system);
   return {};
@@ -139,16 +144,8 @@ bool is_token(std::string_view text) {
 Outcome<> add_group_and_id(const json::object& entry, const Queue& queue, NewMessage& message) {
   message.group = text_in(entry, "MessageGroupId");
   const auto given = text_in(entry, "MessageDeduplicationId");
-  if (!is_token(message.group.value_or("-")) || !is_token(given.value_or("-")))
-    return invalid(
-        "MessageGroupId and MessageDeduplicationId have 1 to 128 characters of ASCII, without blanks.");
-  if (queue.is_fifo() && !message.group)
-    return fault(Fault::kMissingParameter, "A message for a FIFO queue must have a MessageGroupId.");
-  if (given && queue.rules.unique_ms == 0)
-    return invalid("This queue takes repeats, so it takes no MessageDeduplicationId. Use a FIFO queue.");
+  if (Outcome<> checked = check_group_and_id(entry, queue); !checked) return checked;
   if (!given && !queue.is_fifo()) return {};
-  if (!given && queue.setting(metadata::kSqsByContent) != "true")
-    return invalid("Give a MessageDeduplicationId, or set the queue's attribute ContentBasedDeduplication.");
   std::string id =
       given ? std::string(*given) : sasl::to_hex(sasl::hash(ScramMechanism::kSha256, message.body));
   if (queue.setting(metadata::kSqsScope) == "messageGroup")
@@ -213,7 +210,8 @@ json::object attributes_json(const Attributes& attributes) {
 }
 
 json::object system_attributes(const records::RecordView& record, const HeaderValues& headers,
-                               std::int64_t deliveries, const Reception& reception) {
+                               std::string_view message_id, std::int64_t deliveries,
+                               const Reception& reception) {
   json::object all;
   const auto add = [&](std::string_view name, std::string_view value) {
     const bool is_asked = asks_for(list_in(reception.arguments, "AttributeNames"), name) ||
@@ -231,12 +229,14 @@ json::object system_attributes(const records::RecordView& record, const HeaderVa
   add("ApproximateFirstReceiveTimestamp", std::to_string(receives == 1 ? reception.now_ms : sent_ms));
   add("MessageGroupId", record.key.value_or(""));
   add(kTraceAttribute, value_named(headers, kTraceHeader));
-  const std::string_view id = value_named(headers, kafka::kUniqueIdHeader);
-  const bool has_group = reception.queue.setting(metadata::kSqsScope) == "messageGroup";
-  add("MessageDeduplicationId", has_group ? id.substr(id.find(' ') + 1) : id);
+  const std::string_view origin = value_named(headers, "__dlq.errors.topic");
+  std::string_view id = value_named(headers, kafka::kUniqueIdHeader);
+  if (reception.queue.setting(metadata::kSqsScope) == "messageGroup") id.remove_prefix(id.find(' ') + 1);
+  // The origin may still know the first id, and would drop a letter that a program sends back with it.
+  if (!origin.empty() && (!id.empty() || reception.queue.is_fifo())) id = message_id;
+  add("MessageDeduplicationId", id);
   if (reception.queue.is_fifo()) add("SequenceNumber", sequence_number(record.offset));
-  if (const std::string_view origin = value_named(headers, "__dlq.errors.topic"); !origin.empty())
-    add("DeadLetterQueueSourceArn", queue_arn(reception.region, origin));
+  if (!origin.empty()) add("DeadLetterQueueSourceArn", queue_arn(reception.region, origin));
   return all;
 }
 
@@ -267,7 +267,23 @@ std::string sequence_number(std::int64_t offset) {
   return fmt::format("1{:019}", offset);
 }
 
-Outcome<NewMessage> read_message(const json::object& entry, const Queue& queue, std::int64_t now_ms) {
+Outcome<> check_group_and_id(const json::object& entry, const Queue& queue) {
+  const auto group = text_in(entry, "MessageGroupId");
+  const auto id = text_in(entry, "MessageDeduplicationId");
+  if (!is_token(group.value_or("-")) || !is_token(id.value_or("-")))
+    return invalid(
+        "MessageGroupId and MessageDeduplicationId have 1 to 128 characters of ASCII, without blanks.");
+  if (queue.is_fifo() && !group)
+    return fault(Fault::kMissingParameter, "A message for a FIFO queue must have a MessageGroupId.");
+  if (id && queue.rules.unique_ms == 0)
+    return invalid("This queue takes repeats, so it takes no MessageDeduplicationId. Use a FIFO queue.");
+  if (!id && queue.is_fifo() && queue.setting(metadata::kSqsByContent) != "true")
+    return invalid("Give a MessageDeduplicationId, or set the queue's attribute ContentBasedDeduplication.");
+  return {};
+}
+
+Outcome<NewMessage> read_message(const json::object& entry, const Queue& queue, std::int64_t now_ms,
+                                 std::string_view trace) {
   NewMessage message{.body = text_in(entry, "MessageBody").value_or("")};
   if (message.body.empty()) return fault(Fault::kMissingParameter, "The MessageBody must not be empty.");
   if (!is_xml_text(message.body))
@@ -276,7 +292,7 @@ Outcome<NewMessage> read_message(const json::object& entry, const Queue& queue, 
         "The MessageBody must be UTF-8, without control characters other than tab and line ends. Send "
         "other bytes as base64.");
   message.bytes = message.body.size();
-  Outcome<> outcome = add_attributes(entry, message);
+  Outcome<> outcome = add_attributes(entry, trace, message);
   if (outcome) outcome = add_group_and_id(entry, queue, message);
   if (outcome) outcome = add_delay(entry, queue, now_ms, message);
   if (!outcome) return unexpected(outcome.error());
@@ -309,7 +325,8 @@ json::object message_json(const records::RecordView& record, std::int64_t delive
                    3);
   json::object message{{"MessageId", id}, {"MD5OfBody", sasl::to_hex(sasl::md5(body))}};
   message["Body"] = body;
-  if (json::object of_system = system_attributes(record, headers, deliveries, reception); !of_system.empty())
+  if (json::object of_system = system_attributes(record, headers, id, deliveries, reception);
+      !of_system.empty())
     message["Attributes"] = std::move(of_system);
   if (attributes.empty()) return message;
   message["MD5OfMessageAttributes"] = md5_of(attributes);

@@ -36,8 +36,12 @@ struct NewMessage {
   std::size_t bytes = 0;     // as SQS counts them
   json::object answer = {};  // its id and its MD5 sums
 };
-// `entry`: the arguments of SendMessage, or an entry of a batch.
-Outcome<NewMessage> read_message(const json::object& entry, const Queue& queue, std::int64_t now_ms);
+// `entry`: the arguments of SendMessage, or an entry of a batch. `trace`: the request's X-Amzn-Trace-Id, for a message
+// without an AWSTraceHeader of its own.
+Outcome<NewMessage> read_message(const json::object& entry, const Queue& queue, std::int64_t now_ms,
+                                 std::string_view trace = {});
+// The part of read_message() that checks the group and the deduplication id.
+Outcome<> check_group_and_id(const json::object& entry, const Queue& queue);
 
 // One ReceiveMessage.
 struct Reception {

@@ -71,11 +71,16 @@ Outcome<json::object> batch_answer(const Entries& entries, Results& results) {
 
 // The results of the messages that are in the outbox lack their SequenceNumber.
 Outcome<Results> fill_outbox(Outbox& outbox, const Entries& entries, const Queue& queue,
-                             std::int64_t now_ms) {
+                             const Request& request) {
+  const std::int64_t now_ms = request.now_ms();
+  const std::string_view trace = request.call.request.field("x-amzn-trace-id").value_or("");
   Results results;
   std::size_t bytes = 0;
   for (const json::object* entry : entries) {
-    Outcome<NewMessage> message = read_message(*entry, queue, now_ms);
+    // The whole batch fails, or later messages of the group would be stored without this one.
+    if (Outcome<> checked = queue.is_fifo() ? check_group_and_id(*entry, queue) : Outcome<>(); !checked)
+      return unexpected(checked.error());
+    Outcome<NewMessage> message = read_message(*entry, queue, now_ms, trace);
     if (!message) {
       results.emplace_back(unexpected(message.error()));
       continue;
@@ -95,7 +100,7 @@ Outcome<Results> fill_outbox(Outbox& outbox, const Entries& entries, const Queue
 Task<Results> send_entries(Request& request, const Entries& entries) {
   const Queue queue = co_await queue_of(request);
   Outbox outbox(request.client(), queue.topic, static_cast<std::size_t>(request.call.services.loop.now_us()));
-  Results results = co_await fill_outbox(outbox, entries, queue, request.now_ms());
+  Results results = co_await fill_outbox(outbox, entries, queue, request);
   const auto all_written = co_await outbox.send(request.client());
   // Amazon's clients repeat a refused call, but no failed entry of a batch.
   if (const Problem* denial = remote::quota_refusal_in(all_written)) co_await unexpected(*denial);
