@@ -127,6 +127,24 @@ std::vector<Action> move_actions() {
   // clang-format on
 }
 
+Task<json::object> get_caller_identity(Request& request) {
+  const std::string& user = request.client().identity().user;
+  json::object answer;
+  answer["Account"] = kAccount;
+  answer["UserId"] = user.empty() ? kAccount : std::string_view(user);
+  answer["Arn"] = fmt::format("arn:aws:iam::{}:{}", kAccount, user.empty() ? "root" : "user/" + user);
+  co_return answer;
+}
+
+// The one call of Amazon's STS. Tools such as Terraform check their keys with it before any other call.
+Action identity_action() {
+  return {.name = "GetCallerIdentity",
+          .handler = get_caller_identity,
+          .answer = {text("Arn"), text("UserId"), text("Account")},
+          .service = "sts",
+          .xml_namespace = "https://sts.amazonaws.com/doc/2011-06-15/"};
+}
+
 }  // namespace
 
 std::span<const Action> actions() {
@@ -134,6 +152,7 @@ std::span<const Action> actions() {
     std::vector<Action> all = queue_actions();
     std::ranges::move(message_actions(), std::back_inserter(all));
     std::ranges::move(move_actions(), std::back_inserter(all));
+    all.push_back(identity_action());
     return all;
   }();
   return kActions;

@@ -3,6 +3,7 @@
 
 #include "gateway/calls/routes.h"
 #include "gateway/sqs/request.h"
+#include "gateway/sqs/xml.h"
 
 #include <span>
 #include <string_view>
@@ -15,7 +16,9 @@ struct Action {
   Task<json::object> (*handler)(Request&) = nullptr;  // null: Kontiki does not offer it
   Shape arguments = {};
   Shape answer = {};
-  bool waits = false;  // it is cancelled when its client goes or its login ends
+  bool waits = false;                // it is cancelled when its client goes or its login ends
+  std::string_view service = "sqs";  // in its signature
+  std::string_view xml_namespace = kSqsNamespace;
 };
 
 std::span<const Action> actions();

@@ -73,7 +73,7 @@ Outcome<> read_call(std::string_view body, Form& query, Request& request) {
       !read)
     return read;
   const Shape& shape = request.action->arguments;
-  if (is_path_of_queue(head.path) && shape.front().name == "QueueUrl")
+  if (is_path_of_queue(head.path) && !shape.empty() && shape.front().name == "QueueUrl")
     request.arguments.emplace("QueueUrl", head.path);
   return conform(request.arguments, shape);
 }
@@ -123,7 +123,8 @@ Task<> Front::refuse_login(const Call& call, const Signature& signature, const P
   co_await unexpected(problem);
 }
 
-Task<std::string> Front::signed_body(Call& call, const Signature& signature, const Form& query) {
+Task<std::string> Front::signed_body(Request& request, const Signature& signature, const Form& query) {
+  Call& call = request.call;
   const Problem unknown_key(
       Code::kNotLoggedIn, "The access key is unknown, or its user is deleted. See `kontiki user key list`.");
   co_await check_time(signature, services_.loop.clock.wall_ms());
@@ -136,13 +137,17 @@ Task<std::string> Front::signed_body(Call& call, const Signature& signature, con
   const auto found = co_await services_.logins.access_key(signature.key_id);
   if (!found) co_await refuse_login(call, signature, unknown_key);
   const metadata::AccessKey key = found.value_or(metadata::AccessKey());
-  if (!sasl::are_equal(signature.value,
-                       sign(signature, key.secret, call.request, call.base_url(), query, body))) {
+  const std::vector<std::string> urls = possible_base_urls(call.request, call.base_url());
+  const auto signed_url = std::ranges::find_if(urls, [&](const std::string& url) {
+    return sasl::are_equal(signature.value, sign(signature, key.secret, call.request, url, query, body));
+  });
+  if (signed_url == urls.end()) {
     const auto wrong =
         fault(Fault::kSignatureDoesNotMatch,
               "The signature does not match. Check the secret key. A proxy must pass on the Host.");
     co_await refuse_login(call, signature, wrong.error());
   }
+  request.base_url = *signed_url;
   call.login = services_.logins.add({.user = key.user, .access_key = signature.key_id});
   co_return body;
 }
@@ -151,17 +156,22 @@ Task<Request> Front::admit(Call& call) {
   Form query;
   co_await parse_form(call.request.query, query);
   const Outcome<Signature> signature = read_signature(call.request, query);
+  Request request{.call = call, .takers = takers_, .move_tasks = move_tasks_};
   std::string body;
   if (services_.options.needs_login) {
     if (!signature) co_await unexpected(signature.error());
-    body = co_await signed_body(call, *signature, query);
+    body = co_await signed_body(request, *signature, query);
   } else {
     co_await check_not_of_a_page(call.request);
+    request.base_url = possible_base_urls(call.request, call.base_url()).front();
     body = co_await call.body(kRequestBytesMax);
   }
-  Request request{.call = call, .takers = takers_, .move_tasks = move_tasks_};
   request.region = signature && is_plain_name(signature->region) ? signature->region : kUsualRegion;
   co_await read_call(body, query, request);
+  if (services_.options.needs_login && signature->service != request.action->service)
+    co_await fault(Fault::kSignatureDoesNotMatch,
+                   fmt::format("The Credential of {} must name the service '{}'.", request.action->name,
+                               request.action->service));
   call.change = fmt::format("SQS {}", request.action->name);
   co_await access_.admit_identified(call, request.action->effect);
   co_return request;
@@ -171,10 +181,11 @@ Task<Answer> Front::answer(Request& request) {
   const Action& action = *request.action;
   const json::object result = co_await action.handler(request);
   const std::string id = new_uuid(request.now_ms());
-  co_return answer_of(
-      request.call,
-      is_json(request.call.request) ? json_text(result) : xml_answer(action.name, result, action.answer, id),
-      id);
+  co_return answer_of(request.call,
+                      is_json(request.call.request)
+                          ? json_text(result)
+                          : xml_answer(action.name, result, action.answer, id, action.xml_namespace),
+                      id);
 }
 
 }  // namespace kontiki::gateway::sqs

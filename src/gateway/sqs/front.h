@@ -25,7 +25,8 @@ class Front {
   static Task<Answer> answer(Request& request);
 
  private:
-  Task<std::string> signed_body(Call& call, const Signature& signature, const Form& query);
+  // It notes the base URL that the client has signed.
+  Task<std::string> signed_body(Request& request, const Signature& signature, const Form& query);
   Task<> refuse_login(const Call& call, const Signature& signature, const Problem& problem);
 
   Services& services_;

@@ -33,7 +33,7 @@ unexpected<Problem> no_such_queue(std::string_view name) {
 }  // namespace
 
 std::string Request::url_of(std::string_view queue) const {
-  return fmt::format("{}/{}/{}", call.base_url(), kAccount, queue);
+  return fmt::format("{}/{}/{}", base_url, kAccount, queue);
 }
 
 Task<Queue> queue_or_letters_named(Client& client, std::string name) {

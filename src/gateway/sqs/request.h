@@ -21,6 +21,7 @@ struct Request {
   MoveTasks& move_tasks;
   const Action* action = nullptr;
   json::object arguments = {};  // they conform to the action's shape
+  std::string base_url = {};    // by which the client has reached the broker
   std::string region = {};      // of the signature; it shows in ARNs
 
   Client& client() const { return *call.client; }

@@ -65,11 +65,12 @@ Outcome<> read_credential(std::string_view credential, Signature& signature) {
   const auto scope = split_at(credential, '/');
   if (scope.size() != 5 || scope[2].size() > kRegionBytesMax || scope[4] != "aws4_request")
     return incomplete("its Credential must be KEY/DATE/REGION/sqs/aws4_request");
-  if (scope[1] != signature.time.substr(0, 8) || scope[3] != "sqs")
+  if (scope[1] != signature.time.substr(0, 8) || (scope[3] != "sqs" && scope[3] != "sts"))
     return fault(Fault::kSignatureDoesNotMatch,
-                 "The Credential must name the day of X-Amz-Date and the service 'sqs'.");
+                 "The Credential must name the day of X-Amz-Date and the service 'sqs' or 'sts'.");
   signature.key_id = scope[0];
   signature.region = scope[2];
+  signature.service = scope[3];
   return {};
 }
 
@@ -126,6 +127,19 @@ std::string canonical_header(const http::Request& request, std::string_view name
   return fmt::format("{}", fmt::join(values, ","));
 }
 
+struct UrlParts {
+  std::string_view scheme;  // with "://"
+  std::string_view host;
+  std::string_view path;
+};
+
+UrlParts parts_of_url(std::string_view url) {
+  const std::string_view scheme = url.substr(0, url.find("://") + 3);
+  const std::string_view place = url.substr(scheme.size());
+  const std::string_view host = place.substr(0, place.find('/'));
+  return {scheme, host, place.substr(host.size())};
+}
+
 std::string sha256_hex(std::string_view bytes) {
   return sasl::to_hex(sasl::hash(ScramMechanism::kSha256, bytes));
 }
@@ -150,20 +164,36 @@ Outcome<> check_time(const Signature& signature, std::int64_t now_ms) {
                   age_s > 0 ? "expired" : "not yet current", signature.time, cli::time_text(now_ms)));
 }
 
+std::vector<std::string> possible_base_urls(const http::Request& request, std::string_view base_url) {
+  const UrlParts base = parts_of_url(base_url);
+  const std::string_view host = request.field("host").value_or(base.host);
+  const std::string_view ports = request.field("x-forwarded-port").value_or("");
+  const std::string with_port = fmt::format("{}:{}", base.host, ports.substr(0, ports.find(',')));
+  std::vector<std::string> urls;
+  const auto add = [&](std::string_view one) {
+    std::string url = fmt::format("{}{}{}", base.scheme, one, base.path);
+    if (std::ranges::count(urls, url) == 0) urls.push_back(std::move(url));
+  };
+  if (host == with_port) add(host);
+  add(base.host);
+  add(host);
+  if (!ports.empty()) add(with_port);
+  return urls;
+}
+
 std::string sign(const Signature& signature, std::string_view secret, const http::Request& request,
                  std::string_view base_url, const Form& query, std::string_view body) {
-  const std::string_view place = base_url.substr(base_url.find("://") + 3);
-  const std::string_view host = place.substr(0, place.find('/'));
-  std::string canonical = fmt::format(
-      "{}\n{}\n{}\n", request.method,
-      canonical_path(fmt::format("{}{}", place.substr(host.size()), request.path)), canonical_query(query));
+  const UrlParts base = parts_of_url(base_url);
+  std::string canonical =
+      fmt::format("{}\n{}\n{}\n", request.method,
+                  canonical_path(fmt::format("{}{}", base.path, request.path)), canonical_query(query));
   for (const std::string_view name : split_at(signature.headers, ';'))
-    canonical +=
-        fmt::format("{}:{}\n", name, name == "host" ? std::string(host) : canonical_header(request, name));
+    canonical += fmt::format("{}:{}\n", name,
+                             name == "host" ? std::string(base.host) : canonical_header(request, name));
   canonical += fmt::format("\n{}\n{}", signature.headers, sha256_hex(body));
 
   const std::string_view day = std::string_view(signature.time).substr(0, 8);
-  const std::string_view scope[] = {day, signature.region, "sqs", "aws4_request"};
+  const std::string_view scope[] = {day, signature.region, signature.service, "aws4_request"};
   std::string key = fmt::format("AWS4{}", secret);
   for (const std::string_view part : scope) key = sasl::hmac(ScramMechanism::kSha256, key, part);
   const std::string text =

@@ -67,9 +67,9 @@ void add_fields(pugi::xml_node parent, const json::object& object, const Shape& 
   }
 }
 
-pugi::xml_node add_root(pugi::xml_document& document, std::string_view name) {
+pugi::xml_node add_root(pugi::xml_document& document, std::string_view name, std::string_view xml_namespace) {
   pugi::xml_node root = add_element(document, name);
-  root.append_attribute("xmlns") = "http://queue.amazonaws.com/doc/2012-11-05/";
+  root.append_attribute("xmlns") = std::string(xml_namespace).c_str();
   return root;
 }
 
@@ -106,9 +106,9 @@ bool is_xml_text(std::string_view text) {
 }
 
 std::string xml_answer(std::string_view action, const json::object& result, const Shape& shape,
-                       std::string_view request_id) {
+                       std::string_view request_id, std::string_view xml_namespace) {
   pugi::xml_document document;
-  const pugi::xml_node root = add_root(document, fmt::format("{}Response", action));
+  const pugi::xml_node root = add_root(document, fmt::format("{}Response", action), xml_namespace);
   if (!shape.empty()) add_fields(add_element(root, fmt::format("{}Result", action)), result, shape);
   add_text(add_element(root, "ResponseMetadata"), "RequestId", request_id);
   return text_of_document(document);
@@ -116,7 +116,7 @@ std::string xml_answer(std::string_view action, const json::object& result, cons
 
 std::string xml_error(const FaultInfo& info, std::string_view message, std::string_view request_id) {
   pugi::xml_document document;
-  const pugi::xml_node root = add_root(document, "ErrorResponse");
+  const pugi::xml_node root = add_root(document, "ErrorResponse", kSqsNamespace);
   const pugi::xml_node error = add_element(root, "Error");
   add_text(error, "Type", info.is_of_sender() ? "Sender" : "Receiver");
   add_text(error, "Code", info.code);
