@@ -92,6 +92,7 @@ class Gateway::Parts {
     services_.loop.executor.post([this, &broker] {
       services_.broker.open(broker);
       history_.begin();
+      sqs_.begin();
       services_.questions.begin();
     });
   }

@@ -29,9 +29,7 @@ inline constexpr std::uint32_t kLevelOfQuotas = 5;
 inline constexpr std::uint32_t kLevelOfFollowerReads = 5;
 // A log of level 6 may hold reservations, too. Only at this level can a coordinator ask whether they were used.
 inline constexpr std::uint32_t kLevelOfReservedTransactions = 7;
-inline constexpr std::uint32_t kLevelOfReservedTransactions = 6;
-inline constexpr std::uint32_t kLevelOfExpectedConfigs =
-    7;  // a change of settings that names their present values
+inline constexpr std::uint32_t kLevelOfExpectedConfigs = 7;  // a change names the present values
 inline constexpr std::uint32_t kLevelOfSqsPolicies = 7;
 inline constexpr std::uint32_t kLevelMax = 7;  // known to this program
 

@@ -2,6 +2,7 @@
 
 #include "metadata/key_partitioner.h"
 #include "metadata/names.h"
+#include "metadata/sqs_configs.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -48,7 +49,7 @@ std::optional<std::string> check_queue_configs(const Cluster& cluster, const std
     if (const auto target = delivery_target(cluster, value); !target)
       return fmt::format("{}: {}", name, target.error());
   }
-  return std::nullopt;
+  return check_sqs_configs(cluster, topic, set);
 }
 
 }  // namespace kontiki::metadata

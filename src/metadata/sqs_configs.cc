@@ -1,10 +1,23 @@
 #include "metadata/sqs_configs.h"
 
+#include "metadata/levels.h"
+#include "metadata/queues.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
 #include <cstdint>
-#include <limits>
 #include <vector>
 
 namespace kontiki::metadata {
+namespace {
+
+bool allows_source(const Configs& configs, std::string_view source) {
+  const std::string sources = fmt::format(",{},", topic_config_value(configs, kSqsRedriveSources));
+  return sources.contains(fmt::format(",{},", source)) || sources.contains(fmt::format(",{},", kAllSources));
+}
+
+}  // namespace
 
 std::span<const TopicConfig> sqs_configs() {
   static const std::vector<TopicConfig> kRows = {
@@ -64,8 +77,63 @@ std::span<const TopicConfig> sqs_configs() {
        .type = ConfigType::kString,
        .default_value = "",
        .documentation = "The handle of a message move task that SQS has cancelled."},
+      {.name = kSqsRedriveSources,
+       .type = ConfigType::kList,
+       .default_value = kAllSources,
+       .documentation =
+           "The queues that may send their dead letters here, as in SQS's RedriveAllowPolicy. *: all."},
+      {.name = kSqsRedriveAllowPolicy,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "SQS's RedriveAllowPolicy as it was written. sqs.redrive.sources has its effect."},
+      {.name = kSqsRedrivePolicy,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "SQS's RedrivePolicy as it was written. The settings queue.* have its effect."},
+      {.name = kSqsPolicy,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "No effect: SQS's Policy."},
+      {.name = kSqsKmsKey,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "No effect: SQS's KmsMasterKeyId."},
+      {.name = kSqsKmsReuse,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "No effect: SQS's KmsDataKeyReusePeriodSeconds."},
+      {.name = kSqsSse,
+       .type = ConfigType::kString,
+       .default_value = "",
+       .documentation = "No effect: SQS's SqsManagedSseEnabled."},
   };
   return kRows;
+}
+
+std::optional<std::string> check_redrive_source(const Topic& target, std::string_view source) {
+  if (allows_source(target.configs, source)) return std::nullopt;
+  return fmt::format(
+      "\"{}\" takes no dead letters of \"{}\": change its RedriveAllowPolicy, which is the setting {}",
+      target.name, source, kSqsRedriveSources);
+}
+
+std::optional<std::string> check_sqs_configs(const Cluster& cluster, const std::string& topic,
+                                             const Configs& set) {
+  for (const std::string_view name : {kSqsRedriveSources, kSqsRedrivePolicy, kSqsRedriveAllowPolicy,
+                                      kSqsPolicy, kSqsKmsKey, kSqsKmsReuse, kSqsSse})
+    if (cluster.level() < kLevelOfSqsPolicies &&
+        topic_config_value(set, name) != find_topic_config(name)->default_value)
+      return level_refusal(fmt::format("{} needs", name), kLevelOfSqsPolicies);
+  if (topic_config_value(set, kSqsRedriveSources) == kAllSources) return std::nullopt;
+  // The message leaves out the queue's name, since the user may have no right to describe it.
+  for (const auto& [name, source] : cluster.topics())
+    if (is_queue(source.configs) && topic_config_value(source.configs, kQueueDeadLetters) == topic &&
+        !allows_source(set, name))
+      return fmt::format(
+          "this RedriveAllowPolicy ({}) shuts out a queue that sends its dead letters to \"{}\": allow "
+          "that queue, or change its RedrivePolicy first. ListDeadLetterSourceQueues names it",
+          kSqsRedriveSources, topic);
+  return std::nullopt;
 }
 
 }  // namespace kontiki::metadata

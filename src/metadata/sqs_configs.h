@@ -1,9 +1,13 @@
-// The rows of the table of topic settings that hold what only SQS's protocol knows of a queue. No broker acts on them.
+// The rows of the table of topic settings that hold what only SQS's protocol knows of a queue. Brokers act only on
+// sqs.redrive.sources.
 #pragma once
 
 #include "metadata/config_row.h"
+#include "metadata/types.h"
 
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace kontiki::metadata {
@@ -19,7 +23,26 @@ inline constexpr std::string_view kSqsCreated = "sqs.created.seconds";
 inline constexpr std::string_view kSqsModified = "sqs.modified.seconds";
 inline constexpr std::string_view kSqsMove = "sqs.move.task";
 inline constexpr std::string_view kSqsMoveCancelled = "sqs.move.cancelled";
+// These need kLevelOfSqsPolicies.
+inline constexpr std::string_view kSqsRedriveSources = "sqs.redrive.sources";
+inline constexpr std::string_view kSqsRedrivePolicy = "sqs.redrive.policy";
+inline constexpr std::string_view kSqsRedriveAllowPolicy = "sqs.redrive.allow.policy";
+inline constexpr std::string_view kSqsPolicy = "sqs.policy";
+inline constexpr std::string_view kSqsKmsKey = "sqs.kms.key";
+inline constexpr std::string_view kSqsKmsReuse = "sqs.kms.reuse.seconds";
+inline constexpr std::string_view kSqsSse = "sqs.sse";
+
+inline constexpr std::string_view kAllSources = "*";
+
+class Cluster;
 
 std::span<const TopicConfig> sqs_configs();
+
+// An error is a sentence for the user.
+// Nothing if the sqs.redrive.sources of `target` allow the dead letters of the queue `source`.
+std::optional<std::string> check_redrive_source(const Topic& target, std::string_view source);
+// Nothing if the cluster's level has these settings of the topic, and they shut out no queue that sends letters to it.
+std::optional<std::string> check_sqs_configs(const Cluster& cluster, const std::string& topic,
+                                             const Configs& set);
 
 }  // namespace kontiki::metadata

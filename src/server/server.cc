@@ -154,6 +154,7 @@ gateway::Options gateway_options(const ServerConfig& config, std::size_t spare_f
   options.needs_login = !config.users_file.empty();
   options.needs_tls = !config.client_tls.certificate.empty();
   options.is_read_only = config.http_read_only;
+  options.sqs_accepts_unenforced = config.sqs_accept_unenforced;
   options.requests_max = std::clamp(spare_files / kFilesPerRequest, kRequestsMin, options.requests_max);
   options.memory_bytes = at_most_an_eighth_of_memory(2 * options.memory_bytes) / 2;
   options.clients_have_tls = options.needs_tls && !config.only_external_log_in;

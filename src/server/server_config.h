@@ -38,6 +38,7 @@ struct ServerConfig : broker::BrokerOptions {
   bool http_open = false;  // console and API beyond localhost, without a login
   std::vector<std::string> http_local = {"localhost"};
   bool http_read_only = false;
+  bool sqs_accept_unenforced = false;
   posix::TlsFiles client_tls;      // all empty: clients are not encrypted
   posix::TlsFiles peer_tls;        // likewise for the other brokers
   bool peer_tls_optional = false;  // also without, as long as not all of them have it

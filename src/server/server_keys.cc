@@ -146,6 +146,9 @@ std::vector<ServerKey> security_keys() {
       bool_key(
           {{"http-read-only"}}, KONTIKI_FIELD(http_read_only),
           "Refuses every change through the console and the HTTP API, and also producers, consumers and workers."),
+      bool_key({{"sqs-accept-unenforced"}}, KONTIKI_FIELD(sqs_accept_unenforced),
+               "Lets SQS store and show the attributes Policy, KmsMasterKeyId, KmsDataKeyReusePeriodSeconds "
+               "and SqsManagedSseEnabled. They have no effect."),
       bool_key({{"open-inside"}}, KONTIKI_FIELD(only_external_log_in),
                "Requires TLS and logins on --external only, and not on --kafka."),
   };

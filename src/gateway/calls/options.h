@@ -23,6 +23,7 @@ struct Options {
   tasks::RunAside run_aside = {};     // empty: the loop itself reads the records of large bodies
   bool needs_tls = false;
   bool is_read_only = false;
+  bool sqs_accepts_unenforced = false;    // policies and encryption, which have no effect
   std::size_t requests_max = 4000;        // under way, streams included; fewer than the port's connections
   std::size_t memory_bytes = 512u << 20;  // for the bodies of requests, and as much for answers
 

@@ -156,7 +156,7 @@ Task<Request> Front::admit(Call& call) {
   Form query;
   co_await parse_form(call.request.query, query);
   const Outcome<Signature> signature = read_signature(call.request, query);
-  Request request{.call = call, .takers = takers_, .move_tasks = move_tasks_};
+  Request request{.call = call, .takers = takers_, .move_tasks = move_tasks_, .unenforced = unenforced_};
   std::string body;
   if (services_.options.needs_login) {
     if (!signature) co_await unexpected(signature.error());

@@ -7,6 +7,7 @@
 #include "gateway/sqs/form.h"
 #include "gateway/sqs/move_tasks.h"
 #include "gateway/sqs/signature.h"
+#include "gateway/sqs/unenforced.h"
 
 #include <string>
 
@@ -18,7 +19,10 @@ Answer refusal(const Call& call, const Problem& problem);
 
 class Front {
  public:
-  Front(Services& services, Access& access) : services_(services), access_(access), takers_(services.loop) {}
+  Front(Services& services, Access& access)
+      : services_(services), access_(access), takers_(services.loop), unenforced_(services) {}
+
+  void begin() { unenforced_.begin(); }  // once the broker is open
 
   // Reads the body, and gives the call its Login and its Client.
   Task<Request> admit(Call& call);
@@ -33,6 +37,7 @@ class Front {
   Access& access_;
   remote::Takers takers_;
   MoveTasks move_tasks_;
+  Unenforced unenforced_;
 };
 
 }  // namespace kontiki::gateway::sqs

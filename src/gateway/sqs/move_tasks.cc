@@ -90,13 +90,35 @@ struct Move {
   std::int64_t now_ms() const { return client->loop().clock.wall_ms(); }
 };
 
-Task<> store_report(Move& move) {
+std::string report_text(Move& move) {
   move.report.reported_ms = move.now_ms();
   move.report.moved = move.moved_before + move.letters->moved();
   json::object object;
   move.report.fields([&](std::string_view name, const auto& field) { object[name] = field; });
-  const std::string text = json_text(object);
+  return json_text(object);
+}
+
+Task<> store_report(Move& move) {
+  const std::string text = report_text(move);
   co_await store_setting(*move.client, move.source, metadata::kSqsMove, text);
+}
+
+Outcome<> check_no_other_task(const Queue& source, std::string_view handle, std::int64_t now_ms) {
+  const MoveReport newest = newest_report(source, now_ms);
+  if (!newest.is_active() || newest.handle == handle) return {};
+  return fault(Fault::kUnsupportedOperation, "The queue has a running task. Cancel it, or wait for its end.");
+}
+
+// Of tasks that start at the same moment, only one gets the queue.
+Task<> store_first_report(Move& move) {
+  const SettingEdit edit = [&move](const Queue& source) -> Outcome<std::string> {
+    if (Outcome<> checked = check_no_other_task(source, move.report.handle, move.now_ms()); !checked)
+      return unexpected(checked.error());
+    return report_text(move);
+  };
+  const std::string setting(metadata::kSqsMove);
+  auto step = [&] { return edit_setting(*move.client, move.source, setting, edit); };
+  co_await move.client->insist(step);
 }
 
 // False once no letter is left. A message without an origin that exists stays, and holds up no other.
@@ -195,9 +217,7 @@ Task<json::object> start_move_task(Request& request) {
       co_await number_in(request.arguments, "MaxNumberOfMessagesPerSecond", 1, kMovesPerSecondMax);
   const Queue source = co_await queue_in_arn(request, "SourceArn");
   request.call.change += " " + source.name;
-  if (newest_report(source, request.now_ms()).is_active())
-    co_await fault(Fault::kUnsupportedOperation,
-                   "The queue has a running task. Cancel it, or wait for its end.");
+  co_await check_no_other_task(source, "", request.now_ms());
   auto move = std::make_unique<Move>();
   move->client = request.call.client;
   move->login = request.call.login;
@@ -219,7 +239,7 @@ Task<json::object> start_move_task(Request& request) {
   move->report.to_move = move->letters->offsets_left();
   move->report.started_ms = request.now_ms();
   co_await request.move_tasks.check_room();
-  co_await store_report(*move);
+  co_await store_first_report(*move);
   json::object answer;
   answer["TaskHandle"] = move->report.handle;
   request.move_tasks.add(run_move(std::move(move)));

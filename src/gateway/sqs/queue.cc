@@ -1,6 +1,7 @@
 #include "gateway/sqs/queue.h"
 
 #include "base/limits.h"
+#include "gateway/sqs/policies.h"
 #include "gateway/sqs/xml.h"
 #include "metadata/sqs_configs.h"
 #include "metadata/topic_configs.h"
@@ -45,22 +46,13 @@ constexpr NamedValue kFifoAttributes[] = {
     {"DeduplicationScope", metadata::kSqsScope},
     {"FifoThroughputLimit", metadata::kSqsThroughput},
 };
-// With a value that asks for nothing, as an empty one does.
-constexpr NamedValue kLeftOutAttributes[] = {
-    {"KmsDataKeyReusePeriodSeconds", "300"},
-    {"KmsMasterKeyId", ""},
-    {"Policy", ""},
-    {"RedriveAllowPolicy", R"({"redrivePermission":"allowAll"})"},
-    {"SqsManagedSseEnabled", "false"},
-};
 constexpr std::string_view kOtherAttributes[] = {"ApproximateNumberOfMessages",
                                                  "ApproximateNumberOfMessagesDelayed",
                                                  "ApproximateNumberOfMessagesNotVisible",
                                                  "CreatedTimestamp",
                                                  "FifoQueue",
                                                  "LastModifiedTimestamp",
-                                                 "QueueArn",
-                                                 "RedrivePolicy"};
+                                                 "QueueArn"};
 
 template <class Row, std::size_t kCount>
 const Row* row_named(const Row (&rows)[kCount], std::string_view name) {
@@ -68,29 +60,7 @@ const Row* row_named(const Row (&rows)[kCount], std::string_view name) {
   return found == std::end(rows) ? nullptr : found;
 }
 
-unexpected<Problem> wrong_value(std::string_view name, std::string_view value, std::string_view rule) {
-  return fault(Fault::kInvalidAttributeValue,
-               fmt::format("The attribute {} cannot be {}: {}.", name, quoted_text(value), rule));
-}
-
-Outcome<> add_redrive_policy(std::string_view text, SettingChanges& settings) {
-  std::string& tries = settings[std::string(metadata::kQueueTries)].emplace("-1");
-  std::string& target = settings[std::string(metadata::kQueueDeadLetters)].emplace();
-  if (text.empty()) return {};
-  static const Shape kPolicy = {{"deadLetterTargetArn", Field::Kind::kText, true},
-                                {"maxReceiveCount", Field::Kind::kNumber, true}};
-  auto policy = records::parse_json(text);
-  if (!policy || !policy->is_object() || !conform(policy->get_object(), kPolicy))
-    return invalid("A RedrivePolicy is a JSON object with deadLetterTargetArn and maxReceiveCount.");
-  const auto count = number_in(policy->get_object(), "maxReceiveCount", 1, 1000);
-  const auto name = name_in_arn(text_in(policy->get_object(), "deadLetterTargetArn").value_or(""));
-  if (!count || !name) return unexpected(count ? name.error() : count.error());
-  tries = std::to_string(count->value_or(0));
-  target = *name;
-  return {};
-}
-
-Outcome<> add_attribute(std::string_view name, std::string_view value, bool is_fifo,
+Outcome<> add_attribute(std::string_view name, std::string_view value, bool is_fifo, const Terms& terms,
                         SettingChanges& settings) {
   if (const NumberAttribute* row = row_named(kNumberAttributes, name)) {
     const auto number = whole_number_of(value);
@@ -107,18 +77,10 @@ Outcome<> add_attribute(std::string_view name, std::string_view value, bool is_f
                    fmt::format("Only a FIFO queue has the attribute {}.", name));
     if (const auto why = metadata::check_topic_config(row->value, tidy))
       return wrong_value(name, value, *why);
-    if (is_fifo) settings[std::string(row->value)] = tidy;
+    settings[std::string(row->value)] = tidy;
     return {};
   }
-  if (const NamedValue* row = row_named(kLeftOutAttributes, name)) {
-    if (value.empty() || value == row->value) return {};
-    return fault(
-        Fault::kUnsupportedOperation,
-        fmt::format("Kontiki does not offer the attribute {}. Leave it out. Access rules take the place "
-                    "of policies, and an encrypted disk that of KMS.",
-                    name));
-  }
-  if (name == "RedrivePolicy") return add_redrive_policy(value, settings);
+  if (is_policy_attribute(name)) return add_policy_attribute(name, value, terms, settings);
   if (name != "FifoQueue")
     return fault(Fault::kInvalidAttributeName,
                  fmt::format("There is no attribute {} that can be set.", quoted_text(name)));
@@ -164,10 +126,16 @@ bool is_plain_name(std::string_view name) {
 
 // ---- attributes -----------------------------------------------------------------------------------------
 
-Outcome<SettingChanges> settings_for(const json::object& attributes, bool is_fifo) {
+unexpected<Problem> wrong_value(std::string_view name, std::string_view value, std::string_view rule) {
+  return fault(Fault::kInvalidAttributeValue,
+               fmt::format("The attribute {} cannot be {}: {}.", name, quoted_text(value), rule));
+}
+
+Outcome<SettingChanges> settings_for(const json::object& attributes, bool is_fifo, const Terms& terms) {
   SettingChanges settings;
   for (const auto& entry : attributes)
-    if (Outcome<> added = add_attribute(entry.key(), entry.value().get_string(), is_fifo, settings); !added)
+    if (Outcome<> added = add_attribute(entry.key(), entry.value().get_string(), is_fifo, terms, settings);
+        !added)
       return unexpected(added.error());
   return settings;
 }
@@ -194,18 +162,20 @@ SettingChanges settings_of_new_queue(SettingChanges given, bool is_fifo, std::in
 json::object attributes_of(const Queue& queue, std::string_view region) {
   json::object all{{"QueueArn", queue_arn(region, queue.name)},
                    {"CreatedTimestamp", queue.setting(metadata::kSqsCreated)},
-                   {"LastModifiedTimestamp", queue.setting(metadata::kSqsModified)},
-                   {"SqsManagedSseEnabled", "false"}};
+                   {"LastModifiedTimestamp", queue.setting(metadata::kSqsModified)}};
   for (const NumberAttribute& row : kNumberAttributes)
     all[row.name] = std::to_string(queue.number(row.setting) / row.factor);
   // SQS has no value for a queue that keeps its jobs for ever.
   if (queue.number(kRetention) < 0 || queue.setting(kKeepsUnfinished) == "true")
     all["MessageRetentionPeriod"] = std::to_string(kRetentionSecondsMax);
-  if (queue.rules.tries != metadata::kUnlimitedTries && !queue.rules.dead_letter_topic.empty())
-    all["RedrivePolicy"] = json::serialize(
-        json::object{{"deadLetterTargetArn", queue_arn(region, queue.rules.dead_letter_topic)},
-                     {"maxReceiveCount", queue.rules.tries}});
-  if (!queue.is_fifo()) return all;
+  show_policy_attributes(queue, region, all);
+  if (!queue.is_fifo()) {
+    // A standard queue shows these only if they were written.
+    for (const auto& [name, setting] : {NamedValue{"FifoQueue", metadata::kQueueOrdered}, kFifoAttributes[0]})
+      if (queue.configs.contains(std::string(setting)) && queue.setting(setting) == "false")
+        all[name] = "false";
+    return all;
+  }
   all["FifoQueue"] = "true";
   for (const NamedValue& row : kFifoAttributes) all[row.name] = queue.setting(row.value);
   return all;
@@ -213,7 +183,7 @@ json::object attributes_of(const Queue& queue, std::string_view region) {
 
 bool is_attribute_name(std::string_view name) {
   return row_named(kNumberAttributes, name) != nullptr || row_named(kFifoAttributes, name) != nullptr ||
-         row_named(kLeftOutAttributes, name) != nullptr || std::ranges::count(kOtherAttributes, name) > 0;
+         is_policy_attribute(name) || std::ranges::count(kOtherAttributes, name) > 0;
 }
 
 // ---- tags -----------------------------------------------------------------------------------------------

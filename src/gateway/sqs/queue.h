@@ -33,8 +33,14 @@ std::string_view name_in_url(std::string_view url);
 // Of a queue or of an entry of a batch: 1 to 80 letters, digits, '-' and '_'.
 bool is_plain_name(std::string_view name);
 
+// What the cluster and this broker accept.
+struct Terms {
+  bool stores_texts = false;  // the cluster has kLevelOfSqsPolicies
+  bool accepts_unenforced = false;
+};
+unexpected<Problem> wrong_value(std::string_view name, std::string_view value, std::string_view rule);
 // The settings that these attributes stand for. They name a dead-letter queue without checking it.
-Outcome<SettingChanges> settings_for(const json::object& attributes, bool is_fifo);
+Outcome<SettingChanges> settings_for(const json::object& attributes, bool is_fifo, const Terms& terms = {});
 // The settings of a new queue, of which `given` are those of its attributes.
 SettingChanges settings_of_new_queue(SettingChanges given, bool is_fifo, std::int64_t now_ms);
 // All attributes but the counts.

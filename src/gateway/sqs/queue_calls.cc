@@ -1,5 +1,7 @@
 // The calls that create, find, change and delete queues.
 #include "gateway/sqs/actions.h"
+#include "gateway/sqs/policies.h"
+#include "gateway/sqs/unenforced.h"
 #include "metadata/names.h"
 #include "metadata/sqs_configs.h"
 #include "remote/queues.h"
@@ -42,12 +44,12 @@ Outcome<> check_new_name(std::string_view name, const SettingChanges& given) {
 
 // An attribute shows some settings only roughly, such as a retention without an end. So an attribute that a client writes
 // back as it is shown changes nothing.
-Outcome<SettingChanges> changes_to(const Queue& queue, const Request& request) {
+Outcome<SettingChanges> changes_to(const Queue& queue, const Request& request, const Terms& terms) {
   const json::object shown = attributes_of(queue, request.region);
   const auto settings_of_one = [&](std::string_view name, std::string_view value) {
     json::object one;
     one[name] = value;
-    return settings_for(one, queue.is_fifo());
+    return settings_for(one, queue.is_fifo(), terms);
   };
   SettingChanges changes;
   for (const auto& entry : map_in(request.arguments, "Attributes")) {
@@ -61,12 +63,12 @@ Outcome<SettingChanges> changes_to(const Queue& queue, const Request& request) {
 }
 
 // Creating a queue again succeeds, unless an attribute that the request gives differs.
-Outcome<> check_same(const Outcome<Queue>& queue, const Request& request) {
+Outcome<> check_same(const Outcome<Queue>& queue, const Request& request, const Terms& terms) {
   if (!queue) return fault(Fault::kQueueNameExists, queue.error().message);
-  const Outcome<SettingChanges> changes = changes_to(*queue, request);
+  const Outcome<SettingChanges> changes = changes_to(*queue, request, terms);
   if (!changes) return unexpected(changes.error());
   for (const auto& [name, value] : *changes)
-    if (queue->setting(name) != value)
+    if (!mean_the_same(name, queue->setting(name), value.value_or("")))
       return fault(
           Fault::kQueueNameExists,
           fmt::format("The queue '{}' exists with other attributes: its setting {} is '{}', not '{}'.",
@@ -96,13 +98,6 @@ Outcome<json::object> page_of_urls(const Request& request, const std::vector<std
   return page;
 }
 
-Task<> change_queue(Request& request, const Queue& queue, SettingChanges settings) {
-  request.call.change += " " + queue.name;
-  remote::QueueChange change;
-  change.settings = std::move(settings);
-  co_await remote::alter_queue(request.client(), queue.name, change);
-}
-
 json::object object_with(std::string_view name, json::value value) {
   json::object object;
   if (!value.is_object() || !value.get_object().empty()) object[name] = std::move(value);
@@ -115,7 +110,8 @@ Task<json::object> create_queue(Request& request) {
   remote::NewQueue wanted;
   wanted.name = request.text("QueueName");
   const bool is_fifo = wanted.name.ends_with(kFifoEnding);
-  const SettingChanges given = co_await settings_for(map_in(request.arguments, "Attributes"), is_fifo);
+  const Terms terms = co_await terms_of(request);
+  const SettingChanges given = co_await settings_for(map_in(request.arguments, "Attributes"), is_fifo, terms);
   co_await check_new_name(wanted.name, given);
   request.call.change += " " + wanted.name;
   wanted.change.partitions = 1;
@@ -132,12 +128,13 @@ Task<json::object> create_queue(Request& request) {
     co_await check_dead_letter_queue(request.client(), given, is_fifo);
     const Task<remote::Queue> creating = remote::create_queue(request.client(), wanted);
     const Outcome<remote::Queue> created = co_await attempt(creating);
+    if (terms.accepts_unenforced) request.unenforced.look_soon();
     if (created) co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
     if (created.error().code != Code::kTopicExists) co_await unexpected(created.error());
     finding = queue_named(request.client(), wanted.name);
     existing = co_await attempt(finding);
   }
-  co_await check_same(existing, request);
+  co_await check_same(existing, request, terms);
   request.call.is_dry_run = true;
   co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
 }
@@ -208,25 +205,33 @@ Task<json::object> get_attributes(Request& request) {
 
 Task<json::object> set_attributes(Request& request) {
   const Queue queue = co_await queue_of(request);
-  SettingChanges settings = co_await changes_to(queue, request);
+  const Terms terms = co_await terms_of(request);
+  SettingChanges settings = co_await changes_to(queue, request, terms);
   const auto target = settings.find(std::string(metadata::kQueueDeadLetters));
   if (target != settings.end() && target->second != metadata::own_dead_letter_topic(queue.name))
     co_await check_dead_letter_queue(request.client(), settings, queue.is_fifo());
-  settings.erase(std::string(metadata::kQueueOrdered));  // FifoQueue may only be repeated
+  if (queue.rules.is_ordered)
+    settings.erase(std::string(metadata::kQueueOrdered));  // FifoQueue ends no order
   settings[std::string(metadata::kSqsModified)] = std::to_string(request.now_ms() / 1000);
-  const Task<> changing = change_queue(request, queue, std::move(settings));
-  co_await changing;
+  request.call.change += " " + queue.name;
+  remote::QueueChange change;
+  change.settings = std::move(settings);
+  co_await remote::alter_queue(request.client(), queue.name, change);
+  if (terms.accepts_unenforced) request.unenforced.look_soon();
   co_return json::object();
 }
 
 Task<json::object> change_tags(Request& request) {
   const Queue queue = co_await queue_of(request);
-  json::object tags = tags_of(queue);
-  for (const auto& tag : map_in(request.arguments, "Tags")) tags[tag.key()] = tag.value();
-  for (const json::value& key : list_in(request.arguments, "TagKeys")) tags.erase(key.get_string());
-  const std::string text = co_await tags_setting(tags);
-  const Task<> changing = change_queue(request, queue, {{std::string(metadata::kSqsTags), text}});
-  co_await changing;
+  request.call.change += " " + queue.name;
+  const SettingEdit edit = [&request](const Queue& newest) {
+    json::object tags = tags_of(newest);
+    for (const auto& tag : map_in(request.arguments, "Tags")) tags[tag.key()] = tag.value();
+    for (const json::value& key : list_in(request.arguments, "TagKeys")) tags.erase(key.get_string());
+    return tags_setting(tags);
+  };
+  const std::string setting(metadata::kSqsTags);
+  co_await edit_setting(request.client(), queue.name, setting, edit);
   co_return json::object();
 }
 

@@ -1,6 +1,7 @@
 #include "gateway/sqs/request.h"
 
 #include "broker/broker.h"
+#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/queue_configs.h"
 #include "metadata/topic_configs.h"
@@ -14,6 +15,8 @@
 namespace kontiki::gateway::sqs {
 namespace {
 
+constexpr std::int64_t kEditUsMax = 30 * kSecondUs;
+
 Task<std::set<std::string>> stored_queues(LocalBroker& local, const std::string& target) {
   using Names = std::set<std::string>;
   return local.ask<Names>([target](broker::Broker& broker, const Setter<Names>& set) {
@@ -23,6 +26,12 @@ Task<std::set<std::string>> stored_queues(LocalBroker& local, const std::string&
       if (rules && (target.empty() || rules->dead_letter_topic == target)) names.insert(name);
     }
     set(std::move(names));
+  });
+}
+
+Task<std::uint32_t> level_of_cluster(LocalBroker& local) {
+  return local.ask<std::uint32_t>([](broker::Broker& broker, const Setter<std::uint32_t>& set) {
+    set(broker.shard(0).cluster().level());
   });
 }
 
@@ -93,6 +102,36 @@ Task<remote::JobCounts> count_messages(Client& client, const Queue& queue) {
   const remote::Queue counted{queue.name, static_cast<std::int32_t>(queue.topic->partitions.size()),
                               queue.rules};
   co_return co_await remote::count_jobs(client, counted);
+}
+
+Task<Terms> terms_of(const Request& request) {
+  const std::uint32_t level = co_await level_of_cluster(request.client().local_broker());
+  const Terms terms{.stores_texts = level >= metadata::kLevelOfSqsPolicies,
+                    .accepts_unenforced = request.call.services.options.sqs_accepts_unenforced};
+  co_return terms;
+}
+
+Task<> edit_setting(Client& client, const std::string& queue_name, const std::string& setting,
+                    const SettingEdit& edit) {
+  const std::uint32_t level = co_await level_of_cluster(client.local_broker());
+  const std::int64_t deadline_us = client.loop().now_us() + kEditUsMax;
+  // Each round has a winner, so the others get their turns.
+  while (client.loop().now_us() < deadline_us) {
+    const Task<Queue> finding = queue_or_letters_named(client, queue_name);
+    const Queue queue = co_await finding;
+    const std::string before(queue.setting(setting));
+    const std::string after = co_await edit(queue);
+    if (level < metadata::kLevelOfExpectedConfigs) {
+      const SettingChanges changes{{setting, after}};
+      co_await remote::change_settings(client, SettingsOf::kTopic, queue_name, changes);
+      co_return;
+    }
+    const bool is_replaced = co_await remote::replace_setting(client, queue_name, setting, before, after);
+    if (is_replaced) co_return;
+    co_await client.loop().pause(kMillisecondUs);
+  }
+  co_await refuse(Code::kUnavailable,
+                  fmt::format("Too many calls change the queue '{}' at once. Try again.", queue_name));
 }
 
 }  // namespace kontiki::gateway::sqs

@@ -6,6 +6,7 @@
 #include "remote/jobs.h"
 #include "remote/queues.h"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,11 +15,13 @@ namespace kontiki::gateway::sqs {
 
 struct Action;
 class MoveTasks;
+class Unenforced;
 
 struct Request {
   Call& call;
   remote::Takers& takers;
   MoveTasks& move_tasks;
+  Unenforced& unenforced;
   const Action* action = nullptr;
   json::object arguments = {};  // they conform to the action's shape
   std::string base_url = {};    // by which the client has reached the broker
@@ -39,5 +42,12 @@ Task<Queue> queue_of(const Request& request);  // by its QueueUrl
 // In their order. With `dead_letter_topic`, only the queues whose letters go there.
 Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic);
 Task<remote::JobCounts> count_messages(Client& client, const Queue& queue);
+Task<Terms> terms_of(const Request& request);
+
+// Gives a setting the value that `edit` derives from the queue. If another call changes the setting in between, at any
+// broker, then `edit` runs again with the new state.
+using SettingEdit = std::function<Outcome<std::string>(const Queue&)>;
+Task<> edit_setting(Client& client, const std::string& queue_name, const std::string& setting,
+                    const SettingEdit& edit);
 
 }  // namespace kontiki::gateway::sqs
