@@ -89,7 +89,8 @@ Task<> keep_expiry(Client& client, const std::string& name, const QueueChange& c
   if (own["retention.unfinished"] != "false") co_return;
   settings.erase("retention.ms");
   const std::int64_t expiry_ms = std::stoll(values_of(current).at("retention.ms"));
-  const std::int64_t keep_ms = std::stoll(settings.at("retention.finished.ms").value_or("-1"));
+  const std::int64_t keep_ms =
+      std::stoll(settings.at(std::string(metadata::kRetentionFinished)).value_or("-1"));
   if (expiry_ms >= 0 && (keep_ms < 0 || keep_ms > expiry_ms))
     co_await refuse(
         Code::kBadRequest,

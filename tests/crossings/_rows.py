@@ -7,6 +7,7 @@ import confluent_kafka
 
 from _clients import Refused, Running, by_http_v2, by_http_v3, by_librdkafka
 from _cluster import HANG_SECONDS, wait_until
+from _fifo_row import SqsFifo
 from _sqs_row import Sqs
 from _way import POLL_SECONDS, Way, values_of
 
@@ -315,5 +316,6 @@ class Backup(Way):
 
 
 ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Commands, "follower": Follower,
-        "http-consumer": HttpConsumer, "http-queue": HttpQueue, "queue": NamedQueue, "sqs": Sqs, "stream": Stream,
-        "delay": Delay, "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "backup": Backup}
+        "http-consumer": HttpConsumer, "http-queue": HttpQueue, "queue": NamedQueue, "sqs": Sqs, "fifo": SqsFifo,
+        "stream": Stream, "delay": Delay,
+        "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "backup": Backup}

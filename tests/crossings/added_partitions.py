@@ -6,6 +6,8 @@ from _table import Column
 
 
 class AddedPartitions(Column):
+    cannot_occur = {"fifo": "an ordered queue refuses further partitions"}
+
     def cell(self, way):
         way.create(partitions=1)
         way.pass_on("before")
