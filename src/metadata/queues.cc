@@ -2,7 +2,6 @@
 
 #include "metadata/move_targets.h"
 #include "metadata/queue_configs.h"
-#include "metadata/sqs_configs.h"
 
 #include <fmt/format.h>
 
@@ -97,7 +96,6 @@ std::optional<std::string> check_queue(const Configs& configs, const Configs& se
 
 std::optional<std::string> check_letters_of_queue(const Cluster& cluster, const std::string& name,
                                                   const Topic& target) {
-  if (auto message = check_redrive_source(target, name)) return message;
   std::set<std::string_view> passed;
   for (const Topic* at = &target; at != nullptr && passed.insert(at->name).second;) {
     const std::string_view next =

@@ -110,13 +110,6 @@ std::span<const TopicConfig> sqs_configs() {
   return kRows;
 }
 
-std::optional<std::string> check_redrive_source(const Topic& target, std::string_view source) {
-  if (allows_source(target.configs, source)) return std::nullopt;
-  return fmt::format(
-      "\"{}\" takes no dead letters of \"{}\": change its RedriveAllowPolicy, which is the setting {}",
-      target.name, source, kSqsRedriveSources);
-}
-
 std::optional<std::string> check_sqs_configs(const Cluster& cluster, const std::string& topic,
                                              const Configs& set) {
   for (const std::string_view name : {kSqsRedriveSources, kSqsRedrivePolicy, kSqsRedriveAllowPolicy,
@@ -124,6 +117,11 @@ std::optional<std::string> check_sqs_configs(const Cluster& cluster, const std::
     if (cluster.level() < kLevelOfSqsPolicies &&
         topic_config_value(set, name) != find_topic_config(name)->default_value)
       return level_refusal(fmt::format("{} needs", name), kLevelOfSqsPolicies);
+  const Topic* target = cluster.topic(topic_config_value(set, kQueueDeadLetters));
+  if (target != nullptr && !allows_source(target->configs, topic))
+    return fmt::format(
+        "\"{}\" takes no dead letters of \"{}\": change its RedriveAllowPolicy, which is the setting {}",
+        target->name, topic, kSqsRedriveSources);
   if (topic_config_value(set, kSqsRedriveSources) == kAllSources) return std::nullopt;
   // The message leaves out the queue's name, since the user may have no right to describe it.
   for (const auto& [name, source] : cluster.topics())

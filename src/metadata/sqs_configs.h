@@ -38,10 +38,8 @@ class Cluster;
 
 std::span<const TopicConfig> sqs_configs();
 
-// An error is a sentence for the user.
-// Nothing if the sqs.redrive.sources of `target` allow the dead letters of the queue `source`.
-std::optional<std::string> check_redrive_source(const Topic& target, std::string_view source);
-// Nothing if the cluster's level has these settings of the topic, and they shut out no queue that sends letters to it.
+// Nothing if the cluster's level has these settings of the topic, and sqs.redrive.sources holds for its dead letters and for
+// those that it gets. An error is a sentence for the user.
 std::optional<std::string> check_sqs_configs(const Cluster& cluster, const std::string& topic,
                                              const Configs& set);
 
