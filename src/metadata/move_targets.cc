@@ -2,7 +2,7 @@
 
 #include "metadata/key_partitioner.h"
 #include "metadata/names.h"
-#include "metadata/sqs_configs.h"
+#include "metadata/sqs_rules.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>

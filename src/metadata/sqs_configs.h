@@ -3,11 +3,8 @@
 #pragma once
 
 #include "metadata/config_row.h"
-#include "metadata/types.h"
 
-#include <optional>
 #include <span>
-#include <string>
 #include <string_view>
 
 namespace kontiki::metadata {
@@ -34,13 +31,6 @@ inline constexpr std::string_view kSqsSse = "sqs.sse";
 
 inline constexpr std::string_view kAllSources = "*";
 
-class Cluster;
-
 std::span<const TopicConfig> sqs_configs();
-
-// Nothing if the cluster's level has these settings of the topic, and sqs.redrive.sources holds for its dead letters and for
-// those that it gets. An error is a sentence for the user.
-std::optional<std::string> check_sqs_configs(const Cluster& cluster, const std::string& topic,
-                                             const Configs& set);
 
 }  // namespace kontiki::metadata

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "fuzz/fuzzer.h"
 #include "gateway/sqs/actions.h"
+#include "gateway/sqs/attributes.h"
 #include "gateway/sqs/form.h"
 #include "gateway/sqs/message.h"
 #include "gateway/sqs/xml.h"

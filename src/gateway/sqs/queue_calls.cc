@@ -1,5 +1,6 @@
 // The calls that create, find, change and delete queues.
 #include "gateway/sqs/actions.h"
+#include "gateway/sqs/attributes.h"
 #include "gateway/sqs/policies.h"
 #include "gateway/sqs/unenforced.h"
 #include "metadata/names.h"

@@ -1,5 +1,6 @@
 // The parts of SQS's protocol that need no broker. The signatures and the MD5 sum were made with botocore and hashlib.
 #include "gateway/sqs/actions.h"
+#include "gateway/sqs/attributes.h"
 #include "gateway/sqs/form.h"
 #include "gateway/sqs/message.h"
 #include "gateway/sqs/signature.h"
