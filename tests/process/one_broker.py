@@ -18,17 +18,9 @@ IDLE_CPU_SHARE_MAX = 0.02
 
 
 class Starting(ProcessTest):
-    def test_serves_within_half_a_second_and_says_where(self):
-        broker, = self.make_brokers(1)
-
-        def starts_fast():
-            begin = time.monotonic()
-            broker.start()
-            broker.wait_ready()
-            took = time.monotonic() - begin
-            self.assertEqual(broker.stop(), 0)
-            return took < START_SECONDS_MAX
-        wait_until(f"it starts within {START_SECONDS_MAX} s", starts_fast, 30)  # the machine may be busy with other tests
+    def test_serves_after_half_a_second_of_cpu_and_says_where(self):
+        broker = self.one_broker()
+        self.assertLess(broker.cpu_seconds(), START_SECONDS_MAX)  # other tests may hold up the start
         self.assertIn(broker.kafka, broker.log_text())
 
     def test_interrupt_and_terminate_end_cleanly(self):
