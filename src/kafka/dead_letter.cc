@@ -27,6 +27,8 @@ constexpr DeadLetterStyle kDeadLetterStyles[] = {
     {"kafka_original-", "kafka_exception-message", "kafka_exception-fqcn", true},
 };
 constexpr std::size_t kReasonBytesMax = 200;
+constexpr std::string_view kEarlierPrefix = "__dlq.errors.earlier.";
+constexpr std::size_t kEarlierNameBytesMax = 100;  // room for a chain of eight letters
 
 std::string_view header_value(const HeaderTexts& headers, std::string_view name, bool takes_first = false) {
   std::string_view found;
@@ -49,6 +51,22 @@ std::string short_reason(std::string_view text) {
   std::size_t size = std::min({text.size(), text.find_first_of("\r\n"), kReasonBytesMax});
   while (size > 0 && size < text.size() && (text[size] & 0xc0) == 0x80) --size;  // keeps UTF-8 whole
   return is_utf8(text.substr(0, size)) ? std::string(text.substr(0, size)) : "(not text)";
+}
+
+std::string first_topic_in(const HeaderTexts& headers) {
+  std::string topic;
+  for (auto name = as_earlier_header("__dlq.errors.topic"); name; name = as_earlier_header(*name)) {
+    const std::string_view found = header_value(headers, *name);
+    if (!is_valid_topic_name(found)) break;
+    topic = found;
+  }
+  return topic;
+}
+
+// A letter that was sent back into its dead-letter topic also has the headers of that redrive.
+bool is_of_pointer(std::string_view name) {
+  return (is_dead_letter_header(name) && !name.starts_with(kEarlierPrefix)) || name == kRedrivesHeader ||
+         name == kRedriveGroupHeader;
 }
 
 }  // namespace
@@ -76,11 +94,13 @@ DeadLetter read_dead_letter(const HeaderTexts& headers, bool has_content) {
       letter.group = origin("group");
       const std::string own = short_reason(header_value(headers, kLetterReasonHeader));
       if (!own.empty()) letter.reason = own;
+      letter.output = header_value(headers, kLetterOutputHeader);
+      letter.first_topic = first_topic_in(headers);
     }
     letter.redrives = std::max<std::int64_t>(header_number(header_value(headers, kRedrivesHeader), false), 0);
     letter.is_pointer =
         style.origin_prefix == kShareLetterPrefix && !has_content &&
-        std::ranges::all_of(headers, [](const auto& header) { return is_dead_letter_header(header.first); });
+        std::ranges::all_of(headers, [](const auto& header) { return is_of_pointer(header.first); });
     break;
   }
   return letter;
@@ -99,6 +119,16 @@ bool is_dead_letter_header(std::string_view name) {
          std::ranges::any_of(kDeadLetterStyles, [&](const DeadLetterStyle& style) {
            return name.starts_with(style.origin_prefix);
          });
+}
+
+std::optional<std::string> as_earlier_header(std::string_view name) {
+  if (name.size() > kEarlierNameBytesMax) return std::nullopt;
+  return std::string(kEarlierPrefix).append(name.substr(kShareLetterPrefix.size()));
+}
+
+std::optional<std::string> from_earlier_header(std::string_view name) {
+  if (!name.starts_with(kEarlierPrefix)) return std::nullopt;
+  return std::string(kShareLetterPrefix).append(name.substr(kEarlierPrefix.size()));
 }
 
 std::string redrive_group(std::string_view topic) {

@@ -18,6 +18,7 @@ inline constexpr std::string_view kLetterOffsetHeader = "__dlq.errors.offset";
 // Kafka does not write these.
 inline constexpr std::string_view kLetterTopicIdHeader = "__dlq.errors.topic.id";
 inline constexpr std::string_view kLetterReasonHeader = "__dlq.errors.reason";  // the worker's
+inline constexpr std::string_view kLetterOutputHeader = "__dlq.errors.output";  // the end of the worker's
 inline constexpr std::string_view kLetterHopsHeader =
     "__dlq.errors.hops";  // letters before this one, in a chain
 
@@ -30,6 +31,8 @@ struct DeadLetter {
   std::string group;             // the share group that gave the record up; empty if the headers do not say
   std::string cause;             // one line of UTF-8
   std::string reason;            // likewise: the worker's, or else the cause
+  std::string output;            // the end of the worker's output, in any bytes
+  std::string first_topic;       // if its record was a letter itself: the topic in which the job failed first
   std::int64_t redrives = 0;     // how often the record was sent back before; a pointer does not tell
   bool is_pointer = false;       // the content was not copied and is still at the origin
 };
@@ -40,6 +43,12 @@ DeadLetter read_dead_letter(const RecordBatchView::Record& record);
 
 // Whether the header was added when the record became a dead letter.
 bool is_dead_letter_header(std::string_view name);
+
+// The letter of a letter keeps the headers of that one: __dlq.errors.X becomes __dlq.errors.earlier.X. None if `name`,
+// which has kShareLetterPrefix, is too deep for that.
+std::optional<std::string> as_earlier_header(std::string_view name);
+// The reverse. None for any other header.
+std::optional<std::string> from_earlier_header(std::string_view name);
 
 // The share group whose start offsets say which letters of the topic are sent back or dropped.
 std::string redrive_group(std::string_view topic);

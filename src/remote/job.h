@@ -35,6 +35,7 @@ struct Verdict {
   // kExtend: the lock ends so long from now. kRelease: the wait. None: the queue's lock time or back-off.
   std::optional<std::int32_t> ms = {};
   std::string reason = {};  // for the dead letter of a kReject, or of a kRelease that uses up the last try
+  std::string output = {};  // likewise: the longer text of the error
 };
 
 // What the leader made of a verdict.

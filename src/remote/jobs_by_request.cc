@@ -42,7 +42,8 @@ class OwnRequests final : public JobProtocol {
       const Verdict& one = *open.verdict;
       request.verdicts.push_back({one.receipt.partition, one.receipt.offset, one.receipt.deliveries,
                                   one.receipt.member, static_cast<std::int8_t>(one.kind), one.ms.value_or(-1),
-                                  one.reason.substr(0, kafka::SettleJobsRequest::kReasonBytesMax)});
+                                  one.reason.substr(0, kafka::SettleJobsRequest::kReasonBytesMax),
+                                  one.output.substr(0, kafka::SettleJobsRequest::kOutputBytesMax)});
     }
     const auto response = co_await client.call(leader, request);
     co_await check_jobs(response.error_code, kSettleAction);

@@ -1,11 +1,15 @@
 #include "share/verdict.h"
 
 #include "share/acknowledgement.h"
+#include "share/worker_output.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::share {
 namespace {
+
+constexpr std::int64_t kRoomForOutputs = 32'768;  // the ranges that kWaitingOutputBytesMax counts as
 
 Ruling ruling_on(const Groups& groups, const std::string& group, const Verdicts& verdicts,
                  const Verdicts::Record& record, Offset log_start) {
@@ -53,19 +57,36 @@ Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const 
   return {.first = offset, .last = offset, .state = State::kFinished};
 }
 
+// Adds the part of a record. `waiting` counts the bytes of the group's reasons. Equal neighbours share theirs.
+void append_with_output(std::vector<Part>& parts, Part part, const std::string& output,
+                        std::size_t& waiting) {
+  if (part.state == State::kArchiving && !output.empty()) {
+    std::string both = with_output(part.reason, output);
+    const bool is_shared = !parts.empty() && parts.back().last + 1 == part.first &&
+                           parts.back().deliveries == part.deliveries && parts.back().reason == both;
+    if (!is_shared) waiting += both.size();
+    if (is_shared || waiting <= kWaitingOutputBytesMax) part.reason = std::move(both);
+  }
+  append(parts, part);
+}
+
 }  // namespace
 
 Ruled rule(const Groups& groups, const std::string& group, const Verdicts& verdicts, const Settings& settings,
            Offset log_start) {
   Ruled ruled;
   ruled.change.group = group;
+  // A group that is short of ranges needs them for its jobs.
+  const Window* window = groups.find(group);
+  std::size_t waiting = window != nullptr && groups.room_of(group) > kRoomForOutputs ? window->reason_bytes()
+                                                                                     : kWaitingOutputBytesMax;
   for (const Verdicts::Record& record : verdicts.records) {
     const Ruling ruling = ruling_on(groups, group, verdicts, record, log_start);
     ruled.rulings.push_back(ruling);
     if (ruling != Ruling::kDone && ruling != Ruling::kDoneLate) continue;
     std::vector<Part>& parts = ruled.change.parts;
     if (parts.empty() || parts.back().last < record.offset)
-      append(parts, part_after(verdicts, record, settings));
+      append_with_output(parts, part_after(verdicts, record, settings), record.output, waiting);
   }
   if (ruled.change.is_empty()) return ruled;
   ruled.change.lock = verdicts.kind == VerdictKind::kExtend

@@ -21,6 +21,7 @@ struct Verdicts {
     Offset offset;
     std::int16_t deliveries = 0;  // as the take has told them
     std::string reason = {};      // for a dead letter
+    std::string output = {};      // likewise; it needs level 7
   };
   std::string member = {};  // each take has its own
   VerdictKind kind = VerdictKind::kAccept;

@@ -7,6 +7,7 @@
 #include "model/chosen_records.h"
 #include "partition/moves.h"
 #include "partition/record_times.h"
+#include "share/worker_output.h"
 
 #include <algorithm>
 #include <utility>
@@ -137,8 +138,11 @@ std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,
                                          : NewRecord(now_ms_, original->key, original->value);
   if (original != nullptr)
     for_each_header(*original, [&](const RecordHeader& header) {
-      if (!header.name.starts_with(kafka::kShareLetterPrefix) && header.name != kafka::kRedriveGroupHeader)
-        letter.add(header);
+      if (!header.name.starts_with(kafka::kShareLetterPrefix)) {
+        if (header.name != kafka::kRedriveGroupHeader) letter.add(header);
+      } else if (const auto earlier = kafka::as_earlier_header(header.name)) {
+        letter.add({*earlier, header.value});
+      }
     });
   const auto add = [&](const char* name, std::string_view value) {
     letter.add({std::string(kafka::kShareLetterPrefix) + name, as_bytes(value)});
@@ -150,7 +154,9 @@ std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,
   add("delivery.count", std::to_string(item.deliveries));
   add("message", cause_text(item.cause));
   if (hops > 0) letter.add({kafka::kLetterHopsHeader, as_bytes(std::to_string(hops))});
-  if (!item.reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(item.reason)});
+  const auto [reason, output] = share::split_reason(item.reason);
+  if (!reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(reason)});
+  if (!output.empty()) letter.add({kafka::kLetterOutputHeader, as_bytes(output)});
   if (!source_id_.is_zero()) letter.add({kafka::kLetterTopicIdHeader, as_bytes(source_id_.text())});
   return letter;
 }

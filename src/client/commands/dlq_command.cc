@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <ranges>
 #include <string>
 #include <thread>
 #include <utility>
@@ -106,14 +107,19 @@ Outcome<void> show_letters(Io& io, Session& session, const DlqOptions& options) 
                record.offset, or_dash(letter.topic), number_text(letter.partition),
                number_text(letter.offset), printable(or_dash(letter.reason)));
     if (letter.cause != letter.reason) fmt::print(io.out, "  cause: {}\n", printable(letter.cause));
+    if (!letter.first_topic.empty()) fmt::print(io.out, "  failed first in: {}\n", letter.first_topic);
     if (letter.redrives > 0) fmt::print(io.out, "  redrives: {}\n", letter.redrives);
     if (record.key) fmt::print(io.out, "  key: {}\n", printable(std::string(*record.key)));
     const auto id = ids.find(letter.topic);
     const bool is_earlier = letter.topic_id && id != ids.end() && id->second != *letter.topic_id;
+    if (is_earlier && !letter.is_pointer) fmt::print(io.out, "  origin: an earlier topic of that name\n");
     const char* missing = !letter.is_pointer ? "(null)"
                           : is_earlier ? "(not copied; the original was in an earlier topic of that name)"
                                        : "(not copied)";
     fmt::print(io.out, "  value: {}\n", printable(std::string(record.value.value_or(missing))));
+    if (!letter.output.empty()) fmt::print(io.out, "  output:\n");
+    for (const auto line : std::views::split(letter.output, '\n'))
+      fmt::print(io.out, "    {}\n", printable(std::string(line.begin(), line.end())));
     return Outcome<void>{};
   });
 }

@@ -59,7 +59,7 @@ JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end) 
   if (end.code == kExitNotExecutable || end.code == kExitNoSuchCommand)
     return {remote::Verdict{receipt, JobVerdict::kGiveBack}, cause};
   return {remote::Verdict{receipt, end.code == kExitReject ? JobVerdict::kReject : JobVerdict::kRelease,
-                          std::nullopt, end.last_line.empty() ? cause : end.last_line},
+                          std::nullopt, end.last_line.empty() ? cause : end.last_line, end.tail},
           cause};
 }
 
@@ -93,7 +93,7 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& sourc
     result = {std::nullopt, lost.error().message};
   } else if (is_late) {
     const std::string cause = "the command ran longer than --job-timeout";
-    result = {remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause}, cause};
+    result = {remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause, end.tail}, cause};
   }
   co_return result;
 }

@@ -1,5 +1,6 @@
 #include "client/terminal/job_process.h"
 
+#include "base/utf8.h"
 #include "client/terminal/files.h"
 #include "client/terminal/shell_command.h"
 
@@ -69,6 +70,31 @@ class LastLine {
   std::string last_;
 };
 
+class OutputTail {
+ public:
+  void add(std::string_view bytes) {
+    bytes_ += bytes;
+    cut();
+  }
+  std::string finish() {
+    bytes_ = as_utf8(std::move(bytes_));
+    cut();
+    bytes_.erase(bytes_.find_last_not_of(" \t\r\n") + 1);
+    return std::exchange(bytes_, {});
+  }
+
+ private:
+  // The rest begins with a whole character.
+  void cut() {
+    if (bytes_.size() <= JobProcess::kTailBytesMax) return;
+    std::size_t first = bytes_.size() - JobProcess::kTailBytesMax;
+    for (int skipped = 0; skipped < 3 && (bytes_[first] & 0xc0) == 0x80; ++skipped) ++first;
+    bytes_.erase(0, first);
+  }
+
+  std::string bytes_;
+};
+
 // Runs between fork() and exec(), so it makes only system calls.
 //
 // When one end of a pipe is closed, Linux sends a signal to the owner of the other end. Only the worker keeps the two ends of
@@ -95,6 +121,7 @@ struct JobProcess::Running {
     if (size <= 0) return 0;
     std::string_view rest(buffer.data(), static_cast<std::size_t>(size));
     line.add(rest);
+    tail.add(rest);
     while (!rest.empty()) {
       const ssize_t written = ::write(error_output, rest.data(), rest.size());
       if (written < 0 && errno != EINTR) break;  // nobody reads it, which is no failure of the job
@@ -120,7 +147,8 @@ struct JobProcess::Running {
     int unread = 0;
     if (is_open) ::ioctl(errors.ends[0], FIONREAD, &unread);
     while (unread > 0) unread -= static_cast<int>(std::max<std::size_t>(pass_on(), 1));
-    report({exit.si_code == CLD_EXITED ? exit.si_status : 128 + exit.si_status, line.finish()});
+    report(
+        {exit.si_code == CLD_EXITED ? exit.si_status : 128 + exit.si_status, line.finish(), tail.finish()});
     while (is_open) is_open = pass_on() > 0;
   }
 
@@ -147,6 +175,7 @@ struct JobProcess::Running {
   JobPipe errors;
   int error_output = STDERR_FILENO;
   LastLine line;
+  OutputTail tail;
   siginfo_t exit{};
   std::atomic<int> signal = 0;  // the last one that was sent
 

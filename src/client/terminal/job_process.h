@@ -16,6 +16,7 @@ namespace kontiki::client {
 class JobProcess {
  public:
   static constexpr std::size_t kLineBytesMax = 1000;
+  static constexpr std::size_t kTailBytesMax = 4096;
 
   struct Launch {
     std::string command = {};                 // for /bin/sh
@@ -26,6 +27,8 @@ class JobProcess {
   struct End {
     int code = 0;                // the exit code, or 128 plus the signal that ended the shell
     std::string last_line = {};  // of its standard error, not blank; its first kLineBytesMax bytes
+    std::string tail =
+        {};  // of its standard error, as UTF-8 without the last line feeds; at most kTailBytesMax bytes
   };
   using Ended = std::function<void(End)>;
 

@@ -1,5 +1,6 @@
 // Work queues under /queues, on top of remote/jobs.h. The gateway keeps nothing about a message that is taken, so any
 // broker takes its receipt.
+#include "base/utf8.h"
 #include "cli/units.h"
 #include "gateway/messages/handlers.h"
 #include "kafka/messages/settle_jobs.h"
@@ -130,6 +131,10 @@ Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
   if (const auto text = call.parameter("receipt")) texts.emplace_back(*text);
   std::string reason =
       fields.has("reason") ? std::string(fields.text("reason")) : call.parameter("reason").value_or("");
+  // A letter's reason has 200 bytes. A longer text, such as a stack trace, also becomes its output.
+  constexpr std::size_t kShortReasonBytes = 200;
+  const std::string output =
+      reason.size() > kShortReasonBytes ? short_text(reason, kafka::SettleJobsRequest::kOutputBytesMax) : "";
   reason.resize(std::min(reason.size(), kafka::SettleJobsRequest::kReasonBytesMax));
   co_await check_body(error);
   if (texts.empty() || texts.size() > kReceiptsMax)
@@ -149,7 +154,7 @@ Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
     receipts.insert(*receipt);
   }
   std::vector<Verdict> verdicts;
-  for (const Receipt& receipt : receipts) verdicts.push_back({receipt, kind, ms, reason});
+  for (const Receipt& receipt : receipts) verdicts.push_back({receipt, kind, ms, reason, output});
   co_return verdicts;
 }
 

@@ -17,6 +17,7 @@ namespace kontiki::kafka {
 struct SettleJobsRequest {
   static constexpr std::size_t kVerdictsMax = 10'000;
   static constexpr std::size_t kReasonBytesMax = 1024;
+  static constexpr std::size_t kOutputBytesMax = 4096;
 
   struct Verdict {
     std::int32_t partition_index = 0;
@@ -26,6 +27,7 @@ struct SettleJobsRequest {
     std::int8_t kind = 1;     // 1 accept, 2 release, 3 reject, 4 extend, 5 release at no cost of a try
     std::int32_t ms = -1;     // the new lock, or the wait of a release; -1: as the group or the queue says
     std::string reason = {};  // for a dead letter
+    std::string output = {};  // likewise: the end of the worker's; dropped below feature level 7
 
     friend bool operator==(const Verdict&, const Verdict&) = default;
     template <class V>
@@ -37,6 +39,7 @@ struct SettleJobsRequest {
       v("kind", kind);
       v("ms", ms);
       v("reason", reason);
+      v.tagged("output", output, 0, since(0));
     }
   };
 

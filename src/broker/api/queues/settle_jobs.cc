@@ -29,7 +29,8 @@ ErrorCode check_verdict(const metadata::Topic& topic, const SettleJobsRequest::V
                         verdict.offset >= 0 && verdict.offset <= share::kOffsetMax.value &&
                         verdict.delivery_count > 0 && is_taker(verdict.member_id) &&
                         is_job_time(verdict.ms) &&
-                        verdict.reason.size() <= SettleJobsRequest::kReasonBytesMax;
+                        verdict.reason.size() <= SettleJobsRequest::kReasonBytesMax &&
+                        verdict.output.size() <= SettleJobsRequest::kOutputBytesMax;
   return is_sound ? ErrorCode::kNone : ErrorCode::kInvalidRequest;
 }
 
@@ -39,9 +40,11 @@ void settle_together(const Settling& run, LogId id, SettleJobsRequest& request,
   std::ranges::sort(places, {}, [&](std::size_t place) { return request.verdicts[place].offset; });
   const SettleJobsRequest::Verdict& first = request.verdicts[places.front()];
   share::Verdicts verdicts{first.member_id, static_cast<share::VerdictKind>(first.kind), job_time(first.ms)};
+  const bool keeps_output = run->shard.cluster().level() >= metadata::kLevelMax;
   for (const std::size_t place : places) {
     SettleJobsRequest::Verdict& one = request.verdicts[place];
-    verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason)});
+    verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason),
+                                keeps_output ? std::move(one.output) : std::string()});
   }
   run->add_part();
   run->shard.to_shard(run->shard.shard_of(id),
