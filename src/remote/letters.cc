@@ -2,6 +2,7 @@
 
 #include "kafka/messages/describe_share_records.h"
 #include "metadata/levels.h"
+#include "remote/new_group.h"
 #include "remote/offsets.h"
 #include "remote/reader.h"
 
@@ -74,11 +75,33 @@ Task<> Letters::open() {
   leaves_gaps_ = choice_.looks_at_headers();
   const bool asks_leaders = co_await client_.has_own_apis();
   if (!asks_leaders) co_return co_await skip_done_by_coordinator();
+  co_await check_queue();
   for (const TopicPartition& one : partitions) {
     const auto wanted = std::ranges::equal_range(choice_.ranges, one.partition, {}, &LetterRange::partition);
     const std::vector<LetterRange> ranges(wanted.begin(), wanted.end());
     if (!ranges.empty()) co_await add_open(one, ranges, starts[one]);
   }
+}
+
+// The broker knows whether a queue takes letters. A user who may not ask that cannot move letters either.
+Task<> Letters::check_queue() {
+  const auto rules = co_await rules_of_topic(client_, in_.topic);
+  if (!rules) co_return;
+  skips_jobs_ = !choice_.takes_jobs;
+  kafka::RedriveDeadLettersRequest request;
+  request.topic = in_.topic;
+  request.count_max = 0;
+  request.validate_only = true;
+  const TopicPartition first{in_.topic, 0};
+  const std::string action = fmt::format("look for dead letters in topic '{}'", in_.topic);
+  auto step = [&]() -> Task<> {
+    const auto response = co_await client_.call_leader(first, request, Wait(request.timeout_ms));
+    const std::optional<std::string> reason = response.error_message;
+    co_await check(response.error_code, action, reason);
+  };
+  const Task<> asking = client_.insist(step);
+  Outcome<> asked = co_await attempt(asking);
+  if (!asked && asked.error().code != Code::kForbidden) co_await std::move(asked);
 }
 
 Task<> Letters::add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
@@ -162,6 +185,7 @@ Task<std::vector<Letters::Letter>> Letters::read(std::int64_t count_max) {
     if (record.offset < open_.front().first) continue;
     pass(record.offset + 1);
     kafka::DeadLetter facts = kafka::read_dead_letter(record.headers, record.key || record.value);
+    if (skips_jobs_ && facts.topic.empty()) continue;
     if (choice_.takes(facts)) letters.push_back({&record, std::move(facts)});
   }
   if (place_ == fetched_.records.size()) pass(fetched_.next_offset);
@@ -201,7 +225,7 @@ Task<> Letters::move(const LetterMove& how, std::int64_t count_max) {
   if (open_.empty()) co_return;
   count_max = std::min(count_max, kStepMax);
   std::vector<std::int64_t> offsets;
-  if (choice_.looks_at_headers()) {
+  if (skips_jobs_ || choice_.looks_at_headers()) {
     const std::vector<Letter> letters = co_await read(count_max);
     for (const Letter& letter : letters) offsets.push_back(letter.record->offset);
   } else {

@@ -31,6 +31,7 @@ struct LetterChoice {
   std::string words = {};                  // that the reason or the cause contains
   std::optional<std::string> reason = {};  // the whole reason
   std::optional<std::string> origin = {};  // the topic
+  bool takes_jobs = false;  // also the records of a queue that are no letters, as a move task of SQS does
 
   bool looks_at_headers() const { return !words.empty() || reason || origin; }
   bool takes(const kafka::DeadLetter& letter) const;
@@ -62,7 +63,7 @@ class Letters {
   Letters(const Letters&) = delete;
   Letters& operator=(const Letters&) = delete;
 
-  Task<> open();  // comes first
+  Task<> open();  // comes first; fails for a queue that takes no letters
   bool is_over() const { return open_.empty(); }
   std::int64_t offsets_left() const;  // the letters that no step has passed yet, chosen or not
   // The ranges with which another Letters goes on from here. Empty if it is over.
@@ -80,6 +81,7 @@ class Letters {
  private:
   Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
                   std::int64_t start);
+  Task<> check_queue();
   Task<> skip_done_by_coordinator();
   Task<> ask_to_move(const LetterMove& how, const std::vector<std::int64_t>& offsets);
   Outcome<> refuse_letter(const kafka::RedriveDeadLettersResponse& response);
@@ -94,6 +96,7 @@ class Letters {
   std::size_t place_ = 0;            // in it
   bool takes_gaps_ = true;           // the cluster can finish letters out of their order
   bool leaves_gaps_ = false;         // the choice may pass over open letters
+  bool skips_jobs_ = false;          // the topic is a queue, and may have jobs between the letters
   bool is_prepared_ = false;
   std::int64_t moved_ = 0;
   std::optional<Refusal> refusal_;

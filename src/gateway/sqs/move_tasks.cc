@@ -133,7 +133,7 @@ Task<bool> move_some(Move& move, std::int64_t count) {
                             refused.error == kafka::ErrorCode::kUnknownTopicOrPartition;
   if (!lacks_origin || !move.how.target.empty()) co_await unexpected(moved.error());
   ++move.skipped;
-  remote::LetterChoice rest;
+  remote::LetterChoice rest{.takes_jobs = true};
   for (remote::LetterRange range : ahead) {
     if (range.partition == refused.partition) range.first = std::max(range.first, refused.offset + 1);
     if (range.first <= range.last) rest.ranges.push_back(range);
@@ -230,7 +230,8 @@ Task<json::object> start_move_task(Request& request) {
       co_await invalid("The destination must be another queue, and FIFO only if the source is.");
     move->report.destination = move->how.target = destination.name;
   }
-  move->letters = std::make_unique<remote::Letters>(request.client(), source.name);
+  move->letters = std::make_unique<remote::Letters>(request.client(), source.name,
+                                                    remote::LetterChoice{.takes_jobs = true});
   co_await move->letters->open();
   co_await move->letters->prepare(move->how);
   move->report.handle = fmt::format("{}/{}", source.name, new_uuid(request.now_ms()));

@@ -6,6 +6,7 @@
 
 #include "kafka/messages/redrive_dead_letters.h"
 
+#include "broker/api/queues/letter_kind.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/api/queues/redriven_job.h"
 #include "broker/queue/queues.h"
@@ -59,11 +60,12 @@ std::vector<Offset> open_letters(const share::Window* window, const RecordsToRea
 // One request. Its callbacks own it; its members are used on the connection's shard only.
 class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
  public:
-  RedriveRun(const RequestContext& context, LogId partition, kafka::RedriveDeadLettersRequest request,
-             Respond<kafka::RedriveDeadLettersResponse> respond)
+  RedriveRun(const RequestContext& context, LogId partition, LetterKind kind,
+             kafka::RedriveDeadLettersRequest request, Respond<kafka::RedriveDeadLettersResponse> respond)
       : shard_(context.shard),
         caller_(context.caller),
         partition_(partition),
+        kind_(kind),
         request_(std::move(request)),
         group_(letters_group(shard_.cluster(), request_.topic)),
         deadline_us_(shard_.clock().monotonic_us() + admin_timeout_us(request_.timeout_ms)),
@@ -172,6 +174,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   // Adds letters to the next plan until one does not belong into it.
   void gather() {
     for (; !letters_.empty(); letters_.pop_front()) {
+      if (would_take_job(letters_.front())) return gathered_ > 0 ? commit() : refuse_job();
       if (!request_.drops) {
         const auto added = letters_.front().content.empty() ? fetch_original() : add(letters_.front());
         if (!fetching_.empty()) return;
@@ -182,6 +185,23 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       gathered_end_ = letters_.front().offset + 1;
     }
     gathered_ > 0 ? commit() : read();
+  }
+
+  // A move task of SQS takes all messages of a dead-letter queue to another queue. A record without an origin and
+  // without a target is refused later.
+  bool would_take_job(const Letter& letter) const {
+    if (kind_ == LetterKind::kAnyRecord || !letter.facts.topic.empty()) return false;
+    return request_.drops || (kind_ == LetterKind::kAmongOthers && !request_.target_topic.empty());
+  }
+
+  void refuse_job() {
+    finish(ErrorCode::kInvalidRequest,
+           fmt::format("offset {} of partition {} is a job, and no dead letter{}",
+                       letters_.front().offset.value, request_.partition,
+                       kind_ == LetterKind::kInQueue
+                           ? ""
+                           : fmt::format("; if the topic has only dead letters, set {}=true on it",
+                                         metadata::kTakesDeadLetters)));
   }
 
   // False if it needs another plan.
@@ -195,7 +215,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
                   "its content was not copied, and the message at its offset is newer than the letter"});
     const auto target = target_of(letter, content);
     if (!target) return unexpected(target.error());
-    NewRecord record = job_again(content, target->queue, shard_.dating_ms());
+    NewRecord record = job_again(content, headers_after_redrive(letter.facts, request_.target_topic),
+                                 target->queue, shard_.dating_ms());
     if (records_.empty()) {
       // The headers of the redrive do not count: the topic may have taken the job with no byte to spare.
       const auto codec = codec_that_fits(record, target->batch_bytes_max);
@@ -383,6 +404,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   ShardContext& shard_;
   const CallerRef caller_;
   const LogId partition_;
+  const LetterKind kind_;
   const kafka::RedriveDeadLettersRequest request_;
   const std::string group_;
   const std::int64_t deadline_us_;
@@ -422,7 +444,13 @@ void handle(const RequestContext& context, kafka::RedriveDeadLettersRequest requ
     refusal.error_code = ErrorCode::kInvalidRequest;
     refusal.error_message = "the offsets must rise";
   } else {
-    return std::make_shared<RedriveRun>(context, *partition, std::move(request), std::move(respond))->begin();
+    const metadata::Cluster& cluster = context.shard.cluster();
+    const auto kind = letter_kind(cluster, *cluster.topic(request.topic));
+    if (kind)
+      return std::make_shared<RedriveRun>(context, *partition, *kind, std::move(request), std::move(respond))
+          ->begin();
+    refusal.error_code = ErrorCode::kInvalidRequest;
+    refusal.error_message = kind.error();
   }
   context.shard.count_error(refusal.error_code);
   respond(refusal);

@@ -9,8 +9,14 @@
 
 namespace kontiki::broker {
 
-NewRecord job_again(const RecordBatchView::Record& content, const metadata::QueueSettings& target,
-                    std::int64_t now_ms) {
+LetterHeaders headers_after_redrive(const kafka::DeadLetter& letter, std::string_view target_topic) {
+  if (letter.group.empty() || (!target_topic.empty() && target_topic != letter.topic))
+    return LetterHeaders::kNone;
+  return letter.is_pointer ? LetterHeaders::kAll : LetterHeaders::kEarlier;
+}
+
+NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
+                    const metadata::QueueSettings& target, std::int64_t now_ms) {
   // With its old timestamp, retention might delete it unread.
   NewRecord job(now_ms, content.key, content.value);
   for_each_header(content, [&](const RecordHeader& header) {
@@ -18,7 +24,13 @@ NewRecord job_again(const RecordBatchView::Record& content, const metadata::Queu
     const bool delays = target.rules && (name == kDeliveryTimeHeader || name == kDeliveryDelayHeader);
     const bool expires = target.obeys_ttl() && name == kTtlHeader;
     const bool is_of_redrive = name == kafka::kRedrivesHeader || name == kafka::kRedriveGroupHeader;
-    if (!delays && !expires && !is_of_redrive && !kafka::is_dead_letter_header(name)) job.add(header);
+    if (delays || expires || is_of_redrive ||
+        (kept == LetterHeaders::kNone && kafka::is_dead_letter_header(name)))
+      return;
+    if (kept == LetterHeaders::kAll || !name.starts_with(kafka::kShareLetterPrefix))
+      job.add(header);
+    else if (const auto earlier = kafka::from_earlier_header(name))
+      job.add({*earlier, header.value});
   });
   return job;
 }

@@ -1,6 +1,7 @@
 // The record that a redrive makes of a dead letter, and the batch for a large one. Pure.
 #pragma once
 
+#include "kafka/dead_letter.h"
 #include "metadata/topic_configs.h"
 #include "model/record_headers.h"
 
@@ -11,10 +12,20 @@
 
 namespace kontiki::broker {
 
-// The letter's content as a new job of `target`: it has neither the letter's headers, nor those by which `target` would
-// delay it or let it expire once more.
-NewRecord job_again(const RecordBatchView::Record& content, const metadata::QueueSettings& target,
-                    std::int64_t now_ms);
+// Which headers of dead letters a job keeps. A record that returns to its place may have been a letter there, and then
+// is that letter again.
+enum class LetterHeaders : std::uint8_t {
+  kNone,
+  kEarlier,  // the content is a share group's copy: those that the record had before it was copied
+  kAll,      // the content is the original itself
+};
+// `target_topic` is empty for the letter's own.
+LetterHeaders headers_after_redrive(const kafka::DeadLetter& letter, std::string_view target_topic);
+
+// The letter's content as a new job of `target`. It lacks the headers by which `target` would delay it or let it expire
+// once more.
+NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
+                    const metadata::QueueSettings& target, std::int64_t now_ms);
 // Adds the number of this redrive, and the only group that may get the job, unless `group` is empty.
 void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, std::string_view group);
 

@@ -1,0 +1,36 @@
+#include "broker/api/queues/letter_kind.h"
+
+#include "kafka/dead_letter.h"
+#include "metadata/queues.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+namespace kontiki::broker {
+
+Result<LetterKind, std::string> letter_kind(const metadata::Cluster& cluster, const metadata::Topic& topic) {
+  using metadata::topic_config_value;
+  const bool takes_letters = topic_config_value(topic.configs, metadata::kTakesDeadLetters) == "true";
+  if (!metadata::is_queue(topic.configs)) {
+    const std::string own_group = kafka::redrive_group(topic.name);
+    const bool has_jobs = !topic_config_value(topic.configs, metadata::kDeliveryTopic).empty() ||
+                          std::ranges::any_of(cluster.holds_of(topic.id),
+                                              [&](const auto& hold) { return hold.first != own_group; });
+    return has_jobs && !takes_letters ? LetterKind::kAmongOthers : LetterKind::kAnyRecord;
+  }
+  // A queue that was deleted and made anew takes the letters of another queue without the setting.
+  const auto sends_here = [&](const auto& other) {
+    return metadata::is_queue(other.second.configs) &&
+           topic_config_value(other.second.configs, metadata::kQueueDeadLetters) == topic.name;
+  };
+  if (takes_letters || std::ranges::any_of(cluster.topics(), sends_here)) return LetterKind::kInQueue;
+  const std::string_view letters = topic_config_value(topic.configs, metadata::kQueueDeadLetters);
+  return unexpected(fmt::format("'{}' is a queue of jobs, and {}", topic.name,
+                                letters.empty() ? std::string("keeps no dead letters")
+                                                : fmt::format("its dead letters are in '{}'", letters)));
+}
+
+}  // namespace kontiki::broker
