@@ -36,8 +36,10 @@ const std::vector<TopicConfig>& group_table() {
                   "A member with group.protocol=consumer that sends no heartbeat for this long is removed."),
       {.name = "errors.deadletterqueue.copy.record.enable",
        .type = ConfigType::kBoolean,
-       .default_value = "false",
-       .documentation = "Whether a dead letter has the key, value and headers of its record."},
+       .default_value = "true",
+       .documentation =
+           "Whether a dead letter has the key, value and headers of its record. It always has them "
+           "if the record's topic has its own retention, is compacted, or takes dead letters."},
       {.name = kDeadLetterTopic,
        .type = ConfigType::kString,
        .default_value = "",

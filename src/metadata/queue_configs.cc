@@ -47,7 +47,8 @@ std::span<const TopicConfig> settings_of_queues() {
       {.name = "retention.unfinished",
        .type = ConfigType::kBoolean,
        .default_value = "false",
-       .documentation = "Whether retention stops at the first record that a share group has not finished."},
+       .documentation = "Whether retention stops at the first record that a share group has not finished, "
+                        "and at the first open dead letter. The default of a dead-letter topic is true."},
   };
   return kSettings;
 }

@@ -470,7 +470,9 @@ TopicSettings topic_settings(const Configs& configs) {
           .min_cleanable_dirty_ratio = share("min.cleanable.dirty.ratio"),
           .queue = {.delivery_topic = std::string(readable(kDeliveryTopic)),
                     .has_ttl = readable("record.ttl.enable") == "true",
-                    .keeps_unfinished = readable("retention.unfinished") == "true",
+                    .keeps_unfinished =
+                        readable(configs.contains("retention.unfinished") ? "retention.unfinished"
+                                                                          : kTakesDeadLetters) == "true",
                     .retention_finished_ms = kept_ms("retention.finished.ms"),
                     .rules = rules}};
 }

@@ -260,7 +260,7 @@ class DeadLetters(HttpQueue):
         self.letters = "dlq." + self.name
         self.topics.append(self.letters)
         self.rejected, self.sent_back = set(), 0
-        self.create_topic(self.letters, "errors.deadletterqueue.group.enable=true")
+        self.create_topic(self.letters, "errors.deadletterqueue.group.enable=true segment.bytes=1048576")
         self.set_group(f"errors.deadletterqueue.topic.name={self.letters}",
                        f"errors.deadletterqueue.copy.record.enable={str(self.keeps_copies).lower()}")
 
@@ -275,7 +275,10 @@ class DeadLetters(HttpQueue):
 
     def begin(self, records):
         self.write(records)
-        wait_until("all have a letter", lambda: self.got.update(self.work()) or self.open_letters() == len(records),
+        self.hold(len(records))
+
+    def hold(self, count):
+        wait_until("all have a letter", lambda: self.got.update(self.work()) or self.open_letters() == count,
                    HANG_SECONDS, POLL_SECONDS)
 
     def read(self):
@@ -294,6 +297,41 @@ class PointingLetters(DeadLetters):
     """The same with letters that only point to their records."""
     keeps_copies = False
     needs_original = True
+
+
+class SecondLetters(DeadLetters):
+    """A second group reads the letters and rejects them, too. The first letters are dropped then, so a job returns
+    from its second letter, by two redrives."""
+
+    def create(self, partitions=2, settings=""):
+        super().create(partitions, settings)
+        self.second, self.last_letters = f"/queues/{self.letters}/{self.name}-retry", self.letters + "-again"
+        self.topics.append(self.last_letters)
+        self.taken_letters, self.failed_again = [], 0
+        self.create_topic(self.last_letters, "errors.deadletterqueue.group.enable=true")
+        self.admin.do(f"group alter {self.name}-retry --set share.auto.offset.reset=earliest --set "
+                      f"share.record.lock.duration.ms=10m --set errors.deadletterqueue.topic.name={self.last_letters}")
+
+    def finish_letters(self, command, verdict, letters):
+        for partition in {one["partition"] for one in letters}:
+            offsets = " ".join(f"--offset {one['offset']}" for one in letters if one["partition"] == partition)
+            self.user.do(f"dlq {command} {self.letters} -p {partition} {offsets}")
+        if letters:
+            self.user.request("POST", f"{self.second}/{verdict}", {"receipts": [one["receipt"] for one in letters]})
+
+    def read(self):
+        if not self.taken_letters:
+            status, answer = self.user.http.ask("POST", self.second + "/take?max=1000&wait=200ms")
+            self.taken_letters = answer["messages"] if is_served(self, status, answer) else []
+        back = [one for one in self.taken_letters if any(h["name"] == "__dlq.redrives" for h in one["headers"])]
+        new = [one for one in self.taken_letters if one not in back]
+        self.finish_letters("redrive --rate 100000", "accept", back)
+        self.finish_letters("drop", "reject", new)
+        self.taken_letters = []
+        self.failed_again += len(new)
+        if self.sent_back < self.failed_again:
+            self.sent_back += self.user.ask(f"dlq redrive {self.last_letters} --rate 100000")["messages"]
+        return self.work()
 
 
 class Backup(Way):
@@ -318,4 +356,5 @@ class Backup(Way):
 ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Commands, "follower": Follower,
         "http-consumer": HttpConsumer, "http-queue": HttpQueue, "queue": NamedQueue, "sqs": Sqs, "fifo": SqsFifo,
         "stream": Stream, "delay": Delay,
-        "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "backup": Backup}
+        "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "second-letters": SecondLetters,
+        "backup": Backup}

@@ -54,6 +54,9 @@ class Way:
         """Writes the records, and takes them as far as they can go without being finished."""
         self.write(records)
 
+    def hold(self, count):
+        """Takes so many messages, which are written already, to another topic in which they wait."""
+
     def read(self):
         """Finishes some messages and returns their values. It starts a reader if none runs, which then stays."""
         raise NotImplementedError

@@ -1,5 +1,6 @@
 """Retention removes messages at a reader's position. The reader goes on with the oldest that is left. A queue with
-retention.unfinished=true and a delayed message lose nothing, and a queue gives its room back once it is done."""
+retention.unfinished=true, a delayed message and an open dead letter lose nothing, and a queue gives its room back once
+it is done."""
 import unittest
 
 from _table import Column  # first: it finds the helpers of tests/process
@@ -17,8 +18,7 @@ class Retention(Column):
 
     def limit(self, way, size):
         for topic in way.topics:
-            if not topic.startswith("dlq."):
-                self.admin.do(f"topic alter {topic} --set retention.bytes={size}")
+            self.admin.do(f"topic alter {topic} --set retention.bytes={size}")
 
     def cell(self, way):
         way.create(partitions=1, settings=f"segment.bytes={MIB} retention.unfinished={str(way.is_queue).lower()}")
@@ -27,9 +27,11 @@ class Retention(Column):
         backlog = way.records("backlog", 32, padding=100_000)
         way.feed(self.admin.producer(batch_size=MIB // 4), backlog)
         wait_until("the topic has the backlog", lambda: way.due <= set(self.admin.values(way.topic)), HANG_SECONDS, 0.5)
+        if way.needs_original:
+            self.limit(way, MIB)  # from now on, the letters are copies
+        way.hold(len(backlog))
         yield self.restart_nodes  # that moves the messages to segments; retention spares the WAL for a minute
-        if not way.needs_original:  # retention keeps a record only until it has its letter
-            self.limit(way, MIB)
+        self.limit(way, MIB)
         if not way.is_queue:
             self.wait_for_retention(way, beyond=6)
             self.limit(way, -1)

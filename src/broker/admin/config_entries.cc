@@ -210,6 +210,8 @@ ConfigEntries entries_of(std::span<const metadata::TopicConfig> table, const met
       inherited.value = metadata::key_partitioner_of(configs);
       set = configs.end();
     }
+    if (config.name == "retention.unfinished")
+      inherited.value = metadata::topic_config_value(configs, metadata::kTakesDeadLetters);
     const auto source = set == configs.end() ? inherited.source : own;
     kafka::DescribeConfigsResponse::Config entry;
     entry.name = config.name;

@@ -19,6 +19,18 @@ namespace {
 constexpr std::size_t kScheduledAtOnce = 16'384;  // records
 constexpr std::int64_t kLettersAtOnce = 4'096;
 
+// A letter that only points to its record would lose its content to these settings of the record's topic. The letter of
+// a letter would lose its origin.
+bool needs_copied_letters(const metadata::Configs& configs) {
+  using metadata::topic_config_value;
+  const auto limits_own = [&](const char* name) {
+    return configs.contains(name) && topic_config_value(configs, name) != "-1";
+  };
+  return limits_own("retention.ms") || limits_own("retention.bytes") || limits_own("retention.finished.ms") ||
+         topic_config_value(configs, "cleanup.policy").contains("compact") ||
+         topic_config_value(configs, metadata::kTakesDeadLetters) == "true";
+}
+
 }  // namespace
 
 // Only the leader unpacks batches and reads the clock. The other replicas get the due times by a command.
@@ -213,7 +225,9 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
   Move& move = moves_.emplace_back();
   move.plan.target = target->partition;
   move.plan.group = last_group_ = group;
-  move.plan.copies_records = settings_of(group).copies_dead_letters;
+  const auto source = shard_.cluster().partition(host_.id());
+  move.plan.copies_records =
+      settings_of(group).copies_dead_letters || (source && needs_copied_letters(source->topic->configs));
   std::int64_t left = kLettersAtOnce;
   for (const Offset first : window.archiving()) {
     const share::Window::Range& range = window.ranges().at(first);

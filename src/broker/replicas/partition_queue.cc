@@ -4,6 +4,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
+#include "kafka/dead_letter.h"
 
 #include <algorithm>
 
@@ -63,6 +64,12 @@ Offset PartitionHost::unfinished_from() const {
   // A group that reads the topic has finished nothing before its window is committed.
   for (const auto& [group, hold] : holds())
     if (partition_.share_groups().find(group) == nullptr) unfinished = Offset(0);
+  if (!rare_->queue.keeps_unfinished || rare_->queue.rules) return unfinished;
+  // All letters are open until the first redrive or drop makes their group, whatever other groups have read.
+  const auto ref = shard_.cluster().partition(id_);
+  if (ref && metadata::topic_config_value(ref->topic->configs, metadata::kTakesDeadLetters) == "true" &&
+      partition_.share_groups().find(kafka::redrive_group(ref->topic->name)) == nullptr)
+    unfinished = Offset(0);
   return unfinished;
 }
 

@@ -25,7 +25,7 @@ Outcome<void> alter_group(Io& io, Session& session, const GroupAlterOptions& opt
     return failed(ExitCode::kUsage, "nothing to change; give --set NAME=VALUE or --unset NAME");
   if (changes.size() != options.set.size() + options.unset.size())
     return failed(ExitCode::kUsage, "a setting is given more than once");
-  // By Kafka's default a dead letter only points to its record, which retention may delete.
+  // By the default of Kafka and of older brokers, a dead letter only points to its record, which retention may delete.
   if (const auto topic = changes.find("errors.deadletterqueue.topic.name");
       topic != changes.end() && topic->second)
     changes.try_emplace("errors.deadletterqueue.copy.record.enable", "true");

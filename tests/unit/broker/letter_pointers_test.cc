@@ -48,6 +48,7 @@ class LetterPointersTest : public QueuesTest {
 
 TEST_F(LetterPointersTest, ALetterIsRefusedOnceItsTopicIsAnotherOne) {
   set("errors.deadletterqueue.topic.name", kOut);
+  set("errors.deadletterqueue.copy.record.enable", "false");
   const NewRecord older_than_the_letter = record("payment");
   send({record("a")});
   ShareClient a = member("a");

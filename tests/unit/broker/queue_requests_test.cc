@@ -185,6 +185,7 @@ TEST_F(QueueRequestsTest, LettersGoBackOnceThoughTwoRequestsTakeThem) {
 
 TEST_F(QueueRequestsTest, TheNextLeaderFinishesARedriveOfLettersThatOnlyPointToRecords) {
   set("errors.deadletterqueue.topic.name", kOut);
+  set("errors.deadletterqueue.copy.record.enable", "false");
   reject({record("a", "trace", "7")});
   lead_letters_elsewhere();
   TestClient client = at_letters();
@@ -201,6 +202,7 @@ TEST_F(QueueRequestsTest, TheNextLeaderFinishesARedriveOfLettersThatOnlyPointToR
 
 TEST_F(QueueRequestsTest, ALetterThatCannotGoBackStopsTheRedriveThere) {
   set("errors.deadletterqueue.topic.name", kOut);
+  set("errors.deadletterqueue.copy.record.enable", "false");
   std::string noise;  // that no codec makes smaller
   for (Prng prng(1); noise.size() < 2'000;) noise += static_cast<char>(prng.next());
   reject({record("a"), record("b"), record(noise)});

@@ -34,6 +34,7 @@ TEST_F(QueuesTest, BackOffDoublesBlocksNothingAndSurvivesTheLeader) {
 
 TEST_F(QueuesTest, RejectedAndUsedUpRecordsBecomeDeadLetters) {
   set("errors.deadletterqueue.topic.name", kOut);
+  set("errors.deadletterqueue.copy.record.enable", "false");
   set("share.delivery.count.limit", "2");
   send({record("a"), record("b", "trace", "7")});
   ShareClient a = member("a");
@@ -73,6 +74,7 @@ TEST_F(QueuesTest, TheBrokersMayCreateTheTopicForDeadLetters) {
   EXPECT_EQ(alter(kGroups, topic, "dlq.no name"), ErrorCode::kInvalidConfig);
   EXPECT_EQ(alter(kGroups, topic, "other"), ErrorCode::kInvalidConfig);
   set(topic, kOut);
+  set("errors.deadletterqueue.copy.record.enable", "false");
   EXPECT_EQ(world.broker(0).shard(0).cluster().topic(kOut), nullptr) << "no letter needs it yet";
   send({record("a")});
   ShareClient a = member("a");
