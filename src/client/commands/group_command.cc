@@ -4,10 +4,10 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/group_records.h"
 #include "client/commands/reset_offsets.h"
+#include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "kafka/dead_letter.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -199,23 +199,16 @@ Outcome<void> describe_groups(Io& io, Session& session, const GroupOptions& opti
 
 // The group of a redrive is the only record of which letters are done.
 Outcome<void> warn_of_returning_letters(Io& io, Session& session, const std::string& group) {
-  const std::string topic = group.substr(kafka::kRedriveGroupPrefix.size());
-  if (const auto exists = session.topic(topic); !exists && exists.error().code == ExitCode::kNotFound)
-    return {};
-  fmt::print(
-      io.err,
-      "kontiki: warning: without the group {}, all dead letters of topic '{}' that were sent back or dropped wait again, "
-      "and the next `kontiki dlq redrive` sends them a second time\n",
-      printable(group), printable(topic));
-  if (!may_ask(io)) return {};
+  const auto warning =
+      session.wait(remote::group_warning(session.client(), group, remote::GroupChange::kDelete));
+  if (!print_warning(io, warning) || !may_ask(io)) return {};
   fmt::print(io.err, "delete it? [y/N] ");
   return await_yes(io);
 }
 
 Outcome<void> delete_groups(Io& io, Session& session, const GroupOptions& options) {
   for (const std::string& name : options.names)
-    if (name.starts_with(kafka::kRedriveGroupPrefix))
-      if (auto warned = warn_of_returning_letters(io, session, name); !warned) return warned;
+    if (auto warned = warn_of_returning_letters(io, session, name); !warned) return warned;
   Outcome<void> outcome = confirm(io, fmt::format("delete group {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {

@@ -6,6 +6,7 @@
 #include "client/commands/queue_flags.h"
 #include "client/commands/queue_rule_text.h"
 #include "client/commands/queue_work.h"
+#include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "remote/queue_json.h"
@@ -64,9 +65,10 @@ Outcome<void> run_queue_create(Io& io, Session& session, const QueueOptions& opt
   const auto change = options.flags.change();
   if (!change) return unexpected(change.error());
   const remote::NewQueue wanted{options.name, *change, options.replication_factor, options.adopts};
-  return print_change(
-      io, run_on_queue(session, remote::create_queue(session.client(), wanted), "create", options), "created",
-      options.json);
+  const auto warning = session.wait(remote::new_queue_warning(session.client(), wanted));
+  const auto queue = run_on_queue(session, remote::create_queue(session.client(), wanted), "create", options);
+  if (queue) print_warning(io, warning);
+  return print_change(io, queue, "created", options.json);
 }
 
 Outcome<void> run_queue_alter(Io& io, Session& session, const QueueOptions& options) {

@@ -1,6 +1,7 @@
 #include "client/commands/reset_offsets.h"
 
 #include "client/commands/common_flags.h"
+#include "client/commands/warn.h"
 #include "client/connection/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
@@ -118,6 +119,9 @@ Outcome<void> run_reset_offsets(Io& io, Session& session, const ResetOptions& op
     if (!planned) return unexpected(planned.error());
     for (Reset& reset : *planned) resets.push_back(std::move(reset));
   }
+  if (group->is_share())
+    print_warning(
+        io, session.wait(remote::group_warning(session.client(), options.group, remote::GroupChange::kMove)));
   if (!options.dry_run) {
     remote::GroupOffsets offsets;
     for (const Reset& reset : resets) offsets[{reset.topic, reset.partition}].offset = reset.after;

@@ -5,10 +5,10 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/reassignments.h"
 #include "client/commands/topic_alter.h"
+#include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "remote/offsets.h"
-#include "remote/queues.h"
 #include "remote/settings.h"
 
 #include <fmt/format.h>
@@ -153,12 +153,8 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
 
 Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& options) {
   for (const std::string& name : options.names)
-    if (session.wait(remote::find_queue(session.client(), name)))
-      fmt::print(
-          io.err,
-          "kontiki: warning: {0} is a queue. Its unfinished jobs are deleted, and its group and dead letters "
-          "stay. `kontiki queue delete` checks the jobs, and deletes all three parts.\n",
-          name);
+    print_warning(io,
+                  session.wait(remote::topic_warning(session.client(), name, remote::TopicChange::kDelete)));
   Outcome<void> outcome = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {

@@ -1,6 +1,7 @@
 // `kontiki topic trim`: deletes the oldest messages of a topic.
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
+#include "client/commands/warn.h"
 #include "client/connection/offsets.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
@@ -101,6 +102,9 @@ Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
   const auto waiting = waiting_among(session, options.topic, *ranges);
   if (!waiting) return unexpected(waiting.error());
   if (*waiting > 0) messages += fmt::format(", up to {} of them not yet due", *waiting);
+  if (total > 0)
+    print_warning(
+        io, session.wait(remote::topic_warning(session.client(), options.topic, remote::TopicChange::kTrim)));
   if (!options.dry_run) {
     if (auto confirmed = confirm(io, "delete " + messages); !confirmed) return confirmed;
     if (auto done = delete_ranges(session, options.topic, *ranges, "delete " + messages); !done) return done;

@@ -3,6 +3,7 @@
 #include "gateway/admin/history.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
+#include "gateway/admin/warned.h"
 #include "gateway/messages/span.h"
 #include "remote/groups.h"
 
@@ -124,8 +125,10 @@ Task<Answer> show_group(Call& call, History& history) {
 
 Task<Answer> remove_group(Call& call) {
   const std::string name = co_await call.required("name");
+  const std::string warning =
+      co_await remote::group_warning(*call.client, name, remote::GroupChange::kDelete);
   co_await delete_group(*call.client, name);
-  co_return Answer(json::object());
+  co_return Answer(warned(json::object(), warning));
 }
 
 Task<Answer> rewind_group(Call& call) {
@@ -151,12 +154,15 @@ Task<Answer> rewind_group(Call& call) {
                                  {"offset", number_json(group.offsets[one].offset)},
                                  {"new_offset", offset}});
   }
+  std::string warning;
+  if (group.is_share())
+    warning = co_await remote::group_warning(*call.client, name, remote::GroupChange::kMove);
   if (!call.is_dry_run) {
     if (!group.members.empty())
       co_await check(kafka::ErrorCode::kNonEmptyGroup, "move the offsets of the group");
     co_await move_offsets(*call.client, name, group.is_share(), moved);
   }
-  co_return Answer(json::object{{"partitions", std::move(shown)}});
+  co_return Answer(warned(json::object{{"partitions", std::move(shown)}}, warning));
 }
 
 }  // namespace

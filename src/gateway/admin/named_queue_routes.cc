@@ -1,6 +1,7 @@
 // Queues: their list and counts; making, changing, purging, pausing and deleting them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
+#include "gateway/admin/warned.h"
 #include "remote/queue_json.h"
 
 #include <fmt/format.h>
@@ -55,8 +56,9 @@ Task<Answer> make_queue(Call& call) {
     wanted.replication_factor = static_cast<std::int16_t>(fields.number("replication_factor", 1, INT16_MAX));
   co_await check_body(error);
   call.change = json_text(body);
+  const std::string warning = co_await remote::new_queue_warning(*call.client, wanted);
   const remote::Queue queue = co_await remote::create_queue(*call.client, wanted);
-  co_return Answer(remote::queue_json(queue));
+  co_return Answer(warned(remote::queue_json(queue), warning));
 }
 
 Task<Answer> change_queue(Call& call) {

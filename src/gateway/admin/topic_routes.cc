@@ -3,6 +3,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
+#include "gateway/admin/warned.h"
 #include "remote/offsets.h"
 #include "remote/removal.h"
 #include "remote/settings.h"
@@ -136,8 +137,10 @@ Task<Answer> make_topic(Call& call) {
 }
 
 Task<Answer> remove_topic(Call& call) {
+  const std::string warning =
+      co_await remote::topic_warning(*call.client, call.arguments[0], remote::TopicChange::kDelete);
   co_await delete_topic(*call.client, call.arguments[0]);
-  co_return Answer(json::object());
+  co_return Answer(warned(json::object(), warning));
 }
 
 Task<Answer> show_settings(Call& call) {

@@ -4,6 +4,7 @@
 
 #include "kafka/messages/create_topics.h"
 
+#include "base/log.h"
 #include "broker/admin/admin_timeout.h"
 #include "broker/admin/config_entries.h"
 #include "broker/admin/topic_plan.h"
@@ -12,6 +13,7 @@
 #include "broker/api/topics/topic_rights.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/leader_wait.h"
+#include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
 #include <map>
@@ -72,6 +74,18 @@ void create(const PendingTopics& run, std::size_t place, metadata::CommandBody c
   });
 }
 
+// Kafka's answer has no room for a warning.
+void warn_of_older_letters(const metadata::Cluster& cluster, const metadata::CreateTopic& topic) {
+  const std::string own = metadata::own_dead_letter_topic(topic.name);
+  if (!metadata::is_queue(topic.configs) || cluster.topic(own) == nullptr ||
+      metadata::topic_config_value(topic.configs, metadata::kQueueDeadLetters) != own)
+    return;
+  log(LogLevel::kWarning,
+      "The new queue {0} takes over the topic {1}. A redrive sends the dead letters of an earlier topic named "
+      "{0} into the queue. `kontiki dlq list {1}` counts them.",
+      topic.name, own);
+}
+
 // Names that stand in the request more than once: none of them is created.
 std::set<std::string> repeated(const std::vector<WantedTopics>& topics) {
   std::set<std::string> seen;
@@ -113,6 +127,7 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
     }
     // Nothing in the plan changes when it is carried out.
     succeed(made, *plan, shard.options());
+    if (!request.validate_only) warn_of_older_letters(shard.cluster(), *plan);
     if (!request.validate_only) commands.emplace(run->response.topics.size() - 1, std::move(*command));
   }
   for (auto& [place, command] : commands) create(run, place, std::move(command), timeout_us);

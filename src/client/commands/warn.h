@@ -1,0 +1,21 @@
+// Prints a sentence of remote/warnings.h.
+#pragma once
+
+#include "base/printable.h"
+#include "client/connection/session.h"
+#include "remote/warnings.h"
+
+#include <fmt/format.h>
+
+#include <string>
+
+namespace kontiki::client {
+
+// Returns whether there was a warning.
+inline bool print_warning(Io& io, const tasks::Outcome<std::string>& warning) {
+  if (!warning || warning->empty()) return false;
+  fmt::print(io.err, "kontiki: warning: {}\n", kontiki::printable(*warning));
+  return true;
+}
+
+}  // namespace kontiki::client
