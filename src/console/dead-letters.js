@@ -57,6 +57,7 @@ export async function allowedReasons(topic, reasons, signal) {
  * @param {() => void} done
  */
 export function reasonButtons(topic, one, allowed, done) {
+  if (one.is_rest) return actions(); // no request can choose just these
   return actions(
     allowed.redrive.includes(one) && button("Redrive", () => handle(topic, "redrive", one, done), "small"),
     allowed.drop.includes(one) && button("Drop", () => handle(topic, "drop", one, done), "small danger"),

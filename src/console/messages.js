@@ -56,23 +56,39 @@ function searchForm(query, submit) {
       field("Offset", input("offset", { type: "number", min: 0, required: true, ...kept("offset") })),
     ),
     field("Partition", input("partition", { type: "number", min: 0, placeholder: "all", ...kept("partition") })),
+    field("Text anywhere", input("text", { "aria-keyshortcuts": "/", ...kept("text") })),
     field("Key contains", input("key", kept("key"))),
-    field("Value contains", input("text", { "aria-keyshortcuts": "/", ...kept("text") })),
+    field("Value contains", input("value", kept("value"))),
     field("Header contains", input("header", { placeholder: "name: value", ...kept("header") })),
     h("button", { class: "primary" }, "Search"),
   );
 }
 
 /** @param {Values} values */
-function queryOf({ from, time, until, offset, partition, key, text, header }) {
+function queryOf({ from, time, until, offset, partition, key, value, text, header }) {
   return {
     from: time ? apiTime(time) : (offset ?? from),
     until: until && apiTime(until),
     partition,
     key,
+    value,
     text,
     header,
   };
+}
+
+/** The broker's rules of a search, for the messages of a stream. @param {Message} message @param {Values} wanted */
+function isWanted(message, wanted) {
+  const textOf = (/** @type {{value?: string | null, value_base64?: string}} */ one) =>
+    one.value ?? atob(one.value_base64 ?? "");
+  const key = message.key ?? atob(message.key_base64 ?? "");
+  const value = textOf(message);
+  return (
+    key.includes(wanted.key) &&
+    value.includes(wanted.value) &&
+    [key, value, ...message.headers.map(textOf)].some((one) => one.includes(wanted.text)) &&
+    (wanted.header === "" || message.headers.some((one) => `${one.name}: ${textOf(one)}`.includes(wanted.header)))
+  );
 }
 
 /** The newest of the messages that fit the bounds of a live table. @param {Message[]} messages newest first */
@@ -207,14 +223,9 @@ class Messages {
   }
 
   #follow() {
-    const { partition, key, text, header } = valuesOf(this.form);
-    const matches = (/** @type {Message} */ one) =>
-      (one.key ?? atob(one.key_base64 ?? "")).includes(key) &&
-      (text === "" || (one.value ?? atob(one.value_base64 ?? "")).includes(text)) &&
-      (header === "" ||
-        one.headers.some(({ name, value, value_base64 }) =>
-          `${name}: ${value ?? atob(value_base64 ?? "")}`.includes(header),
-        ));
+    const wanted = valuesOf(this.form);
+    const { partition } = wanted;
+    const matches = (/** @type {Message} */ one) => isWanted(one, wanted);
     let arrived = 0;
     let timer = 0;
     this.#held = [];

@@ -132,6 +132,8 @@ function rules(queue) {
     muted(
       link(routes.topic(queue.name), "Browse the jobs"),
       " · ",
+      link(routes.queue("waiting", queue.name), "Delayed jobs"),
+      " · ",
       link(routes.topic(queue.name, "settings"), "Settings"),
     ),
     h(

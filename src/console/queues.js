@@ -8,7 +8,7 @@ import { routes } from "./page.js";
 import { Rates } from "./rates.js";
 import { badge, changeButton, heading, link, muted, table } from "./widgets.js";
 
-/** @import {Queue, Queues} from "#api" */
+/** @import {Queue, Queues, Warned} from "#api" */
 
 /**
  * The jobs that have left the queue since it began, in any way.
@@ -34,13 +34,14 @@ function createQueue(done) {
     ],
     action: "Create",
     change: async ({ name, tries, lock, ordered }) => {
-      await send("POST", "api/queues", {
+      /** @type {Warned} */
+      const { warning = "" } = await send("POST", "api/queues", {
         name,
         tries: Number(tries) || undefined,
         lock_ms: Number(lock) * 1000 || undefined,
         ordered: ordered !== undefined,
       });
-      return `The queue ${name} is created.`;
+      return `The queue ${name} is created. ${warning}`;
     },
     done,
   });

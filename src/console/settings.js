@@ -5,7 +5,7 @@ import { SIZE_UNITS, TIME_UNITS, count, plural } from "./format.js";
 import { ask, field, fieldRow, input, select } from "./forms.js";
 import { actions, changeButton, notice, section, table } from "./widgets.js";
 
-/** @import {Setting, Settings, SettingsEffect} from "#api" */
+/** @import {Setting, Settings, SettingsEffect, Warned} from "#api" */
 /** @import {Values} from "./forms.js" */
 
 const LONG_MAX = "9223372036854775807";
@@ -113,8 +113,9 @@ function deleteTopic(topic) {
     destroys: true,
     change: async ({ name }) => {
       if (name !== topic) throw new Error(`The name differs. Type ${topic} to delete this topic.`);
-      await send("DELETE", topicPath(topic));
-      return `The topic ${topic} is deleted.`;
+      /** @type {Warned} */
+      const { warning = "" } = await send("DELETE", topicPath(topic));
+      return `The topic ${topic} is deleted. ${warning}`;
     },
     done: () => location.assign("#/topics"),
   });

@@ -4,7 +4,7 @@ import { h, replace } from "./dom.js";
 import { bytes, count } from "./format.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
-import { heading, link, table } from "./widgets.js";
+import { heading, link, muted, table } from "./widgets.js";
 
 /** @import {Topic, Topics} from "#api" */
 
@@ -20,7 +20,9 @@ const KINDS = {
   waiting: {
     title: "Delayed messages",
     counted: "Not due yet",
-    purpose: "A topic with delivery.topic holds each message until it is due, and then copies it to that topic.",
+    purpose:
+      "A queue holds a delayed job until it is due. " +
+      "A topic with delivery.topic does so with each message, and then copies it to that topic.",
     command: "kontiki topic create orders-later -c delivery.topic=orders",
   },
 };
@@ -32,7 +34,8 @@ export function show(page) {
   const target = {
     title: "Delivers to",
     kind: "wide",
-    cell: (/** @type {Topic} */ { delivery_topic: name }) => name && link(routes.topic(name), name),
+    cell: (/** @type {Topic} */ { delivery_topic: name }) =>
+      name ? link(routes.topic(name), name) : muted("its workers"),
   };
   const list = pagedList(page, "Filter topics", async (slice, signal, order) => {
     /** @type {Topics} */

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <map>
+#include <optional>
 #include <utility>
 
 namespace kontiki::gateway {
@@ -20,8 +21,10 @@ constexpr std::size_t kExamplesBytesMax = 4u << 20;  // of all; further letters 
 class Reasons {
  public:
   void add(const records::RecordView& record, const kafka::DeadLetter& letter) {
+    // The further reasons keep their origin, which tells whether the user may send them back.
     Key key{letter.reason, letter.topic};
-    if (all_.size() >= kReasonsMax && !all_.contains(key)) key = {"(further reasons)", ""};
+    if (all_.size() >= kReasonsMax && !all_.contains(key)) key.first.reset();
+    if (all_.size() >= 2 * kReasonsMax && !all_.contains(key)) key.second.clear();
     Reason& reason = all_[key];
     if (++reason.count <= kExamplesMax && examples_bytes_ < kExamplesBytesMax) {
       examples_bytes_ += shown_bytes(record, false);
@@ -36,7 +39,8 @@ class Reasons {
     std::multimap<std::size_t, json::object, std::greater<>> by_count;
     for (auto& [key, reason] : all_)
       by_count.emplace(reason.count,
-                       json::object{{"reason", key.first},
+                       json::object{{"reason", key.first.value_or("(further reasons)")},
+                                    {"is_rest", !key.first},
                                     {"topic", key.second.empty() ? json::value() : json::value(key.second)},
                                     {"count", reason.count},
                                     {"examples", std::move(reason.examples)}});
@@ -48,7 +52,7 @@ class Reasons {
   }
 
  private:
-  using Key = std::pair<std::string, std::string>;  // reason, topic of origin
+  using Key = std::pair<std::optional<std::string>, std::string>;  // reason (none: the rest), topic of origin
   struct Reason {
     std::size_t count = 0;
     json::array examples;

@@ -6,6 +6,7 @@
 #include "broker/cluster/cluster_view.h"
 #include "kafka/dead_letter.h"
 #include "metadata/names.h"
+#include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
@@ -85,7 +86,9 @@ TopicSurvey topic_survey(broker::ShardBroker& shard, const Identity& identity, P
                                  [&](const char* mark) { return topic_name.contains(mark); });
     };
     if (kind == TopicKind::kDeadLetters && !has_letters()) continue;
-    if (kind == TopicKind::kWaiting && setting(metadata::kDeliveryTopic).empty()) continue;
+    if (kind == TopicKind::kWaiting && setting(metadata::kDeliveryTopic).empty() &&
+        !metadata::is_queue(topic.configs))
+      continue;
     if (!page.takes_next()) continue;
     TopicSurvey::Topic& one = survey.topics.emplace_back();
     one.name = name;

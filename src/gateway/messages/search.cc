@@ -62,6 +62,12 @@ bool has_header(const records::RecordView& record, std::string_view text) {
          });
 }
 
+bool has_text_anywhere(const records::RecordView& record, std::string_view text) {
+  return has_text(record.value, text) || has_text(record.key, text) ||
+         std::ranges::any_of(record.headers,
+                             [&](const auto& header) { return has_text(header.second, text); });
+}
+
 // Text stays text: it is cut between two characters.
 bool cut_short(std::optional<std::string_view>& bytes) {
   if (!bytes || bytes->size() <= kShownBytesMax) return false;
@@ -128,7 +134,7 @@ class Search {
 
   bool is_wanted(const records::RecordView& record) const {
     return times_.contain(record.timestamp_ms) && has_text(record.key, key_) &&
-           has_text(record.value, text_) && has_header(record, header_);
+           has_text(record.value, value_) && has_header(record, header_) && has_text_anywhere(record, text_);
   }
 
   // Keeps the matches that come first in the answer, and leaves the others unread.
@@ -180,6 +186,7 @@ class Search {
   const std::size_t limit_;
   const bool is_whole_;
   const std::string key_ = call_.parameter("key").value_or("");
+  const std::string value_ = call_.parameter("value").value_or("");
   const std::string text_ = call_.parameter("text").value_or("");
   const std::string header_ = call_.parameter("header").value_or("");
   std::size_t found_bytes_ = 0;
@@ -250,7 +257,7 @@ json::object shown_message(records::RecordView record, bool is_whole) {
 
 void add_search_route(Routes& routes) {
   routes.add({"GET", "/api/topics/{}/messages", Effect::kReads,
-              "from until partition key text header limit cursor whole",
+              "from until partition key value text header limit cursor whole",
               [cursors = std::deque<Cursor>()](Call& call) mutable { return search(call, cursors); }});
 }
 
