@@ -40,7 +40,7 @@ void settle_together(const Settling& run, LogId id, SettleJobsRequest& request,
   std::ranges::sort(places, {}, [&](std::size_t place) { return request.verdicts[place].offset; });
   const SettleJobsRequest::Verdict& first = request.verdicts[places.front()];
   share::Verdicts verdicts{first.member_id, static_cast<share::VerdictKind>(first.kind), job_time(first.ms)};
-  const bool keeps_output = run->shard.cluster().level() >= metadata::kLevelMax;
+  const bool keeps_output = run->shard.cluster().level() >= metadata::kLevelOfWorkerOutput;
   for (const std::size_t place : places) {
     SettleJobsRequest::Verdict& one = request.verdicts[place];
     verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason),
