@@ -13,6 +13,7 @@ namespace kontiki::kafka {
 enum class Partitioner : std::uint8_t {
   kMurmur2,  // the default of Java's producer
   kCrc32,    // the default of librdkafka
+  kFnv1a,    // the default of Sarama
 };
 
 // By the value of a topic's key.partitioner. None: the topic leaves the choice to each writer.

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "metadata/names.h"
+#include "metadata/queue_partitioners.h"
 #include "metadata/replica_lists.h"
 #include "metadata/seeds.h"
 
@@ -304,7 +305,14 @@ Error Cluster::check_command(const RaiseLevel& command) const {
   return command.level > level_ ? Error::kNone : Error::kInvalidRequest;
 }
 
-void Cluster::execute(const RaiseLevel& command, ApplyResult&) {
+void Cluster::execute(const RaiseLevel& command, ApplyResult& result) {
+  // The producers of an older ordered queue may have any partitioner, and must go on working.
+  if (level_ < kLevelOfQueuePartitioners && command.level >= kLevelOfQueuePartitioners)
+    for (auto& [name, topic] : topics_) {
+      if (partitioners_of_queue(topic.configs, topic.partitions.size()).empty()) continue;
+      topic.configs[std::string(kQueuePartitioners)] = kAnyPartitioner;
+      result.changes.emplace_back(ConfigChanged{topic.id});
+    }
   level_ = command.level;
 }
 

@@ -32,6 +32,7 @@ inline constexpr std::uint32_t kLevelOfReservedTransactions = 7;
 inline constexpr std::uint32_t kLevelOfExpectedConfigs = 7;  // a change names the present values
 inline constexpr std::uint32_t kLevelOfSqsPolicies = 7;
 inline constexpr std::uint32_t kLevelOfWorkerOutput = 7;
+inline constexpr std::uint32_t kLevelOfQueuePartitioners = 7;
 inline constexpr std::uint32_t kLevelMax = 7;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.

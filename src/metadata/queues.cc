@@ -2,6 +2,7 @@
 
 #include "metadata/move_targets.h"
 #include "metadata/queue_configs.h"
+#include "metadata/queue_partitioners.h"
 
 #include <fmt/format.h>
 
@@ -91,6 +92,7 @@ std::optional<std::string> check_queue(const Configs& configs, const Configs& se
   if (rules->unique_ms > 0 && partitions > 1)
     return fmt::format("{} needs a queue of one partition, because a repeat could reach another of the {}",
                        kQueueUnique, partitions);
+  if (auto mismatch = check_own_partitioner(configs, set, partitions)) return mismatch;
   return check_times(*rules, set, bounds);
 }
 

@@ -125,14 +125,26 @@ std::vector<TopicConfig> settings() {
   };
 }
 
+TopicConfig queue_partitioners_setting() {
+  return {
+      .name = kQueuePartitioners,
+      .type = ConfigType::kList,
+      .default_value = kAllPartitioners,
+      .documentation =
+          "The partitioners that the producers of an ordered queue may use. The first jobs narrow the list down to "
+          "one, and a job in another partition is refused. any: the producers keep each key in one partition.",
+      .allowed = {"murmur2", "crc32", "fnv1a", kAnyPartitioner}};
+}
+
 TopicConfig partitioner_setting() {
-  return {.name = kKeyPartitioner,
-          .type = ConfigType::kString,
-          .default_value = kPartitionerOfNewTopics,
-          .documentation =
-              "How Kontiki's own writers choose the partition of a key: murmur2 as Java's producer, "
-              "crc32 as librdkafka. With per-writer, HTTP uses murmur2 and the commands use crc32.",
-          .allowed = {"crc32", kPartitionerOfNewTopics, kPerWriter}};
+  return {
+      .name = kKeyPartitioner,
+      .type = ConfigType::kString,
+      .default_value = kPartitionerOfNewTopics,
+      .documentation =
+          "How Kontiki's own writers choose the partition of a key: murmur2 as Java's producer, "
+          "crc32 as librdkafka, fnv1a as Sarama. With per-writer, HTTP uses murmur2 and the commands use crc32.",
+      .allowed = {"crc32", "fnv1a", kPartitionerOfNewTopics, kPerWriter}};
 }
 
 // They tune what works otherwise here. They are taken, kept and shown all the same: tools copy them from
@@ -272,6 +284,7 @@ const std::vector<TopicConfig>& table() {
   static const std::vector<TopicConfig> kTable = [] {
     std::vector<TopicConfig> all = settings();
     all.push_back(partitioner_setting());
+    all.push_back(queue_partitioners_setting());
     for (const TopicConfig& config : settings_of_queues()) all.push_back(config);
     for (const TopicConfig& config : queue_rule_configs()) all.push_back(config);
     for (const TopicConfig& config : sqs_configs()) all.push_back(config);

@@ -1,6 +1,8 @@
 """The rows of the table: each way to write, read and work, as its users drive it."""
+import itertools
 import json
 import tempfile
+import zlib
 from collections import Counter
 
 import confluent_kafka
@@ -176,6 +178,24 @@ class NamedQueue(HttpQueue):
     def is_settled(self):
         queue = self.admin.ask(f"queue describe {self.topic}")
         return [queue[count] for count in ("ready", "locked", "waiting", "dead")] == [0, 0, 0, 0]
+
+
+class OrderedQueue(NamedQueue):
+    """An ordered queue, whose producer places keys as librdkafka does. Every second job has a short delay, so the
+    broker rewrites the batches."""
+    writer = staticmethod(by_librdkafka)
+
+    def create_topic(self, name, settings=""):
+        super().create_topic(name, settings + " queue.ordered=true")
+
+    def key_for(self, record):
+        keys = (f"{record['key']}-{number}" for number in itertools.count())
+        return next(one for one in keys if zlib.crc32(one.encode()) % self.partitions == record["partition"])
+
+    def stamp(self, records):
+        delay = [{"name": "x-opt-delivery-delay", "value": "1"}]
+        return [{**one, "key": self.key_for(one), "headers": delay if place // self.partitions % 2 else []}
+                for place, one in enumerate(records)]
 
 
 class Stream(Way):
@@ -357,4 +377,4 @@ ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Comma
         "http-consumer": HttpConsumer, "http-queue": HttpQueue, "queue": NamedQueue, "sqs": Sqs, "fifo": SqsFifo,
         "stream": Stream, "delay": Delay,
         "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "second-letters": SecondLetters,
-        "backup": Backup}
+        "backup": Backup, "ordered-queue": OrderedQueue}

@@ -19,6 +19,7 @@ bool delivers_elsewhere(const Topic& topic) {
 // - timestamps: the records have waited, so they may be old.
 // - keys and delays: check_target() and the redrive look at the records before they leave their source.
 // - ids: a job that comes back is no repeat.
+// check_partitions() refuses no moved batch. The source has chosen the partitions by the keys.
 constexpr auto kChecks = std::to_array<Check>({
     {check_structure, [](const Topic&) { return true; }, kCompressed, kSkip},
     {check_timestamps, [](const Topic&) { return true; }, kCompressed, kSkip},
@@ -26,6 +27,8 @@ constexpr auto kChecks = std::to_array<Check>({
     {check_delays, [](const Topic& topic) { return delivers_elsewhere(topic) || topic.queue.obeys_ttl(); },
      kProduced, kWait},
     {check_target, delivers_elsewhere, kProduced, kWait},
+    {check_partitions, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->is_ordered; },
+     kAll, kWait},
     {check_ids, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->unique_ms > 0; },
      kProduced, kWait},
 });

@@ -32,6 +32,8 @@ struct Facts {
   std::optional<bool> has_time_headers = {};         // none: the topic obeys no such header
   std::int32_t relative_delays = 0;                  // jobs whose delay counts from their arrival
   std::optional<UniqueBatch> unique = {};            // none: no ids and no repeats
+  // The batch may be stored only after this change of the topic. It is checked anew then.
+  std::optional<metadata::SetTopicConfigs> settings_first = {};
 };
 
 using CheckFunction = std::optional<Refusal>(const OpenBatch& batch, const Arrival& arrival, Facts& facts);
@@ -40,6 +42,7 @@ CheckFunction check_timestamps;
 CheckFunction check_keys;
 CheckFunction check_delays;
 CheckFunction check_target;
+CheckFunction check_partitions;
 CheckFunction check_ids;
 
 struct Check {

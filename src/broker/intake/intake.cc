@@ -57,6 +57,7 @@ Outcome take_in(const Slice& batch, partition::Admission admission, CheckList ch
                                budget.batch_bytes_max)};
 
   if (auto refusal = run_checks(rows, *open, arrival, accepted.facts)) return std::move(*refusal);
+  if (accepted.facts.settings_first) return Postponed{std::move(accepted.facts.settings_first)};
   accepted.unpacked = open->unpacked();
   if (arrival.origin == Origin::kMove) return accepted;
 

@@ -15,7 +15,10 @@ struct Accepted {
   Facts facts = {};
   Slice unpacked = {};  // the records of `batch`, if it is compressed and was unpacked
 };
-struct Postponed {};  // the budget is used up; ask again later
+// The batch has to be taken in again later.
+struct Postponed {
+  std::optional<metadata::SetTopicConfigs> until_change = {};  // to be submitted; none: the budget is used up
+};
 using Outcome = std::variant<Accepted, Refusal, Postponed>;
 
 // `admission` has the verdict kAppend.

@@ -166,6 +166,28 @@ void MovedBatch::date_due_copies() {
     if (item.record && replica_.empty() && item.due_ms <= now_ms_) item.record->set_timestamp_ms(item.due_ms);
 }
 
+std::optional<std::int32_t> MovedBatch::keep_one_partition(
+    const std::function<std::int32_t(Bytes)>& partition_of_key) {
+  std::optional<std::int32_t> chosen;
+  std::erase_if(items_, [&](const Item& item) {
+    if (!item.record) return false;
+    std::optional<std::int32_t> partition;
+    const Slice alone = batch_from({&*item.record, 1});
+    RecordBatchView::parse(alone.bytes())->for_each([&](const RecordBatchView::Record& record) {
+      partition = record.key.transform(partition_of_key);
+      return true;
+    });
+    if (!chosen) chosen = partition;
+    return partition && partition != chosen;
+  });
+  filled_ = items_.size();
+  return chosen;
+}
+
+bool MovedBatch::has(Offset offset) const {
+  return std::ranges::binary_search(items_, offset, {}, &Item::offset);
+}
+
 std::vector<share::Part> MovedBatch::letters() const {
   std::vector<share::Part> parts;
   for (const Item& item : items_)

@@ -44,6 +44,10 @@ class MovedBatch {
   // Of a complete batch.
   // The copies that are due get their due time as their timestamp, so that a queue does not set them aside again.
   void date_due_copies();
+  // Keeps the records without a key, and those whose key has the partition of the first key. The value is that
+  // partition; none if no record has a key.
+  std::optional<std::int32_t> keep_one_partition(const std::function<std::int32_t(Bytes)>& partition_of_key);
+  bool has(Offset offset) const;
   std::vector<share::Part> letters() const;  // that it has
   std::int64_t looped() const;  // of those, how many get no letter, because their chain is too long
   std::optional<Slice> build(ProducerStamp stamp) &&;  // none: all its records are deleted

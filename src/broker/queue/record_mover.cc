@@ -3,6 +3,7 @@
 #include "broker/queue/record_mover.h"
 
 #include "base/log.h"
+#include "broker/intake/key_places.h"
 #include "broker/queue/lost_records.h"
 #include "broker/queue/moved_batches.h"
 #include "broker/queue/read_ahead_budget.h"
@@ -151,7 +152,24 @@ std::optional<Stretch> RecordMover::read_log(Offset from, std::size_t bytes) {
   return read;
 }
 
+// An ordered queue has each key in one partition, and a plan has one target. Later plans take the other records.
+bool RecordMover::aim_by_keys(Move& move) {
+  const auto target = shard_.cluster().partition(move.plan.target);
+  const bool leaves = target && move.plan.target != host_.id();
+  const auto places = leaves ? intake::KeyPlaces::of(shard_.cluster(), *target->topic) : std::nullopt;
+  if (!places) return true;
+  const auto number = move.reading->keep_one_partition([&](Bytes key) { return places->partition_of(key); });
+  if (!number) return true;
+  std::erase_if(move.plan.due,
+                [&](const partition::WaitingRecord& record) { return !move.reading->has(record.offset); });
+  const LogId id = target->topic->partitions[static_cast<std::size_t>(*number)].log_id;
+  if (id != move.plan.target && has_move_to(id)) return false;
+  move.plan.target = id;
+  return true;
+}
+
 bool RecordMover::propose_plan(Move& move) {
+  if (!aim_by_keys(move)) return false;
   move.plan.number = next_number();
   if (move.plan.is_delay()) return propose(move.plan);
   move.plan.letters = move.reading->letters();

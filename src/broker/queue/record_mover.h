@@ -112,6 +112,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool read_records(Move& move);  // true: all are read
   // Gives the move the copies that were read ahead. The value is their size.
   std::size_t take_read_ahead(Move& move);
+  bool aim_by_keys(Move& move);  // false if the partition of its keys is busy with another move
   bool propose_plan(Move& move);
   void replan(Move& move, LogId target);
   void send(Move& move);

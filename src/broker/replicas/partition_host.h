@@ -11,6 +11,7 @@
 #include "broker/replicas/replica_host.h"
 #include "broker/shard/deadlines.h"
 #include "kafka/messages/produce.h"
+#include "metadata/command.h"
 #include "partition/partition.h"
 
 #include <cstdint>
@@ -216,6 +217,7 @@ class PartitionHost final : public ReplicaHost {
   intake::Budget unpacking_budget() const;
   Progress take_in(const Slice& batch, partition::Admission admission, intake::Origin origin,
                    std::int64_t deadline_us, ProduceDone& done);
+  void change_settings(metadata::SetTopicConfigs change);
   Progress refuse_timestamps(Queued& next, const partition::Admission& refused);
   Progress refuse(const Slice& batch, intake::Refusal refusal, ProduceDone& done);
   // partition_unique.cc
@@ -272,6 +274,7 @@ class PartitionHost final : public ReplicaHost {
     std::map<ProducerId, std::uint64_t> of_version2;
     metadata::QueueSettings queue;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
+    bool awaits_settings = false;           // a check has asked for a change, and batches wait for it
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&

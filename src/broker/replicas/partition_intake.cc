@@ -25,20 +25,35 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
   if (!has_room()) return Progress::kNoRoom;
   if (checks_.rows(origin, RecordBatchView::parse(batch.bytes())->codec() != Codec::kNone) == 0)
     return propose(batch, admission, done);
+  if (rare_->awaits_settings) return Progress::kNoRoom;
   intake::Outcome outcome =
       intake::take_in(batch, std::move(admission), checks_, arrival(origin), unpacking_budget());
   if (auto* refusal = std::get_if<intake::Refusal>(&outcome)) return refuse(batch, std::move(*refusal), done);
-  auto* accepted = std::get_if<intake::Accepted>(&outcome);
-  if (accepted == nullptr) return Progress::kNoRoom;
+  if (auto* postponed = std::get_if<intake::Postponed>(&outcome)) {
+    if (postponed->until_change) change_settings(std::move(*postponed->until_change));
+    return Progress::kNoRoom;
+  }
+  auto& accepted = std::get<intake::Accepted>(outcome);
 
-  if (const std::optional<bool> has_times = accepted->facts.has_time_headers)
+  if (const std::optional<bool> has_times = accepted.facts.has_time_headers)
     rare_.edit().plain_from =
-        *has_times ? share::kOffsetMax : std::min(plain_from(), accepted->admission.base_offset);
-  const bool is_read_again = accepted->facts.has_time_headers.has_value() || origin == intake::Origin::kMove;
-  if (is_read_again && !accepted->unpacked.empty())
-    shard_.replicas().recent_batches().add(accepted->batch, std::move(accepted->unpacked));
-  if (accepted->facts.unique) return propose_unique(*accepted, deadline_us, done);
-  return propose(accepted->batch, accepted->admission, done);
+        *has_times ? share::kOffsetMax : std::min(plain_from(), accepted.admission.base_offset);
+  const bool is_read_again = accepted.facts.has_time_headers.has_value() || origin == intake::Origin::kMove;
+  if (is_read_again && !accepted.unpacked.empty())
+    shard_.replicas().recent_batches().add(accepted.batch, std::move(accepted.unpacked));
+  if (accepted.facts.unique) return propose_unique(accepted, deadline_us, done);
+  return propose(accepted.batch, accepted.admission, done);
+}
+
+// The result is not needed. The waiting batch is checked against the settings that the topic has afterwards, and asks
+// for a change again if it still needs one.
+void PartitionHost::change_settings(metadata::SetTopicConfigs change) {
+  constexpr std::int64_t kChangeTimeoutUs = 5'000'000;
+  rare_.edit().awaits_settings = true;
+  shard_.submit(std::move(change), kChangeTimeoutUs, [&shard = shard_, id = id_](const SubmitResult&) {
+    if (PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id))
+      host->rare_.edit().awaits_settings = false;
+  });
 }
 
 PartitionHost::Progress PartitionHost::refuse_timestamps(Queued& next, const partition::Admission& refused) {

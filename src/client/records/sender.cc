@@ -167,8 +167,10 @@ Failure Sender::not_delivered() const {
     // librdkafka drops the broker's message.
     if (error == RD_KAFKA_RESP_ERR_INVALID_RECORD)
       reasons += fmt::format(
-          " ({})", mistaken_time_.value_or(
-                       "if the topic is compacted, every message needs a key: see --key-delimiter"));
+          " ({})",
+          mistaken_time_.value_or(
+              "if the topic is compacted, every message needs a key: see --key-delimiter; an ordered queue takes a "
+              "key only in the partition that its setting queue.partitioners chooses"));
     if (error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED)
       reasons += " (sending takes the right to write to the topic)";
     if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) {

@@ -9,6 +9,7 @@
 #include "broker/api/queues/letter_kind.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/api/queues/redriven_job.h"
+#include "broker/intake/key_places.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/remote_record.h"
 #include "broker/replicas/log_walk.h"
@@ -274,7 +275,9 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     const auto partitioner = kafka::partitioner_named(metadata::key_partitioner_of((*topic)->configs));
     std::size_t number =
         static_cast<std::size_t>(goes_home ? letter.partition : request_.partition) % partitions.size();
-    if (!goes_home && content.key)
+    if (const auto places = intake::KeyPlaces::of(shard_.cluster(), **topic); places && content.key)
+      number = static_cast<std::size_t>(places->partition_of(*content.key));
+    else if (!goes_home && content.key)
       number = static_cast<std::size_t>(kafka::partition_of_key(
           partitioner.value_or(kafka::Partitioner::kCrc32), *content.key, partitions.size()));
     // If the group does not read the topic any more, the operator can name the topic to reach all groups.

@@ -1,0 +1,44 @@
+// An ordered queue keeps all jobs of a key in one partition, since each partition orders only its own.
+
+#include "broker/intake/checks.h"
+#include "broker/intake/key_places.h"
+#include "metadata/queue_partitioners.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kontiki::broker::intake {
+namespace {
+
+std::string misplaced_key(const KeyPlaces& places, Bytes key, std::int32_t partition) {
+  const std::string_view name = places.partitioners().front();
+  const std::string_view of_librdkafka = name == "crc32" ? "consistent" : name;
+  return fmt::format(
+      "the queue is ordered, and this key belongs into partition {}, not {}: use the partitioner {} (librdkafka: "
+      "partitioner={}_random), or set {}={} on the queue if your producers keep each key in one partition",
+      places.partition_of(key), partition, name, of_librdkafka, metadata::kQueuePartitioners,
+      metadata::kAnyPartitioner);
+}
+
+}  // namespace
+
+std::optional<Refusal> check_partitions(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
+  const auto here = arrival.cluster.partition(arrival.id);
+  auto places = here ? KeyPlaces::of(arrival.cluster, *here->topic) : std::nullopt;
+  if (!places) return std::nullopt;
+  BadRecords bad;
+  batch.for_each([&](const OpenBatch::Record& record) {
+    // librdkafka takes an empty key for none, and sends it to any partition.
+    if (!record.key || record.key->empty()) return;
+    // A moved job in another partition is older than the order, and says nothing about the producers.
+    if (arrival.origin == Origin::kMove && places->partition_of(*record.key) != here->partition) return;
+    if (!places->narrow(*record.key, here->partition))
+      bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord,
+              misplaced_key(*places, *record.key, here->partition));
+  });
+  facts.settings_first = places->change();
+  return std::move(bad).refusal();
+}
+
+}  // namespace kontiki::broker::intake

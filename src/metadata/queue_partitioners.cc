@@ -1,0 +1,39 @@
+#include "metadata/queue_partitioners.h"
+
+#include "metadata/queue_rules.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kontiki::metadata {
+
+std::vector<std::string_view> partitioners_of_queue(const Configs& configs, std::size_t partitions) {
+  std::vector<std::string_view> names;
+  if (partitions < 2 || topic_config_value(configs, kQueueEnable) != "true" ||
+      topic_config_value(configs, kQueueOrdered) != "true")
+    return names;
+  for (std::string_view rest = readable_topic_config(configs, kQueuePartitioners); !rest.empty();) {
+    names.push_back(rest.substr(0, rest.find(',')));
+    rest.remove_prefix(std::min(names.back().size() + 1, rest.size()));
+  }
+  if (std::ranges::count(names, kAnyPartitioner) > 0) names.clear();
+  return names;
+}
+
+std::optional<std::string> check_own_partitioner(const Configs& configs, const Configs& set,
+                                                 std::size_t partitions) {
+  if (!set.contains(std::string(kKeyPartitioner)) && !set.contains(std::string(kQueuePartitioners)))
+    return std::nullopt;
+  const std::string_view own = key_partitioner_of(configs);
+  const std::string_view list = readable_topic_config(configs, kQueuePartitioners);
+  if (partitioners_of_queue(configs, partitions).empty() || list == kAllPartitioners || list.contains(own))
+    return std::nullopt;
+  return fmt::format(
+      "{} is {}, but {} allows only {}, so the queue would refuse the jobs of Kontiki's own writers: "
+      "set both, while the queue has no unfinished jobs",
+      kKeyPartitioner, own, kQueuePartitioners, list);
+}
+
+}  // namespace kontiki::metadata
