@@ -65,6 +65,9 @@ class File {
                                  std::move_only_function<void(Slice)> done) {
     cache_async(at, bytes, Buffer(bytes), executor, std::move(done));
   }
+  // As read, off the shard. `done` runs on `executor`; the File may be closed before.
+  virtual void read_async(ByteRange range, Executor& executor,
+                          std::move_only_function<void(DiskResult<Slice>)> done) = 0;
   virtual DiskResult<std::uint64_t> size() = 0;
   virtual DiskResult<void> truncate(std::uint64_t size) = 0;
   // fdatasync. Blocks the shard: for start-up and rare work only. Once a sync of this File has failed, of

@@ -134,6 +134,14 @@ Slice load_and_copy(OpenFile& file, std::uint64_t at, std::size_t bytes, Buffer 
   return {into, 0, is_there ? read_from(file.number(), at, into.span()).value_or(0) : 0};
 }
 
+DiskResult<Slice> load_and_read(OpenFile& file, env::ByteRange range, LoadPacer& pacer) {
+  Buffer into(static_cast<std::size_t>(range.bytes));
+  if (!load(file.number(), range.at, into.size(), pacer)) file.is_told = false;
+  const auto got = read_from(file.number(), range.at, into.span());
+  if (!got) return unexpected(got.error());
+  return Slice(into, 0, *got);
+}
+
 class PosixFile : public env::File {
  public:
   PosixFile(int descriptor, Workers& syncs, Workers& loads, LoadPacer& pacer, SlowRemoval& removal)
@@ -219,6 +227,15 @@ class PosixFile : public env::File {
     load_async(executor, std::move(done), [file = file_, at, bytes, &pacer = pacer_] {
       if (auto read = load_direct(file->number(), at, bytes, pacer)) return std::move(*read);
       return load_and_copy(*file, at, bytes, Buffer(bytes), pacer);
+    });
+  }
+
+  void read_async(env::ByteRange range, env::Executor& executor,
+                  std::move_only_function<void(DiskResult<Slice>)> done) override {
+    loads_.add([file = file_, range, ready = before_read(), &pacer = pacer_, &executor,
+                done = std::move(done)]() mutable {
+      DiskResult<Slice> got = ready ? load_and_read(*file, range, pacer) : unexpected(ready.error());
+      executor.post([got = std::move(got), done = std::move(done)]() mutable { done(std::move(got)); });
     });
   }
 

@@ -45,6 +45,11 @@ class SimFile : public env::File {
   }
 
   DiskResult<std::size_t> read(std::uint64_t at, std::span<std::byte> into) override {
+    ++disk_.counters_.reads_that_may_wait;
+    return read_now(at, into);
+  }
+
+  DiskResult<std::size_t> read_now(std::uint64_t at, std::span<std::byte> into) {
     if (auto error = refused(DiskOp::kRead)) return unexpected(*error);
     if (inode_->is_lost(at, into.size())) return unexpected(DiskError::kUnreadable);
     const std::size_t n = inode_->content().read(at, into);
@@ -55,11 +60,11 @@ class SimFile : public env::File {
 
   DiskResult<std::size_t> read_cached(std::uint64_t at, std::span<std::byte> into) override {
     const bool cold = !dead() && !disk_.faults_suspended_ && disk_.cold_.numerator > 0;
-    if (!cold || into.empty()) return read(at, into);
+    if (!cold || into.empty()) return read_now(at, into);
     if (draw_cold()) cached_.clear();
     std::uint64_t end = at;
     while (end < at + into.size() && is_cached(end / kPageBytes)) end = (end / kPageBytes + 1) * kPageBytes;
-    if (end > at) return read(at, into.first(std::min<std::size_t>(into.size(), end - at)));
+    if (end > at) return read_now(at, into.first(std::min<std::size_t>(into.size(), end - at)));
     ++disk_.counters_.reads_refused;
     return unexpected(DiskError::kNotCached);
   }
@@ -85,6 +90,20 @@ class SimFile : public env::File {
                          std::move_only_function<void(Slice)> done) override {
     if (!dead()) ++disk_.counters_.direct_reads;
     cache_async(at, 0, Buffer(bytes), executor, std::move(done));
+  }
+
+  void read_async(env::ByteRange range, env::Executor& executor,
+                  std::move_only_function<void(DiskResult<Slice>)> done) override {
+    if (dead()) return;
+    ++disk_.counters_.loads;
+    disk_.answer_later(
+        [inode = inode_, fault = refused(DiskOp::kRead), range, &executor, done = std::move(done)]() mutable {
+          Buffer into(range.bytes);
+          DiskResult<Slice> got = unexpected(fault.value_or(DiskError::kUnreadable));
+          if (!fault && !inode->is_lost(range.at, into.size()))
+            got = Slice(into, 0, inode->content().read(range.at, into.span()));
+          executor.post([got = std::move(got), done = std::move(done)]() mutable { done(std::move(got)); });
+        });
   }
 
   DiskResult<void> write_direct(std::uint64_t at, std::span<const Slice> pieces) override {

@@ -28,6 +28,7 @@ class SimDisk : public env::Disk {
     std::uint64_t syncs = 0;                     // of files, of either kind, when they are asked for
     std::uint64_t reads_refused = 0, loads = 0;  // of what was not in memory
     std::uint64_t direct_reads = 0;              // loads that left nothing in memory
+    std::uint64_t reads_that_may_wait = 0;       // calls of read(), which block the caller on a real disk
     std::uint64_t direct_writes = 0;
     std::uint64_t bytes_reserved = 0, reserved_drops = 0;
     std::uint64_t dir_syncs = 0, renames = 0, cache_drops = 0;
