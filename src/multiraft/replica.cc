@@ -95,17 +95,18 @@ Result<std::vector<Entry>, storage::Error> Replica::read_from_offset(Offset from
   return noticed(shard_.store->read_from_offset(id_, from, state.applied, bytes_max, wait));
 }
 
-void Replica::load(const storage::Piece& piece, env::Task done) {
-  shard_.store->load(piece, std::move(done));
+void Replica::load(const storage::Piece& piece, env::Task done, const std::shared_ptr<storage::Pins>& pins) {
+  shard_.store->load(piece, std::move(done), pins);
 }
 
 Result<std::optional<storage::TimestampOffset>, storage::Error> Replica::find_timestamp(
-    std::int64_t timestamp_ms, Offset from) {
-  return noticed(shard_.store->find_timestamp(id_, timestamp_ms, from, state.applied));
+    std::int64_t timestamp_ms, Offset from, storage::SearchProgress* progress) {
+  return noticed(shard_.store->find_timestamp(id_, timestamp_ms, from, state.applied, progress));
 }
 
-Result<std::optional<storage::TimestampOffset>, storage::Error> Replica::find_max_timestamp(Offset from) {
-  return noticed(shard_.store->find_max_timestamp(id_, from, state.applied));
+Result<std::optional<storage::TimestampOffset>, storage::Error> Replica::find_max_timestamp(
+    Offset from, storage::SearchProgress* progress) {
+  return noticed(shard_.store->find_max_timestamp(id_, from, state.applied, progress));
 }
 
 void Replica::confirm_lead(Confirmed done) {

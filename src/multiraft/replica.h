@@ -88,12 +88,14 @@ class Replica {
   // at least one batch if there is one below the applied index. Wait::kNo: see storage::Store.
   Result<std::vector<Entry>, storage::Error> read_from_offset(Offset from, std::size_t bytes_max,
                                                               storage::Wait wait = storage::Wait::kForDevice);
-  // Brings what a read did not find in memory there; `done` runs on the shard's executor.
-  void load(const storage::Piece& piece, env::Task done);
+  // Brings what a read did not find in memory there; `done` runs on the shard's executor. See storage::Store.
+  void load(const storage::Piece& piece, env::Task done,
+            const std::shared_ptr<storage::Pins>& pins = nullptr);
   // Among the batches that end after offset `from`: see storage::Store.
-  Result<std::optional<storage::TimestampOffset>, storage::Error> find_timestamp(std::int64_t timestamp_ms,
-                                                                                 Offset from);
-  Result<std::optional<storage::TimestampOffset>, storage::Error> find_max_timestamp(Offset from);
+  Result<std::optional<storage::TimestampOffset>, storage::Error> find_timestamp(
+      std::int64_t timestamp_ms, Offset from, storage::SearchProgress* progress = nullptr);
+  Result<std::optional<storage::TimestampOffset>, storage::Error> find_max_timestamp(
+      Offset from, storage::SearchProgress* progress = nullptr);
   std::uint64_t size_bytes() const;  // of its log, with the commands
 
   // For reads that must not be stale. done(true): a majority has confirmed since the call that this node

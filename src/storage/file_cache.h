@@ -4,6 +4,7 @@
 #pragma once
 
 #include "env/disk.h"
+#include "storage/pins.h"
 
 #include <cstdint>
 #include <list>
@@ -25,31 +26,39 @@ class FileCache {
         order_.splice(order_.begin(), order_, it->second);
         return it->second->file;
       }
-      forget(path);
+      close(path);
     }
     auto opened = disk_.open(path, mode);
     if (!opened) return unexpected(opened.error());
-    while (order_.size() >= files_max_) forget(std::string(order_.back().path));
+    while (order_.size() >= files_max_) close(std::string(order_.back().path));
     order_.push_front({path, std::move(*opened), mode != env::OpenMode::kRead});
     open_[path] = order_.begin();
     return order_.front().file;
   }
+  // The file is removed or replaced.
   void forget(const std::string& path) {
+    close(path);
+    pins_.forget(path);
+  }
+  void forget_all(const std::string& folder) {  // files below `folder`
+    for (auto it = order_.begin(); it != order_.end();) {
+      const auto next = std::next(it);
+      if (it->path.starts_with(folder + "/")) close(std::string(it->path));
+      it = next;
+    }
+    pins_.forget(folder + "/");
+  }
+  std::size_t size() const { return order_.size(); }
+  PinTable& pins() { return pins_; }
+
+ private:
+  void close(const std::string& path) {
     const auto it = open_.find(path);
     if (it == open_.end()) return;
     order_.erase(it->second);
     open_.erase(it);
   }
-  void forget_all(const std::string& folder) {  // files below `folder`
-    for (auto it = order_.begin(); it != order_.end();) {
-      const auto next = std::next(it);
-      if (it->path.starts_with(folder + "/")) forget(std::string(it->path));
-      it = next;
-    }
-  }
-  std::size_t size() const { return order_.size(); }
 
- private:
   struct Open {
     std::string path;
     std::shared_ptr<env::File> file;
@@ -59,6 +68,7 @@ class FileCache {
   const std::size_t files_max_;
   std::list<Open> order_;  // most recently used first
   std::unordered_map<std::string, std::list<Open>::iterator> open_;
+  PinTable pins_;
 };
 
 }  // namespace kontiki::storage

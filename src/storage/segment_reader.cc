@@ -24,6 +24,15 @@ Error widened(Error error, std::size_t bytes) {
   return error;
 }
 
+Error not_cached(const std::string& path, env::ByteRange asked, const PinTable& pins) {
+  return {ErrorCode::kNotCached, "only the device has it",
+          Piece{.path = path,
+                .at = asked.at,
+                .bytes = static_cast<std::size_t>(asked.bytes),
+                .asked = asked,
+                .generation = pins.generation()}};
+}
+
 Error does_not_fit(const std::string& path, std::uint64_t position) {
   return damaged(path, position, "an entry does not fit into the segment");
 }
@@ -39,12 +48,15 @@ Result<Slice, Error> Segments::read_at(const std::string& path, std::uint64_t at
     return unexpected(io_error("open", path, opened.error()));
   }
   Buffer buffer(bytes);
-  const auto got =
+  auto got =
       wait == Wait::kNo ? (*opened)->read_cached(at, buffer.span()) : (*opened)->read(at, buffer.span());
   const bool is_cold =
       got ? wait == Wait::kNo && *got < bytes_min : got.error() == env::DiskError::kNotCached;
-  if (is_cold)
-    return unexpected(Error{ErrorCode::kNotCached, "only the device has it", Piece{path, at, bytes}});
+  if (is_cold) {
+    const auto pinned = files_.pins().read(path, at, buffer.span(), bytes_min);
+    if (!pinned) return unexpected(not_cached(path, {at, bytes}, files_.pins()));
+    got = *pinned;
+  }
   if (!got) return unexpected(read_error({path, at, bytes}, got.error()));
   if (*got < bytes_min) return unexpected(damaged(path, at + *got, "the file ends too early"));
   return Slice(buffer).sub(0, *got);
@@ -72,7 +84,7 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
         read_at(path, place.position,
                 static_cast<std::size_t>(std::min<std::uint64_t>(std::max(wanted, needed), left)), how.wait,
                 static_cast<std::size_t>(std::min<std::uint64_t>(needed, left)));
-    if (!chunk) return unexpected(widened(chunk.error(), kSegmentLoadBytes));
+    if (!chunk) return unexpected(widened(chunk.error(), how.reads_on ? kSegmentLoadBytes : how.chunk_bytes));
     wanted = how.chunk_bytes;
     needed = kSegmentEntryBytes;
     std::size_t at = 0;
@@ -149,8 +161,8 @@ Result<std::vector<IndexEntry>, Error> Segments::read_index(const Log& log, cons
   auto bytes = read_at(path, kIndexHeaderBytes + from * kIndexEntryBytes,
                        static_cast<std::size_t>(count * kIndexEntryBytes), wait);
   if (!bytes && bytes.error().piece) {  // a search goes on before it or behind it: load the whole index
-    const auto all = static_cast<std::size_t>(segment.index_entries * kIndexEntryBytes);
-    bytes.error().piece = Piece{path, kIndexHeaderBytes, all};
+    bytes.error().piece->at = kIndexHeaderBytes;
+    bytes.error().piece->bytes = static_cast<std::size_t>(segment.index_entries * kIndexEntryBytes);
   }
   if (!bytes) return unexpected(bytes.error());
   std::vector<IndexEntry> out;

@@ -99,6 +99,7 @@ class Segments {
   struct How {
     std::size_t chunk_bytes;  // that are read at once
     Wait wait = Wait::kForDevice;
+    bool reads_on = true;  // a load also brings the bytes that follow
     // Asked before the visitor, so that what it does not want is not read. The header is not checked yet.
     std::function<bool(const EntryHeader&, std::size_t payload_bytes)> stops = nullptr;
   };

@@ -105,14 +105,20 @@ class Store {
   // when below the start. With Wait::kNo it gives what is in memory, and kNotCached if that is nothing.
   Result<std::vector<Entry>, Error> read_from_offset(LogId log_id, Offset from, Index last,
                                                      std::size_t bytes_max, Wait wait = Wait::kForDevice);
-  // Brings a piece into memory without waiting for it; `done` runs on the executor, whatever came of it.
-  void load(const Piece& piece, env::Task done);
+  // Brings a piece into the page cache without waiting for it; `done` runs on the executor, whatever came of it.
+  // With `pins`, they get the bytes that the read asked for, or the failure. The next read then returns the one or the
+  // other, whatever the page cache has.
+  void load(const Piece& piece, env::Task done, const std::shared_ptr<Pins>& pins = nullptr);
   // Both look at batches that end after offset `from`, up to index `last`; none if there is no such batch.
+  // Without `progress` they wait for the device. With it they return kNotCached instead, and the caller repeats the
+  // call with the same `progress`. That error has no piece if the call has only read enough for one turn.
   // The first with max_timestamp >= `timestamp_ms`.
   Result<std::optional<TimestampOffset>, Error> find_timestamp(LogId log_id, std::int64_t timestamp_ms,
-                                                               Offset from, Index last);
+                                                               Offset from, Index last,
+                                                               SearchProgress* progress = nullptr);
   // The one with the largest max_timestamp (the first of equals).
-  Result<std::optional<TimestampOffset>, Error> find_max_timestamp(LogId log_id, Offset from, Index last);
+  Result<std::optional<TimestampOffset>, Error> find_max_timestamp(LogId log_id, Offset from, Index last,
+                                                                   SearchProgress* progress = nullptr);
   // The payload on disk and in the tail, for retention and metrics.
   std::uint64_t size_bytes(LogId log_id, Counted counted = Counted::kAll) const;
 

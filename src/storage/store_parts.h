@@ -77,13 +77,17 @@ struct StoreParts {
   struct Span {
     Offset from;  // below the end of the first
     Index last;
+    Wait wait = Wait::kForDevice;
     bool has(const EntryHeader& header) const {
       return header.kind == EntryKind::kData && header.next_offset() > from && header.index <= last;
     }
   };
+  // Both note the entries that they pass in `progress`, which may be null.
   Result<std::optional<TimestampOffset>, Error> first_in_segment(Log& log, Segment& segment,
-                                                                 std::int64_t timestamp_ms, Span span);
-  Result<std::int64_t, Error> max_timestamp_in(Log& log, Segment& segment, Span span);
+                                                                 std::int64_t timestamp_ms, Span span,
+                                                                 SearchProgress* progress);
+  Result<std::int64_t, Error> max_timestamp_in(Log& log, Segment& segment, Span span,
+                                               SearchProgress* progress);
   // store_retain.cc
   Index droppable(const Log& log, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
   Index droppable_as_counted(const Log& log, const Retention& retention, std::int64_t wall_ms,

@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kChunkBytesMin = 32u << 10;
 constexpr std::size_t kChunkBytesMax = 4u << 20;
 constexpr std::size_t kSearchChunkBytes = 64u << 10;
+constexpr std::size_t kSearchStepBytes = 512u << 10;  // that a lookup passes before the shard serves others
 constexpr std::size_t kReservedEntriesMax = 128;
 constexpr std::int64_t kNoTimestamp = std::numeric_limits<std::int64_t>::min();  // below any
 
@@ -26,6 +27,36 @@ Error not_found(LogId log_id, std::string_view what, auto asked, auto first, aut
 
 Error broken(const Log& log) {
   return {ErrorCode::kDamaged, *log.damage};
+}
+
+// One call's part of a lookup by time in one segment.
+struct SearchStep {
+  SearchProgress* progress;  // null: the step has no limit
+  Offset from;
+  std::size_t bytes = 0;
+  bool is_over = false;
+
+  // Notes an entry that the lookup has passed. False if the step ends with it.
+  bool pass(const EntryHeader& header, const Slice& payload) {
+    if (progress == nullptr) return true;
+    progress->from = std::max(progress->from, header.next_offset());
+    bytes += kSegmentEntryBytes + payload.size();
+    is_over = bytes >= kSearchStepBytes && progress->from > from;
+    return !is_over;
+  }
+};
+
+Error step_is_over() {
+  return {ErrorCode::kNotCached, "the lookup goes on in another turn"};
+}
+
+StoreParts::Span span_of(Offset from, Index last, const SearchProgress* progress) {
+  if (progress == nullptr) return {from, last};
+  return {std::max(from, progress->from), last, Wait::kNo};
+}
+
+Segments::How searching(const StoreParts::Span& span) {
+  return {.chunk_bytes = kSearchChunkBytes, .wait = span.wait, .reads_on = false};
 }
 
 }  // namespace
@@ -159,7 +190,11 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
                        log, *segment, [&](const IndexEntry& block) { return block.offset <= from; }, how,
                        place, visit);
       const bool cut_short = out.ends_before(read);
-      if (!read && !cut_short) return unexpected(read.error());
+      if (!read && !cut_short) {
+        // Many commands may follow the hint. The index leads the next read past them.
+        if (hinted && visited) log.hint = {};
+        return unexpected(read.error());
+      }
       if (read || visited) log.hint = {segment->first(), place.index, next_offset, place.position};
       if (passed_bytes > kPassedBytesMax) log.hint = {};
       if (full || cut_short) return std::move(out.entries);
@@ -184,8 +219,16 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
   return std::move(out.entries);
 }
 
-void Store::load(const Piece& piece, env::Task done) {
-  parts_->load(piece, std::move(done));
+void Store::load(const Piece& piece, env::Task done, const std::shared_ptr<Pins>& pins) {
+  if (pins == nullptr) return parts_->load(piece, std::move(done));
+  const auto file = parts_->files.get(piece.path, env::OpenMode::kRead);
+  const auto pin = file ? parts_->files.pins().add(pins, piece) : nullptr;
+  if (pin == nullptr) return parts_->load(piece, std::move(done));
+  (*file)->read_async(pin->range, parts_->executor,
+                      [pin, done = std::move(done)](env::DiskResult<Slice> loaded) mutable {
+                        pin->loaded = std::move(loaded);
+                        done();
+                      });
 }
 
 void StoreParts::load(const Piece& piece, env::Task done) {
@@ -207,11 +250,13 @@ void StoreParts::load(const Piece& piece, env::Task done) {
 
 Result<std::optional<TimestampOffset>, Error> StoreParts::first_in_segment(Log& log, Segment& segment,
                                                                            std::int64_t timestamp_ms,
-                                                                           Span span) {
+                                                                           Span span,
+                                                                           SearchProgress* progress) {
   std::optional<TimestampOffset> found;
+  SearchStep step{progress, span.from};
   const auto visit = [&](const EntryHeader& header, const Slice& payload) {
     if (header.index > span.last) return false;
-    if (!span.has(header) || header.max_timestamp < timestamp_ms) return true;
+    if (!span.has(header) || header.max_timestamp < timestamp_ms) return step.pass(header, payload);
     found = TimestampOffset{header.max_timestamp, header, payload};
     return false;
   };
@@ -219,21 +264,22 @@ Result<std::optional<TimestampOffset>, Error> StoreParts::first_in_segment(Log& 
     return block.max_timestamp < timestamp_ms || block.offset <= span.from;
   };
   Segments::Place place;
-  const auto read =
-      segments.scan_after(log, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
+  const auto read = segments.scan_after(log, segment, before, searching(span), place, visit);
   if (!read) return unexpected(read.error());
+  if (step.is_over) return unexpected(step_is_over());
   return found;
 }
 
 Result<std::optional<TimestampOffset>, Error> Store::find_timestamp(LogId log_id, std::int64_t timestamp_ms,
-                                                                    Offset from, Index last) {
+                                                                    Offset from, Index last,
+                                                                    SearchProgress* progress) {
   Log& log = parts_->find(log_id);
   if (log.damage) return unexpected(broken(log));
-  const StoreParts::Span span{from, std::min(last, log.last())};
+  const StoreParts::Span span = span_of(from, std::min(last, log.last()), progress);
   for (auto& segment : log.segments) {
     if (segment.first() > last) return std::nullopt;
-    if (segment.max_timestamp < timestamp_ms || segment.next_offset <= from) continue;
-    auto found = parts_->first_in_segment(log, segment, timestamp_ms, span);
+    if (segment.max_timestamp < timestamp_ms || segment.next_offset <= span.from) continue;
+    auto found = parts_->first_in_segment(log, segment, timestamp_ms, span, progress);
     if (!found || *found) return found;
   }
   for (Index i = log.segments_end().index + 1; i <= span.last; ++i) {
@@ -245,21 +291,29 @@ Result<std::optional<TimestampOffset>, Error> Store::find_timestamp(LogId log_id
 }
 
 // The largest timestamp of the data of `span` within the segment; kNoTimestamp if there is none.
-Result<std::int64_t, Error> StoreParts::max_timestamp_in(Log& log, Segment& segment, Span span) {
+Result<std::int64_t, Error> StoreParts::max_timestamp_in(Log& log, Segment& segment, Span span,
+                                                         SearchProgress* progress) {
   std::int64_t best = kNoTimestamp;
   // What the index says of the entries before a block holds for the whole segment up to there. If the span
   // begins with the segment that is an answer. If it begins later and ends with the segment, as after a
   // deletion, it tells that the segment's largest comes behind the first block of the span.
   const bool whole_front = segment.prev.next_offset >= span.from;
   std::optional<IndexEntry> first_block;
-  const auto visit = [&](const EntryHeader& header, const Slice&) {
+  // Only the first segment of a span can be cut at its front, and only that one may be read to its end.
+  SearchStep step{whole_front ? nullptr : progress, span.from};
+  const auto visit = [&](const EntryHeader& header, const Slice& payload) {
     if (first_block && segment.last <= span.last && segment.max_timestamp > first_block->max_timestamp) {
       best = segment.max_timestamp;
       return false;
     }
     if (header.index > span.last) return false;
-    if (span.has(header)) best = std::max(best, header.max_timestamp);
-    return true;
+    if (span.has(header)) {
+      best = std::max(best, header.max_timestamp);
+      if (step.progress != nullptr &&
+          (!progress->newest || header.max_timestamp > progress->newest->timestamp))
+        progress->newest = TimestampOffset{header.max_timestamp, header, payload};
+    }
+    return step.pass(header, payload);
   };
   std::int64_t before_block = -1;
   const auto before = [&](const IndexEntry& block) {
@@ -273,17 +327,20 @@ Result<std::int64_t, Error> StoreParts::max_timestamp_in(Log& log, Segment& segm
     return true;
   };
   Segments::Place place;
-  const auto read =
-      segments.scan_after(log, segment, before, {.chunk_bytes = kSearchChunkBytes}, place, visit);
+  const auto read = segments.scan_after(log, segment, before, searching(span), place, visit);
   if (!read) return unexpected(read.error());
+  if (step.is_over) return unexpected(step_is_over());
   return before_block >= 0 ? std::max(best, before_block) : best;
 }
 
-Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(LogId log_id, Offset from,
-                                                                        Index last) {
+Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(LogId log_id, Offset from, Index last,
+                                                                        SearchProgress* progress) {
   Log& log = parts_->find(log_id);
   if (log.damage) return unexpected(broken(log));
-  const StoreParts::Span span{from, std::min(last, log.last())};
+  // The newest batch so far has been deleted, and the next newest may be among those that were passed.
+  if (progress != nullptr && progress->newest && progress->newest->header.next_offset() <= from)
+    *progress = {};
+  const StoreParts::Span span = span_of(from, std::min(last, log.last()), progress);
   std::int64_t best = kNoTimestamp;
   const Entry* in_tail = nullptr;
   for (Index i = log.segments_end().index + 1; i <= span.last; ++i) {
@@ -302,12 +359,12 @@ Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(LogId lo
   for (const bool whole : {true, false}) {
     for (auto& segment : log.segments) {
       if (segment.first() > span.last) break;
-      const bool is_whole = segment.last <= span.last && segment.prev.next_offset >= from;
-      const bool has_data = segment.next_offset > std::max(segment.prev.next_offset, from);
+      const bool is_whole = segment.last <= span.last && segment.prev.next_offset >= span.from;
+      const bool has_data = segment.next_offset > std::max(segment.prev.next_offset, span.from);
       if (is_whole != whole || !has_data || !is_better(segment, segment.max_timestamp)) continue;
       std::int64_t largest = segment.max_timestamp;
       if (!whole) {
-        const auto part = parts_->max_timestamp_in(log, segment, span);
+        const auto part = parts_->max_timestamp_in(log, segment, span, progress);
         if (!part) return unexpected(part.error());
         largest = *part;
       }
@@ -316,7 +373,8 @@ Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(LogId lo
       holder = &segment;
     }
   }
-  if (holder != nullptr) return parts_->first_in_segment(log, *holder, best, span);
+  if (progress != nullptr && progress->newest && progress->newest->timestamp >= best) return progress->newest;
+  if (holder != nullptr) return parts_->first_in_segment(log, *holder, best, span, nullptr);
   if (in_tail == nullptr) return std::nullopt;
   return TimestampOffset{best, in_tail->header, in_tail->payload};
 }

@@ -54,6 +54,8 @@ struct Piece {  // of a file
   // That it begins with, if it is the payload of a large entry that is missing.
   std::size_t payload_bytes = 0;
   bool is_read_once = false;  // set by a reader, such as a follower, after which nobody will want the bytes
+  env::ByteRange asked{};     // kNotCached: the bytes of the read itself, without those that may be read next
+  std::uint64_t generation = 0;  // kNotCached: of the PinTable
 };
 struct Error {
   ErrorCode code;
@@ -148,5 +150,13 @@ struct TimestampOffset {
   EntryHeader header;           // of the batch that holds the first record with timestamp >= the one asked
   Slice batch;                  // its bytes, so that the caller can find the very record
 };
+
+// How far a lookup by time has come, so that the next call goes on there.
+struct SearchProgress {
+  Offset from{0};                           // the batches below have been looked at
+  std::optional<TimestampOffset> newest{};  // of those, if the largest timestamp is wanted
+};
+
+class Pins;  // see pins.h
 
 }  // namespace kontiki::storage
