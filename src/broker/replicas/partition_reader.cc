@@ -1,9 +1,9 @@
 #include "broker/replicas/partition_reader.h"
 
 #include "base/log.h"
+#include "broker/log/found_record.h"
 #include "broker/replicas/rack_notes.h"
 #include "broker/shard/shard_context.h"
-#include "kafka/compression.h"
 
 #include <algorithm>
 
@@ -36,73 +36,12 @@ bool is_understood(std::int64_t timestamp, std::int16_t version) {
   }
 }
 
-struct FoundRecord {
-  Offset offset;
-  std::int64_t timestamp = -1;
-};
-
 bool has_no_records(const Slice& payload) {
   const auto batch = RecordBatchView::parse(payload.bytes());
   return batch && batch->record_count() == 0;
 }
 
 constexpr std::size_t kSkippedBytes = 128;  // that are read to skip a batch without records
-
-// How much work a lookup may be.
-struct Effort {
-  std::size_t bytes_max;  // of one batch, decompressed
-  Allowance& allowance;   // of the shard
-  std::int64_t now_us;
-};
-
-// Calls `visit` with the records of a found batch from offset `from` on; it returns whether to go on. False
-// if the records cannot be read one by one within the allowance, or have no times of their own: then the
-// batch stands for them all.
-template <class Visit>
-bool visit_records(const storage::TimestampOffset& found, Offset from, const Effort& effort, Visit visit) {
-  const auto batch = RecordBatchView::parse(found.batch.bytes());
-  if (!batch || batch->is_log_append_time()) return false;
-  const auto visit_left = [&](const RecordBatchView::Record& record) {
-    const Offset offset = found.header.base_offset + record.offset_delta;
-    return offset < from || visit(FoundRecord{offset, record.timestamp});
-  };
-  if (batch->codec() == Codec::kNone) {
-    batch->for_each(visit_left);
-    return true;
-  }
-  const std::size_t allowed = std::min(effort.bytes_max, effort.allowance.left(effort.now_us));
-  const auto records = kafka::decompress(batch->codec(), batch->records(), allowed);
-  effort.allowance.take(records ? records->size() : allowed);
-  if (records) batch->for_each(records->bytes(), visit_left);
-  return records.has_value();
-}
-
-// A consumer that is answered with a whole batch starts a little early, and misses nothing.
-FoundRecord whole_batch(const storage::TimestampOffset& found, Offset from) {
-  return {std::max(found.header.base_offset, from), found.timestamp};
-}
-
-// The first record from `from` on with at least this timestamp.
-std::optional<FoundRecord> first_record_since(const storage::TimestampOffset& found, std::int64_t timestamp,
-                                              Offset from, const Effort& effort) {
-  std::optional<FoundRecord> first;
-  const bool readable = visit_records(found, from, effort, [&](const FoundRecord& record) {
-    if (record.timestamp >= timestamp) first = record;
-    return !first;
-  });
-  return readable ? first : whole_batch(found, from);
-}
-
-// The first record from `from` on with the largest timestamp.
-std::optional<FoundRecord> newest_record(const storage::TimestampOffset& found, Offset from,
-                                         const Effort& effort) {
-  std::optional<FoundRecord> newest;
-  const bool readable = visit_records(found, from, effort, [&](const FoundRecord& record) {
-    if (!newest || record.timestamp > newest->timestamp) newest = record;
-    return true;
-  });
-  return readable ? newest : whole_batch(found, from);
-}
 
 }  // namespace
 
