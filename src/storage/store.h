@@ -17,6 +17,7 @@
 #include "env/executor.h"
 #include "model/entry.h"
 #include "model/ids.h"
+#include "storage/pins.h"
 #include "storage/store_types.h"
 
 #include <cstdint>

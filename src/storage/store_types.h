@@ -157,6 +157,4 @@ struct SearchProgress {
   std::optional<TimestampOffset> newest{};  // of those, if the largest timestamp is wanted
 };
 
-class Pins;  // see pins.h
-
 }  // namespace kontiki::storage

@@ -1,5 +1,6 @@
 #include "broker/cluster/backlog.h"
 
+#include "broker/log/cursor.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/gathered_list.h"
@@ -19,8 +20,6 @@ namespace {
 constexpr std::int64_t kBacklogReadUs = 1'000'000;  // half of the time for which another broker waits
 constexpr std::size_t kBacklogReadBytes = 4096;
 constexpr std::size_t kBacklogsPerCall = 10'000;
-constexpr unsigned kBacklogLoadsMax =
-    4;  // index, place and payload are three; after that the shard waits for the disk
 
 struct FirstUnread {
   Offset offset;
@@ -83,13 +82,12 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
       }
       env::Task again = [self = shared_from_this()] { self->run(); };
       if (++reads > kGatherAtOnce) return shard_.executor().post(std::move(again));
-      const auto wait = loads_++ < kBacklogLoadsMax ? storage::Wait::kNo : storage::Wait::kForDevice;
-      const auto entries = host->replica()->read_from_offset(backlog.offset, kBacklogReadBytes, wait);
-      if (!entries && entries.error().code == storage::ErrorCode::kNotCached)
-        return host->replica()->load(*entries.error().piece, std::move(again));
-      loads_ = 0;
+      const PartitionLog records = host->partition_log();
+      const Stretch stretch =
+          Cursor(records, backlog.offset, Isolation::kReadUncommitted).next({kBacklogReadBytes});
+      if (stretch.pending) return records.await(*stretch.pending, std::move(again));
       // After a failed read the age stays unknown, and a metric counts that.
-      if (!entries || entries->empty() || find_age(*host, *entries, backlog)) ++next_;
+      if (!stretch.was_read() || stretch.end == backlog.offset || find_age(*host, stretch, backlog)) ++next_;
     }
     done_(std::move(backlogs_));
   }
@@ -105,23 +103,19 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
   }
 
   // Skips transaction markers, aborted batches and records that compaction has deleted. Consumers need not commit past
-  // those, so they would look like a backlog that grows older for ever. False if the entries hold nothing else.
-  bool find_age(const PartitionHost& host, const std::vector<Entry>& entries, Backlog& backlog) {
-    for (const Entry& entry : entries) {
-      const Offset base = entry.header.base_offset;
+  // those, so they would look like a backlog that grows older for ever. False if the stretch holds nothing else.
+  bool find_age(const PartitionHost& host, const Stretch& stretch, Backlog& backlog) {
+    for (const Entry& entry : stretch.batches) {
       const auto batch = RecordBatchView::parse(entry.payload.bytes());
-      const bool has_messages = batch && !batch->is_control() && batch->record_count() > 0 &&
-                                !(batch->is_transactional() &&
-                                  host.partition().transactions().is_aborted(batch->producer_id(), base));
-      const auto first = has_messages ? first_unread_in(shard_, entry, *batch, backlog.offset) : std::nullopt;
-      if (!first) {
-        backlog.offset = entry.header.next_offset();
-        continue;
-      }
+      if (!batch || !host.partition().has_committed_records(*batch)) continue;
+      backlog.offset = std::max(backlog.offset, entry.header.base_offset);
+      const auto first = first_unread_in(shard_, entry, *batch, backlog.offset);
+      if (!first) continue;
       backlog.messages = host.partition().high_watermark().value - first->offset.value;
       backlog.age_ms = first->age_ms;
       return true;
     }
+    backlog.offset = stretch.end;
     return false;
   }
 
@@ -130,7 +124,6 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
   std::vector<Backlog> backlogs_;
   BacklogsDone done_;
   std::size_t next_ = 0;
-  unsigned loads_ = 0;  // in a row, for one read
 };
 
 using GatheredBacklogs = GatheredList<Backlog>;

@@ -3,7 +3,6 @@
 #include "base/limits.h"
 #include "broker/queue/due_clock.h"
 #include "broker/queue/moved_batch.h"
-#include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
@@ -29,8 +28,8 @@ bool is_dead_letter(const RecordBatchView& batch, const RecordBatchView::Record&
 }  // namespace
 
 JobIndexes::JobIndexes(ShardContext& shard, PartitionHost& host, share::Leader& leader,
-                       const std::deque<Slice>& uncommitted)
-    : shard_(shard), host_(host), leader_(leader), uncommitted_(uncommitted) {}
+                       const std::deque<Slice>& uncommitted, WakeUp& wake_up)
+    : shard_(shard), host_(host), leader_(leader), uncommitted_(uncommitted), wake_up_(wake_up) {}
 
 share::JobIndex* JobIndexes::current(const std::string& group, const metadata::GroupSettings& settings) {
   const metadata::QueueSettings& topic = host_.queue_settings();
@@ -76,6 +75,10 @@ Offset JobIndexes::end_of(const Rules& rules) const {
 
 // ---- reading --------------------------------------------------------------------------------------------
 
+Stretch JobIndexes::read_log(const Rules& rules, Offset from, std::size_t bytes) {
+  return Cursor(host_.partition_log(), from, isolation_of(rules.reads_committed), &wake_up_).next({bytes});
+}
+
 JobIndexes::Read JobIndexes::read(const std::string& group, std::int64_t wanted, std::size_t bytes_max) {
   const Place at = place_of(group);
   Read result;
@@ -107,17 +110,16 @@ bool JobIndexes::read_step(const Place& at, Read& result, std::size_t& bytes) {
   if (from < at.reading.opaque_end) return add_opaque(at);
   std::size_t looked_at = 0;
   if (from < end) {
-    Stretch stretch = read_stretch(host_, from, kIndexReadBytes);
-    if (stretch.missing) result = {.missing = std::move(stretch.missing), .missing_from = from};
-    if (result.missing || stretch.error != kafka::ErrorCode::kNone) return false;
-    const bool is_whole = std::ranges::all_of(stretch.batches, [&](const Slice& payload) {
-      const RecordBatchView batch = *RecordBatchView::parse(payload.bytes());
-      if (batch.base_offset() >= end) return true;
+    const Stretch stretch = read_log(at.reading.rules, from, kIndexReadBytes);
+    result.pending = stretch.pending;
+    if (!stretch.was_read()) return false;
+    const bool is_whole = std::ranges::all_of(stretch.batches, [&](const Entry& entry) {
+      const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
       if (looked_at >= kIndexStepBytes) return false;
       looked_at += add(at, batch);
       return at.index.end() >= offset_behind(batch);
     });
-    if (is_whole) at.index.add_none(at.window, std::min(stretch.end, end) - 1);
+    if (is_whole) at.index.add_none(at.window, stretch.end - 1);
   } else if (end == host_.partition().high_watermark()) {
     // A decision about these batches stands behind them in the log.
     const auto next = std::ranges::partition_point(uncommitted_, [&](const Slice& payload) {
@@ -143,7 +145,7 @@ bool JobIndexes::read_step(const Place& at, Read& result, std::size_t& bytes) {
 std::size_t JobIndexes::add(const Place& at, const RecordBatchView& batch) {
   const Offset last = offset_behind(batch) - 1;
   const bool has_jobs =
-      at.reading.rules.reads_committed ? host_.partition().has_committed_records(batch) : !batch.is_control();
+      host_.partition_log().has_records(batch, isolation_of(at.reading.rules.reads_committed));
   at.index.add_none(at.window, has_jobs ? batch.base_offset() - 1 : last);
   if (at.index.end() > last) return batch.size();
   witness_ms_ = std::max(witness_ms_, batch.max_timestamp());
@@ -253,10 +255,9 @@ std::int64_t JobIndexes::ready_since_ms(const Place& at) {
   Reading& reading = at.reading;
   if (first >= end_of(reading.rules)) return -1;
   if (first == reading.first_ready) return reading.ready_since_ms;
-  const Stretch stretch = read_stretch(host_, first, kOneRecordBytes);
-  if (stretch.missing) host_.reader().load(first, *stretch.missing, [] {});
+  const Stretch stretch = read_log(reading.rules, first, kOneRecordBytes);
   if (stretch.batches.empty()) return reading.ready_since_ms;
-  const RecordBatchView batch = *RecordBatchView::parse(stretch.batches.front().bytes());
+  const RecordBatchView batch = *RecordBatchView::parse(stretch.batches.front().payload.bytes());
   reading.first_ready = first;
   reading.ready_since_ms = batch.max_timestamp();
   visit_chosen(

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/slice.h"
-#include "broker/replicas/missing.h"
+#include "broker/log/cursor.h"
 #include "metadata/group_configs.h"
 #include "model/record_batch.h"
 #include "partition/record_times.h"
@@ -33,9 +33,9 @@ class JobIndexes {
   static constexpr std::size_t kLookAhead = 20'000;
   static constexpr std::size_t kLookAheadBytes = 256u << 20;
 
-  // `uncommitted`: the newest batches of the log.
+  // `uncommitted`: the newest batches of the log. `wake_up` is set when a read is pending.
   JobIndexes(ShardContext& shard, PartitionHost& host, share::Leader& leader,
-             const std::deque<Slice>& uncommitted);
+             const std::deque<Slice>& uncommitted, WakeUp& wake_up);
 
   // The group's index at this moment. Null if it has no window, or needs no index with these settings.
   share::JobIndex* current(const std::string& group, const metadata::GroupSettings& settings);
@@ -43,9 +43,8 @@ class JobIndexes {
 
   // All further functions need a group that current() has given an index.
   struct Read {
-    std::optional<Missing> missing = {};  // load it, and read again
-    Offset missing_from = kNoOffset;
-    bool is_cut_short = false;  // by `bytes_max`
+    std::optional<ReadPlace> pending = {};  // only the disk has the next records
+    bool is_cut_short = false;              // by `bytes_max`
   };
   // Reads on until `wanted` jobs are ready.
   Read read(const std::string& group, std::int64_t wanted, std::size_t bytes_max);
@@ -90,6 +89,7 @@ class JobIndexes {
 
   Place place_of(const std::string& group);
   Offset end_of(const Rules& rules) const;  // of the committed records that the group may get
+  Stretch read_log(const Rules& rules, Offset from, std::size_t bytes);
   bool wants_more(const Place& at, std::int64_t wanted);
   // False if there is nothing to be read now. `bytes` counts what was looked at.
   bool read_step(const Place& at, Read& result, std::size_t& bytes);
@@ -106,6 +106,7 @@ class JobIndexes {
   PartitionHost& host_;
   share::Leader& leader_;
   const std::deque<Slice>& uncommitted_;
+  WakeUp& wake_up_;
   std::map<std::string, Reading, std::less<>> readings_;  // by group
   std::int64_t witness_ms_ = -1;                          // for DueClock: the newest timestamp that was read
 };

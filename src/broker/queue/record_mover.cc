@@ -104,8 +104,8 @@ bool RecordMover::read_records(Move& move) {
     const auto stretch = read_log(*from, kAtOnceBytes);
     if (!stretch) return false;
     bytes += kAtOnceBytes;
-    for (const Slice& payload : stretch->batches) {
-      const RecordBatchView batch = *RecordBatchView::parse(payload.bytes());
+    for (const Entry& entry : stretch->batches) {
+      const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
       if (move.plan.is_delay() && move.reading->wants(batch)) {
         bytes += read_ahead_.copy_from(batch);
         bytes += take_read_ahead(move);
@@ -132,18 +132,8 @@ std::size_t RecordMover::take_read_ahead(Move& move) {
 }
 
 std::optional<Stretch> RecordMover::read_log(Offset from, std::size_t bytes) {
-  if (is_loading_) return std::nullopt;
-  Stretch read = read_stretch(host_, from, bytes);
-  if (read.missing) {
-    is_loading_ = true;
-    host_.reader().load(from, *read.missing, [weak = weak_from_this()] {
-      const auto mover = weak.lock();
-      if (mover == nullptr) return;
-      mover->is_loading_ = false;
-      mover->wake();
-    });
-    return std::nullopt;
-  }
+  Stretch read = Cursor(host_.partition_log(), from, Isolation::kReadUncommitted, &wake_up_).next({bytes});
+  if (read.pending) return std::nullopt;
   if (read.error != kafka::ErrorCode::kNone) {
     failed("the log cannot be read");
     wake(kLookMs);

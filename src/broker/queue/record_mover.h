@@ -5,9 +5,10 @@
 // Owned by Queues from the first record to be moved until the lead ends. Used only on its shard.
 #pragma once
 
+#include "broker/log/cursor.h"
+#include "broker/log/time_lookup.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/queue/read_ahead.h"
-#include "broker/replicas/log_walk.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/shard/deadlines.h"
 #include "metadata/group_configs.h"
@@ -141,9 +142,10 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool frees_room_ = false;
   std::int64_t frees_room_until_us_ = 0;  // monotonic; so long that answer counts
   std::int64_t witness_ms_ = -1;
+  TimeLookup witness_lookup_ = TimeLookup::newest_batch();
   std::int64_t witness_again_us_ = 0;  // monotonic
   std::int64_t create_again_us_ = 0;   // monotonic
-  bool is_loading_ = false;
+  WakeUp wake_up_{[this] { wake(); }};
   std::int64_t failed_us_ = 0;  // monotonic; when a failure was counted last
   std::int64_t warn_us_ = 0;    // when failures in a row are logged
   Deadlines::Id timer_ = Deadlines::Id::kNone;

@@ -50,8 +50,8 @@ bool RecordMover::read_on(partition::ScheduleRecords& schedule) {
   const auto stretch = from < end ? read_log(from, kStepBytes) : std::nullopt;
   if (!stretch) return false;
   std::size_t bytes = 0;
-  const bool is_whole = std::ranges::all_of(stretch->batches, [&](const Slice& payload) {
-    const RecordBatchView batch = *RecordBatchView::parse(payload.bytes());
+  const bool is_whole = std::ranges::all_of(stretch->batches, [&](const Entry& entry) {
+    const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
     if (batch.base_offset() >= end) return true;
     if (bytes >= kStepBytes) return false;
     if (!host_.queue_settings().delays_jobs()) return add_to(schedule, batch, bytes);
@@ -196,10 +196,12 @@ void RecordMover::leave_alone(std::span<const partition::WaitingRecord> records)
 std::int64_t RecordMover::witness_ms() {
   const std::int64_t now_us = shard_.clock().monotonic_us();
   if (!shard_.due_clock().needs_witness(witness_ms_) || now_us < witness_again_us_) return witness_ms_;
+  const TimeLookup::Step newest = witness_lookup_.next(host_.partition_log(), &wake_up_);
+  if (newest.pending) return witness_ms_;
+  witness_lookup_ = TimeLookup::newest_batch();
   witness_again_us_ = now_us + kLookMs * 1000;
-  const auto newest = host_.replica()->find_max_timestamp(host_.log_start());
-  if (!newest) failed("the log cannot be read");
-  if (newest && *newest) witness_ms_ = (*newest)->timestamp;
+  if (newest.error != kafka::ErrorCode::kNone) failed("the log cannot be read");
+  if (newest.found) witness_ms_ = newest.found->timestamp;
   return witness_ms_;
 }
 

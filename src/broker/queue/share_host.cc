@@ -49,7 +49,7 @@ ShareHost::ShareHost(ShardContext& shard, PartitionHost& host)
     : shard_(shard),
       host_(host),
       leader_(host.partition().share_groups(), now_ms()),
-      indexes_(std::make_unique<JobIndexes>(shard, host, leader_, uncommitted_)) {
+      indexes_(std::make_unique<JobIndexes>(shard, host, leader_, uncommitted_, index_wake_up_)) {
   note_deleted();
   arm(0);
 }

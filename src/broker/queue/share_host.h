@@ -6,7 +6,9 @@
 // on the partition's shard.
 #pragma once
 
-#include "broker/replicas/missing.h"
+#include "broker/log/read_place.h"
+#include "broker/log/wake_up.h"
+#include "broker/queue/start_search.h"
 #include "broker/replicas/purgatory.h"
 #include "broker/shard/deadlines.h"
 #include "env/executor.h"
@@ -78,9 +80,8 @@ class ShareHost {
   struct Decided {
     std::int64_t records = 0;
     std::size_t bytes = 0;
-    std::optional<Missing> missing;  // there is more, and only the device has it: load it and ask again
-    Offset missing_from = kNoOffset;
-    bool lacks_start = false;  // the group has not begun here: await_start() and ask again
+    std::optional<ReadPlace> pending = {};  // only the disk has the next records: await them and ask again
+    bool lacks_start = false;               // the group has not begun here: await_start() and ask again
   };
   using Done = std::move_only_function<void(kafka::ErrorCode, ShareAnswer)>;
   // While the replica takes no more entries, acknowledgements wait here, and nothing is acquired.
@@ -160,6 +161,12 @@ class ShareHost {
     Done done;
   };
 
+  struct Starting {
+    metadata::TopicHold hold;
+    bool is_stored = false;  // the metadata had the hold
+    StartSearch search;
+  };
+
   // Runs once. False: this broker no longer leads, or too many wait.
   using Deferred = std::move_only_function<void(bool may_propose)>;
 
@@ -181,8 +188,9 @@ class ShareHost {
   void begin_for_fetch(const std::string& group, share::Change& change, Decided& decided);
   void write_start(const std::string& group, const metadata::TopicHold& hold);
   bool has_room_to_begin(const std::string& group);
-  Offset start_of(const std::string& group, const metadata::TopicHold& hold);
-  std::optional<Offset> first_offset_since(std::int64_t wall_ms);
+  // None: the search waits for the disk, and resume_starts() writes the start.
+  std::optional<Offset> start_of(const std::string& group, const metadata::TopicHold& hold);
+  void resume_starts();
   void note_without_room(const std::string& group);
   // share_host_acquire.cc. acquire() adds to the change, and the leader knows of that at once.
   void acquire(const ShareRequest& request, const metadata::GroupSettings& settings, share::Change& change,
@@ -197,6 +205,7 @@ class ShareHost {
                     const metadata::GroupSettings& settings, ShareAnswer& answer, Decided& decided);
   // share_host_index.cc
   void tend_in(std::int64_t delay_ms);  // at the latest
+  void resume_indexes();
   void tend();
   bool tend(const std::string& group);  // true: a member that waits may get a job
   std::vector<share::Part> leftovers_of(const std::string& group, const metadata::GroupSettings& settings);
@@ -229,8 +238,11 @@ class ShareHost {
   std::map<std::pair<std::string, std::string>, std::int64_t> sessions_;
   Deadlines::Id timer_ = Deadlines::Id::kNone;
   std::int64_t timer_ms_ = 0;  // meaningful while timer_ is set
+  std::map<std::string, Starting>
+      starting_;  // by group; bounded by the groups that hold the topic, or fetch here
+  WakeUp start_wake_up_{[this] { resume_starts(); }};
+  WakeUp index_wake_up_{[this] { resume_indexes(); }};
   std::unique_ptr<JobIndexes> indexes_;
-  bool is_loading_ = false;  // for an index
   Deadlines::Id tend_timer_ = Deadlines::Id::kNone;
   std::int64_t tend_ms_ = 0;  // meaningful while tend_timer_ is set
 };

@@ -1,6 +1,7 @@
 // ShareHost: the records that a request gets. An acquisition chooses their offsets, and the log gives their batches.
 
 #include "base/limits.h"
+#include "broker/log/cursor.h"
 #include "broker/queue/job_indexes.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/queue/share_host.h"
@@ -11,7 +12,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <limits>
 #include <utility>
 
 namespace kontiki::broker {
@@ -65,13 +65,10 @@ bool ShareHost::read_index(const ShareRequest& request, const metadata::GroupSet
   // Further jobs of a key may stand far behind the first ready ones.
   const std::int64_t wanted =
       request.several_of_a_key ? std::int64_t{JobIndexes::kLookAhead} : request.records_max;
-  JobIndexes::Read read = indexes_->read(request.group, wanted, kPassedBytesMax);
-  const bool is_behind = read.is_cut_short || read.missing;
+  const JobIndexes::Read read = indexes_->read(request.group, wanted, kPassedBytesMax);
+  const bool is_behind = read.is_cut_short || read.pending;
   is_behind ? tend_in(0) : changed();
-  if (read.missing && index->ready() == 0) {
-    decided.missing = std::move(read.missing);
-    decided.missing_from = read.missing_from;
-  }
+  if (read.pending && index->ready() == 0) decided.pending = read.pending;
   return is_behind;
 }
 
@@ -80,7 +77,7 @@ bool ShareHost::has_jobs(const std::string& group) {
   if (settings.is_paused) return false;
   if (!has_window(group)) return leader_.live().room_of(group) > 0;  // a take begins it
   const ShareRequest request{.group = group, .records_max = 1};
-  Decided ignored;  // tend() loads what is missing
+  Decided ignored;  // a pending read wakes tend()
   return read_index(request, settings, ignored) ||
          acquisition_for(request, settings, end_for(settings)).next(end_for(settings)).has_value();
 }
@@ -108,9 +105,8 @@ void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest
                              const metadata::GroupSettings& settings, ShareAnswer& answer, Decided& decided) {
   const Offset end = end_for(settings);
   const bool has_index = leader_.index(request.group) != nullptr;
-  const auto is_record = [&](const RecordBatchView& batch) {
-    return settings.reads_committed ? host_.partition().has_committed_records(batch) : !batch.is_control();
-  };
+  const PartitionLog records = host_.partition_log();
+  const Isolation isolation = isolation_of(settings.reads_committed);
   std::size_t passed_bytes = 0;
   while (const auto at = acquisition.next(end)) {
     if (passed_bytes >= kPassedBytesMax) {
@@ -120,27 +116,22 @@ void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest
     const auto left =
         static_cast<std::size_t>(request.records_max - share::records_in(acquisition.acquired()));
     const std::size_t step = std::clamp(left * kReadBytesPerRecord, kReadBytesMin, kReadBytesMax);
-    FetchAnswer read = host_.reader().fetch(
-        {.fetch_offset = at->value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()},
-        settings.reads_committed ? 1 : 0,
-        {.step_bytes = step,
-         .bytes_max = request.bytes_max - std::min(request.bytes_max, decided.bytes),
-         .whole_first = request.is_first && answer.batches.empty()});
-    if (read.missing) {
-      decided.missing = std::move(read.missing);
-      decided.missing_from = *at;
-      break;
-    }
-    if (read.batches.empty() && read.skipped_bytes == 0) break;  // no more fits, or it cannot be read
-    if (read.batches.empty() && !read.more) acquisition.pass(end - 1);
-    for (Slice& bytes : read.batches) {
+    const ReadBudget budget{.step_bytes = step,
+                            .bytes_max = request.bytes_max - std::min(request.bytes_max, decided.bytes),
+                            .whole_first = request.is_first && answer.batches.empty()};
+    Stretch read = Cursor(records, *at, isolation).next(budget);
+    if (read.pending) decided.pending = read.pending;
+    if (!read.was_read() || read.end == *at) break;  // or no more fits
+    if (read.batches.empty()) acquisition.pass(read.end - 1);
+    for (Entry& entry : read.batches) {
+      Slice& bytes = entry.payload;
       const RecordBatchView batch = *RecordBatchView::parse(bytes.bytes());
       const Offset last = offset_behind(batch) - 1;
       const auto next = acquisition.next(end);
       if (!next || passed_bytes >= kPassedBytesMax) break;
       if (*next > last) continue;  // others have it
       if (*next < batch.base_offset()) acquisition.pass(batch.base_offset() - 1);
-      if (!is_record(batch)) {
+      if (!records.has_records(batch, isolation)) {
         acquisition.pass(last);
         passed_bytes += bytes.size();
       } else if (!has_index && partition::move_number(batch)

@@ -38,6 +38,10 @@ void ShareHost::tend_in(std::int64_t delay_ms) {
   });
 }
 
+void ShareHost::resume_indexes() {
+  if (!shard_.is_stopped()) tend_in(0);
+}
+
 void ShareHost::tend() {
   indexes_->forget_ended();
   bool has_news = false;
@@ -55,14 +59,6 @@ bool ShareHost::tend(const std::string& group) {
   if (index == nullptr) return had_index;
   const std::int64_t ready = index->ready();
   const JobIndexes::Read read = indexes_->read(group, kAllJobs, kTendBytes);
-  if (read.missing && !std::exchange(is_loading_, true))
-    host_.reader().load(read.missing_from, *read.missing, [&shard = shard_, id = host_.id()] {
-      PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
-      ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
-      if (share == nullptr) return;
-      share->is_loading_ = false;
-      share->tend_in(0);
-    });
   if (read.is_cut_short) tend_in(0);
   if (!may_decide())
     tend_in(kTendRetryMs);

@@ -38,7 +38,7 @@ ShareHost::Decided ShareHost::take(const ShareRequest& request, Done done) {
   if (request.only_looks || request.records_max <= 0) {
     const bool is_ready = request.is_first && has_jobs(request.group);
     done(ErrorCode::kNone, {.has_jobs = is_ready});
-    return {.records = is_ready && request.only_looks ? 1 : 0, .missing = {}};
+    return {.records = is_ready && request.only_looks ? 1 : 0};
   }
   // A take can come back empty from a backlog: the replica is busy, or it has read enough that is not for the group.
   const bool had_jobs = has_jobs(request.group);

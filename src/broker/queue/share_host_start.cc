@@ -33,14 +33,19 @@ void ShareHost::begin_for_fetch(const std::string& group, share::Change& change,
     decided.lacks_start = true;
     return await_start(group, nullptr);
   }
+  const auto start = start_of(group, hold->second);
+  decided.lacks_start = !start;
+  if (!start) return;
   change.kind = share::Change::Kind::kBegin;
-  change.start = start_of(group, hold->second);
+  change.start = *start;
   leader_.proposed(change);
 }
 
 void ShareHost::await_start(const std::string& group, env::Task then) {
   const auto ref = shard_.cluster().partition(host_.id());
   if (!ref || has_window(group)) return then ? then() : void();
+  if (const auto starting = starting_.find(group); starting != starting_.end())
+    return then ? host_.partition_log().await(starting->second.search.pending(), std::move(then)) : void();
   const metadata::TopicHold own{ref->partition + 1, shard_.clock().wall_ms()};
   shard_.hold_requests().ask(
       group, ref->topic->id,
@@ -63,12 +68,11 @@ void ShareHost::begin(const std::string& group) {
 }
 
 void ShareHost::write_start(const std::string& group, const metadata::TopicHold& hold) {
-  if (has_window(group) || !has_room_to_begin(group)) return;
-  share::Change change{.group = group,
-                       .kind = share::Change::Kind::kBegin,
-                       .start = start_of(group, hold),
-                       .lock = {},
-                       .parts = {}};
+  if (has_window(group) || !has_room_to_begin(group)) return void(starting_.erase(group));
+  const auto start = start_of(group, hold);
+  if (!start) return;
+  share::Change change{
+      .group = group, .kind = share::Change::Kind::kBegin, .start = *start, .lock = {}, .parts = {}};
   leader_.proposed(change);
   // A hand-over of the lead refuses the command, and may fail.
   propose(std::move(change), {}, [this, group](kafka::ErrorCode) {
@@ -82,23 +86,43 @@ bool ShareHost::has_room_to_begin(const std::string& group) {
   return false;
 }
 
-Offset ShareHost::start_of(const std::string& group, const metadata::TopicHold& hold) {
+std::optional<Offset> ShareHost::start_of(const std::string& group, const metadata::TopicHold& hold) {
   const metadata::GroupSettings settings = settings_of(group);
-  if (settings.start == metadata::GroupStart::kEarliest || host_.name().partition >= hold.partitions)
+  if (settings.start == metadata::GroupStart::kEarliest || host_.name().partition >= hold.partitions) {
+    starting_.erase(group);
     return host_.log_start();
-  const Offset end = host_.partition().high_watermark();
-  if (settings.start == metadata::GroupStart::kByDuration)
-    return first_offset_since(hold.since_ms - settings.start_before_ms).value_or(end);
-  // Records may have come while this leader did not know of the group. Their timestamps tell them from older
-  // ones, unless a producer's clock is ahead.
-  const auto newer = first_offset_since(hold.since_ms + 1);
-  return newer && !first_offset_since(shard_.clock().wall_ms() + 1) ? *newer : end;
+  }
+  auto starting = starting_.find(group);
+  if (starting == starting_.end() || starting->second.hold != hold) {
+    const Offset end = host_.partition().high_watermark();
+    // Records may have come while this leader did not know of the group. Their timestamps tell them from older ones.
+    StartSearch search = settings.start == metadata::GroupStart::kByDuration
+                             ? StartSearch(hold.since_ms - settings.start_before_ms, std::nullopt, end)
+                             : StartSearch(hold.since_ms + 1, shard_.clock().wall_ms() + 1, end);
+    starting =
+        starting_.insert_or_assign(group, Starting{hold, host_.holds().contains(group), std::move(search)})
+            .first;
+  }
+  const auto start = starting->second.search.next(host_.partition_log(), start_wake_up_);
+  if (start) starting_.erase(starting);
+  return start;
 }
 
-std::optional<Offset> ShareHost::first_offset_since(std::int64_t wall_ms) {
-  const auto found = host_.reader().list_offsets({.timestamp = std::max<std::int64_t>(wall_ms, 0)}, 1, 0);
-  if (found.error_code != kafka::ErrorCode::kNone || found.offset < 0) return std::nullopt;
-  return Offset(found.offset);
+void ShareHost::resume_starts() {
+  defer([this](bool may) {
+    // The next fetch of a group begins its search anew.
+    if (!may || shard_.is_stopped()) return starting_.clear();
+    for (const auto& [group, starting] : std::map(starting_)) {
+      if (!host_.serves()) return;  // a read has found damage
+      const auto hold = host_.holds().find(group);
+      if (hold != host_.holds().end())
+        write_start(group, hold->second);
+      else if (starting.is_stored)
+        starting_.erase(group);  // the group was deleted
+      else
+        write_start(group, starting.hold);
+    }
+  });
 }
 
 void ShareHost::note_without_room(const std::string& group) {

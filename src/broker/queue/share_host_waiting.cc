@@ -34,7 +34,7 @@ bool ShareHost::hand_out(Waiting& waiting) {
   const share::JobIndex* index = leader_.index(request.group);
   if (!may_decide() || (index != nullptr && index->end() >= end && index->ready() == 0)) return false;
   const metadata::GroupSettings settings = settings_of(request.group);
-  Decided ignored;  // tend() loads what is missing
+  Decided ignored;  // a pending read wakes tend()
   read_index(request, settings, ignored);
   const bool has_index = leader_.index(request.group) != nullptr;
   share::Acquisition acquisition = acquisition_for(request, settings, end);

@@ -39,8 +39,7 @@ std::optional<FetchAnswer> PartitionReader::fetch_as_follower(const kafka::Fetch
   tell_watermarks(isolation_level, answer.data);
   // The fetch waits for the log to grow. If it ends before that, the leader judges the offset.
   if (offset > replica()->next_offset()) answer.data.preferred_read_replica = replica()->leader().value;
-  const Offset visible_end = isolation_level == 0 ? partition_.high_watermark() : last_stable_offset();
-  if (offset < visible_end) read(want, limits, visible_end, answer);
+  read(want, isolation_level, limits, answer);
   if (answer.data.error_code == kafka::ErrorCode::kNone) return answer;
   rack_notes().readable_from_us = shard().clock().monotonic_us() + kUnreadableFollowerUs;
   return std::nullopt;

@@ -1,14 +1,15 @@
 #include "broker/replicas/log_walk.h"
 
 #include "base/limits.h"
+#include "broker/log/cursor.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "model/record_headers.h"
 
 #include <algorithm>
-#include <limits>
 #include <memory>
+#include <optional>
 #include <utility>
 
 namespace kontiki::broker {
@@ -39,18 +40,6 @@ std::optional<std::size_t> walk_batch(const PartitionHost& host, LogWalk& walk,
 
 }  // namespace
 
-Stretch read_stretch(PartitionHost& host, Offset from, std::size_t bytes) {
-  FetchAnswer read = host.reader().fetch(
-      {.fetch_offset = from.value, .partition_max_bytes = std::numeric_limits<std::int32_t>::max()}, 0,
-      {.step_bytes = bytes, .bytes_max = bytes, .whole_first = true});
-  if (read.missing) return {.missing = std::move(read.missing)};
-  if (read.undecided) return {.error = ErrorCode::kNotLeaderOrFollower};
-  if (read.data.error_code != ErrorCode::kNone) return {.error = read.data.error_code};
-  if (!read.batches.empty()) return {.batches = std::move(read.batches), .end = read.next};
-  // Compaction has emptied what was read. The next read from here goes on behind it.
-  return {.end = read.more ? from : host.partition().high_watermark()};
-}
-
 void with_confirmed_lead(ShardContext& shard, LogId partition, LeaderTask task) {
   PartitionHost* host = shard.host(partition);
   if (host == nullptr || !host->serves()) return task(nullptr);
@@ -76,13 +65,13 @@ void walk_log(ShardContext& shard, LogId partition, LogWalk walk) {
     if (walk.from >= walk.end) return walk.done(host, ErrorCode::kNone);
     if (shard.clock().monotonic_us() >= walk.deadline_us)
       return walk.done(nullptr, ErrorCode::kRequestTimedOut);
-    const Offset from = walk.from;
-    const Stretch stretch = read_stretch(*host, from, kWalkReadBytes);
-    if (stretch.missing) return host->reader().load(from, *stretch.missing, later());
+    const Stretch stretch =
+        Cursor(host->partition_log(), walk.from, Isolation::kReadUncommitted).next({kWalkReadBytes});
+    if (stretch.pending) return host->partition_log().await(*stretch.pending, later());
     if (stretch.error != ErrorCode::kNone) return walk.done(nullptr, stretch.error);
-    for (const Slice& batch : stretch.batches) {
+    for (const Entry& batch : stretch.batches) {
       if (walk.from >= walk.end) break;
-      const auto looked_at = walk_batch(*host, walk, *RecordBatchView::parse(batch.bytes()));
+      const auto looked_at = walk_batch(*host, walk, *RecordBatchView::parse(batch.payload.bytes()));
       if (!looked_at) return walk.done(nullptr, ErrorCode::kUnsupportedForMessageFormat);
       bytes += *looked_at;
       if (bytes >= kWalkStepBytes) return shard.executor().post(later());

@@ -1,30 +1,18 @@
 // Reading a partition's committed records inside the broker, in steps, so that the shard serves others meanwhile.
-// For the mover, and for the requests that look into queues. Everything runs on the partition's shard.
+// For the requests that look into queues. Everything runs on the partition's shard.
 #pragma once
 
-#include "broker/replicas/missing.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/error.h"
 #include "model/record_batch.h"
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <vector>
 
 namespace kontiki::broker {
 
 class ShardContext;
-
-// Whole batches, and no other record up to `end`.
-struct Stretch {
-  kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  std::optional<Missing> missing = {};  // nothing was read: load this, and read again
-  std::vector<Slice> batches = {};
-  Offset end = kNoOffset;
-};
-// About `bytes`, and at least one batch.
-Stretch read_stretch(PartitionHost& host, Offset from, std::size_t bytes);
 
 // The host is null unless this broker serves the partition. The task may propose.
 using LeaderTask = std::move_only_function<void(PartitionHost*)>;

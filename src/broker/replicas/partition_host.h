@@ -60,6 +60,8 @@ class PartitionHost final : public ReplicaHost {
   bool serves() const override {
     return leads() && led_term_ == replica_->term() && partition_.can_produce();
   }
+  // For a Cursor or a TimeLookup.
+  PartitionLog partition_log() const { return reader_.partition_log(); }
   // The first offset that can be read.
   Offset log_start() const { return reader_.log_start(); }
 

@@ -1,7 +1,5 @@
 #include "broker/replicas/partition_reader.h"
 
-#include "base/log.h"
-#include "broker/log/found_record.h"
 #include "broker/replicas/rack_notes.h"
 #include "broker/shard/shard_context.h"
 
@@ -36,19 +34,7 @@ bool is_understood(std::int64_t timestamp, std::int16_t version) {
   }
 }
 
-bool has_no_records(const Slice& payload) {
-  const auto batch = RecordBatchView::parse(payload.bytes());
-  return batch && batch->record_count() == 0;
-}
-
-constexpr std::size_t kSkippedBytes = 128;  // that are read to skip a batch without records
-
 }  // namespace
-
-Offset PartitionReader::log_start() const {
-  const Offset of_log = replica() == nullptr ? Offset(0) : replica()->log_start().next_offset;
-  return std::max(of_log, partition_.log_start_offset());
-}
 
 void PartitionReader::wake() {
   ++changes_;
@@ -64,20 +50,19 @@ void PartitionReader::wake() {
 }
 
 void PartitionReader::role_changed() {
+  partition_log().role_changed();
   if (rare_ == nullptr) return;
   rare_->astray.clear();
-  rare_->emptied.clear();
   rare_->rack_notes.reset();
 }
 
 void PartitionReader::upkeep() {
   if (purgatory_->empty()) purgatory_.reset();
+  partition_log().upkeep();
   if (rare_ == nullptr) return;
   if (rare_->rack_notes != nullptr && !std::exchange(rare_->rack_notes->is_used, false))
     rare_->rack_notes.reset();
-  if (rare_->astray.empty() && rare_->loads.is_empty() && rare_->emptied.empty() &&
-      rare_->rack_notes == nullptr)
-    rare_.reset();
+  if (rare_->astray.empty() && rare_->rack_notes == nullptr) rare_.reset();
 }
 
 RackNotes& PartitionReader::rack_notes() {
@@ -88,7 +73,7 @@ RackNotes& PartitionReader::rack_notes() {
 }
 
 PartitionReader::Rare& PartitionReader::rare() {
-  if (rare_ == nullptr) rare_ = std::make_shared<Rare>();
+  if (rare_ == nullptr) rare_ = std::make_unique<Rare>();
   return *rare_;
 }
 
@@ -128,7 +113,6 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
   if (answer.undecided) return answer;
 
   const Offset offset(want.fetch_offset);
-  const Offset high_watermark = partition_.high_watermark();
   tell_watermarks(isolation_level, data);
 
   if (diverges(want)) {
@@ -147,15 +131,14 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
     data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
     return answer;
   }
-  const Offset end = isolation_level == 0 ? high_watermark : last_stable_offset();
-  if (offset < end) read(want, limits, end, answer);
+  read(want, isolation_level, limits, answer);
   return answer;
 }
 
 void PartitionReader::tell_watermarks(std::int8_t isolation_level,
                                       kafka::FetchResponse::Partition& data) const {
   data.high_watermark = partition_.high_watermark().value;
-  data.last_stable_offset = last_stable_offset().value;
+  data.last_stable_offset = partition_log().end(Isolation::kReadCommitted).value;
   data.log_start_offset = log_start().value;
   if (isolation_level != 0) data.aborted_transactions.emplace();
 }
@@ -166,11 +149,6 @@ bool PartitionReader::diverges(const kafka::FetchRequest::Partition& want) const
   const auto end = partition_.end_offset_for_epoch(want.last_fetched_epoch);
   return end.end_offset == kNoOffset || end.leader_epoch < want.last_fetched_epoch ||
          end.end_offset < Offset(want.fetch_offset);
-}
-
-// Retention may have taken the first records of what is open.
-Offset PartitionReader::last_stable_offset() const {
-  return std::max(partition_.last_stable_offset(), std::min(log_start(), partition_.high_watermark()));
 }
 
 // A leader that was replaced without knowing it may be behind its consumers, and one that is told so would
@@ -211,102 +189,29 @@ void PartitionReader::name_aborted(FetchAnswer& answer, std::size_t from) const 
         {.producer_id = one.producer.value, .first_offset = one.first_offset.value});
 }
 
-void PartitionReader::read(const kafka::FetchRequest::Partition& want, const FetchLimits& limits, Offset end,
-                           FetchAnswer& answer) {
-  const Offset offset(want.fetch_offset);
+void PartitionReader::read(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
+                           const FetchLimits& limits, FetchAnswer& answer) const {
   const auto of_partition = static_cast<std::size_t>(std::max(want.partition_max_bytes, 0));
-  const std::size_t limit = std::min(of_partition, limits.bytes_max);
-  answer.more = true;
-  if (limit == 0 && !limits.whole_first) return;
-  const Offset from = behind_emptied(offset);
-  const bool keeps = rare_ == nullptr || !rare_->loads.is_futile(offset);
-  if (const auto same = rare_ == nullptr ? nullptr : rare_->loads.for_offset(offset);
-      keeps && same) {  // to look again costs as much as to read
-    answer.missing = Missing{same->piece, true};
-    return;
-  }
-  auto entries = replica()->read_from_offset(from, std::min(limit, limits.step_bytes),
-                                             keeps ? storage::Wait::kNo : storage::Wait::kForDevice);
-  if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
-    storage::Piece& piece = *entries.error().piece;
-    auto load = rare().loads.covering(piece);
-    if (load == nullptr && rare_->loads.may_load_ahead()) load = begin_load(offset, piece);
-    answer.missing = Missing{std::move(piece), load != nullptr};
-    return;
-  }
-  if (rare_ != nullptr) rare_->loads.was_read(offset);
-  if (!entries) {
-    // The log's start may have moved between the check and the read.
-    const bool gone = entries.error().code == storage::ErrorCode::kNotFound;
-    answer.data.error_code =
-        gone ? kafka::ErrorCode::kOffsetOutOfRange : kafka::ErrorCode::kKafkaStorageError;
-    if (!gone)
-      log(LogLevel::kError, "Partition {}-{}: cannot read offset {}: {}", host_.name().topic,
-          host_.name().partition, want.fetch_offset, entries.error().message);
-    return;
-  }
-  Offset read_to = from;
-  for (Entry& entry : *entries) {
-    if (entry.header.base_offset >= end) break;
-    const std::size_t size = entry.payload.size();
-    if (has_no_records(entry.payload)) {
-      answer.skipped_bytes += kSkippedBytes;
-    } else {
-      const bool fits = answer.bytes + size <= limit;
-      if (!fits && !(limits.whole_first && answer.batches.empty())) {
-        answer.too_large = true;
-        return;
-      }
-      answer.bytes += size;
-      answer.next = entry.header.next_offset();
-      answer.batches.push_back(std::move(entry.payload));
-    }
-    read_to = entry.header.next_offset();
-  }
-  if (answer.batches.empty() && read_to > from) note_emptied(from, read_to);
-  answer.more = read_to > from && read_to < end;
-}
-
-// Compaction may leave thousands of batches in a row without a record. Clients never get to see one: some
-// take an answer without records for one that was cut short. So it is remembered here where to read on.
-Offset PartitionReader::behind_emptied(Offset offset) const {
-  if (rare_ == nullptr) return offset;
-  const auto& emptied = rare_->emptied;
-  auto next = emptied.upper_bound(offset);
-  return next == emptied.begin() ? offset : std::max(offset, (--next)->second);
-}
-
-void PartitionReader::note_emptied(Offset from, Offset to) {
-  auto& emptied = rare().emptied;
-  for (auto& [begin, end] : emptied)
-    if (end == from) {
-      end = to;
-      return;
-    }
-  if (emptied.size() >= kEmptiedMax) emptied.clear();
-  emptied.emplace(from, to);
-}
-
-void PartitionReader::load(Offset offset, const Missing& missing, env::Task then) {
-  auto load = rare().loads.covering(missing.piece);
-  if (load == nullptr && missing.is_loading) return then();  // it has come in the meantime
-  if (load == nullptr) load = begin_load(offset, missing.piece);
-  load->waiting.push_back(std::move(then));
-}
-
-std::shared_ptr<ColdLoads::Load> PartitionReader::begin_load(Offset offset, const storage::Piece& piece) {
-  auto load = rare().loads.begin(offset, piece);
-  replica()->load(piece, [kept = rare_, load] {
-    kept->loads.end(load);
-    for (env::Task& task : load->waiting) task();  // also if the partition is gone
-  });
-  return load;
+  Cursor cursor(partition_log(), Offset(want.fetch_offset), isolation_of(isolation_level != 0));
+  Stretch stretch =
+      cursor.next({limits.step_bytes, std::min(of_partition, limits.bytes_max), limits.whole_first});
+  answer.data.error_code = stretch.error;
+  answer.pending = stretch.pending;
+  answer.batches.reserve(stretch.batches.size());
+  for (Entry& entry : stretch.batches) answer.batches.push_back(std::move(entry.payload));
+  answer.bytes = stretch.bytes;
+  answer.skipped_bytes = stretch.skipped_bytes;
+  answer.next = stretch.end;
+  answer.more = stretch.more;
+  answer.too_large = stretch.too_large;
 }
 
 // ---- ListOffsets ----------------------------------------------------------------------------------------
 
 kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
-    const kafka::ListOffsetsRequest::Partition& want, std::int16_t version, std::int8_t isolation_level) {
+    const kafka::ListOffsetsRequest::Partition& want, std::int16_t version, std::int8_t isolation_level,
+    OffsetSearch& search) {
+  search.pending.reset();
   kafka::ListOffsetsResponse::Partition answer{.partition_index = want.partition_index};
   answer.error_code = check_leader(want.current_leader_epoch);
   if (answer.error_code != kafka::ErrorCode::kNone) return answer;
@@ -327,47 +232,24 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
     answer.leader_epoch = partition_.leader_epoch_of_offset(log_start());
     return answer;
   }
-  const Offset end = isolation_level == 0 ? partition_.high_watermark() : last_stable_offset();
+  const Offset end = partition_log().end(isolation_of(isolation_level != 0));
   if (want.timestamp == kLatest) {
     answer.offset = end.value;
     answer.leader_epoch = leader_epoch_of(replica()->term());
     return answer;
   }
-  answer.error_code = find_timestamp(want.timestamp, answer);
-  if (answer.offset >= end.value) answer = {.partition_index = want.partition_index};  // undecided
+  if (!search.lookup)
+    search.lookup =
+        want.timestamp == kMaxTimestamp ? TimeLookup::newest_record() : TimeLookup::since(want.timestamp);
+  const TimeLookup::Step step = search.lookup->next(partition_log());
+  search.pending = step.pending;
+  answer.error_code = step.error;
+  if (!step.found || step.found->offset >= end)
+    return answer;  // -1 and -1: there is none, or it is undecided
+  answer.offset = step.found->offset.value;
+  answer.timestamp = step.found->timestamp;
+  answer.leader_epoch = partition_.leader_epoch_of_offset(step.found->offset);
   return answer;
-}
-
-// A batch that deletion has cut in two may have nothing left of what it is found for: then the next is
-// looked at as well.
-kafka::ErrorCode PartitionReader::find_timestamp(std::int64_t timestamp,
-                                                 kafka::ListOffsetsResponse::Partition& answer) {
-  const bool newest = timestamp == kMaxTimestamp;
-  const Effort effort{shard().options().limits.decompressed_bytes_max, shard().decompression(),
-                      shard().clock().monotonic_us()};
-  std::optional<FoundRecord> best;
-  for (Offset from = log_start();;) {
-    const auto found =
-        newest ? replica()->find_max_timestamp(from) : replica()->find_timestamp(timestamp, from);
-    if (!found) {
-      log(LogLevel::kError, "Partition {}-{}: cannot look up a timestamp: {}", host_.name().topic,
-          host_.name().partition, found.error().message);
-      return kafka::ErrorCode::kKafkaStorageError;
-    }
-    if (!*found) break;
-    auto record =
-        newest ? newest_record(**found, from, effort) : first_record_since(**found, timestamp, from, effort);
-    const bool cut = (*found)->header.base_offset < from;
-    if (!record && !cut) record = whole_batch(**found, from);  // its header promised more than it holds
-    if (record && (!best || record->timestamp > best->timestamp)) best = record;
-    if (!cut || (best && !newest)) break;
-    from = (*found)->header.next_offset();
-  }
-  if (!best) return kafka::ErrorCode::kNone;  // -1 and -1: there is none
-  answer.offset = best->offset.value;
-  answer.timestamp = best->timestamp;
-  answer.leader_epoch = partition_.leader_epoch_of_offset(best->offset);
-  return kafka::ErrorCode::kNone;
 }
 
 // ---- OffsetForLeaderEpoch -------------------------------------------------------------------------------

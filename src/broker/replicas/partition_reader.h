@@ -6,8 +6,8 @@
 #pragma once
 
 #include "base/lazy.h"
-#include "broker/replicas/cold_loads.h"
-#include "broker/replicas/missing.h"
+#include "broker/log/cursor.h"
+#include "broker/log/time_lookup.h"
 #include "broker/replicas/purgatory.h"
 #include "broker/replicas/replica_host.h"
 #include "kafka/messages/fetch.h"
@@ -32,15 +32,15 @@ struct FetchAnswer {
   std::vector<Slice> batches;
   partition::Transactions::Named named;  // in data.aborted_transactions
   std::size_t bytes = 0;                 // of all batches
-  Offset next = kNoOffset;               // behind the last of the batches
+  Offset next = kNoOffset;               // where the next step begins
   std::size_t skipped_bytes = 0;         // of what was read and has no records left
   bool more = false;                     // there is more to be read there
   bool too_large = false;                // a batch was read that did not fit
   bool undecided = false;                // the leader does not know yet what there is, and wakes who waits
   bool asks_follower = false;            // undecided, until a follower has said whether it takes the consumer
   bool from_follower = false;
-  bool redirects = false;  // the consumer has to get data.preferred_read_replica at once
-  std::optional<Missing> missing;
+  bool redirects = false;            // the consumer has to get data.preferred_read_replica at once
+  std::optional<ReadPlace> pending;  // only the disk has the next records
 };
 
 class PartitionReader {
@@ -48,8 +48,8 @@ class PartitionReader {
   PartitionReader(const ReplicaHost& host, const partition::Partition& partition)
       : host_(host), partition_(partition) {}
 
-  // The first offset that can be read.
-  Offset log_start() const;
+  PartitionLog partition_log() const { return {shard(), host_.name(), replica(), partition_, notes_}; }
+  Offset log_start() const { return partition_log().start(); }
 
   // Reads about `step_bytes`, since the shard has others to serve, and at most `bytes_max`; one batch more
   // than either if `whole_first` and not even one fits.
@@ -72,12 +72,16 @@ class PartitionReader {
   void name_aborted(FetchAnswer& answer, std::size_t from) const;
   // Counts the changes that wake fetches. A fetch that saw another number has missed one.
   std::uint64_t changes() const { return changes_; }
-  // Brings into memory what a fetch from this offset misses (FetchAnswer::missing); then `then` runs.
-  void load(Offset offset, const Missing& missing, env::Task then);
   Purgatory& purgatory() { return purgatory_.edit(); }
 
+  // A lookup by time may be pending. Then the caller awaits that place, and calls again with the same `search`.
+  struct OffsetSearch {
+    std::optional<TimeLookup> lookup = {};
+    std::optional<ReadPlace> pending = {};
+  };
   kafka::ListOffsetsResponse::Partition list_offsets(const kafka::ListOffsetsRequest::Partition& want,
-                                                     std::int16_t version, std::int8_t isolation_level);
+                                                     std::int16_t version, std::int8_t isolation_level,
+                                                     OffsetSearch& search);
   // `done` once, perhaps before this returns: when it is sure that this broker leads, or does not.
   using EndOfEpochDone = std::move_only_function<void(const kafka::OffsetForLeaderEpochResponse::Partition&)>;
   void end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Partition& want, EndOfEpochDone done);
@@ -91,15 +95,11 @@ class PartitionReader {
 
  private:
   static constexpr std::size_t kAstrayMax = 64;
-  static constexpr std::size_t kEmptiedMax = 64;
   static constexpr std::int64_t kSureUs = 1'000'000;  // for so long a confirmed lead counts
   // What only few partitions have at a time.
   struct Rare {
     // Offsets that were asked for and are not this log's; when the lead was confirmed since.
     std::map<Offset, std::optional<std::int64_t>> astray;
-    ColdLoads loads;
-    // From which offset to which compaction has left no records: who reads on there goes on behind it.
-    std::map<Offset, Offset> emptied;
     std::shared_ptr<RackNotes> rack_notes;
   };
 
@@ -109,22 +109,18 @@ class PartitionReader {
   Rare& rare();
   // kNone if this is the leader and the client's idea of its epoch is right.
   kafka::ErrorCode check_leader(std::int32_t current_leader_epoch) const;
-  kafka::ErrorCode find_timestamp(std::int64_t timestamp, kafka::ListOffsetsResponse::Partition& answer);
   bool is_surely_astray(Offset offset);
   bool diverges(const kafka::FetchRequest::Partition& want) const;
   void tell_watermarks(std::int8_t isolation_level, kafka::FetchResponse::Partition& data) const;
-  void read(const kafka::FetchRequest::Partition& want, const FetchLimits& limits, Offset end,
-            FetchAnswer& answer);
-  Offset last_stable_offset() const;
-  Offset behind_emptied(Offset offset) const;
-  void note_emptied(Offset from, Offset to);
-  std::shared_ptr<ColdLoads::Load> begin_load(Offset offset, const storage::Piece& piece);
+  void read(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
+            const FetchLimits& limits, FetchAnswer& answer) const;
 
   const ReplicaHost& host_;
   const partition::Partition& partition_;
   std::uint32_t changes_ = 0;
   Lazy<Purgatory> purgatory_;
-  std::shared_ptr<Rare> rare_;  // usually null; a load holds it, because it may end after the partition
+  mutable Lazy<ReadNotes> notes_;  // reading changes them
+  std::unique_ptr<Rare> rare_;     // usually null
 };
 
 }  // namespace kontiki::broker

@@ -13,8 +13,7 @@
 
 namespace kontiki::broker {
 
-// Of one shard's items in one go: each may have to wait for the device, and everything else on the shard
-// waits with it.
+// Of one shard's items in one go: each may read from the log, and everything else on the shard waits meanwhile.
 inline constexpr std::size_t kGatherAtOnce = 8;
 
 template <class Shard, class Item>

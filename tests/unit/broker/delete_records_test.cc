@@ -185,9 +185,10 @@ TEST(DeleteRecords, ANewLeaderSaysWhereTheLogStartsOnceItHasAppliedIt) {
   ASSERT_EQ(next->log_start(), Offset(0)) << "it does not know of the deletion yet";
   ASSERT_EQ(next->partition().high_watermark(), Offset(3));
   const kafka::ListOffsetsRequest::Partition earliest{.partition_index = 0, .timestamp = -2};
-  EXPECT_EQ(next->reader().list_offsets(earliest, kListVersion, 0).error_code,
+  PartitionReader::OffsetSearch search;
+  EXPECT_EQ(next->reader().list_offsets(earliest, kListVersion, 0, search).error_code,
             ErrorCode::kOffsetNotAvailable);
-  EXPECT_EQ(next->reader().list_offsets(earliest, 4, 0).error_code, ErrorCode::kLeaderNotAvailable);
+  EXPECT_EQ(next->reader().list_offsets(earliest, 4, 0, search).error_code, ErrorCode::kLeaderNotAvailable);
   const kafka::FetchRequest::Partition deleted{
       .partition = 0, .fetch_offset = 0, .partition_max_bytes = 1 << 20};
   const PartitionReader::FetchLimits limits{.step_bytes = 1 << 20, .bytes_max = 1 << 20, .whole_first = true};

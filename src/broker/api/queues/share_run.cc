@@ -3,6 +3,7 @@
 #include "broker/api/records/answer_budget.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/gone_topics.h"
+#include "broker/log/cursor.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -51,9 +52,8 @@ bool has_bytes(PartitionHost& host, const std::string& group, std::size_t bytes_
   const share::Window* window = host.partition().share_groups().find(group);
   if (window == nullptr || window->next_available(window->start()) != window->ranges().end()) return true;
   const std::size_t step = std::min(bytes_min, kAwaitedBytesMax);
-  const FetchAnswer read = host.reader().fetch(
-      {.fetch_offset = std::max(window->end(), host.log_start()).value, .partition_max_bytes = INT32_MAX}, 0,
-      {.step_bytes = step, .bytes_max = step, .whole_first = true});
+  Cursor cursor(host.partition_log(), std::max(window->end(), host.log_start()), Isolation::kReadUncommitted);
+  const Stretch read = cursor.next({step});
   return read.more || read.bytes >= step;
 }
 
@@ -61,7 +61,7 @@ void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   PartitionHost* host = shard.host(visit.log_id);
   ShareHost* share = host == nullptr ? nullptr : host->share();
   if (host != nullptr) visit.changes = host->reader().changes();
-  visit.missing.reset();
+  visit.pending.reset();
   visit.lacks_start = false;
   LateAcknowledgement late;  // clients do not repeat acknowledgements that a change of leaders has lost
   if (!visit.acknowledgements.empty())
@@ -98,8 +98,7 @@ void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   pass.request.records_max -= decided.records;
   pass.request.bytes_max -= std::min(pass.request.bytes_max, decided.bytes);
   pass.taken += decided.records;
-  visit.missing = std::move(decided.missing);
-  visit.missing_from = decided.missing_from;
+  visit.pending = decided.pending;
   visit.lacks_start = decided.lacks_start;
 }
 
@@ -159,7 +158,7 @@ void load(ShardContext& shard, std::unique_ptr<SharePass> pass) {
   env::Task go_home = [&shard, pass = std::move(pass)]() mutable { advance_share(shard, std::move(pass)); };
   if (share == nullptr) return go_home();
   if (visit.lacks_start) return share->await_start(group, std::move(go_home));
-  host->reader().load(visit.missing_from, *visit.missing, std::move(go_home));
+  host->partition_log().await(*visit.pending, std::move(go_home));
 }
 
 }  // namespace

@@ -53,11 +53,10 @@ struct SharePass {
     std::size_t shard = 0;
     std::vector<share::Acknowledgement> acknowledgements = {};
     std::uint64_t changes = 0;  // PartitionHost::news() before it was served
-    std::optional<Missing> missing = std::nullopt;
-    Offset missing_from = kNoOffset;
+    std::optional<ReadPlace> pending = std::nullopt;
     bool lacks_start = false;
 
-    bool must_load() const { return missing || lacks_start; }
+    bool must_load() const { return pending || lacks_start; }
   };
   Kind kind = Kind::kServe;
   std::size_t home = 0;       // shard of the run

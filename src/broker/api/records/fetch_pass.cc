@@ -128,13 +128,12 @@ bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
 // The pass goes home when what the partition misses is in memory.
 void load(ShardContext& shard, std::unique_ptr<FetchPass> pass) {
   const FetchRead& read = pass->reads[pass->next];
-  const Missing missing = *read.answer.missing;
-  const Offset offset(read.want.fetch_offset);
+  const ReadPlace pending = *read.answer.pending;
   PartitionHost* host = shard.host(read.log_id);
   pass->next = pass->reads.size();
-  if (host == nullptr || host->replica() == nullptr) return advance(shard, std::move(pass));
-  host->reader().load(offset, missing,
-                      [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
+  if (host == nullptr) return advance(shard, std::move(pass));
+  host->partition_log().await(
+      pending, [&shard, pass = std::move(pass)]() mutable { advance(shard, std::move(pass)); });
 }
 
 // Moves on to the next partition that the pass has to visit. False if there is none.

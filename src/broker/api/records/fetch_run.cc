@@ -33,7 +33,7 @@ bool put_first_if_passed_over(std::vector<FetchRead>& reads) {
   const auto first = std::ranges::min_element(reads, {}, [](const FetchRead& read) {
     return read.answer.bytes != 0 || read.answer.more ? read.place : SIZE_MAX;
   });
-  if (first == reads.begin() || first->answer.bytes != 0 || first->answer.missing) return false;
+  if (first == reads.begin() || first->answer.bytes != 0 || first->answer.pending) return false;
   std::rotate(reads.begin(), first, std::next(first));
   return true;
 }
@@ -170,7 +170,7 @@ void FetchRun::send(FetchPass::Kind kind, std::size_t bytes_max) {
   pass->nothing_yet = bytes_max > 0;
   pass->reads = std::exchange(reads_, {});
   if (kind == FetchPass::Kind::kLoad)
-    while (!pass->reads[pass->next].answer.missing) ++pass->next;
+    while (!pass->reads[pass->next].answer.pending) ++pass->next;
   advance(shard_, std::move(pass));
 }
 
@@ -213,7 +213,7 @@ void FetchRun::forget_answers() {
 bool FetchRun::must_load() const {
   if (bytes_ != 0 || has_errors()) return false;
   return std::any_of(reads_.begin(), reads_.end(),
-                     [](const FetchRead& read) { return read.answer.missing.has_value(); });
+                     [](const FetchRead& read) { return read.answer.pending.has_value(); });
 }
 
 bool FetchRun::lacks_room() const {
@@ -242,7 +242,7 @@ bool FetchRun::is_enough() const {
   if (expired_ || reads_.empty() || bytes_ >= min_bytes_) return true;
   // Whoever does not get all that is there asks again at once.
   return std::any_of(reads_.begin(), reads_.end(),
-                     [](const FetchRead& read) { return read.answer.more || read.answer.missing; });
+                     [](const FetchRead& read) { return read.answer.more || read.answer.pending; });
 }
 
 // What waits is in memory: every partition of a session, though the request may name none, and until it is

@@ -10,6 +10,7 @@
 #include "broker/shard/gather.h"
 #include "broker/shard/shard_context.h"
 
+#include <deque>
 #include <memory>
 #include <unordered_set>
 #include <utility>
@@ -27,13 +28,17 @@ struct ListOffsetsLookup {
   std::int8_t isolation_level = 0;
   kafka::ListOffsetsRequest::Partition want;
   kafka::ListOffsetsResponse::Partition answer;
+  PartitionReader::OffsetSearch search = {};
 };
 
 void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
-  if (PartitionHost* host = shard.host(lookup.log_id)) {
-    lookup.answer = host->reader().list_offsets(lookup.want, lookup.version, lookup.isolation_level);
+  if (PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(lookup.log_id)) {
+    lookup.answer =
+        host->reader().list_offsets(lookup.want, lookup.version, lookup.isolation_level, lookup.search);
     return;
   }
+  lookup.search = {};
+  lookup.answer = {};
   lookup.answer.partition_index = lookup.want.partition_index;
   if (const CommandHost* coordinator = shard.replicas().command_host(lookup.log_id);
       coordinator != nullptr && coordinator->leads()) {
@@ -49,6 +54,8 @@ struct ListRun {
   kafka::ListOffsetsResponse response;
   Respond<kafka::ListOffsetsResponse> respond;
   std::int64_t deadline_us;
+  std::vector<ListOffsetsLookup> early = {};   // their leaders do not serve yet
+  std::deque<ListOffsetsLookup> pending = {};  // they wait for the disk
 };
 
 // What only a leader that has just been elected says.
@@ -56,28 +63,48 @@ bool passes_soon(kafka::ErrorCode error) {
   return error == kafka::ErrorCode::kOffsetNotAvailable || error == kafka::ErrorCode::kLeaderNotAvailable;
 }
 
-// Each consumer of a new topic comes here at once.
+void ask(const std::shared_ptr<ListRun>& run, std::vector<ListOffsetsLookup> lookups);
+
+// Loads for one partition at a time, so that a request for thousands leaves the disk to other readers too.
+void ask_after_load(const std::shared_ptr<ListRun>& run) {
+  ListOffsetsLookup lookup = std::move(run->pending.front());
+  run->pending.pop_front();
+  const std::size_t home = run->shard.number(), number = lookup.shard;
+  run->shard.to_shard(number, [run = run, home, lookup = std::move(lookup)](ShardContext& at) mutable {
+    const PartitionHost* host = at.host(lookup.log_id);
+    const ReadPlace place = *lookup.search.pending;
+    env::Task go_home = [&at, home, run = std::move(run), lookup = std::move(lookup)]() mutable {
+      at.post_to_shard(
+          home, [run = std::move(run), lookup = std::move(lookup)](ShardContext&) { ask(run, {lookup}); });
+    };
+    host == nullptr ? go_home() : host->partition_log().await(place, std::move(go_home));
+  });
+}
+
+void looked_up(const std::shared_ptr<ListRun>& run, std::vector<ListOffsetsLookup> lookups) {
+  const bool may_wait = run->shard.clock().monotonic_us() < run->deadline_us;
+  for (ListOffsetsLookup& lookup : lookups) {
+    if (lookup.search.pending)
+      run->pending.push_front(std::move(lookup));
+    else if (may_wait && passes_soon(lookup.answer.error_code))
+      run->early.push_back(std::move(lookup));
+    else
+      run->response.topics[lookup.topic].partitions[lookup.partition] = lookup.answer;
+  }
+  if (!run->pending.empty()) return run->respond.wanted() ? ask_after_load(run) : void();
+  // Each consumer of a new topic comes here at once.
+  if (!run->early.empty()) {
+    run->shard.deadlines().after(kNewLeaderAskAgainUs, [run] { ask(run, std::exchange(run->early, {})); });
+    return;
+  }
+  for (const auto& topic : run->response.topics)
+    for (const auto& partition : topic.partitions) run->shard.count_error(partition.error_code);
+  run->respond(run->response);
+}
+
 void ask(const std::shared_ptr<ListRun>& run, std::vector<ListOffsetsLookup> lookups) {
-  gather<ListOffsetsLookup>(
-      run->shard, std::move(lookups), &look_up, [run](std::vector<ListOffsetsLookup> done) {
-        const bool may_wait = run->shard.clock().monotonic_us() < run->deadline_us;
-        std::vector<ListOffsetsLookup> again;
-        for (const ListOffsetsLookup& lookup : done) {
-          if (may_wait && passes_soon(lookup.answer.error_code))
-            again.push_back(lookup);
-          else
-            run->response.topics[lookup.topic].partitions[lookup.partition] = lookup.answer;
-        }
-        if (!again.empty()) {
-          run->shard.deadlines().after(kNewLeaderAskAgainUs, [run, again = std::move(again)]() mutable {
-            ask(run, std::move(again));
-          });
-          return;
-        }
-        for (const auto& topic : run->response.topics)
-          for (const auto& partition : topic.partitions) run->shard.count_error(partition.error_code);
-        run->respond(run->response);
-      });
+  gather<ListOffsetsLookup>(run->shard, std::move(lookups), &look_up,
+                            [run](std::vector<ListOffsetsLookup> done) { looked_up(run, std::move(done)); });
 }
 
 }  // namespace

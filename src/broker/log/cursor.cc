@@ -1,0 +1,85 @@
+#include "broker/log/cursor.h"
+
+#include "model/record_batch.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kSkippedBytes = 128;  // that are read to skip a batch without records
+
+bool has_no_records(const Slice& payload) {
+  const auto batch = RecordBatchView::parse(payload.bytes());
+  return batch && batch->record_count() == 0;
+}
+
+}  // namespace
+
+Stretch Cursor::next(const ReadBudget& budget) {
+  Stretch stretch;
+  const Offset end = log_.end(isolation_);
+  if (const ReadNotes* notes = log_.notes_.find(); notes != nullptr && position_ < end)
+    position_ = std::min(notes->gaps.behind(position_), end);
+  stretch.more = position_ < end;
+  if (!log_.is_readable())
+    stretch.error = kafka::ErrorCode::kNotLeaderOrFollower;
+  else if (position_ < log_.partition_.log_start_offset())
+    stretch.error = kafka::ErrorCode::kOffsetOutOfRange;
+  else if (stretch.more && (budget.bytes_max > 0 || budget.whole_first))
+    read(budget, end, stretch);
+  if (stretch.pending) log_.wake_later(*stretch.pending, wake_up_);
+  stretch.end = position_;
+  return stretch;
+}
+
+void Cursor::read(const ReadBudget& budget, Offset end, Stretch& stretch) {
+  const ReadPlace place{.offset = position_};
+  if (log_.is_loading(place)) {  // to look again costs as much as to read
+    stretch.pending = place;
+    return;
+  }
+  const std::size_t bytes = std::min(budget.step_bytes, budget.bytes_max);
+  auto entries = log_.replica_->read_from_offset(position_, bytes, storage::Wait::kNo);
+  if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
+    Loads& loads = log_.notes_.edit().loads;
+    loads.missed(place, std::move(*entries.error().piece));
+    loads.load_ahead(*log_.replica_, place);
+    stretch.pending = place;
+    return;
+  }
+  log_.was_read(place);
+  if (!entries) {
+    stretch.error = log_.report(entries.error(), position_);
+    return;
+  }
+  stretch.batches = std::move(*entries);
+  take(budget, end, stretch);
+}
+
+// Keeps the entries that the reader gets, and moves behind them. Clients never get a batch without records: some take
+// an answer that has only those for one that was cut short.
+void Cursor::take(const ReadBudget& budget, Offset end, Stretch& stretch) {
+  const Offset from = position_;
+  std::size_t kept = 0;
+  for (Entry& entry : stretch.batches) {
+    if (entry.header.base_offset >= end) break;
+    const Offset behind = entry.header.next_offset();
+    if (has_no_records(entry.payload)) {
+      stretch.skipped_bytes += kSkippedBytes;
+    } else {
+      const bool fits = stretch.bytes + entry.payload.size() <= budget.bytes_max;
+      stretch.too_large = !fits && !(budget.whole_first && kept == 0);
+      if (stretch.too_large) break;
+      stretch.bytes += entry.payload.size();
+      if (Entry& place = stretch.batches[kept++]; &place != &entry) place = std::move(entry);
+    }
+    position_ = behind;
+  }
+  stretch.batches.resize(kept);
+  if (kept == 0 && position_ > from) log_.notes_.edit().gaps.add(from, position_);
+  stretch.more = stretch.too_large || (position_ > from && position_ < end);
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,50 @@
+#include "broker/log/partition_log.h"
+
+#include "base/log.h"
+#include "broker/shard/shard_context.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::broker {
+
+Offset PartitionLog::start() const {
+  const Offset of_log = replica_ == nullptr ? Offset(0) : replica_->log_start().next_offset;
+  return std::max(of_log, partition_.log_start_offset());
+}
+
+// Retention may have taken the first records of an open transaction.
+Offset PartitionLog::last_stable_offset() const {
+  return std::max(partition_.last_stable_offset(), std::min(start(), partition_.high_watermark()));
+}
+
+void PartitionLog::await(const ReadPlace& place, env::Task task) const {
+  ReadNotes* notes = replica_ == nullptr ? nullptr : notes_.find();
+  auto* waiters = notes == nullptr ? nullptr : notes->loads.waiters_of(*replica_, place);
+  if (waiters == nullptr) return shard_.executor().post(std::move(task));
+  waiters->push_back(std::move(task));
+}
+
+void PartitionLog::wake_later(const ReadPlace& place, WakeUp* wake_up) const {
+  if (wake_up != nullptr && !wake_up->is_set()) await(place, wake_up->set());
+}
+
+kafka::ErrorCode PartitionLog::report(const storage::Error& error, Offset offset) const {
+  if (error.code == storage::ErrorCode::kNotFound) return kafka::ErrorCode::kOffsetOutOfRange;
+  log(LogLevel::kError, "Partition {}-{}: cannot read offset {}: {}", name_.topic, name_.partition,
+      offset.value, error.message);
+  return kafka::ErrorCode::kKafkaStorageError;
+}
+
+void PartitionLog::role_changed() const {
+  if (ReadNotes* notes = notes_.find()) notes->gaps.clear();
+}
+
+void PartitionLog::upkeep() const {
+  ReadNotes* notes = notes_.find();
+  if (notes == nullptr) return;
+  notes->loads.upkeep();
+  if (notes->loads.is_empty() && notes->gaps.is_empty()) notes_.reset();
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,95 @@
+// PartitionLog: a view of the committed records of one replica. A Cursor reads them by offset, and a TimeLookup by
+// time. See docs/design/reading.md.
+//
+// PartitionHost::partition_log() makes the view. It is valid on the partition's shard until the current task ends.
+#pragma once
+
+#include "base/lazy.h"
+#include "broker/log/gaps.h"
+#include "broker/log/loads.h"
+#include "broker/log/read_place.h"
+#include "broker/log/wake_up.h"
+#include "env/executor.h"
+#include "kafka/error.h"
+#include "model/record_batch.h"
+#include "multiraft/replica.h"
+#include "partition/partition.h"
+
+#include <cstdint>
+
+namespace kontiki::broker {
+
+class ShardContext;
+
+// Kafka's isolation levels. Neither shows a record that raft has not committed.
+enum class Isolation : std::uint8_t {
+  kReadUncommitted,  // up to the high watermark
+  kReadCommitted,    // up to the first open transaction
+};
+inline Isolation isolation_of(bool reads_committed) {
+  return reads_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+}
+
+// All readers of a partition share these. Few partitions have any.
+struct ReadNotes {
+  Loads loads;
+  Gaps gaps;
+};
+
+class PartitionLog {
+ public:
+  // `replica` is null before the host has one, and after it is gone.
+  PartitionLog(ShardContext& shard, const TopicPartition& name, multiraft::Replica* replica,
+               const partition::Partition& partition, Lazy<ReadNotes>& notes)
+      : shard_(shard), name_(name), replica_(replica), partition_(partition), notes_(notes) {}
+
+  // The first offset that can be read.
+  Offset start() const;
+  // Behind the last offset that can be read.
+  Offset end(Isolation isolation) const {
+    return isolation == Isolation::kReadCommitted ? last_stable_offset() : partition_.high_watermark();
+  }
+  // False for a transaction's marker. With kReadCommitted, also for a batch of an aborted transaction.
+  bool has_records(const RecordBatchView& batch, Isolation isolation) const {
+    return isolation == Isolation::kReadCommitted ? partition_.has_committed_records(batch)
+                                                  : !batch.is_control();
+  }
+
+  // Runs the task once, in a later turn, when the pending read should be repeated. It also runs if the partition is
+  // gone by then. This is for readers that the task itself owns; others have a WakeUp.
+  void await(const ReadPlace& place, env::Task task) const;
+
+  // The replica has a new role, and may get another log.
+  void role_changed() const;
+  // Gives back memory that is not in use.
+  void upkeep() const;
+
+ private:
+  friend class Cursor;
+  friend class TimeLookup;
+
+  Offset last_stable_offset() const;
+  // The replica has all entries that the partition has applied.
+  bool is_readable() const {
+    return replica_ != nullptr && (replica_->is_leader() || replica_->follows_whole());
+  }
+  bool is_loading(const ReadPlace& place) const {
+    const ReadNotes* notes = notes_.find();
+    return notes != nullptr && notes->loads.is_loading(place);
+  }
+  void was_read(const ReadPlace& place) const {
+    if (ReadNotes* notes = notes_.find()) notes->loads.was_read(place);
+  }
+  // Does nothing if the WakeUp is null or set.
+  void wake_later(const ReadPlace& place, WakeUp* wake_up) const;
+  // Logs a failed read, and returns the error for clients.
+  kafka::ErrorCode report(const storage::Error& error, Offset offset) const;
+
+  ShardContext& shard_;
+  const TopicPartition& name_;
+  multiraft::Replica* replica_;
+  const partition::Partition& partition_;
+  Lazy<ReadNotes>& notes_;
+};
+
+}  // namespace kontiki::broker

@@ -1,0 +1,19 @@
+// ReadPlace: where a pending read of a partition goes on. It is a plain value, so a request may take it to another shard
+// and back. PartitionLog::await() waits for it.
+#pragma once
+
+#include "model/ids.h"
+
+#include <compare>
+#include <cstdint>
+#include <limits>
+
+namespace kontiki::broker {
+
+struct ReadPlace {
+  Offset offset;
+  std::int64_t time_ms = std::numeric_limits<std::int64_t>::min();  // that a TimeLookup wants
+  friend auto operator<=>(const ReadPlace&, const ReadPlace&) = default;
+};
+
+}  // namespace kontiki::broker

@@ -1,0 +1,33 @@
+// StartSearch: finds the offset at which a new share group begins in a partition, by the timestamps of the records.
+// The answer is that of the moment when the search began: records that arrive while it waits for the disk lie behind
+// the start. Owned by the ShareHost, used on its shard.
+#pragma once
+
+#include "broker/log/time_lookup.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+namespace kontiki::broker {
+
+class StartSearch {
+ public:
+  // The start is the first record from `since_ms` on, or else `end`. A record from `future_ms` on shows that a
+  // producer's clock is ahead. Then the timestamps prove nothing, and the start is `end`.
+  StartSearch(std::int64_t since_ms, std::optional<std::int64_t> future_ms, Offset end)
+      : lookup_(TimeLookup::since(std::max<std::int64_t>(since_ms, 0))), future_ms_(future_ms), end_(end) {}
+
+  // None: the search is pending at pending(), and has set the WakeUp.
+  std::optional<Offset> next(const PartitionLog& partition_log, WakeUp& wake_up);
+  const ReadPlace& pending() const { return pending_; }
+
+ private:
+  TimeLookup lookup_;
+  std::optional<std::int64_t> future_ms_;
+  Offset end_;
+  std::optional<Offset> first_;  // once it is known, lookup_ looks for a record of the future
+  ReadPlace pending_ = {};
+};
+
+}  // namespace kontiki::broker
