@@ -24,6 +24,14 @@ Error widened(Error error, std::size_t bytes) {
   return error;
 }
 
+Error narrowed(Error error) {
+  if (error.piece) {
+    error.piece->at = error.piece->asked.at;
+    error.piece->bytes = static_cast<std::size_t>(error.piece->asked.bytes);
+  }
+  return error;
+}
+
 Error not_cached(const std::string& path, env::ByteRange asked, const PinTable& pins) {
   return {ErrorCode::kNotCached, "only the device has it",
           Piece{.path = path,
@@ -135,7 +143,8 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
 Result<void, Error> Segments::scan_after(Log& log, Segment& segment, const Before& before, const How& how,
                                          Place& place, const Visitor& visit) {
   auto block = find_block(log, segment, before, how.wait);
-  if (!block && block.error().code == ErrorCode::kNotCached) return unexpected(block.error());
+  if (!block && block.error().code == ErrorCode::kNotCached)
+    return unexpected(how.reads_on ? block.error() : narrowed(block.error()));
   if (block) {
     // Trust the index no further than the first entry it leads to.
     bool reached = false;
