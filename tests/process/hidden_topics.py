@@ -99,6 +99,25 @@ class HiddenTopics(CommandTest):
             member, = alice.get(f"/api/group?name={group}")["members"]
             self.assertEqual(member["partitions"], [{"topic": "open", "partition": 0}])
 
+    def test_moves_and_elections_name_no_hidden_topic(self):
+        self.broker.kill()
+        self.broker.has_company = True
+        self.broker.start()
+        self.broker.wait_ready()
+        other, = self.join([self.broker], 2, options=self.broker.options)
+        self.do("topic create secret -p 2 -r 1")
+        self.do("acl allow alice describe,alter --cluster")
+        self.do("user add alice", stdin="wonderland\n")
+        other.kill()
+        of_admin, of_alice = self.wire("admin", "secret"), self.wire("alice", "wonderland")
+        moves = b"".join(numbers("i", partition) + b"\3" + numbers("ii", 2, 1) + b"\0" for partition in (0, 1))
+        of_admin.call(45, 0, numbers("i", 1000) + b"\2" + compact("secret") + b"\3" + moves + b"\0", True)
+        for name, request in {"ListPartitionReassignments": (46, 0, numbers("i", 1000) + b"\0", True),
+                              "ElectLeaders": (43, 1, b"\0" + NULL + numbers("i", 100))}.items():
+            with self.subTest(name):
+                wait_until("the administrator sees the topic", lambda: b"secret" in of_admin.call(*request))
+                self.assertNotIn(b"secret", of_alice.call(*request))
+
     def test_a_star_that_is_no_wildcard_is_refused(self):
         wait_until("rules may name groups", lambda: self.attempt("acl deny Group:ext read --topic t")[0] == 0)
         for words in ("Group:ext-* read --topic t", "Group:*-ext read --topic t", "ext-* read --topic t",
