@@ -99,6 +99,29 @@ class HiddenTopics(CommandTest):
             member, = alice.get(f"/api/group?name={group}")["members"]
             self.assertEqual(member["partitions"], [{"topic": "open", "partition": 0}])
 
+    def test_errors_and_the_settings_of_sqs_name_no_hidden_topic(self):
+        wait_until("queues are on", lambda: self.attempt("queue create open-letters")[0] == 0)
+        self.do("queue create secret -c queue.dead.letters=open-letters")
+        policy = {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:aws:sqs:us-east-1:000000000000:secret"]}
+        self.admin.must("PATCH", "/api/topics/open-letters/settings",
+                        {"settings": {"sqs.redrive.sources": "open,secret",
+                                      "sqs.redrive.allow.policy": json.dumps(policy)}})
+        self.do("acl allow alice all --topic open*")
+        self.do("user add alice", stdin="wonderland\n")
+        of_admin, of_alice = self.wire("admin", "secret"), self.wire("alice", "wonderland")
+        self.assertIn(b"secret", of_admin.call(*settings_of(TOPIC, "open-letters")))
+        shown = of_alice.call(*settings_of(TOPIC, "open-letters"))
+        self.assertEqual((b"secret" in shown, b"open,(hidden)" in shown, b':(hidden)"' in shown), (False, True, True))
+
+        # A topic that was a queue still has the setting for its dead letters.
+        def enable(wire, value):
+            change = array(text("queue.enable") + b"\0" + text(value))
+            return wire.call(44, 0, array(TOPIC + text("open") + change) + b"\0")
+
+        self.do("queue create open -c queue.dead.letters=secret")
+        enable(of_admin, "false")
+        self.assertIn(b"write to the topic (hidden).", enable(of_alice, "true"))
+
     def test_moves_and_elections_name_no_hidden_topic(self):
         self.broker.kill()
         self.broker.has_company = True

@@ -4,9 +4,11 @@
 #include "metadata/cluster.h"
 #include "metadata/group_configs.h"
 #include "metadata/queues.h"
+#include "metadata/sqs_configs.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
+#include <sstream>
 
 namespace kontiki::broker {
 
@@ -20,12 +22,21 @@ bool is_group_of_hidden_topic(const Caller& caller, std::string_view group) {
   return metadata::queue_named(caller.cluster(), group) != nullptr && hides_topic(caller, group);
 }
 
-bool setting_names_hidden_topic(const Caller& caller, std::string_view owner, std::string_view setting,
-                                std::string_view value) {
-  const bool names_topic = setting == metadata::kDeliveryTopic || setting == metadata::kQueueDeadLetters ||
-                           setting == metadata::kDeadLetterTopic;
-  return names_topic && !value.empty() && value != metadata::own_dead_letter_topic(owner) &&
-         hides_topic(caller, value);
+std::string shown_setting(const Caller& caller, const std::string& owner, std::string_view setting,
+                          std::string value) {
+  const std::string own_letters = metadata::own_dead_letter_topic(owner);
+  if (setting == metadata::kSqsRedrivePolicy || setting == metadata::kSqsRedriveAllowPolicy)
+    hide_topics_in_text(caller, {owner, own_letters}, value);
+  if (setting != metadata::kDeliveryTopic && setting != metadata::kQueueDeadLetters &&
+      setting != metadata::kDeadLetterTopic && setting != metadata::kSqsRedriveSources)
+    return value;
+  std::string shown;
+  std::istringstream names(value);
+  for (std::string name; std::getline(names, name, ',');) {
+    const bool stays = name == metadata::kAllSources || name == own_letters || !hides_topic(caller, name);
+    shown.append(shown.empty() ? "" : ",").append(stays ? std::string_view(name) : kHiddenTopic);
+  }
+  return shown;
 }
 
 void hide_topics_in_text(const Caller& caller, const std::set<std::string>& known, std::string& text) {
@@ -45,8 +56,8 @@ void hide_topics_in_text(const Caller& caller, const std::set<std::string>& know
   };
   for_each_word([&](std::size_t at, const std::string& word) {
     const std::string_view before = std::string_view(text).substr(0, at);
-    const bool is_name = before.ends_with('"') || before.ends_with('\'') || before.ends_with("topic ") ||
-                         before.ends_with("queue ");
+    const bool is_name = before.ends_with('"') || before.ends_with(':') || before.ends_with('\'') ||
+                         before.ends_with("topic ") || before.ends_with("queue ");
     if (is_name && is_hidden(word)) names.insert(word);
     return word.size();
   });

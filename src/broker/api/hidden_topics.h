@@ -16,10 +16,10 @@ inline constexpr std::string_view kHiddenTopic = "(hidden)";
 bool hides_topic(const Caller& caller, std::string_view topic);
 // The group of a queue has the queue's name, and that of a topic's dead letters ends with the topic's.
 bool is_group_of_hidden_topic(const Caller& caller, std::string_view group);
-// Whether the value of a setting of the topic or group `owner` is such a name. dlq.OWNER tells nothing new.
-bool setting_names_hidden_topic(const Caller& caller, std::string_view owner, std::string_view setting,
-                                std::string_view value);
-// Replaces such names where they stand in quotes, or after "topic" or "queue". `known`: the user has named them.
+// Replaces such names in the value of a setting of the topic or group `owner`. dlq.OWNER tells nothing new, and stays.
+std::string shown_setting(const Caller& caller, const std::string& owner, std::string_view setting,
+                          std::string value);
+// Replaces such names where they stand in quotes, in an ARN, or after "topic" or "queue". `known`: the user has named them.
 void hide_topics_in_text(const Caller& caller, const std::set<std::string>& known, std::string& text);
 
 }  // namespace kontiki::broker

@@ -95,9 +95,8 @@ TopicSurvey topic_survey(broker::ShardBroker& shard, const Identity& identity, P
     one.partitions = static_cast<std::int32_t>(topic.partitions.size());
     one.replication_factor = topic.partitions.front().target().size();
     one.delivery_topic = setting(metadata::kDeliveryTopic);
-    if (caller != nullptr &&
-        broker::setting_names_hidden_topic(*caller, name, metadata::kDeliveryTopic, one.delivery_topic))
-      one.delivery_topic = broker::kHiddenTopic;
+    if (caller != nullptr)
+      one.delivery_topic = broker::shown_setting(*caller, name, metadata::kDeliveryTopic, one.delivery_topic);
     for (const metadata::PartitionInfo& info : topic.partitions) {
       const auto partition = view.describe(0, info);
       if (partition.leader_id < 0) ++one.offline;

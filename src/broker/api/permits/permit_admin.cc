@@ -210,10 +210,11 @@ Permit<kafka::DescribeConfigsResponse> permit(const CallerRef& caller,
                  [caller](Response& response) {
                    for (auto& result : response.results)
                      for (auto& config : result.configs) {
-                       if (!setting_names_hidden_topic(*caller, result.resource_name, config.name,
-                                                       config.value.value_or("")))
-                         continue;
-                       config.value = kHiddenTopic;
+                       if (!config.value) continue;
+                       std::string shown =
+                           shown_setting(*caller, result.resource_name, config.name, *config.value);
+                       if (shown == *config.value) continue;
+                       config.value = std::move(shown);
                        config.synonyms.clear();
                      }
                  });
