@@ -2,6 +2,7 @@
 
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
+#include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
 #include "broker/cluster/folder_age.h"
@@ -10,6 +11,7 @@
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/quorum_call.h"
+#include "broker/cluster/refused_topics.h"
 #include "broker/cluster/report_call.h"
 #include "broker/cluster/roll_call.h"
 #include "broker/queue/late_acknowledgements.h"
@@ -49,7 +51,8 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<BacklogsCall>,         &answer_if_it_is<ReportCall>,
       &answer_if_it_is<ShareOffsetsCall>,     &answer_if_it_is<LateAcknowledgement>,
       &answer_if_it_is<MovedBatchCall>,       &answer_if_it_is<ReadRecordsCall>,
-      &answer_if_it_is<HasBegunCall>,
+      &answer_if_it_is<HasBegunCall>,         &answer_if_it_is<AppliedCall>,
+      &answer_if_it_is<BarTopicsCall>,
   };
   for (const auto answer : kCalls)
     if (answer(at, request, reply)) return;

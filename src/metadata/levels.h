@@ -33,7 +33,11 @@ inline constexpr std::uint32_t kLevelOfExpectedConfigs = 7;  // a change names t
 inline constexpr std::uint32_t kLevelOfSqsPolicies = 7;
 inline constexpr std::uint32_t kLevelOfWorkerOutput = 7;
 inline constexpr std::uint32_t kLevelOfQueuePartitioners = 7;
-inline constexpr std::uint32_t kLevelMax = 7;  // known to this program
+inline constexpr std::uint32_t kLevelOfTopicLinks = 7;
+inline constexpr std::uint32_t kLevelOfConfirmations = 7;
+inline constexpr std::uint32_t kLevelOfRefusedTopics = 7;
+inline constexpr std::uint32_t kLevelOfKafkaValues = 7;  // see needs_level_of_kafka_values()
+inline constexpr std::uint32_t kLevelMax = 7;            // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.
 std::string_view features_of_level(std::uint32_t level);

@@ -45,7 +45,8 @@ std::shared_ptr<const metadata::Cluster> cluster_of(const Slice& snapshot) {
 
 }  // namespace
 
-Controller::Controller(ClusterNode& broker) : broker_(broker), prng_(broker.options().seed ^ 0xC0117801) {}
+Controller::Controller(ClusterNode& broker)
+    : broker_(broker), prng_(broker.options().seed ^ 0xC0117801), confirmations_(broker) {}
 
 Controller::~Controller() = default;
 
@@ -64,17 +65,19 @@ void Controller::stop() {
   stopped_ = true;
   broker_.shard(0).executor().cancel(std::exchange(retry_timer_, env::TimerId::kNone));
   for (auto& [token, waiting] : std::exchange(waiting_, {})) waiting.done(unexpected(SubmitError::kStopping));
+  confirmations_.stop();
 }
 
 // ---- commands -------------------------------------------------------------------------------------------
 
 void Controller::submit(const metadata::Command& command, std::int64_t timeout_us, SubmitDone done) {
   if (stopped_) return done(unexpected(SubmitError::kStopping));
-  if (waiting_.size() >= kCommandsMax) return done(unexpected(SubmitError::kBusy));
+  if (waiting_.size() + confirmations_.held() >= kCommandsMax) return done(unexpected(SubmitError::kBusy));
   const std::int64_t deadline_us = broker_.clock().monotonic_us() + timeout_us;
   Waiting& waiting = waiting_[command.token];
   CHECK(!waiting.done, "every command has a token of its own");
-  waiting = {metadata::encode(command), deadline_us, 0, std::move(done)};
+  waiting = {metadata::encode(command), deadline_us, 0, std::move(done),
+             Confirmations::is_needed(command.body)};
   arm_retry();
   // A task of its own: the caller may be told from within apply(), where nothing may be proposed.
   broker_.shard(0).executor().post([this, token = command.token] {
@@ -129,7 +132,14 @@ void Controller::resend() {
 
 void Controller::complete(const Uuid& token, const SubmitResult& result) {
   auto ended = waiting_.extract(token);
-  if (!ended.empty()) ended.mapped().done(result);
+  if (ended.empty()) return;
+  Waiting& waiting = ended.mapped();
+  // "The topic exists already" also tells a client that it can go on.
+  const bool holds =
+      result && (result->error == metadata::Error::kNone || result->error == metadata::Error::kTopicExists);
+  if (!holds || !waiting.needs_confirmation) return waiting.done(result);
+  confirmations_.hold(waiting.deadline_us,
+                      [done = std::move(waiting.done), result]() mutable { done(result); });
 }
 
 // ---- the log --------------------------------------------------------------------------------------------
@@ -153,6 +163,7 @@ void Controller::apply(std::span<const Entry> entries) {
                  std::holds_alternative<metadata::RemoveNode>(command->body);
     if (const auto outcome = own.cluster().outcome(command->token)) complete(command->token, *outcome);
   }
+  confirmations_.metadata_applied();
   knows_brokers_ &= !registers;
   tell_node();
   if (registers) nodes_changed();
@@ -223,6 +234,7 @@ bool Controller::restore(const Slice& snapshot) {
   for (const auto& [token, waiting] : waiting_)
     if (const auto outcome = broker_.shard(0).cluster().outcome(token)) done.emplace_back(token, *outcome);
   for (const auto& [token, outcome] : done) complete(token, outcome);
+  confirmations_.metadata_applied();
   open_shards();
   return true;
 }

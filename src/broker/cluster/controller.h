@@ -2,14 +2,17 @@
 // every shard's copy of the metadata, carries commands to the leader, and registers this node.
 //
 // A command is done when this broker has applied an entry with the command's token, wherever it was proposed.
+// A client's change then waits for the other brokers (confirmations.h).
 // So a lost answer, a change of leader or a retry need no care: the token makes it happen once.
 //
 // Owned by Broker, used only on shard 0.
 #pragma once
 
 #include "base/prng.h"
+#include "broker/cluster/confirmations.h"
 #include "broker/cluster/metadata_members.h"
 #include "broker/cluster/peer_call.h"
+#include "broker/cluster/refused_topics.h"
 #include "broker/shard/submit.h"
 #include "multiraft/node.h"
 #include "multiraft/state_machine.h"
@@ -19,6 +22,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <utility>
 
 namespace kontiki::broker {
 
@@ -47,6 +51,10 @@ class Controller final : public multiraft::StateMachine {
   void submit(const metadata::Command& command, std::int64_t timeout_us, SubmitDone done);
   // Another broker carries a command to us.
   CallStatus take(const Slice& command);
+  void answer_applied(Index index, CallDone<AppliedCall> done) {
+    confirmations_.answer(*replica_, index, std::move(done));
+  }
+  RefusedTopics& refused_topics() { return refused_topics_; }
   // A node came or went, or a leader was announced: the leader may be reachable now.
   void nodes_changed();
 
@@ -68,6 +76,7 @@ class Controller final : public multiraft::StateMachine {
     std::int64_t deadline_us = 0;
     std::int64_t send_us = 0;  // when to send it (again): at once, or when a leader that took it lost it
     SubmitDone done;
+    bool needs_confirmation = false;
   };
 
   void send(const Uuid& token, Waiting& waiting);
@@ -88,6 +97,8 @@ class Controller final : public multiraft::StateMachine {
   multiraft::Replica* replica_ = nullptr;
   Prng prng_;
   std::unordered_map<Uuid, Waiting> waiting_;  // by token; bounded by kCommandsMax
+  Confirmations confirmations_;
+  RefusedTopics refused_topics_;
   env::TimerId retry_timer_ = env::TimerId::kNone;
   std::optional<metadata::RegisterNode> registration_;
   bool registered_ = false;

@@ -46,6 +46,8 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kSendCommits = 25,
   // Since level 7.
   kHasBegun = 29,
+  kApplied = 30,
+  kBarTopics = 31,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -164,8 +164,8 @@ class ShardContext {
   virtual void enqueue(env::Task task) = 0;
   // Changes the metadata: the command is sent to the leader of the metadata log, as often as it takes
   // within `timeout_us`, and carried out once. `done` runs on this shard when this shard's own cluster() has
-  // applied it, so whatever a client asks next is answered with the change. The caller has checked placement
-  // and settings.
+  // applied it, and for a client's change when all running brokers have (cluster/confirmations.h). The caller
+  // has checked placement and settings.
   virtual void submit(metadata::CommandBody command, std::int64_t timeout_us, SubmitDone done) = 0;
 
   // What the controller on shard 0 tells each shard. Entries come in the order of the log.

@@ -1,6 +1,7 @@
 // Brokers of different versions understand each other. The hand-written encoders of level 3 wrote the bytes here.
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
+#include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
 #include "broker/cluster/folder_age.h"
@@ -9,6 +10,7 @@
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/quorum_call.h"
+#include "broker/cluster/refused_topics.h"
 #include "broker/cluster/report_call.h"
 #include "broker/cluster/roll_call.h"
 #include "broker/queue/late_acknowledgements.h"
@@ -141,6 +143,12 @@ TEST(PeerCallBytes, OfFollowersThatServeConsumers) {
 TEST(PeerCallBytes, OfTheQuestionForAReservedTransaction) {
   expect_peer_bytes(HasBegunCall{ProducerId(5), 3, {LogId(7)}},
                     "011d05000000000000000300000000000000010000000700000000000000", {1}, "010001");
+}
+
+TEST(PeerCallBytes, OfChangesToTheMetadata) {
+  expect_peer_bytes(AppliedCall{Index(7)}, "011e0700000000000000", {Index(300)}, "01002c01000000000000");
+  expect_peer_bytes(BarTopicsCall{{"t"}}, "011f010000000100000074", {}, "0100");
+  EXPECT_FALSE(is_peer_call<BarTopicsCall>("011f010000000100000020"));
 }
 
 TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {

@@ -1,6 +1,7 @@
 // The rights to change topics and the cluster, and to read their settings.
 #include "broker/admin/config_change.h"
 #include "broker/api/permits/permit_parts.h"
+#include "broker/cluster/refused_topics.h"
 #include "kafka/messages/access_keys.h"
 #include "kafka/messages/alter_client_quotas.h"
 #include "kafka/messages/alter_configs.h"
@@ -140,7 +141,10 @@ Permit<kafka::CreateTopicsResponse> permit(const CallerRef& caller, kafka::Creat
         return (may_all || caller->may(AclOperation::kCreate, AclResource::kTopic, topic.name)) &&
                may_deliver(caller, topic);
       },
-      [](const auto& topic) { return refuse_topic<Response::Topic>(topic.name); });
+      [only_checks = request.validate_only](const auto& topic) {
+        if (!only_checks) log_refused_creation(topic.name, "a client", kRefused);
+        return refuse_topic<Response::Topic>(topic.name);
+      });
   if (permit.refusal) return permit;
   permit.amend = [caller, more = std::move(permit.amend)](Response& response) {
     for (auto& topic : response.topics) {

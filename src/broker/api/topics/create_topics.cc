@@ -10,12 +10,16 @@
 #include "broker/admin/topic_plan.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
+#include "broker/api/topics/sender.h"
 #include "broker/api/topics/topic_rights.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/leader_wait.h"
+#include "broker/cluster/refused_topics.h"
+#include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>
@@ -86,6 +90,28 @@ void warn_of_older_letters(const metadata::Cluster& cluster, const metadata::Cre
       topic.name, own);
 }
 
+// With the default settings, the topic could lose records that its creator wants to keep.
+bool chooses_retention(const WantedTopics& wanted) {
+  return metadata::is_valid_topic_name(wanted.name) &&
+         std::ranges::any_of(wanted.configs, [](const auto& config) {
+           return config.name.starts_with("retention.") || config.name == "cleanup.policy";
+         });
+}
+
+// Logs each refusal, and answers. No topic of `with_retention` is created automatically after its refusal.
+void report_refusals(const PendingTopics& run, const std::string& sender,
+                     const std::set<std::string>& with_retention, std::int64_t deadline_us) {
+  std::vector<std::string> barred;
+  for (const Made& made : run->response.topics) {
+    if (made.error_code == ErrorCode::kNone || made.error_code == ErrorCode::kTopicAlreadyExists) continue;
+    const bool bars = with_retention.contains(made.name) && run->shard.options().auto_create_topics;
+    if (bars) barred.push_back(made.name);
+    log_refused_creation(made.name, sender, made.error_message.value_or(""), bars);
+  }
+  if (barred.empty()) return wait_for_leaders(run, deadline_us);
+  bar_topics(run->shard, std::move(barred), [run, deadline_us] { wait_for_leaders(run, deadline_us); });
+}
+
 // Names that stand in the request more than once: none of them is created.
 std::set<std::string> repeated(const std::vector<WantedTopics>& topics) {
   std::set<std::string> seen;
@@ -101,9 +127,14 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
             Respond<kafka::CreateTopicsResponse> respond) {
   ShardContext& shard = context.shard;
   const auto timeout_us = admin_timeout_us(request.timeout_ms);
+  std::set<std::string> with_retention;
+  for (const auto& wanted : request.topics)
+    if (chooses_retention(wanted)) with_retention.insert(wanted.name);
   const auto run = pending_response(
-      shard, std::move(respond), [deadline_us = shard.clock().monotonic_us() + timeout_us](const auto& all) {
-        wait_for_leaders(all, deadline_us);
+      shard, std::move(respond),
+      [deadline_us = shard.clock().monotonic_us() + timeout_us, sender = sender_of(context),
+       with_retention = std::move(with_retention), only_checks = request.validate_only](const auto& all) {
+        only_checks ? all->send() : report_refusals(all, sender, with_retention, deadline_us);
       });
   const auto view = view_of(shard);
   TopicPlanner planner(view, shard.options(), shard.prng());

@@ -15,7 +15,10 @@
 
 #include "broker/admin/topic_plan.h"
 #include "broker/api/handlers.h"
+#include "broker/api/topics/sender.h"
+#include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/controller.h"
 #include "broker/cluster/elections.h"
 #include "broker/cluster/leader_wait.h"
 #include "broker/shard/shard_context.h"
@@ -38,6 +41,7 @@ using ShownTopic = kafka::MetadataResponse::Topic;
 constexpr std::int64_t kTopicCreateWaitUs = 1'000'000;
 constexpr std::int64_t kNewLeaderWaitUs = 1'000'000;
 constexpr std::size_t kCreationsMax = 100;  // by one request
+constexpr std::size_t kLoggedNameBytesMax = 256;
 
 struct MetadataRun {
   ShardContext& shard;
@@ -46,6 +50,7 @@ struct MetadataRun {
   Respond<kafka::MetadataResponse> respond;
   std::map<std::string, ErrorCode> refused;  // names that cannot be created
   std::vector<std::string> created;
+  std::string sender;    // only if a topic is to be created
   std::size_t open = 1;  // creations under way, and one while they are being started
 };
 using SharedMetadataRun = std::shared_ptr<MetadataRun>;
@@ -172,18 +177,42 @@ void create_one_done(const SharedMetadataRun& run) {
 
 // Whatever may go away by itself (too few brokers so far, no leader of the metadata) is answered with an
 // error that clients retry; the name being impossible is final.
-void refuse(const SharedMetadataRun& run, const std::string& name, ErrorCode error) {
-  if (error == ErrorCode::kTopicAlreadyExists) return;
-  const bool is_final = error == ErrorCode::kInvalidTopicException;
-  if (error != ErrorCode::kNone) run->refused[name] = is_final ? error : ErrorCode::kLeaderNotAvailable;
+void refuse(const SharedMetadataRun& run, const std::string& name, const AdminError& error) {
+  if (error.code == ErrorCode::kNone || error.code == ErrorCode::kTopicAlreadyExists) return;
+  run->refused[name] =
+      error.code == ErrorCode::kInvalidTopicException ? error.code : ErrorCode::kLeaderNotAvailable;
+  // Clients ask again and again.
+  run->shard.to_shard(
+      0, [name = name.substr(0, kLoggedNameBytesMax), sender = run->sender, error](ShardContext& at) {
+        RecentNames& logged = at.broker().controller().refused_topics().logged;
+        if (logged.has(name, at.clock().monotonic_us())) return;
+        logged.add(name, at.clock().monotonic_us());
+        log_refused_creation(name, sender, error.message);
+      });
 }
 
-void create(const SharedMetadataRun& run, const std::string& name, metadata::CreateTopic command) {
-  ++run->open;
+void create_unless_barred(const SharedMetadataRun& run, metadata::CreateTopic command, bool is_barred) {
+  const std::string name = command.name;
+  if (is_barred) {
+    run->refused[name] = ErrorCode::kUnknownTopicOrPartition;
+    return create_one_done(run);
+  }
   run->created.push_back(name);
   run->shard.submit(std::move(command), kTopicCreateWaitUs, [run, name](SubmitResult result) {
-    refuse(run, name, explain(result).code);
+    refuse(run, name, explain(result));
     create_one_done(run);
+  });
+}
+
+void create(const SharedMetadataRun& run, metadata::CreateTopic command) {
+  ++run->open;
+  run->shard.to_shard(0, [run = run, home = run->shard.number(),
+                          command = std::move(command)](ShardContext& at) mutable {
+    const bool is_barred =
+        at.broker().controller().refused_topics().barred.has(command.name, at.clock().monotonic_us());
+    at.to_shard(home, [run = std::move(run), command = std::move(command), is_barred](ShardContext&) mutable {
+      create_unless_barred(run, std::move(command), is_barred);
+    });
   });
 }
 
@@ -200,9 +229,9 @@ void create_missing(const SharedMetadataRun& run) {
     if (plan)
       commands.emplace(*asked.name, std::move(*plan));
     else
-      refuse(run, *asked.name, plan.error().code);
+      refuse(run, *asked.name, plan.error());
   }
-  for (auto& [name, command] : commands) create(run, name, std::move(command));
+  for (auto& [name, command] : commands) create(run, std::move(command));
   create_one_done(run);
 }
 
@@ -212,9 +241,10 @@ void handle(const RequestContext& context, kafka::MetadataRequest request,
             Respond<kafka::MetadataResponse> respond) {
   if (request.topics) request.topics = distinct(*request.topics);
   const auto run = std::make_shared<MetadataRun>(
-      MetadataRun{context.shard, context.version(), std::move(request), std::move(respond), {}, {}, 1});
+      MetadataRun{context.shard, context.version(), std::move(request), std::move(respond), {}, {}, {}, 1});
   const bool is_waste = should_ask_others(*run, view_of(run->shard));  // to create anything
   if (wants_all(*run) || !may_create(*run) || is_waste) return answer_when_settled(run);
+  run->sender = sender_of(context);
   create_missing(run);
 }
 
