@@ -26,14 +26,6 @@ bool are_within_limits(const Configs& configs) {
          });
 }
 
-// The settings of a topic, or of a group, after the command.
-template <class Command>
-Configs changed(Configs configs, const Command& command) {
-  for (const auto& [name, value] : command.set) configs[name] = value;
-  for (const std::string& name : command.remove) configs.erase(name);
-  return configs;
-}
-
 }  // namespace
 
 const char* to_string(Error error) {

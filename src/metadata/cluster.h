@@ -107,6 +107,7 @@ class Cluster {
   PreparedEntry prepare(const Entry& entry) const;
   ApplyResult apply(const PreparedEntry& entry);
   // What apply() would answer to this command now; changes nothing. For validate_only and early refusals.
+  // It leaves out broken_link(), for which a proposer has a sentence.
   Error check(const CommandBody& command) const;
 
   // ---- queries ----

@@ -168,6 +168,14 @@ struct SetBrokerConfigs {
   friend bool operator==(const SetBrokerConfigs&, const SetBrokerConfigs&) = default;
 };
 
+// The settings of a topic, a group or a broker after the command.
+template <class SetConfigs>
+Configs changed(Configs configs, const SetConfigs& command) {
+  for (const auto& [name, value] : command.set) configs[name] = value;
+  for (const std::string& name : command.remove) configs.erase(name);
+  return configs;
+}
+
 // Sets and removes values of quotas. The other values of an entity stay.
 struct SetQuotas {
   static constexpr double kRemove = 0;  // in place of a value

@@ -41,6 +41,8 @@ std::optional<std::string> check_queue_configs(const Cluster& cluster, const std
     const bool places_keys = name == kQueuePartitioners || (name == kKeyPartitioner && value == "fnv1a");
     if (places_keys && cluster.level() < kLevelOfQueuePartitioners)
       return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfQueuePartitioners);
+    if (needs_level_of_kafka_values(name, value) && cluster.level() < kLevelOfKafkaValues)
+      return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfKafkaValues);
     if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
     if (name.starts_with("queue.") && cluster.level() < kLevelOfQueues)
       return level_refusal("A queue needs", kLevelOfQueues);

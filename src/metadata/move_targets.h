@@ -16,7 +16,7 @@ Result<const Topic*, std::string> dead_letter_target(const Cluster& cluster, con
 // Whether the dead-letter topic is missing, and the broker creates it with the first dead letter.
 bool is_made_on_demand(const Cluster& cluster, const std::string& name, const GroupDefaults& defaults);
 
-// Nothing if the topic may get these settings, as far as they are those of queues.
+// Nothing if the topic may get these settings, as far as the feature level and other topics matter.
 std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,
                                                const Configs& set);
 

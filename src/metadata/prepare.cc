@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "metadata/cluster.h"
+#include "metadata/topic_links.h"
 
 #include <fmt/format.h>
 
@@ -30,6 +31,8 @@ PreparedEntry Cluster::prepare(const Entry& entry) const {
   if (entry.header.kind != EntryKind::kCommand) return prepared;
   const CommandBody& body = prepared.command.emplace(command_of(entry)).body;
   prepared.error = check(body);
+  if (prepared.error == Error::kNone && level_ >= kLevelOfTopicLinks && broken_link(*this, body))
+    prepared.error = Error::kInvalidConfig;
   if (prepared.error != Error::kNone) return prepared;
 
   LogId next = next_log_id_;

@@ -42,13 +42,15 @@ std::span<const TopicConfig> settings_of_queues() {
       {.name = "record.ttl.enable",
        .type = ConfigType::kBoolean,
        .default_value = "false",
-       .documentation = "Whether share groups skip a record that is older than its header ttl, in ms."},
+       .documentation =
+           "Whether share groups skip a record that is older than its header ttl, in ms. Queues always do."},
       queue_rule(kRetentionFinished).config,
       {.name = "retention.unfinished",
        .type = ConfigType::kBoolean,
        .default_value = "false",
-       .documentation = "Whether retention stops at the first record that a share group has not finished, "
-                        "and at the first open dead letter. The default of a dead-letter topic is true."},
+       .documentation =
+           "Whether retention stops at the first record that a share group has not finished, "
+           "and at the first open dead letter. The default of a dead-letter topic is true. It takes nothing while the topic has no group."},
   };
   return kSettings;
 }

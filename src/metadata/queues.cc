@@ -1,12 +1,10 @@
 #include "metadata/queues.h"
 
-#include "metadata/move_targets.h"
 #include "metadata/queue_configs.h"
 #include "metadata/queue_partitioners.h"
 
 #include <fmt/format.h>
 
-#include <set>
 #include <utility>
 
 namespace kontiki::metadata {
@@ -94,25 +92,6 @@ std::optional<std::string> check_queue(const Configs& configs, const Configs& se
                        kQueueUnique, partitions);
   if (auto mismatch = check_own_partitioner(configs, set, partitions)) return mismatch;
   return check_times(*rules, set, bounds);
-}
-
-std::optional<std::string> check_letters_of_queue(const Cluster& cluster, const std::string& name,
-                                                  const Topic& target) {
-  std::set<std::string_view> passed;
-  for (const Topic* at = &target; at != nullptr && passed.insert(at->name).second;) {
-    const std::string_view next =
-        is_queue(at->configs) ? topic_config_value(at->configs, kQueueDeadLetters) : "";
-    if (at->name == name || next == name)
-      return fmt::format("dead letters in \"{}\" would come back to \"{}\": name another topic", target.name,
-                         name);
-    at = cluster.topic(next);
-  }
-  if (topic_config_value(target.configs, "cleanup.policy").contains("compact"))
-    return fmt::format("the topic \"{}\" is compacted, and would lose dead letters: name another one",
-                       target.name);
-  const auto usable = is_queue(target.configs) ? delivery_target(cluster, target.name)
-                                               : dead_letter_target(cluster, target.name);
-  return usable ? std::nullopt : std::optional(usable.error());
 }
 
 std::optional<std::string> check_group_of_queue(const Cluster& cluster, const std::string& group,

@@ -23,9 +23,6 @@ void complete_new_queue_topic(Configs& configs);
 // `configs` are the settings of the topic after a change that sets `set`.
 std::optional<std::string> check_queue(const Configs& configs, const Configs& set, std::size_t partitions,
                                        const GroupDefaults& bounds);
-// Nothing if the queue `name` may send its dead letters to the topic `target`, which exists.
-std::optional<std::string> check_letters_of_queue(const Cluster& cluster, const std::string& name,
-                                                  const Topic& target);
 // Nothing unless the group is a queue's, and the queue's rules would override this value.
 std::optional<std::string> check_group_of_queue(const Cluster& cluster, const std::string& group,
                                                 std::string_view setting, std::string_view value);

@@ -31,8 +31,9 @@ std::vector<TopicConfig> settings() {
       {.name = "cleanup.policy",
        .type = ConfigType::kList,
        .default_value = "delete",
-       .documentation = "What happens to old records: \"delete\" removes whole segments by age and size, "
-                        "\"compact\" removes records that a newer one of their key replaces.",
+       .documentation =
+           "What happens to old records: \"delete\" removes whole segments by age and size, "
+           "\"compact\" removes records that a newer one of their key replaces. Empty: all records stay.",
        .allowed = {"compact", "delete"}},
       {.name = "delete.retention.ms",
        .type = ConfigType::kLong,
@@ -49,9 +50,10 @@ std::vector<TopicConfig> settings() {
       {.name = "max.message.bytes",
        .type = ConfigType::kInt,
        .default_value = "1048588",
-       .documentation = "The largest record batch that is accepted, after compression, in bytes.",
+       .documentation =
+           "The largest record batch that is accepted, after compression, in bytes. No batch is larger than a request, which has at most 100 MiB.",
        .min = 0,
-       .max = static_cast<std::int64_t>(limits::kRequestBytesMax)},
+       .max = kIntMax},
       {.name = "message.timestamp.after.max.ms",
        .type = ConfigType::kLong,
        .default_value = "3600000",
@@ -349,6 +351,7 @@ std::optional<std::string> check_choice(const TopicConfig& config, std::string_v
 }
 
 std::optional<std::string> check_list(const TopicConfig& config, std::string_view value) {
+  if (value.empty()) return std::nullopt;
   while (true) {
     const std::size_t comma = value.find(',');
     if (auto message = check_choice(config, value.substr(0, comma))) return message;
@@ -378,8 +381,20 @@ bool is_queue_config(std::string_view name) {
          std::ranges::find(settings_of_queues(), name, &TopicConfig::name) != settings_of_queues().end();
 }
 
+bool is_own_topic_config(std::string_view name) {
+  return name == kKeyPartitioner || is_queue_config(name);
+}
+
+bool needs_level_of_kafka_values(std::string_view name, std::string_view value) {
+  if (name == "cleanup.policy") return value.empty();
+  return name == "max.message.bytes" && std::cmp_greater(number(value).value_or(0), limits::kRequestBytesMax);
+}
+
 std::string tidy_topic_config(std::string_view name, std::string_view value) {
-  return tidy_value(find_topic_config(name), value);
+  std::string tidy = tidy_value(find_topic_config(name), value);
+  // Kafka takes every negative size for unlimited.
+  if (name == "retention.bytes" && number(tidy).value_or(0) < 0) return "-1";
+  return tidy;
 }
 
 std::string tidy_value(const TopicConfig* config, std::string_view value) {
@@ -471,7 +486,8 @@ TopicSettings topic_settings(const Configs& configs) {
   return {.retention_ms = kept_ms("retention.ms"),
           .retention_bytes = deletes ? integer("retention.bytes") : -1,
           .segment_bytes = std::max(integer("segment.bytes"), kSegmentBytesMin),
-          .max_message_bytes = integer("max.message.bytes"),
+          .max_message_bytes =
+              std::min(integer("max.message.bytes"), static_cast<std::int64_t>(limits::kRequestBytesMax)),
           .log_append_time = readable("message.timestamp.type") == "LogAppendTime",
           .message_timestamp_after_max_ms = integer("message.timestamp.after.max.ms"),
           .message_timestamp_before_max_ms = integer("message.timestamp.before.max.ms"),

@@ -39,6 +39,10 @@ std::string_view readable_topic_config(const Configs& configs, std::string_view 
 
 // Whether only brokers of kLevelOfShareGroups, or of a higher level, act on the setting.
 bool is_queue_config(std::string_view name);
+// Whether the setting is Kontiki's own, and unknown to Kafka's tools.
+bool is_own_topic_config(std::string_view name);
+// Whether it is a value of Kafka that only brokers of kLevelOfKafkaValues can read.
+bool needs_level_of_kafka_values(std::string_view name, std::string_view value);
 inline constexpr std::string_view kDeliveryTopic = "delivery.topic";
 inline constexpr std::string_view kTakesDeadLetters = "errors.deadletterqueue.group.enable";
 

@@ -57,9 +57,9 @@ Error Cluster::check_command(const MakeQueue& command) const {
       return Error::kInvalidRequest;
     partitions += created.partitions.size();
   }
-  for (const SetTopicConfigs& changed : command.changed) {
-    if (const Error error = check_command(changed); error != Error::kNone) return error;
-    if (!ids.insert(changed.id).second) return Error::kInvalidRequest;
+  for (const SetTopicConfigs& change : command.changed) {
+    if (const Error error = check_command(change); error != Error::kNone) return error;
+    if (!ids.insert(change.id).second) return Error::kInvalidRequest;
   }
   std::size_t holds = hold_count_;
   for (const MakeQueue::Hold& hold : command.holds) {
@@ -73,7 +73,7 @@ Error Cluster::check_command(const MakeQueue& command) const {
 
 void Cluster::execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result) {
   for (const CreateTopic& created : command.created) execute(created, entry, result);
-  for (const SetTopicConfigs& changed : command.changed) execute(changed, result);
+  for (const SetTopicConfigs& change : command.changed) execute(change, result);
   // With no partitions in the hold, each counts as added later, and is read from its start.
   for (const MakeQueue::Hold& hold : command.holds) add_hold(hold.group, hold.id, TopicHold{}, result);
   if (!command.created.empty()) result.outcome.topic_id = command.created.front().id;

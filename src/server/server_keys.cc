@@ -91,6 +91,7 @@ std::vector<ServerKey> topic_keys() {
       live_key({{"default-retention-bytes"}, {"log.retention.bytes"}}, kSize),
       live_key({{"log.segment.bytes"}}, kSize),
       live_key({{"message.max.bytes"}}, kSize),
+      live_key({{"log.message.timestamp.after.max.ms"}}, kDuration),
   };
 }
 

@@ -53,7 +53,8 @@ class MirrorMaker(DeployTest):
         return [row["messages"] for row in rows if row["group"] == "billing"]
 
     def test_a_topic_and_its_group_move_over(self):
-        old, brokers = self.start_kafka(), self.cluster(1, 2, 3)
+        old, brokers = self.start_kafka(), self.cluster(1, 2, 3, options=(
+            "--config", self.write("kontiki.yaml", printed("from-kafka.md", "yaml"))))
         new = self.addresses(brokers)
         self.kontiki("topic", "create", "orders", "-p", "3", "--set", "retention.ms=30d", "-b", old)
         self.send(old, range(1000))

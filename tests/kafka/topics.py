@@ -113,7 +113,6 @@ DIFFERENT = (
      "IncrementalAlterConfigs", 1, change(("min.insync.replicas", SET, "2")), [0], [40]),
     ("acknowledged records are never given up",
      "IncrementalAlterConfigs", 1, change(("unclean.leader.election.enable", SET, "true")), [0], [40]),
-    ("no request is larger", "IncrementalAlterConfigs", 1, change(("max.message.bytes", SET, "2147483647")), [0], [40]),
     ("Kafka has no name for it", "IncrementalAlterConfigs", 1, change(("retention.ms", 4, "1")), [-1], [42]),
     ("what is refused is refused once",
      "IncrementalAlterConfigs", 1, {"resources": change()["resources"] * 2}, [42, 42], [42]),

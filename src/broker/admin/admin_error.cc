@@ -36,7 +36,9 @@ AdminError explain(metadata::Error error) {
       return {kInvalidReplicaAssignment,
               "Each partition needs the same number of replicas, on different brokers that exist."};
     case metadata::Error::kInvalidConfig:
-      return {kInvalidConfig, "There are too many settings, or one is too long."};
+      return {
+          kInvalidConfig,
+          "There are too many settings, one is too long, or they conflict with a change of another topic at the same moment."};
     case metadata::Error::kInvalidRequest:
       return {kInvalidRequest, "The request is not valid."};
     case metadata::Error::kLimit:

@@ -6,6 +6,7 @@
 #include "metadata/move_targets.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
+#include "metadata/topic_links.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -94,8 +95,12 @@ AdminResult<std::optional<std::string>> value_after(const metadata::Topic& topic
   const std::string value = metadata::tidy_topic_config(change.name, *change.value);
   if (operation == ConfigOperation::kSet || config == nullptr) return value;
   if (config->type != ConfigType::kList) return no_list(change);
-  return edited(metadata::topic_config_value(topic.configs, change.name), value,
-                operation == ConfigOperation::kAppend);
+  std::string list = edited(metadata::topic_config_value(topic.configs, change.name), value,
+                            operation == ConfigOperation::kAppend);
+  if (list.empty() && change.name == "cleanup.policy")
+    return refused(ErrorCode::kInvalidConfig,
+                   "Nothing would be left of cleanup.policy. To keep all records, set it to an empty value.");
+  return list;
 }
 
 AdminResult<void> check_values(const metadata::Topic& topic, const metadata::Configs& set) {
@@ -129,6 +134,12 @@ AdminResult<std::string> broker_value(const ConfigChange& change) {
   return value;
 }
 
+// A broker below kLevelOfKafkaValues would ignore it.
+bool is_new_broker_value(std::string_view name, std::string_view value) {
+  return name == "log.message.timestamp.after.max.ms" ||
+         metadata::needs_level_of_kafka_values(find_live_setting(name)->topic_config, value);
+}
+
 }  // namespace
 
 AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
@@ -151,19 +162,9 @@ AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
   return command;
 }
 
-AdminResult<metadata::SetTopicConfigs> plan_replacement(const metadata::Topic& topic,
-                                                        std::span<const ConfigChange> configs) {
-  auto command = plan_change(topic, configs);
-  if (!command) return command;
-  for (const auto& [name, value] : topic.configs)
-    if (!command->set.contains(name) && name != metadata::kKeyPartitioner) command->remove.push_back(name);
-  return command;
-}
-
 AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster& cluster,
                                                          const BrokerOptions& own, const std::string& group,
-                                                         std::span<const ConfigChange> changes,
-                                                         bool replaces) {
+                                                         std::span<const ConfigChange> changes) {
   if (cluster.level() < metadata::kLevelOfShareGroups)
     return refused(ErrorCode::kInvalidRequest,
                    metadata::level_refusal("Settings of groups need", metadata::kLevelOfShareGroups));
@@ -199,9 +200,8 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
         return refused(ErrorCode::kInvalidConfig, fmt::format("{}: {}", change.name, target.error()));
     command.set[change.name] = std::move(value);
   }
-  if (replaces)
-    for (const auto& [name, value] : configs)
-      if (!command.set.contains(name)) command.remove.push_back(name);
+  if (const auto broken = metadata::broken_link(cluster, command))
+    return refused(ErrorCode::kInvalidConfig, metadata::explain_link(*broken, true));
   return command;
 }
 
@@ -217,8 +217,7 @@ AdminResult<NodeId> broker_named(const metadata::Cluster& cluster, std::string_v
 
 AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Cluster& cluster,
                                                            const BrokerOptions& own, std::string_view broker,
-                                                           std::span<const ConfigChange> changes,
-                                                           bool replaces) {
+                                                           std::span<const ConfigChange> changes) {
   metadata::SetBrokerConfigs command;
   if (!broker.empty()) {
     const auto node = broker_named(cluster, broker);
@@ -235,6 +234,10 @@ AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Clust
     }
     auto value = broker_value(change);
     if (!value) return unexpected(value.error());
+    if (is_new_broker_value(change.name, *value) && cluster.level() < metadata::kLevelOfKafkaValues)
+      return refused(ErrorCode::kInvalidConfig,
+                     metadata::level_refusal(fmt::format("{}={} needs", change.name, *value),
+                                             metadata::kLevelOfKafkaValues));
     if (command.node == own.node_id && own.pinned.contains(change.name))
       return refused(
           ErrorCode::kInvalidRequest,
@@ -248,9 +251,6 @@ AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Clust
         ErrorCode::kInvalidRequest,
         "The cluster cannot store broker settings yet. Upgrade all brokers, and run none of them with "
         "--feature-level 0 or --share-groups false.");
-  if (replaces)
-    for (const auto& [name, value] : stored)
-      if (!command.set.contains(name)) command.remove.push_back(name);
   return command;
 }
 

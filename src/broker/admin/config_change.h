@@ -34,19 +34,14 @@ struct ConfigChange {
 // stands there already, and is not touched, is not judged.
 AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
                                                    std::span<const ConfigChange> changes);
-// What is named is set, all else goes back to its default.
-AdminResult<metadata::SetTopicConfigs> plan_replacement(const metadata::Topic& topic,
-                                                        std::span<const ConfigChange> configs);
-// Likewise of a share group. `replaces`: what is not named goes back to its default.
+// Likewise of a share group.
 AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster& cluster,
                                                          const BrokerOptions& own, const std::string& group,
-                                                         std::span<const ConfigChange> changes,
-                                                         bool replaces);
+                                                         std::span<const ConfigChange> changes);
 // Likewise of the broker with this number, or of all brokers if `broker` is empty. `own`: this broker's options.
 AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Cluster& cluster,
                                                            const BrokerOptions& own, std::string_view broker,
-                                                           std::span<const ConfigChange> changes,
-                                                           bool replaces);
+                                                           std::span<const ConfigChange> changes);
 // The broker that a resource names by its number.
 AdminResult<NodeId> broker_named(const metadata::Cluster& cluster, std::string_view name);
 

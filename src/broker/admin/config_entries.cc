@@ -265,8 +265,7 @@ ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Add
                                     std::size_t brokers, const ConfigQuery& query) {
   auto settings = own_settings(options, kafka, brokers);
   for (const auto& config : metadata::topic_configs())
-    if (!metadata::is_queue_config(config.name) && config.name != metadata::kKeyPartitioner)
-      settings.push_back(default_of(config, options));
+    if (!metadata::is_own_topic_config(config.name)) settings.push_back(default_of(config, options));
   return entries_of(std::move(settings), query);
 }
 

@@ -1,8 +1,10 @@
 #include "broker/admin/queue_plan.h"
 
 #include "kafka/dead_letter.h"
+#include "metadata/move_targets.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
+#include "metadata/topic_links.h"
 
 #include <fmt/format.h>
 
@@ -28,7 +30,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
   if (auto message = metadata::check_queue(topic.configs, topic.configs, topic.partitions.size(),
                                            options_.group_defaults))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
-  if (!metadata::is_queue(topic.configs)) return topic;
+  if (!metadata::is_queue(topic.configs)) return checked(topic);
   metadata::complete_queue(topic.name, topic.configs);
   metadata::complete_new_queue_topic(topic.configs);
   metadata::MakeQueue command{.created = {topic}, .holds = {{topic.name, topic.id}}};
@@ -40,13 +42,11 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
 
 AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfigs command) {
   const metadata::Topic& topic = *cluster_.topic(command.id);
-  metadata::Configs after = command.set;
-  after.insert(topic.configs.begin(), topic.configs.end());
-  for (const std::string& name : command.remove) after.erase(name);
+  metadata::Configs after = metadata::changed(topic.configs, command);
   if (auto message =
           metadata::check_queue(after, command.set, topic.partitions.size(), options_.group_defaults))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
-  if (!metadata::is_queue(after)) return command;
+  if (!metadata::is_queue(after)) return checked(std::move(command));
   // That group would never go on in a queue, and so keep every job.
   if (!metadata::is_queue(topic.configs) &&
       cluster_.holds_of(topic.id).contains(kafka::redrive_group(topic.name)))
@@ -67,7 +67,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
   const bool is_new_target = !metadata::is_queue(topic.configs) || target != letters_in(topic.configs);
   const bool is_restored =
       command.set.contains(std::string(metadata::kQueueDeadLetters)) && cluster_.topic(target) == nullptr;
-  if (!is_new_target && !is_restored) return command;
+  if (!is_new_target && !is_restored) return checked(std::move(command));
 
   metadata::MakeQueue made{.changed = {std::move(command)}, .holds = {{topic.name, topic.id}}};
   // Dead letters are copies of the records that the topic has.
@@ -86,8 +86,10 @@ AdminResult<void> QueuePlanner::add_dead_letters(const std::string& queue, const
   if (auto may = need(AclOperation::kWrite, "write to", target); !may) return may;
   if (topic == nullptr)
     return bad_dead_letters(fmt::format("there is no topic \"{}\": create it first", target));
-  if (const auto message = metadata::check_letters_of_queue(cluster_, queue, *topic))
-    return bad_dead_letters(*message);
+  // A queue gets the setting for dead letters below. The owner of any other topic has to set it.
+  if (target != queue && !metadata::is_queue(topic->configs))
+    if (const auto usable = metadata::dead_letter_target(cluster_, target); !usable)
+      return bad_dead_letters(usable.error());
 
   metadata::SetTopicConfigs changed{.id = topic->id, .set = {}, .remove = {}};
   if (metadata::topic_config_value(topic->configs, metadata::kTakesDeadLetters) != "true")
@@ -129,13 +131,21 @@ AdminResult<void> QueuePlanner::create_dead_letters(const std::string& queue, st
 
 AdminResult<void> QueuePlanner::need(AclOperation operation, std::string_view verb,
                                      const std::string& topic) const {
-  if (may_(operation, topic)) return {};
+  if (may_(operation, metadata::AclResource::kTopic, topic)) return {};
   return refused(
       ErrorCode::kTopicAuthorizationFailed,
       fmt::format("The dead letters of the queue take the right to {} the topic {}.", verb, topic));
 }
 
-AdminResult<metadata::CommandBody> QueuePlanner::checked(metadata::MakeQueue command) const {
+AdminResult<metadata::CommandBody> QueuePlanner::checked(metadata::CommandBody command) const {
+  if (const auto broken = metadata::broken_link(cluster_, command)) {
+    const bool names_source =
+        may_(AclOperation::kDescribe,
+             broken->link.kind == metadata::TopicLink::Kind::kLettersOfGroup ? metadata::AclResource::kGroup
+                                                                             : metadata::AclResource::kTopic,
+             broken->link.source);
+    return refused(ErrorCode::kInvalidConfig, metadata::explain_link(*broken, names_source));
+  }
   if (const auto error = cluster_.check(command); error != metadata::Error::kNone)
     return unexpected(explain(error));
   return command;

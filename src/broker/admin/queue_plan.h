@@ -1,5 +1,5 @@
 // QueuePlanner: turns the creation of a topic, or a change of its settings, into the command that also makes the other
-// parts of a queue. Commands that concern no queue pass unchanged. Lives during one call of a handler.
+// parts of a queue. It refuses a command that breaks a link between topics. Lives during one call of a handler.
 #pragma once
 
 #include "broker/admin/admin_error.h"
@@ -14,8 +14,8 @@ namespace kontiki::broker {
 
 class QueuePlanner {
  public:
-  // Whether the user may do this to the topic.
-  using May = std::function<bool(metadata::AclOperation, const std::string& topic)>;
+  // Whether the user may do this to the topic or group.
+  using May = std::function<bool(metadata::AclOperation, metadata::AclResource, const std::string& name)>;
 
   // The first three outlive the planner.
   QueuePlanner(const metadata::Cluster& cluster, const BrokerOptions& options, TopicPlanner& topics, May may)
@@ -32,7 +32,7 @@ class QueuePlanner {
                                         metadata::MakeQueue& command);
   AdminResult<void> need(metadata::AclOperation operation, std::string_view verb,
                          const std::string& topic) const;
-  AdminResult<metadata::CommandBody> checked(metadata::MakeQueue command) const;
+  AdminResult<metadata::CommandBody> checked(metadata::CommandBody command) const;
 
   const metadata::Cluster& cluster_;
   const BrokerOptions& options_;

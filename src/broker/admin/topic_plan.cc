@@ -200,6 +200,16 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create_coordinators(std::string
   return plan(wanted);
 }
 
+// The topic was deleted, and a queue or group still sends its dead letters there.
+void TopicPlanner::prepare_for_letters(const std::string& name, metadata::Configs& configs) {
+  using enum metadata::TopicLink::Kind;
+  if (!links_) links_ = metadata::all_links(view_.cluster);
+  for (auto [at, end] = links_->equal_range(name); at != end; ++at) {
+    if (at->second.kind != kDelivery) configs.emplace(metadata::kTakesDeadLetters, "true");
+    if (at->second.kind == kLettersOfQueue) configs.emplace("retention.unfinished", "true");
+  }
+}
+
 AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsRequest::Topic& wanted) {
   if (!metadata::is_valid_topic_name(wanted.name)) return unexpected(explain(metadata::Error::kInvalidName));
   if (view_.cluster.topic(wanted.name) != nullptr) return unexpected(explain(metadata::Error::kTopicExists));
@@ -211,6 +221,7 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
     configs->erase(std::string(metadata::kKeyPartitioner));
   if (auto message = metadata::check_queue_configs(view_.cluster, wanted.name, *configs))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  if (!metadata::is_queue(*configs)) prepare_for_letters(wanted.name, *configs);
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());
   std::int32_t partitions = wanted.num_partitions;
   // A due record goes to the partition of the same number, which is that of its key only if both topics have as many.

@@ -12,8 +12,10 @@
 #include "kafka/messages/create_topics.h"
 #include "metadata/command.h"
 #include "metadata/placement.h"
+#include "metadata/topic_links.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +49,7 @@ class TopicPlanner {
   AdminResult<Placement> place(std::int32_t partitions, std::size_t replication_factor);
   AdminResult<std::vector<metadata::NodeLoad>> usable_nodes(std::size_t replication_factor);
   AdminResult<void> reserve(std::size_t partitions);
+  void prepare_for_letters(const std::string& name, metadata::Configs& configs);
   void count(const Placement& placement);
   std::size_t brokers_to_count_on() const;
 
@@ -54,9 +57,10 @@ class TopicPlanner {
   const BrokerOptions& options_;
   Prng& prng_;
   std::size_t partitions_left_ = kPartitionsMax;
-  bool counted_ = false;                     // the loads below are filled in
-  std::vector<metadata::NodeLoad> running_;  // nodes that answer, with what was planned so far
-  std::vector<metadata::NodeLoad> down_;     // the others
+  bool counted_ = false;                       // the loads below are filled in
+  std::vector<metadata::NodeLoad> running_;    // nodes that answer, with what was planned so far
+  std::vector<metadata::NodeLoad> down_;       // the others
+  std::optional<metadata::TopicLinks> links_;  // once they are needed
 };
 
 }  // namespace kontiki::broker

@@ -120,6 +120,10 @@ std::vector<LiveSetting> make_live_settings() {
       topic_default("message.max.bytes", "max.message.bytes",
                     "The largest batch in all topics that do not set max.message.bytes.",
                     KONTIKI_FIELD(topic_defaults.max_message_bytes)),
+      topic_default(
+          "log.message.timestamp.after.max.ms", "message.timestamp.after.max.ms",
+          "How far a timestamp may lie ahead in all topics that do not set message.timestamp.after.max.ms.",
+          KONTIKI_FIELD(topic_defaults.message_timestamp_after_max_ms)),
       {ranged(kMoveRate, 64 << 10, kLearnerRateMax,
               "Bytes per second at which this broker fills new replicas, in addition to new messages."),
        KONTIKI_FIELD(node.learner_bytes_per_second)},

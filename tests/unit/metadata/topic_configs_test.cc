@@ -35,9 +35,9 @@ TEST(TopicConfigsTest, BadValuesAreRefusedWithASentence) {
   EXPECT_NE(message("segment.bytes", "10"), "accepted");
   EXPECT_EQ(message("message.timestamp.type", "LogAppendTime"), "accepted");
   EXPECT_NE(message("message.timestamp.type", "logappendtime"), "accepted");
-  for (const char* good : {"delete", "compact", "compact,delete", "delete,compact"})
+  for (const char* good : {"", "delete", "compact", "compact,delete", "delete,compact"})
     EXPECT_EQ(message("cleanup.policy", good), "accepted") << good;
-  for (const char* bad : {"", "x", "compact,", "compact,x"})
+  for (const char* bad : {"x", "compact,", "compact,x"})
     EXPECT_NE(message("cleanup.policy", bad).find("must be compact or delete"), std::string::npos) << bad;
   EXPECT_EQ(message("min.cleanable.dirty.ratio", "0.01"), "accepted");
   for (const char* bad : {"", "1.5", "0.5x", "nan", "-0.1"})

@@ -1,10 +1,14 @@
 #include "broker/api/topics/alter_run.h"
 
+#include "broker/api/topics/sender.h"
 #include "broker/api/topics/topic_rights.h"
 #include "broker/cluster/cluster_view.h"
 #include "kafka/messages/incremental_alter_configs.h"
 #include "metadata/move_targets.h"
+#include "metadata/queues.h"
 #include "metadata/topic_configs.h"
+
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <variant>
@@ -15,6 +19,8 @@ using kafka::ErrorCode;
 
 namespace {
 
+using PlannedCommand = AdminResult<std::optional<metadata::CommandBody>>;
+
 // An internal topic takes the throttles of a reassignment, and deletions of settings that it does not have.
 bool suits_internal_topic(const metadata::Topic& topic, std::span<const ConfigChange> changes) {
   return !changes.empty() && std::ranges::all_of(changes, [&](const ConfigChange& change) {
@@ -23,7 +29,7 @@ bool suits_internal_topic(const metadata::Topic& topic, std::span<const ConfigCh
 }
 
 AdminResult<metadata::SetTopicConfigs> plan_expecting(const metadata::Topic& topic,
-                                                      std::span<const ConfigChange> entries, PlanTopic plan) {
+                                                      std::span<const ConfigChange> entries) {
   metadata::Configs expected;
   std::vector<ConfigChange> changes;
   for (const ConfigChange& entry : entries) {
@@ -34,38 +40,27 @@ AdminResult<metadata::SetTopicConfigs> plan_expecting(const metadata::Topic& top
       return refused(ErrorCode::kInvalidRequest,
                      fmt::format("The expected setting \"{}\" is unknown, or named twice.", entry.name));
   }
-  auto command = plan(topic, changes);
+  auto command = plan_change(topic, changes);
   if (command) command->expected = std::move(expected);
   return command;
 }
 
 // None: it changes nothing.
 template <class Command>
-AdminResult<std::optional<metadata::CommandBody>> checked(const metadata::Cluster& cluster, Command command) {
+PlannedCommand checked(const metadata::Cluster& cluster, Command command) {
   if (const auto error = cluster.check(command); error != metadata::Error::kNone)
     return unexpected(explain(error));
   if (command.set.empty() && command.remove.empty()) return std::nullopt;
   return metadata::CommandBody(std::move(command));
 }
 
-}  // namespace
-
-AdminResult<std::optional<metadata::CommandBody>> plan_resource(const RequestContext& context,
-                                                                std::int8_t type, const std::string& name,
-                                                                std::span<const ConfigChange> changes,
-                                                                PlanTopic plan) {
-  auto& shard = context.shard;
-  const metadata::Cluster& cluster = shard.cluster();
+AdminResult<const metadata::Configs*> stored_settings(const metadata::Cluster& cluster, std::int8_t type,
+                                                      const std::string& name) {
+  if (type == kGroupResource) return &cluster.configs_of_group(name);
   if (type == kBrokerResource) {
-    auto command = plan_broker_change(cluster, shard.options(), name, changes, plan == &plan_replacement);
-    if (!command) return unexpected(command.error());
-    if (command->set.empty() && command->remove.empty()) return std::nullopt;  // at every level
-    return checked(cluster, std::move(*command));
-  }
-  if (type == kGroupResource) {
-    auto command = plan_group_change(cluster, shard.options(), name, changes, plan == &plan_replacement);
-    if (!command) return unexpected(command.error());
-    return checked(cluster, std::move(*command));
+    const auto node = name.empty() ? AdminResult<NodeId>(metadata::kAllBrokers) : broker_named(cluster, name);
+    if (!node) return unexpected(node.error());
+    return &cluster.configs_of_broker(*node);
   }
   if (type != kTopicResource)
     return refused(
@@ -76,9 +71,29 @@ AdminResult<std::optional<metadata::CommandBody>> plan_resource(const RequestCon
   if (!metadata::is_valid_topic_name(name)) return unexpected(explain(metadata::Error::kInvalidName));
   const metadata::Topic* topic = cluster.topic(name);
   if (topic == nullptr) return unexpected(explain(metadata::Error::kUnknownTopic));
-  if (metadata::is_internal_topic(name) && !suits_internal_topic(*topic, changes))
-    return unexpected(internal_topic(name));
-  auto command = plan_expecting(*topic, changes, plan);
+  return &topic->configs;
+}
+
+PlannedCommand plan_for_broker(const ShardContext& shard, const std::string& name,
+                               std::span<const ConfigChange> changes) {
+  auto command = plan_broker_change(shard.cluster(), shard.options(), name, changes);
+  if (!command) return unexpected(command.error());
+  if (command->set.empty() && command->remove.empty()) return std::nullopt;  // at every level
+  return checked(shard.cluster(), std::move(*command));
+}
+
+PlannedCommand plan_for_group(const ShardContext& shard, const std::string& name,
+                              std::span<const ConfigChange> changes) {
+  auto command = plan_group_change(shard.cluster(), shard.options(), name, changes);
+  if (!command) return unexpected(command.error());
+  return checked(shard.cluster(), std::move(*command));
+}
+
+PlannedCommand plan_for_topic(const RequestContext& context, const std::string& name,
+                              std::span<const ConfigChange> changes) {
+  ShardContext& shard = context.shard;
+  const metadata::Cluster& cluster = shard.cluster();
+  auto command = plan_expecting(*cluster.topic(name), changes);
   if (!command) return unexpected(command.error());
   if (auto message = metadata::check_queue_configs(cluster, name, command->set))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
@@ -93,6 +108,47 @@ AdminResult<std::optional<metadata::CommandBody>> plan_resource(const RequestCon
     return refused(ErrorCode::kInvalidRequest,
                    "A change of a queue's dead letters cannot expect values of settings.");
   return std::optional(std::move(*whole));
+}
+
+bool ends_queue(const metadata::Configs& stored, const metadata::CommandBody& command) {
+  const auto* change = std::get_if<metadata::SetTopicConfigs>(&command);
+  return change != nullptr && metadata::is_queue(stored) &&
+         !metadata::is_queue(metadata::changed(stored, *change));
+}
+
+}  // namespace
+
+EditKind kind_of_incremental(const RequestContext& context) {
+  const auto& id = context.header.client_id;
+  return id == "kontiki" || id == "kontiki-http" ? EditKind::kExact : EditKind::kOfTool;
+}
+
+AdminResult<PlannedEdit> plan_resource(const RequestContext& context, std::int8_t type,
+                                       const std::string& name, std::vector<ConfigChange> asked,
+                                       EditKind kind) {
+  const metadata::Cluster& cluster = context.shard.cluster();
+  const auto stored = stored_settings(cluster, type, name);
+  if (!stored) return unexpected(stored.error());
+  if (type == kTopicResource && metadata::is_internal_topic(name) &&
+      !suits_internal_topic(*cluster.topic(name), asked))
+    return unexpected(internal_topic(name));
+  const MeantChanges meant = as_meant(type, **stored, std::move(asked), kind);
+  auto command = type == kBrokerResource  ? plan_for_broker(context.shard, name, meant.changes)
+                 : type == kGroupResource ? plan_for_group(context.shard, name, meant.changes)
+                                          : plan_for_topic(context, name, meant.changes);
+  if (!command) return unexpected(command.error());
+  PlannedEdit edit{.command = std::move(*command)};
+  if (edit.command && ends_queue(**stored, *edit.command))
+    edit.note = fmt::format(
+        "The topic {} is not a queue any more, because {} has turned {} off. Its delayed jobs are ready "
+        "now, and its failed jobs get no dead letter from the queue.",
+        name, sender_of(context), metadata::kQueueEnable);
+  else if (!meant.spared.empty())
+    edit.note = fmt::format(
+        "A request of {} replaced all settings of {:?}. These settings of Kontiki stay: {}. A request that "
+        "deletes only them resets them.",
+        sender_of(context), name, fmt::join(meant.spared, ", "));
+  return edit;
 }
 
 }  // namespace kontiki::broker

@@ -3,7 +3,9 @@
 // its shard.
 #pragma once
 
+#include "base/log.h"
 #include "broker/admin/config_change.h"
+#include "broker/admin/own_settings.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
 #include "metadata/names.h"
@@ -13,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,23 +29,24 @@ void fail(Response& response, std::size_t place, const AdminError& error) {
   if (error.code != kafka::ErrorCode::kNone) fail(response.responses[place], error);
 }
 
-using PlanTopic = AdminResult<metadata::SetTopicConfigs> (*)(const metadata::Topic&,
-                                                             std::span<const ConfigChange>);
-
-// The command for one resource; none: there is nothing to do.
-AdminResult<std::optional<metadata::CommandBody>> plan_resource(const RequestContext& context,
-                                                                std::int8_t type, const std::string& name,
-                                                                std::span<const ConfigChange> changes,
-                                                                PlanTopic plan);
+struct PlannedEdit {
+  std::optional<metadata::CommandBody> command = {};  // none: there is nothing to do
+  std::string note = {};                              // for the log, once the command is carried out
+};
+AdminResult<PlannedEdit> plan_resource(const RequestContext& context, std::int8_t type,
+                                       const std::string& name, std::vector<ConfigChange> asked,
+                                       EditKind kind);
+// Of an IncrementalAlterConfigs request, by its client.
+EditKind kind_of_incremental(const RequestContext& context);
 
 // `changes_of` makes a ConfigChange of each of a resource's entries.
 template <class Request, class Response, class ChangesOf>
-void alter(const RequestContext& context, const Request& request, Respond<Response> respond, PlanTopic plan,
+void alter(const RequestContext& context, const Request& request, Respond<Response> respond, EditKind kind,
            ChangesOf changes_of) {
   const auto run = pending_response(context.shard, std::move(respond));
   std::map<std::pair<std::int8_t, std::string>, int> named;
   for (const auto& resource : request.resources) ++named[{resource.resource_type, resource.resource_name}];
-  std::map<std::size_t, metadata::CommandBody> commands;  // by place in the answer
+  std::map<std::size_t, PlannedEdit> edits;  // by place in the answer
   for (const auto& resource : request.resources) {
     int& times = named[{resource.resource_type, resource.resource_name}];
     if (times < 0) continue;  // answered
@@ -57,18 +61,23 @@ void alter(const RequestContext& context, const Request& request, Respond<Respon
     }
     std::vector<ConfigChange> changes;
     for (const auto& config : resource.configs) changes.push_back(changes_of(config));
-    auto command = plan_resource(context, resource.resource_type, resource.resource_name, changes, plan);
-    if (!command)
-      fail(run->response, place, command.error());
-    else if (*command && !request.validate_only)
-      commands.emplace(place, std::move(**command));
+    auto edit =
+        plan_resource(context, resource.resource_type, resource.resource_name, std::move(changes), kind);
+    if (!edit)
+      fail(run->response, place, edit.error());
+    else if (edit->command && !request.validate_only)
+      edits.emplace(place, std::move(*edit));
   }
-  for (auto& [place, command] : commands) {
+  for (auto& [place, edit] : edits) {
     run->add_part();
-    context.shard.submit(std::move(command), kAlterTimeoutUs, [run, at = place](const SubmitResult& result) {
-      fail(run->response, at, explain(result));
-      run->part_done();
-    });
+    context.shard.submit(std::move(*edit.command), kAlterTimeoutUs,
+                         [run, at = place, note = std::move(edit.note)](const SubmitResult& result) {
+                           const AdminError error = explain(result);
+                           if (error.code == kafka::ErrorCode::kNone && !note.empty())
+                             log(LogLevel::kWarning, "{}", note);
+                           fail(run->response, at, error);
+                           run->part_done();
+                         });
   }
   run->part_done();
 }

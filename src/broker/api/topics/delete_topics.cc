@@ -3,11 +3,15 @@
 
 #include "kafka/messages/delete_topics.h"
 
+#include "base/log.h"
 #include "broker/admin/admin_error.h"
 #include "broker/admin/admin_timeout.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
+#include "broker/api/topics/sender.h"
 #include "metadata/names.h"
+#include "metadata/queues.h"
+#include "metadata/topic_links.h"
 
 #include <map>
 #include <memory>
@@ -69,16 +73,33 @@ WantedDeletions key_of(const metadata::Cluster& cluster, const WantedDeletions& 
   return topic == nullptr ? wanted : WantedDeletions{topic->name, topic->id};
 }
 
+// The log's line for the deletion of a queue, or of a topic to which records are sent. Otherwise empty.
+std::string deletion_note(const RequestContext& context, const metadata::Topic& topic,
+                          const metadata::TopicLinks& links) {
+  const bool is_queue = metadata::is_queue(topic.configs);
+  const auto link = links.find(topic.name);
+  if (!is_queue && link == links.end()) return {};
+  std::string note = fmt::format("The {} {} was deleted by {}.", is_queue ? "queue" : "topic", topic.name,
+                                 sender_of(context));
+  if (link != links.end())
+    note +=
+        fmt::format(" But {}. They wait until it is created again.", metadata::describe_link(link->second));
+  return note;
+}
+
 void remove(const PendingTopicDeletions& run, std::size_t place, const TopicId& id, bool by_id,
-            std::int64_t timeout_us) {
+            std::string note, std::int64_t timeout_us) {
   run->add_part();
-  run->shard.submit(metadata::DeleteTopic{id}, timeout_us, [run, place, by_id](SubmitResult result) {
-    auto error = explain(result);
-    if (by_id && error.code == ErrorCode::kUnknownTopicOrPartition) error.code = ErrorCode::kUnknownTopicId;
-    if (error.code != ErrorCode::kNone)
-      fail(run->response.responses[place], error.code, std::move(error.message));
-    run->part_done();
-  });
+  run->shard.submit(metadata::DeleteTopic{id}, timeout_us,
+                    [run, place, by_id, note = std::move(note)](SubmitResult result) {
+                      auto error = explain(result);
+                      if (error.code == ErrorCode::kNone && !note.empty()) log(LogLevel::kInfo, "{}", note);
+                      if (by_id && error.code == ErrorCode::kUnknownTopicOrPartition)
+                        error.code = ErrorCode::kUnknownTopicId;
+                      if (error.code != ErrorCode::kNone)
+                        fail(run->response.responses[place], error.code, std::move(error.message));
+                      run->part_done();
+                    });
 }
 
 }  // namespace
@@ -91,7 +112,9 @@ void handle(const RequestContext& context, kafka::DeleteTopicsRequest request,
   struct Removal {
     TopicId id;
     bool by_id;
+    std::string note;
   };
+  const metadata::TopicLinks links = metadata::all_links(shard.cluster());
   std::map<std::size_t, Removal> removals;  // by place in the answer
   const std::vector<WantedDeletions> all = wanted_of(request, context.version());
   std::map<std::pair<std::optional<std::string>, Uuid>, int> named;
@@ -108,9 +131,11 @@ void handle(const RequestContext& context, kafka::DeleteTopicsRequest request,
     if (std::exchange(count, 0) > 1)
       fail(deleted, ErrorCode::kInvalidRequest, "The request names the topic more than once.");
     else if (topic != nullptr)
-      removals.emplace(run->response.responses.size() - 1, Removal{topic->id, !wanted.topic_id.is_zero()});
+      removals.emplace(run->response.responses.size() - 1,
+                       Removal{topic->id, !wanted.topic_id.is_zero(), deletion_note(context, *topic, links)});
   }
-  for (const auto& [place, removal] : removals) remove(run, place, removal.id, removal.by_id, timeout_us);
+  for (auto& [place, removal] : removals)
+    remove(run, place, removal.id, removal.by_id, std::move(removal.note), timeout_us);
   run->part_done();
 }
 

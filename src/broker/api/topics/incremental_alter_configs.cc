@@ -8,7 +8,7 @@ namespace kontiki::broker {
 
 void handle(const RequestContext& context, kafka::IncrementalAlterConfigsRequest request,
             Respond<kafka::IncrementalAlterConfigsResponse> respond) {
-  alter(context, request, std::move(respond), &plan_change,
+  alter(context, request, std::move(respond), kind_of_incremental(context),
         [](const kafka::IncrementalAlterConfigsRequest::Config& config) {
           return ConfigChange{config.name, config.value, config.config_operation};
         });

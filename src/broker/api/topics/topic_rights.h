@@ -1,4 +1,4 @@
-// The rights of a request's user on topics that the request does not name.
+// The rights of a request's user on topics and groups that the request does not name.
 #pragma once
 
 #include "broker/admin/queue_plan.h"
@@ -9,8 +9,8 @@
 namespace kontiki::broker {
 
 inline QueuePlanner::May topic_rights_of(const CallerRef& caller) {
-  return [caller](metadata::AclOperation operation, const std::string& topic) {
-    return caller == nullptr || caller->may(operation, metadata::AclResource::kTopic, topic) ||
+  return [caller](metadata::AclOperation operation, metadata::AclResource resource, const std::string& name) {
+    return caller == nullptr || caller->may(operation, resource, name) ||
            (operation == metadata::AclOperation::kCreate && caller->may_cluster(operation));
   };
 }

@@ -1,0 +1,96 @@
+#include "broker/admin/own_settings.h"
+
+#include "metadata/group_configs.h"
+#include "metadata/key_partitioner.h"
+#include "metadata/queues.h"
+#include "metadata/topic_configs.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+bool is_kontikis(std::int8_t resource_type, std::string_view name) {
+  const auto starts_with_any = [&](std::initializer_list<std::string_view> prefixes) {
+    return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
+  };
+  if (resource_type == kTopicResource) return metadata::is_own_topic_config(name);
+  if (resource_type == kGroupResource)
+    return starts_with_any({metadata::kShareOrdered, "share.release.", "errors.deadletterqueue."});
+  return name == "log.level" || name == metadata::kBackoffMaxOfBroker ||
+         !starts_with_any({"auto.create.", "connections.", "default.", "follower.", "group.", "leader.",
+                           "log.", "max.connections", "message.", "num.", "transaction."});
+}
+
+// Kontiki chooses these settings of Kafka when it makes a queue and the topic of its dead letters.
+bool is_part_of_queue(const metadata::Configs& stored, std::string_view name) {
+  return (name == "retention.ms" || name == "segment.bytes" || name == "max.message.bytes") &&
+         (metadata::is_queue(stored) ||
+          metadata::topic_config_value(stored, metadata::kTakesDeadLetters) == "true");
+}
+
+// DescribeConfigs reports it as a default, so no tool sees it as set.
+bool is_shown_as_default(const metadata::Configs::value_type& setting) {
+  return setting.first == metadata::kKeyPartitioner && metadata::is_default_partitioner(setting.second);
+}
+
+bool is_named_in(const std::vector<ConfigChange>& changes, const std::string& name) {
+  return std::ranges::find(changes, name, &ConfigChange::name) != changes.end();
+}
+
+// A form sends values as it has read them. Kafka UI does so even in its deletions.
+bool repeats_value(const metadata::Configs& stored, const ConfigChange& change) {
+  if (const auto now = stored.find(change.name); now != stored.end())
+    return !now->second.empty() && change.value == now->second;
+  const metadata::TopicConfig* config = metadata::find_topic_config(change.name);
+  return !change.is_deletion() && config != nullptr && change.value == config->default_value;
+}
+
+// The tool has deleted each stored setting that is missing in its own list. Such a request names all of Kontiki's
+// settings and some of Kafka's. A person who resets one setting and changes another also writes such a request, but
+// repeats no value.
+bool is_written_out_replacement(std::int8_t resource_type, const metadata::Configs& stored,
+                                const std::vector<ConfigChange>& asked) {
+  for (const auto& setting : stored)
+    if (is_kontikis(resource_type, setting.first) && !is_shown_as_default(setting) &&
+        !is_named_in(asked, setting.first))
+      return false;
+  bool names_kafkas = false, repeats = false;
+  int own_deletions = 0;
+  for (const ConfigChange& change : asked) {
+    const bool is_own = is_kontikis(resource_type, change.name);
+    names_kafkas = names_kafkas || !is_own;
+    repeats = repeats || repeats_value(stored, change);
+    if (is_own && change.is_deletion() && stored.contains(change.name)) ++own_deletions;
+  }
+  return names_kafkas && (repeats || own_deletions > 1);
+}
+
+}  // namespace
+
+MeantChanges as_meant(std::int8_t resource_type, const metadata::Configs& stored,
+                      std::vector<ConfigChange> asked, EditKind kind) {
+  MeantChanges meant{.changes = std::move(asked)};
+  const bool is_written_out =
+      kind == EditKind::kOfTool && is_written_out_replacement(resource_type, stored, meant.changes);
+  for (const auto& setting : stored) {
+    const std::string& name = setting.first;
+    if (is_shown_as_default(setting)) continue;
+    const bool is_own = is_kontikis(resource_type, name);
+    const auto deletes_it = [&](const ConfigChange& one) { return one.name == name && one.is_deletion(); };
+    if (is_written_out && is_own && std::erase_if(meant.changes, deletes_it) > 0)
+      meant.spared.push_back(name);
+    if (kind != EditKind::kReplacement || is_named_in(meant.changes, name)) continue;
+    if (is_own || (resource_type == kTopicResource && is_part_of_queue(stored, name)))
+      meant.spared.push_back(name);
+    else
+      meant.changes.push_back({name, std::nullopt, static_cast<std::int8_t>(ConfigOperation::kDelete)});
+  }
+  return meant;
+}
+
+}  // namespace kontiki::broker
