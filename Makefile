@@ -45,7 +45,7 @@ help:
 	@echo 'make tar-arm64           cross-compile that archive for arm64, in a Debian 12 of its own; needs root'
 	@echo 'make image               build a container image into build/packages, without a Docker daemon'
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and docs/start with the real tools; needs root (ONLY=chart)'
-	@echo 'make settings-page       write the tables of docs/settings.md from the code'
+	@echo 'make settings-page       write the tables of docs/settings.md and docs/topic-settings.md from the code'
 	@echo 'make test                run the unit, simulator and process tests on the build of make run'
 	@echo 'make test-all            the same, then crossings, console, packages, clients, chaos, and the sanitizers'
 	@echo 'make release-check       the slow checks before a release: test-tuned, released, clients and mutants'
@@ -109,6 +109,8 @@ settings-page: setup-build
 	@$(call build,release,kontiki)
 	@sed -i '/^`make settings-page`/q' docs/settings.md
 	@build/release/kontiki server --list-settings >>docs/settings.md
+	@sed -i '/^`make settings-page`/q' docs/topic-settings.md
+	@build/release/kontiki topic settings --markdown >>docs/topic-settings.md
 
 test: setup-build setup-test
 	@$(call build,release,kontiki kontiki_verifier kontiki_tests)

@@ -1,6 +1,7 @@
 // `kontiki group alter`: changes the settings of a share group, which need not exist yet.
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
+#include "client/commands/idle_warnings.h"
 #include "remote/settings.h"
 
 #include <fmt/format.h>
@@ -25,6 +26,7 @@ Outcome<void> alter_group(Io& io, Session& session, const GroupAlterOptions& opt
     return failed(ExitCode::kUsage, "nothing to change; give --set NAME=VALUE or --unset NAME");
   if (changes.size() != options.set.size() + options.unset.size())
     return failed(ExitCode::kUsage, "a setting is given more than once");
+  const remote::SettingChanges named = changes;
   // By the default of Kafka and of older brokers, a dead letter only points to its record, which retention may delete.
   if (const auto topic = changes.find("errors.deadletterqueue.topic.name");
       topic != changes.end() && topic->second)
@@ -34,6 +36,7 @@ Outcome<void> alter_group(Io& io, Session& session, const GroupAlterOptions& opt
       fmt::format("alter group '{}'", options.group),
       fmt::format("the settings of group '{}' may or may not have changed", options.group));
   if (!changed) return changed;
+  warn_of_idle_settings(io, session, remote::SettingsOf::kGroup, options.group, named);
   fmt::print(io.out, "altered group {}\n", options.group);
   for (const auto& [name, value] : changes)
     fmt::print(io.out, "  {}{}\n", name, value ? "=" + *value : " has its default again");

@@ -3,6 +3,7 @@
 #include "base/printable.h"
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
+#include "client/commands/idle_warnings.h"
 #include "client/commands/queue_flags.h"
 #include "client/commands/queue_rule_text.h"
 #include "client/commands/queue_work.h"
@@ -61,6 +62,14 @@ Outcome<void> print_change(Io& io, const Outcome<remote::Queue>& queue, std::str
   return {};
 }
 
+void warn_of_idle_rules(Io& io, Session& session, const std::string& name,
+                        const remote::QueueChange& change) {
+  auto settings = remote::settings_of(change);
+  if (!settings) return;
+  settings->emplace(metadata::kQueueEnable, "true");
+  warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, name, *settings);
+}
+
 Outcome<void> run_queue_create(Io& io, Session& session, const QueueOptions& options) {
   const auto change = options.flags.change();
   if (!change) return unexpected(change.error());
@@ -68,6 +77,7 @@ Outcome<void> run_queue_create(Io& io, Session& session, const QueueOptions& opt
   const auto warning = session.wait(remote::new_queue_warning(session.client(), wanted));
   const auto queue = run_on_queue(session, remote::create_queue(session.client(), wanted), "create", options);
   if (queue) print_warning(io, warning);
+  if (queue) warn_of_idle_rules(io, session, options.name, *change);
   return print_change(io, queue, "created", options.json);
 }
 
@@ -77,10 +87,10 @@ Outcome<void> run_queue_alter(Io& io, Session& session, const QueueOptions& opti
   if (const auto settings = remote::settings_of(*change);
       settings && settings->empty() && !change->partitions)
     return failed(ExitCode::kUsage, "nothing to change; see `kontiki queue alter --help`");
-  return print_change(
-      io,
-      run_on_queue(session, remote::alter_queue(session.client(), options.name, *change), "alter", options),
-      "altered", options.json);
+  const auto queue =
+      run_on_queue(session, remote::alter_queue(session.client(), options.name, *change), "alter", options);
+  if (queue) warn_of_idle_rules(io, session, options.name, *change);
+  return print_change(io, queue, "altered", options.json);
 }
 
 template <bool kPauses>

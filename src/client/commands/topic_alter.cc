@@ -1,6 +1,7 @@
 #include "client/commands/topic_alter.h"
 
 #include "client/commands/common_flags.h"
+#include "client/commands/idle_warnings.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "metadata/key_partitioner.h"
@@ -127,6 +128,8 @@ int run_topic_alter(Io& io, const AlterOptions& options) {
     const metadata::Removal removal = warn_of_effects(io, session, options);
     auto altered = options.dry_run ? Outcome<void>{} : confirm(io, "alter topic " + options.topic);
     if (altered) altered = alter(session, options);
+    if (altered)
+      warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, options.topic, changes_in(options));
     if (altered) print(io, options, removal);
     return altered;
   });

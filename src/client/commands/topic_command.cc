@@ -3,6 +3,7 @@
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
+#include "client/commands/idle_warnings.h"
 #include "client/commands/reassignments.h"
 #include "client/commands/topic_alter.h"
 #include "client/commands/warn.h"
@@ -129,6 +130,8 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
   const TopicToCreate& topic = options.created;
   if (auto created = create_topic(session, topic); !created)
     return unexpected(with_setting_hint(created.error(), topic.configs));
+  warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, topic.name,
+                        {topic.configs.begin(), topic.configs.end()});
   const auto info = wait_for_leaders(session, topic.name);
   // The right to create a topic does not include the right to describe it.
   if (!info && info.error().code != ExitCode::kRefused) return unexpected(info.error());

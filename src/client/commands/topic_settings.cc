@@ -9,9 +9,11 @@
 #include "remote/settings.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <string>
+#include <string_view>
 
 namespace kontiki::client {
 namespace {
@@ -19,6 +21,7 @@ namespace {
 struct SettingsOptions {
   std::string topic;  // empty: the defaults of this version
   bool json = false;
+  bool markdown = false;
 };
 
 struct ShownSetting {
@@ -44,7 +47,47 @@ void print_settings(Io& io, const SettingsOptions& options, const ShownSettings&
   if (options.json) print_json(io.out, all);
 }
 
+std::string allowed_values(const metadata::TopicConfig& config) {
+  using enum metadata::ConfigType;
+  if (!config.allowed.empty())
+    return fmt::format("`{}`", fmt::join(config.allowed, config.type == kList ? "`, `" : "` or `"));
+  if (config.type == kBoolean) return "`true` or `false`";
+  if (config.type == kString || config.type == kList) return "text";
+  if (config.min == config.max) return std::to_string(config.min);
+  if (config.max == Syntax::kLongMax) return fmt::format("{} or more", config.min);
+  return fmt::format("{} to {}", config.min, config.max);
+}
+
+std::string_view section_of(const metadata::TopicConfig& config) {
+  if (config.name.starts_with("queue.")) return "Queues";
+  if (config.name.starts_with("sqs.")) return "SQS";
+  if (metadata::is_own_topic_config(config.name)) return "Keys, delays and share groups";
+  return config.documentation.starts_with("No effect") ? "Kafka's settings without effect"
+                                                       : "Kafka's settings";
+}
+
+void print_reference(Io& io) {
+  for (const std::string_view section : {"Kafka's settings", "Keys, delays and share groups", "Queues", "SQS",
+                                         "Kafka's settings without effect"}) {
+    fmt::print(io.out, "\n### {}\n\n| setting | values | default | effect |\n|---|---|---|---|\n", section);
+    for (const metadata::TopicConfig& config : metadata::topic_configs()) {
+      if (section_of(config) != section) continue;
+      const std::string units = with_units(std::string(config.name), std::string(config.default_value));
+      fmt::print(io.out, "| `{}` | {} | {}{} | {} |\n", config.name, allowed_values(config),
+                 config.default_value.empty() ? "none" : config.default_value,
+                 units.empty() ? "" : " (" + units + ")", config.documentation);
+    }
+  }
+}
+
 int run_topic_settings(Io& io, const SettingsOptions& options) {
+  if (options.markdown) {
+    if (options.json || !options.topic.empty())
+      return fail(io, Failure{ExitCode::kUsage,
+                              "--markdown lists the built-in defaults; leave out TOPIC and --json"});
+    print_reference(io);
+    return 0;
+  }
   if (!options.topic.empty())
     return run_in_session(io, [&](Session& session) -> Outcome<void> {
       if (const auto exists = session.topic(options.topic); !exists) return unexpected(exists.error());
@@ -73,6 +116,7 @@ void add_topic_settings_command(Syntax topic) {
                                        "kontiki topic settings\nkontiki topic settings orders");
   auto& options = runs_on_cluster(command, run_topic_settings);
   command.name("TOPIC", options.topic, "show the values of this topic (default: the built-in defaults)");
+  command.boolean("--markdown", options.markdown, "write the tables of the manual's page on topic settings");
   command.json(options.json);
 }
 

@@ -1,0 +1,16 @@
+// The warning of all commands that take settings: a setting will have no effect. One thread.
+#pragma once
+
+#include "client/connection/session.h"
+#include "client/terminal/shared.h"
+#include "remote/settings.h"
+
+#include <string>
+
+namespace kontiki::client {
+
+// Call it when the cluster has accepted `changes` for the topic or group. It prints to standard error, and never fails.
+void warn_of_idle_settings(Io& io, Session& session, remote::SettingsOf kind, const std::string& name,
+                           const remote::SettingChanges& changes);
+
+}  // namespace kontiki::client

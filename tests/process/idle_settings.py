@@ -1,0 +1,70 @@
+"""No command takes a setting that will have no effect without saying so. The page of topic settings is current."""
+import unittest
+from pathlib import Path
+
+from _commands import CommandTest
+
+# A setting, the others beside which it has no effect, and those beside which it has one.
+OF_TOPICS = (
+    ("min.compaction.lag.ms=5", "", "cleanup.policy=compact"),
+    ("segment.ms=5", "", "cleanup.policy=compact"),
+    ("retention.ms=5", "cleanup.policy=compact", ""),
+    ("retention.bytes=5", "cleanup.policy=compact", "cleanup.policy=compact,delete"),
+    ("retention.finished.ms=9", "retention.ms=5", ""),
+    ("message.timestamp.before.max.ms=5", "message.timestamp.type=LogAppendTime", ""),
+    ("record.ttl.enable=false", "queue.enable=true", ""),
+    ("queue.backoff.max.ms=5000", "queue.enable=true queue.backoff.ms=0", "queue.enable=true"),
+    ("sqs.delay.seconds=5", "", "queue.enable=true"),
+    ("compression.type=zstd", "", None),
+    ("segment.bytes=1000", "", None),
+    ("max.message.bytes=2147483647", "", None),
+)
+OF_GROUPS = (
+    ("share.release.backoff.ms=30000", "", "share.release.backoff.mode=fixed"),
+    ("share.release.backoff.max.ms=30000", "", "share.release.backoff.mode=exponential"),
+    ("share.release.backoff.mode=fixed", "share.release.backoff.ms=0", ""),
+    ("errors.deadletterqueue.copy.record.enable=true", "", "errors.deadletterqueue.topic.name=dlq.g"),
+    ("share.assignment.interval.ms=5", "", None),
+)
+
+
+class IdleSettings(CommandTest):
+    def warns(self, line, setting, others=""):
+        code, _, err = self.attempt(line, *(f"--set={one}" for one in (setting, *others.split())))
+        self.assertEqual(code, 0, err)
+        return f"{setting} has no effect" in err
+
+    def test_of_topics_and_queues(self):
+        self.use(self.one_broker())
+        for number, (setting, idle, active) in enumerate(OF_TOPICS):
+            with self.subTest(setting=setting):
+                self.assertTrue(self.warns(f"topic create idle{number}", setting, idle))
+                self.assertTrue(self.warns(f"topic alter idle{number}", setting))
+                if active is not None:
+                    self.assertFalse(self.warns(f"topic create active{number}", setting, active))
+        self.assertTrue(self.warns("topic alter active2 --dry-run", "retention.ms=5", "cleanup.policy=compact"))
+        self.assertTrue(self.warns("queue create q", "flush.ms=5"))
+        self.assertTrue(self.warns("queue alter q", "delete.retention.ms=5"))
+        self.assertEqual(self.attempt("queue alter q --tries 3 --keep 1d")[2], "")
+
+    def test_of_groups(self):
+        self.use(self.one_broker("--group.initial.rebalance.delay.ms", "0", "--offsets.topic.num.partitions", "1"))
+        self.do("topic create dlq.g -c errors.deadletterqueue.group.enable=true")
+        for number, (setting, idle, active) in enumerate(OF_GROUPS):
+            with self.subTest(setting=setting):
+                self.assertTrue(self.warns(f"group alter idle{number}", setting, idle))
+                if active is not None:
+                    self.assertFalse(self.warns(f"group alter active{number}", setting, active))
+                    self.assertFalse(self.warns(f"group alter active{number}", setting))
+        self.do("produce t", stdin="a\n")
+        self.values("t --group readers")
+        self.assertTrue(self.warns("group alter readers", "share.delivery.count.limit=3"))
+
+    def test_the_page_of_topic_settings_is_current(self):
+        page = (Path(__file__).resolve().parents[2] / "docs/topic-settings.md").read_text()
+        self.assertTrue(page.endswith(self.kontiki("topic", "settings", "--markdown")), "run `make settings-page`")
+        self.assertEqual(page.count("\n| `"), len(self.ask("topic settings")))
+
+
+if __name__ == "__main__":
+    unittest.main()
