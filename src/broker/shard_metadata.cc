@@ -293,7 +293,7 @@ void ShardBroker::leadership_changed(const multiraft::Leadership& leadership) {
 Result<void, std::string> ShardBroker::create_dead_letter_topic(const std::string& name) {
   constexpr std::int64_t kTimeoutUs = 1'000'000;
   const ClusterView view = view_of(*this);
-  auto command = TopicPlanner(view, options_, prng()).create_for_dead_letters(name);
+  auto command = TopicPlanner(view, options_, prng()).create_default(name);
   if (!command) return unexpected(command.error().message);
   submit(std::move(*command), kTimeoutUs, [name](SubmitResult result) {
     if (explain(result).code == kafka::ErrorCode::kNone)

@@ -200,7 +200,7 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create_coordinators(std::string
   return plan(wanted);
 }
 
-// The topic was deleted, and a queue or group still sends its dead letters there.
+// A queue or group may name the topic for its dead letters already.
 void TopicPlanner::prepare_for_letters(const std::string& name, metadata::Configs& configs) {
   using enum metadata::TopicLink::Kind;
   if (!links_) links_ = metadata::all_links(view_.cluster);
@@ -249,12 +249,6 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create_default(const std::strin
   wanted.num_partitions = kDefault;
   wanted.replication_factor = kDefault;
   return create(wanted);
-}
-
-AdminResult<metadata::CreateTopic> TopicPlanner::create_for_dead_letters(const std::string& name) {
-  auto command = create_default(name);
-  if (command) command->configs.emplace(metadata::kTakesDeadLetters, "true");
-  return command;
 }
 
 AdminResult<metadata::CreatePartitions> TopicPlanner::grow(

@@ -35,8 +35,6 @@ class TopicPlanner {
   AdminResult<metadata::CreateTopic> create(const kafka::CreateTopicsRequest::Topic& wanted);
   // With every default: what a client gets for a name that it only asked about.
   AdminResult<metadata::CreateTopic> create_default(const std::string& name);
-  // The topic gets every default, and takes dead letters.
-  AdminResult<metadata::CreateTopic> create_for_dead_letters(const std::string& name);
   // The internal topic of that name, whose partitions are coordinators.
   AdminResult<metadata::CreateTopic> create_coordinators(std::string_view name);
   AdminResult<metadata::CreatePartitions> grow(const kafka::CreatePartitionsRequest::Topic& wanted);

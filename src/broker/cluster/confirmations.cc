@@ -2,7 +2,6 @@
 
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/controller.h"
 
 #include <algorithm>
 #include <limits>
@@ -143,10 +142,6 @@ void Confirmations::stop() {
   is_stopped_ = true;
   for (auto& [index, done] : std::exchange(questions_, {})) done(unexpected(CallStatus::kBusy));
   for (Held& one : std::exchange(held_, {})) one.done();
-}
-
-void serve(ShardContext& at, AppliedCall call, CallDone<AppliedCall> done) {
-  at.broker().controller().answer_applied(call.index, std::move(done));
 }
 
 }  // namespace kontiki::broker

@@ -365,4 +365,14 @@ void serve(ShardContext& at, const ProposeCall& call, CallDone<ProposeCall> done
   done({});
 }
 
+void serve(ShardContext& at, AppliedCall call, CallDone<AppliedCall> done) {
+  at.broker().controller().answer_applied(call.index, std::move(done));
+}
+
+void serve(ShardContext& at, const BarTopicsCall& call, CallDone<BarTopicsCall> done) {
+  for (const std::string& name : call.names)
+    at.broker().controller().refused_topics().barred.add(name, at.clock().monotonic_us());
+  done({});
+}
+
 }  // namespace kontiki::broker

@@ -2,7 +2,6 @@
 
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/controller.h"
 #include "metadata/names.h"
 
 #include <algorithm>
@@ -27,12 +26,6 @@ bool RecentNames::has(const std::string& name, std::int64_t now_us) const {
 bool BarTopicsCall::is_valid() const {
   return std::ranges::all_of(names,
                              [](const std::string& one) { return metadata::is_valid_topic_name(one); });
-}
-
-void serve(ShardContext& at, const BarTopicsCall& call, CallDone<BarTopicsCall> done) {
-  for (const std::string& name : call.names)
-    at.broker().controller().refused_topics().barred.add(name, at.clock().monotonic_us());
-  done({});
 }
 
 void log_refused_creation(std::string_view name, std::string_view sender, std::string_view reason,
