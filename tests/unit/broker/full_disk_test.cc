@@ -60,10 +60,11 @@ class FullDiskTest : public ShareGroupsTest {
                                      : room == DiskRoom::kReserve ? floors.reserve_bytes * 4 / 5
                                                                   : floors.none_bytes() / 2;
     const auto file = disk.open("/data/other", env::OpenMode::kCreate);
-    // The write-ahead log gives some room back when the disk is nearly full.
-    for (int round = 0; round < 2; ++round) {
+    // The write-ahead log gives some room back when the disk is nearly full. While it does, it may take the
+    // broker below the next floor, which the broker leaves only with an eighth of the reserve more.
+    for (const std::uint64_t more : {std::uint64_t{0}, floors.reserve_bytes / 8, std::uint64_t{0}}) {
       const std::uint64_t used = disk.bytes_used() - (*file)->size().value();
-      ASSERT_TRUE((*file)->truncate(kDiskBytes - used - free_bytes));
+      ASSERT_TRUE((*file)->truncate(kDiskBytes - used - free_bytes - more));
       run(5);
     }
     ASSERT_EQ(room_of(i), room);
