@@ -20,6 +20,10 @@ class SqsFifo(Sqs):
         unique = "queue.unique.ms=300000" if self.partitions == 1 else ""
         super().create_topic(name, f"{settings} queue.ordered=true sqs.deduplication.by.content=true {unique}")
 
+    def stamp(self, records):
+        """Kafka's producers must place each key as SQS does."""
+        return [{**one, "key": self.group_for(one)} for one in records]
+
     def writer(self, _user, _topic, records, _patient):
         messages = []
         for one in records:
