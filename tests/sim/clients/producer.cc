@@ -1,12 +1,14 @@
 #include "sim/clients/producer.h"
 
 #include "kafka/messages/init_producer_id.h"
+#include "kafka/partitioner.h"
 #include "model/record_batch.h"
 #include "sim/check/job_order.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace kontiki::sim {
@@ -17,6 +19,18 @@ constexpr std::int16_t kInitVersion = 4;
 constexpr std::int64_t kBackOffUs = 100'000;
 
 using kafka::ErrorCode;
+
+// An ordered queue takes a key only in its own partition. Every partitioner chooses `partition` for this one.
+std::string key_for_partition(const std::string& stem, std::int32_t partition, std::size_t partitions) {
+  using enum kafka::Partitioner;
+  for (int suffix = 0;; ++suffix) {
+    std::string key = fmt::format("{}-{}", stem, suffix);
+    if (std::ranges::all_of(std::array{kMurmur2, kCrc32, kFnv1a}, [&](kafka::Partitioner partitioner) {
+          return kafka::partition_of_key(partitioner, as_bytes(key), partitions) == partition;
+        }))
+      return key;
+  }
+}
 
 }  // namespace
 
@@ -74,6 +88,9 @@ Slice Producer::build(RequestQueue& request_queue, std::int32_t count) {
     record.value = std::move(value);
     if (options_.compacted || client_.prng().chance(1, 3))
       record.key = std::to_string(request_queue.made % 7);
+    if (options_.is_queue && record.key)
+      record.key = key_for_partition(*record.key, request_queue.partition,
+                                     static_cast<std::size_t>(options_.partitions));
     if (options_.compacted && i != 0 && client_.prng().chance(1, 10)) record.value.reset();
     record.timestamp_ms = client_.wall_ms();
   }
