@@ -52,6 +52,22 @@ Outbox::Written written_at(std::size_t place, const Produced& answer, std::int64
   return written;
 }
 
+// A broker refuses a whole batch, and names the records that caused that, in the order of their places.
+Outcome<Outbox::Written> refusal_of_record(
+    const Problem& of_batch, const std::vector<kafka::ProduceResponse::RecordError>& bad_records,
+    std::size_t place) {
+  if (bad_records.empty() || of_batch.reason.empty()) return unexpected(of_batch);
+  const auto index = static_cast<std::int32_t>(place);
+  const auto named =
+      std::ranges::lower_bound(bad_records, index, {}, &kafka::ProduceResponse::RecordError::batch_index);
+  const bool is_named = named != bad_records.end() && named->batch_index == index;
+  const std::string reason =
+      is_named ? named->batch_index_error_message.value_or(of_batch.reason)
+               : "send this record again, since it only shared a batch with one that is refused: " +
+                     of_batch.reason;
+  return unexpected(check(of_batch.error, of_batch.action, reason).error());
+}
+
 }  // namespace
 
 Outbox::Outbox(const Client& client, TopicRef topic, std::size_t turn)
@@ -175,6 +191,7 @@ Task<Produced> Outbox::send_batch(Client& client, Delivery& delivery, OutgoingBa
   const bool was_open = std::exchange(delivery.may_be_written, true);
   const Produced answer = co_await call_within_quota(client, delivery, batch);
   if (answer.error_code == kafka::ErrorCode::kNone) co_return answer;
+  delivery.bad_records = answer.record_errors;
   if (is_over_quota_) {
     delivery.may_be_written = false;
     auto denial = refuse(Code::kTooMany,
@@ -241,7 +258,7 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
       if (written)
         outcome = written_at(i, *written, record.timestamp_ms);
       else
-        outcome = unexpected(written.error());
+        outcome = refusal_of_record(written.error(), delivery.bad_records, i);
     }
     if (written)
       sequence = static_cast<std::int32_t>((static_cast<std::size_t>(sequence) + count) & INT32_MAX);

@@ -82,6 +82,7 @@ class Outbox {
     std::int32_t leader = -1;   // of the latest try
     std::int64_t tried_us = 0;  // when that began, without its waits for a quota
     bool may_be_written = false;
+    std::vector<kafka::ProduceResponse::RecordError> bad_records = {};  // that the latest answer names
   };
   Task<kafka::ProduceResponse::Partition> deliver(Client& client, Delivery& delivery, OutgoingBatch& batch);
   Task<kafka::ProduceResponse::Partition> send_batch(Client& client, Delivery& delivery,
