@@ -130,10 +130,11 @@ class Attributes(QueuesTest):
             wait_until("all changes show", lambda: self.sqs("ListQueueTags", QueueUrl="jobs").get("Tags") == after and
                        NUMBERS.items() <= self.shown("jobs").items(), HANG_SECONDS)
 
+        self.create("origin", RedrivePolicy=redrive_to(self.create("letters")))
         for _ in range(10):
-            self.sqs("SendMessageBatch", QueueUrl="probe",
+            self.sqs("SendMessageBatch", QueueUrl="letters",
                      Entries=[{"Id": str(number), "MessageBody": "x"} for number in range(10)])
-        task = {"SourceArn": arn("probe"), "DestinationArn": arn("jobs"), "MaxNumberOfMessagesPerSecond": 1}
+        task = {"SourceArn": arn("letters"), "DestinationArn": arn("jobs"), "MaxNumberOfMessagesPerSecond": 1}
         self.assertCountEqual(at_once(clients, [("StartMessageMoveTask", task)] * 6),
                               [None] + ["UnsupportedOperation"] * 5)
 
