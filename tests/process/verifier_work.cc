@@ -1,7 +1,7 @@
 // The verifier as a member of a share group. It accepts every record, and logs what it took and what was confirmed.
 #include "cli/command.h"
 #include "client/connection/session.h"
-#include "remote/share_sessions.h"
+#include "remote/job_source.h"
 #include "verifier.h"
 
 #include <fmt/format.h>
@@ -16,6 +16,7 @@ namespace {
 constexpr std::int32_t kTakenAtOnce = 100;
 constexpr std::int64_t kWorkOfBatchUs =
     20 * tasks::kMillisecondUs;  // so that a fault mostly meets locked records
+constexpr std::int64_t kPatienceUs = 2 * tasks::kSecondUs;
 
 std::int64_t steady_ns() {
   return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
@@ -26,49 +27,42 @@ void log_job(const char* event, const remote::Job& job, std::int64_t when_ns) {
              id_in(job.record.value.value_or("")), job.receipt.deliveries, when_ns);
 }
 
-tasks::Task<> work_once(remote::Client& client, remote::ShareSessions& sessions) {
+tasks::Task<> work_once(remote::Client& client, remote::JobSource& source) {
   const std::int64_t asked_ns = steady_ns();
-  const remote::Jobs taken = co_await sessions.take(kTakenAtOnce);
+  const remote::Jobs taken = co_await source.take(kTakenAtOnce);
   if (taken.jobs.empty()) co_return;
   for (const remote::Job& job : taken.jobs) log_job("taken", job, asked_ns);
   std::fflush(stdout);
   co_await client.loop().pause(kWorkOfBatchUs);
-  std::vector<remote::Job> open = taken.jobs;
-  auto accept = [&]() -> tasks::Task<> {
-    std::vector<remote::Verdict> verdicts;
-    verdicts.reserve(open.size());
-    for (const remote::Job& job : open) verdicts.push_back({job.receipt});
-    const auto rulings = co_await sessions.settle(verdicts);
-    const std::vector<remote::Job> asked = std::exchange(open, {});
-    tasks::Outcome<> rest;
-    for (std::size_t i = 0; i < asked.size(); ++i) {
-      if (rulings[i] == remote::Ruling::kDone) log_job("confirmed", asked[i], steady_ns());
-      if (rulings[i]) continue;  // any other ruling: a fault took longer than the lock
-      open.push_back(asked[i]);
-      rest = unexpected(rulings[i].error());
-    }
-    std::fflush(stdout);
-    co_await std::move(rest);
-  };
-  co_await client.insist(accept);
+  std::vector<remote::Verdict> verdicts;
+  for (const remote::Job& job : taken.jobs) verdicts.push_back({job.receipt});
+  const auto rulings = co_await source.settle(taken.queue, verdicts, kPatienceUs);
+  // Another ruling means that a fault took longer than the lock.
+  tasks::Outcome<> rest;
+  for (std::size_t i = 0; i < rulings.size(); ++i) {
+    if (rulings[i] == remote::Ruling::kDone) log_job("confirmed", taken.jobs[i], steady_ns());
+    if (!rulings[i]) rest = unexpected(rulings[i].error());
+  }
+  std::fflush(stdout);
+  co_await std::move(rest);
 }
 
-tasks::Task<> work_in_sessions(remote::Client& client, remote::QueueName queue) {
-  remote::ShareMember member(client, std::move(queue), remote::new_taker("verifier"));
-  remote::ShareSessions sessions(client, member);
-  co_await member.join();
+tasks::Task<> work_in_sessions(remote::ClientRef client, remote::QueueName queue) {
+  remote::Wanted wanted;
+  wanted.queues.push_back({std::move(queue)});
+  remote::JobSource source(client, std::move(wanted));
+  co_await source.open(true);
   while (!cli::interrupted()) {
-    co_await member.state();
-    const tasks::Task<> working = work_once(client, sessions);
+    const tasks::Task<> working = work_once(*client, source);
     const auto worked = co_await attempt(working);
-    if (!worked) co_await client.before_next_try(worked.error(), client.loop().now_us());
+    if (!worked) co_await client->before_next_try(worked.error(), client->loop().now_us());
   }
 }
 
 client::Outcome<void> work_until_interrupted(const WorkOptions& options) {
   const auto session = client::Session::connect(options.brokers);
   if (!session) return unexpected(session.error());
-  return (*session)->run(work_in_sessions((*session)->client(), {options.topic, options.group}));
+  return (*session)->run(work_in_sessions((*session)->shared_client(), {options.topic, options.group}));
 }
 
 }  // namespace

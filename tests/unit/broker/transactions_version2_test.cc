@@ -250,15 +250,15 @@ TEST_F(TransactionsVersion2Test, AReservedTransactionIsShownAsItIsAndOutlivesIts
 }
 
 TEST_F(TransactionsVersion2Test, ANewCoordinatorShowsAndAbortsAReservationOnlyIfAParticipantHasBegunIt) {
-  enum class Use : std::uint8_t { kNone, kPartition, kGroup };
-  for (const Use use : {Use::kNone, Use::kPartition, Use::kGroup}) {
+  enum class Use : std::uint8_t { kNone, kPartition, kOffsets };
+  for (const Use use : {Use::kNone, Use::kPartition, Use::kOffsets}) {
     const std::string id = "reserving-" + std::to_string(static_cast<int>(use));
     SCOPED_TRACE(id);
     Producer producer = begin(id, 10'000);
     const std::int32_t partition = remote_partition(producer);
     const std::size_t coordinating = coordinator_node(id);
     const auto take_part = [&] {
-      return use == Use::kGroup ? commit_offset(producer, 1) : write(producer, partition, "v", kAdding);
+      return use == Use::kOffsets ? commit_offset(producer, 1) : write(producer, partition, "v", kAdding);
     };
     const auto shown = [&] {
       return coordinator(id)
