@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "metadata/group_configs.h"
+#include "metadata/key_partitioner.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
@@ -84,6 +85,9 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
       {{kQueueBackoffMax},
        number(kQueueBackoff) == 0 && number(kQueueBackoffMax) > 0,
        "while queue.backoff.ms is 0"},
+      {{kQueuePartitioners},
+       !is_queue(all) || value(kQueueOrdered) != "true",
+       "while the topic is not an ordered queue"},
       {of_sqs, !is_queue(all), "while the topic is not a queue"},
   };
   return idle_among(set, &find_topic_config, rules);

@@ -65,6 +65,20 @@ Task<std::string> group_warning(Client& client, const std::string& group, GroupC
       group);
 }
 
+Task<std::string> fifo_warning(Client& client, const std::string& topic, const SettingChanges& changes) {
+  const auto ordered = changes.find(std::string(metadata::kQueueOrdered));
+  if (!topic.ends_with(".fifo") || ordered == changes.end() ||
+      metadata::tidy_topic_config(ordered->first, ordered->second.value_or("")) == "true")
+    co_return "";
+  const Task<Queue> finding = find_queue(client, topic);
+  const Outcome<Queue> queue = co_await attempt(finding);
+  if (!queue || !queue->rules.is_ordered) co_return "";
+  co_return fmt::format(
+      "without its order, {0} is no FIFO queue for SQS any more, and workers get the messages of one group at "
+      "the same time. `kontiki queue alter {0} --ordered` makes it one again.",
+      topic);
+}
+
 Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted) {
   const SettingChanges settings = co_await settings_of(wanted.change);
   const auto named = settings.find(std::string(metadata::kQueueDeadLetters));

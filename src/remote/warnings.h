@@ -16,6 +16,9 @@ Task<std::string> topic_warning(Client& client, const std::string& topic, TopicC
 enum class GroupChange : std::uint8_t { kDelete, kMove };
 Task<std::string> group_warning(Client& client, const std::string& group, GroupChange change);
 
+// Before the settings of a topic change: it is a FIFO queue of SQS, and the change ends its order.
+Task<std::string> fifo_warning(Client& client, const std::string& topic, const SettingChanges& changes);
+
 // Before the queue is created: its dead-letter topic has open letters already.
 Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted);
 

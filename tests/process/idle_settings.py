@@ -3,6 +3,7 @@ import unittest
 from pathlib import Path
 
 from _commands import CommandTest
+from _http import Http
 
 # A setting, the others beside which it has no effect, and those beside which it has one.
 OF_TOPICS = (
@@ -15,6 +16,8 @@ OF_TOPICS = (
     ("record.ttl.enable=false", "queue.enable=true", ""),
     ("queue.backoff.max.ms=5000", "queue.enable=true queue.backoff.ms=0", "queue.enable=true"),
     ("sqs.delay.seconds=5", "", "queue.enable=true"),
+    ("queue.partitioners=any", "", "queue.enable=true queue.ordered=true"),
+    ("queue.partitioners=crc32", "queue.enable=true", None),
     ("compression.type=zstd", "", None),
     ("segment.bytes=1000", "", None),
     ("max.message.bytes=2147483647", "", None),
@@ -46,6 +49,27 @@ class IdleSettings(CommandTest):
         self.assertTrue(self.warns("queue create q", "flush.ms=5"))
         self.assertTrue(self.warns("queue alter q", "delete.retention.ms=5"))
         self.assertEqual(self.attempt("queue alter q --tries 3 --keep 1d")[2], "")
+
+    def test_a_new_topic_says_what_its_retention_deletes(self):
+        self.use(self.one_broker())
+        for number, (settings, deleted) in enumerate((
+                ("", "messages"), ("-c queue.enable=true", "unfinished jobs stay, and finished jobs"),
+                ("-c queue.enable=true -c retention.unfinished=false", "messages"),
+                ("-c retention.unfinished=true", "messages that a share group still needs stay, and the others"))):
+            self.assertIn(f"\n{deleted} are deleted after 1s",
+                          self.do(f"topic create t{number} -c retention.ms=1000 {settings}"))
+
+    def test_the_end_of_fifo_is_told(self):
+        self.use(self.one_broker())
+        self.do("queue create f.fifo")
+        for line in ("queue alter f.fifo --unordered", "topic alter f.fifo --set queue.ordered=false",
+                     "topic alter f.fifo --unset queue.ordered"):
+            self.assertEqual(self.attempt("queue alter f.fifo --ordered")[2], "")
+            self.assertIn("no FIFO queue", self.attempt(line)[2])
+            self.assertEqual(self.attempt(line)[2], "")
+        self.do("queue alter f.fifo --ordered")
+        answer = Http(self.brokers[0]).must("PATCH", "/api/queues/f.fifo", {"ordered": False})
+        self.assertIn("no FIFO queue", answer["warning"])
 
     def test_of_groups(self):
         self.use(self.one_broker("--group.initial.rebalance.delay.ms", "0", "--offsets.topic.num.partitions", "1"))

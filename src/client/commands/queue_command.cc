@@ -84,9 +84,11 @@ Outcome<void> run_queue_create(Io& io, Session& session, const QueueOptions& opt
 Outcome<void> run_queue_alter(Io& io, Session& session, const QueueOptions& options) {
   const auto change = options.flags.change();
   if (!change) return unexpected(change.error());
-  if (const auto settings = remote::settings_of(*change);
-      settings && settings->empty() && !change->partitions)
+  const auto settings = remote::settings_of(*change);
+  if (settings && settings->empty() && !change->partitions)
     return failed(ExitCode::kUsage, "nothing to change; see `kontiki queue alter --help`");
+  if (settings)
+    print_warning(io, session.wait(remote::fifo_warning(session.client(), options.name, *settings)));
   const auto queue =
       run_on_queue(session, remote::alter_queue(session.client(), options.name, *change), "alter", options);
   if (queue) warn_of_idle_rules(io, session, options.name, *change);

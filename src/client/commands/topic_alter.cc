@@ -2,6 +2,7 @@
 
 #include "client/commands/common_flags.h"
 #include "client/commands/idle_warnings.h"
+#include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "metadata/key_partitioner.h"
@@ -31,6 +32,7 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
         io.err,
         "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
         rule->first);
+  print_warning(io, session.wait(remote::fifo_warning(session.client(), options.topic, changes)));
   if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};
   const auto counted =
       session.run(remote::preview_removal(session.client(), options.topic, changes), "count the messages");

@@ -120,8 +120,14 @@ void print_retention(Io& io, Session& session, const std::string& topic) {
   constexpr std::int64_t kDayMs = 86'400'000;
   const std::int64_t ms = cli::parse_duration_ms(values["retention.ms"]).value_or(-1);
   if (ms < 0 || !values["cleanup.policy"].contains("delete")) return;
+  const bool spares = values["retention.unfinished"] == "true";
+  const std::string_view deleted = !spares ? "messages"
+                                   : values["queue.enable"] == "true"
+                                       ? "unfinished jobs stay, and finished jobs"
+                                       : "messages that a share group still needs stay, and the others";
   fmt::print(
-      io.out, "messages are deleted after {}; to keep them: kontiki topic alter {} --set retention.ms=-1\n",
+      io.out, "{} are deleted after {}; to keep them: kontiki topic alter {} --set retention.ms=-1\n",
+      deleted,
       ms % kDayMs == 0 ? count_of(static_cast<std::size_t>(ms / kDayMs), "day") : cli::duration_text(ms),
       topic);
 }

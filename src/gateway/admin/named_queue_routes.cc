@@ -68,8 +68,10 @@ Task<Answer> change_queue(Call& call) {
   const remote::QueueChange change = queue_change_in(body, JsonFields(body, error));
   co_await check_body(error);
   call.change = json_text(body);
+  const SettingChanges settings = co_await remote::settings_of(change);
+  const std::string warning = co_await remote::fifo_warning(*call.client, call.arguments[0], settings);
   const remote::Queue queue = co_await remote::alter_queue(*call.client, call.arguments[0], change);
-  co_return Answer(remote::queue_json(queue));
+  co_return Answer(warned(remote::queue_json(queue), warning));
 }
 
 Task<Answer> pause_queue(Call& call, bool is_paused) {
