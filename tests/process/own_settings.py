@@ -45,9 +45,7 @@ class OwnSettings(CommandTest):
                     after, stored = tool.describe(kind, name)
                     self.assertNotIn(unknown, stored)
                     self.assertEqual(after[changed], value)
-                    # A form resets the settings of Kafka that it lacks.
-                    self.assertLessEqual({one for one in after if after[one] != before[one]},
-                                         {unknown, changed, *(["segment.bytes"] if "deletions" in way else [])})
+                    self.assertLessEqual({one for one in after if after[one] != before[one]}, {unknown, changed})
         self.assertIn("These settings of Kontiki stay: queue.dead.letters, queue.enable", self.broker.log_text())
         self.assertNotIn("not a queue any more", self.broker.log_text())
 

@@ -1,11 +1,14 @@
 #include "broker/admin/own_settings.h"
 
+#include "base/limits.h"
 #include "metadata/group_configs.h"
 #include "metadata/key_partitioner.h"
+#include "metadata/queue_configs.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <initializer_list>
 #include <optional>
 #include <string_view>
@@ -13,6 +16,11 @@
 
 namespace kontiki::broker {
 namespace {
+
+// A request with more settings is a copy.
+constexpr std::size_t kChosenSettingsMax = limits::kTopicConfigsMax / 2;
+// The brokers add some settings themselves, to a queue and to the topic of its dead letters.
+constexpr std::size_t kRoomySettingsMax = limits::kTopicConfigsMax - 8;
 
 bool is_kontikis(std::int8_t resource_type, std::string_view name) {
   const auto starts_with_any = [&](std::initializer_list<std::string_view> prefixes) {
@@ -70,6 +78,16 @@ bool is_written_out_replacement(std::int8_t resource_type, const metadata::Confi
   return names_kafkas && (repeats || own_deletions > 1);
 }
 
+// Whether a topic with the settings `all` would have another value if it stored none.
+bool differs_when_missing(const metadata::Configs& all, std::string_view name) {
+  if (name == metadata::kKeyPartitioner) return true;
+  if (name == "retention.unfinished" &&
+      metadata::topic_config_value(all, metadata::kTakesDeadLetters) == "true")
+    return true;
+  return metadata::is_queue(all) && (name == metadata::kQueueDeadLetters || name == "retention.unfinished" ||
+                                     name == metadata::kRetentionFinished);
+}
+
 }  // namespace
 
 MeantChanges as_meant(std::int8_t resource_type, const metadata::Configs& stored,
@@ -80,17 +98,37 @@ MeantChanges as_meant(std::int8_t resource_type, const metadata::Configs& stored
   for (const auto& setting : stored) {
     const std::string& name = setting.first;
     if (is_shown_as_default(setting)) continue;
-    const bool is_own = is_kontikis(resource_type, name);
+    const bool stays = is_kontikis(resource_type, name) ||
+                       (resource_type == kTopicResource && is_part_of_queue(stored, name));
     const auto deletes_it = [&](const ConfigChange& one) { return one.name == name && one.is_deletion(); };
-    if (is_written_out && is_own && std::erase_if(meant.changes, deletes_it) > 0)
-      meant.spared.push_back(name);
+    if (is_written_out && stays && std::erase_if(meant.changes, deletes_it) > 0) meant.spared.push_back(name);
     if (kind != EditKind::kReplacement || is_named_in(meant.changes, name)) continue;
-    if (is_own || (resource_type == kTopicResource && is_part_of_queue(stored, name)))
+    if (stays)
       meant.spared.push_back(name);
     else
       meant.changes.push_back({name, std::nullopt, static_cast<std::int8_t>(ConfigOperation::kDelete)});
   }
   return meant;
+}
+
+void drop_copied_defaults(const metadata::Configs& stored, metadata::Configs& set) {
+  metadata::Configs all = set;
+  all.insert(stored.begin(), stored.end());
+  const auto drop = [&](const auto& is_chosen) {
+    for (const metadata::TopicConfig& config : metadata::topic_configs()) {
+      const std::string name(config.name);
+      if (!is_chosen(config) || stored.contains(name) || differs_when_missing(all, name) ||
+          metadata::topic_config_value(set, name) != config.default_value)
+        continue;
+      set.erase(name);
+      all.erase(name);
+    }
+  };
+  if (set.size() > kChosenSettingsMax || all.size() > kRoomySettingsMax)
+    drop([](const metadata::TopicConfig& config) { return metadata::is_own_topic_config(config.name); });
+  // Kafka's other settings stay, because a stored value comes before the default of the brokers.
+  if (all.size() > kRoomySettingsMax)
+    drop([](const metadata::TopicConfig& config) { return config.documentation.starts_with("No effect"); });
 }
 
 }  // namespace kontiki::broker

@@ -26,4 +26,8 @@ struct MeantChanges {
 MeantChanges as_meant(std::int8_t resource_type, const metadata::Configs& stored,
                       std::vector<ConfigChange> asked, EditKind kind);
 
+// A tool that copies all settings of a topic names more than a topic can store. This takes the values out of `set` that
+// the topic has anyway. A short request stays as it is, because tools expect to find each value that they have set.
+void drop_copied_defaults(const metadata::Configs& stored, metadata::Configs& set);
+
 }  // namespace kontiki::broker

@@ -1,6 +1,7 @@
 #include "broker/admin/topic_plan.h"
 
 #include "base/limits.h"
+#include "broker/admin/own_settings.h"
 #include "metadata/key_partitioner.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
@@ -31,6 +32,7 @@ AdminResult<metadata::Configs> plan_configs(const std::vector<kafka::CreateTopic
   }
   if (auto message = metadata::check_topic_configs(configs))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  drop_copied_defaults({}, configs);
   return configs;
 }
 

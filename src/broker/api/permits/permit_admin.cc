@@ -57,7 +57,7 @@ bool may_deliver(const CallerRef& caller, const Topic& topic) {
     for (const auto& config : topic.configs) {
       if (config.name != metadata::kDeliveryTopic) continue;
       const std::string target = metadata::tidy_topic_config(config.name, config.value.value_or(""));
-      if (target.empty()) continue;
+      if (target.empty() || target == kHiddenTopic) continue;  // the handlers never store that name
       if (!caller->may(AclOperation::kWrite, AclResource::kTopic, target)) return false;
       if constexpr (requires { topic.resource_name; })
         if (!caller->may(AclOperation::kRead, AclResource::kTopic, topic.resource_name)) return false;

@@ -1,5 +1,6 @@
 #include "broker/api/topics/alter_run.h"
 
+#include "broker/api/hidden_topics.h"
 #include "broker/api/topics/sender.h"
 #include "broker/api/topics/topic_rights.h"
 #include "broker/cluster/cluster_view.h"
@@ -11,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <variant>
 
 namespace kontiki::broker {
@@ -41,7 +43,9 @@ AdminResult<metadata::SetTopicConfigs> plan_expecting(const metadata::Topic& top
                      fmt::format("The expected setting \"{}\" is unknown, or named twice.", entry.name));
   }
   auto command = plan_change(topic, changes);
-  if (command) command->expected = std::move(expected);
+  if (!command) return command;
+  command->expected = std::move(expected);
+  drop_copied_defaults(topic.configs, command->set);
   return command;
 }
 
@@ -110,6 +114,29 @@ PlannedCommand plan_for_topic(const RequestContext& context, const std::string& 
   return std::optional(std::move(*whole));
 }
 
+// Puts the stored value in the place of each value that comes back with kHiddenTopic, as the user saw it. Returns the
+// settings that the request sets in this way.
+AdminResult<std::set<std::string>> reveal_hidden(const CallerRef& caller, const std::string& owner,
+                                                 const metadata::Configs& stored,
+                                                 std::vector<ConfigChange>& asked) {
+  std::set<std::string> unchanged;
+  for (ConfigChange& change : asked) {
+    auto refusal = check_no_hidden_topic(change.name, change.value.value_or(""));
+    if (!refusal) continue;
+    const auto now = stored.find(change.name);
+    const bool is_as_shown =
+        now != stored.end() &&
+        metadata::tidy_topic_config(change.name, change.value.value_or("")) ==
+            (caller == nullptr ? now->second : shown_setting(*caller, owner, change.name, now->second));
+    if (is_as_shown) change.value = now->second;
+    if (change.is_deletion() || change.operation == kafka::kExpectConfig) continue;
+    if (!is_as_shown || change.operation != static_cast<std::int8_t>(ConfigOperation::kSet))
+      return refused(ErrorCode::kInvalidConfig, std::move(*refusal));
+    unchanged.insert(change.name);
+  }
+  return unchanged;
+}
+
 bool ends_queue(const metadata::Configs& stored, const metadata::CommandBody& command) {
   const auto* change = std::get_if<metadata::SetTopicConfigs>(&command);
   return change != nullptr && metadata::is_queue(stored) &&
@@ -132,7 +159,14 @@ AdminResult<PlannedEdit> plan_resource(const RequestContext& context, std::int8_
   if (type == kTopicResource && metadata::is_internal_topic(name) &&
       !suits_internal_topic(*cluster.topic(name), asked))
     return unexpected(internal_topic(name));
-  const MeantChanges meant = as_meant(type, **stored, std::move(asked), kind);
+  const auto unchanged = reveal_hidden(context.caller, name, **stored, asked);
+  if (!unchanged) return unexpected(unchanged.error());
+  MeantChanges meant = as_meant(type, **stored, std::move(asked), kind);
+  std::erase_if(meant.changes, [&](const ConfigChange& change) {
+    return unchanged->contains(change.name) &&
+           change.operation == static_cast<std::int8_t>(ConfigOperation::kSet) &&
+           change.value == (*stored)->at(change.name);
+  });
   auto command = type == kBrokerResource  ? plan_for_broker(context.shard, name, meant.changes)
                  : type == kGroupResource ? plan_for_group(context.shard, name, meant.changes)
                                           : plan_for_topic(context, name, meant.changes);

@@ -9,6 +9,7 @@
 #include "broker/admin/config_entries.h"
 #include "broker/admin/topic_plan.h"
 #include "broker/api/handlers.h"
+#include "broker/api/hidden_topics.h"
 #include "broker/api/pending_response.h"
 #include "broker/api/topics/sender.h"
 #include "broker/api/topics/topic_rights.h"
@@ -112,6 +113,13 @@ void report_refusals(const PendingTopics& run, const std::string& sender,
   bar_topics(run->shard, std::move(barred), [run, deadline_us] { wait_for_leaders(run, deadline_us); });
 }
 
+AdminResult<metadata::CreateTopic> plan_wanted(TopicPlanner& planner, const WantedTopics& wanted) {
+  for (const auto& config : wanted.configs)
+    if (auto message = check_no_hidden_topic(config.name, config.value.value_or("")))
+      return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  return planner.create(wanted);
+}
+
 // Names that stand in the request more than once: none of them is created.
 std::set<std::string> repeated(const std::vector<WantedTopics>& topics) {
   std::set<std::string> seen;
@@ -150,7 +158,7 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
     if (twice.contains(wanted.name)) continue;
     auto& made = run->response.topics.emplace_back();
     made.name = wanted.name;
-    auto plan = planner.create(wanted);
+    auto plan = plan_wanted(planner, wanted);
     auto command = plan ? queues.create(*plan) : unexpected(plan.error());
     if (!command) {
       fail(made, command.error());
