@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/printable.h"
+#include "broker/api/hidden_topics.h"
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
 #include "metadata/sqs_configs.h"
@@ -174,12 +175,21 @@ Task<> move_all(Move& move) {
   move.report.status = "COMPLETED";
 }
 
+// The brokers store no setting that has kHiddenTopic.
+std::string storable_failure(const std::string& message) {
+  std::string text = message.substr(0, 500);
+  for (std::size_t at = text.find(broker::kHiddenTopic); at != text.npos;
+       at = text.find(broker::kHiddenTopic, at))
+    text.replace(at, broker::kHiddenTopic.size(), "<hidden>");
+  return text;
+}
+
 Task<> run_move(std::unique_ptr<Move> move) {
   const Task<> moving = move_all(*move);
   const Outcome<> moved = co_await attempt(moving);
   if (!moved) {
     move->report.status = "FAILED";
-    move->report.failure = moved.error().message.substr(0, 500);
+    move->report.failure = storable_failure(moved.error().message);
   }
   if (move->report.is_active()) co_return;  // the setting is another task's now
   const Task<> storing = store_report(*move);
@@ -272,7 +282,8 @@ Task<json::object> cancel_move_task(Request& request) {
 Task<json::object> list_move_tasks(Request& request) {
   co_await number_in(request.arguments, "MaxResults", 1, 10);
   const Queue source = co_await queue_in_arn(request, "SourceArn");
-  const MoveReport report = newest_report(source, request.now_ms());
+  const Queue seen = co_await as_shown(request.client(), source);
+  const MoveReport report = newest_report(seen, request.now_ms());
   json::object answer;
   if (report.handle.empty()) co_return answer;
   json::object& task = answer["Results"].emplace_array().emplace_back(nullptr).emplace_object();

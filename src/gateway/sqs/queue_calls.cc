@@ -1,4 +1,5 @@
 // The calls that create, find, change and delete queues.
+#include "broker/api/hidden_topics.h"
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/attributes.h"
 #include "gateway/sqs/policies.h"
@@ -44,8 +45,10 @@ Outcome<> check_new_name(std::string_view name, const SettingChanges& given) {
 }
 
 // An attribute shows some settings only roughly, such as a retention without an end. So an attribute that a client writes
-// back as it is shown changes nothing.
-Outcome<SettingChanges> changes_to(const Queue& queue, const Request& request, const Terms& terms) {
+// back as it is shown changes nothing. `seen`: the queue as_shown().
+Outcome<SettingChanges> changes_to(const Queue& queue, const Queue& seen, const Request& request,
+                                   const Terms& terms) {
+  const json::object discreet = attributes_of(seen, request.region);
   const json::object shown = attributes_of(queue, request.region);
   const auto settings_of_one = [&](std::string_view name, std::string_view value) {
     json::object one;
@@ -54,7 +57,9 @@ Outcome<SettingChanges> changes_to(const Queue& queue, const Request& request, c
   };
   SettingChanges changes;
   for (const auto& entry : map_in(request.arguments, "Attributes")) {
-    Outcome<SettingChanges> wanted = settings_of_one(entry.key(), entry.value().get_string());
+    const std::string_view text = entry.value().get_string();
+    if (text.contains(broker::kHiddenTopic) && text == text_in(discreet, entry.key())) continue;
+    Outcome<SettingChanges> wanted = settings_of_one(entry.key(), text);
     if (!wanted) return wanted;
     const Outcome<SettingChanges> now =
         settings_of_one(entry.key(), text_in(shown, entry.key()).value_or(""));
@@ -64,16 +69,15 @@ Outcome<SettingChanges> changes_to(const Queue& queue, const Request& request, c
 }
 
 // Creating a queue again succeeds, unless an attribute that the request gives differs.
-Outcome<> check_same(const Outcome<Queue>& queue, const Request& request, const Terms& terms) {
-  if (!queue) return fault(Fault::kQueueNameExists, queue.error().message);
-  const Outcome<SettingChanges> changes = changes_to(*queue, request, terms);
+Outcome<> check_same(const Queue& queue, const Queue& seen, const Request& request, const Terms& terms) {
+  const Outcome<SettingChanges> changes = changes_to(queue, seen, request, terms);
   if (!changes) return unexpected(changes.error());
   for (const auto& [name, value] : *changes)
-    if (!mean_the_same(name, queue->setting(name), value.value_or("")))
+    if (!mean_the_same(name, queue.setting(name), value.value_or("")))
       return fault(
           Fault::kQueueNameExists,
           fmt::format("The queue '{}' exists with other attributes: its setting {} is '{}', not '{}'.",
-                      queue->name, name, queue->setting(name), value.value_or("")));
+                      queue.name, name, seen.setting(name), value.value_or("")));
   return {};
 }
 
@@ -135,7 +139,9 @@ Task<json::object> create_queue(Request& request) {
     finding = queue_named(request.client(), wanted.name);
     existing = co_await attempt(finding);
   }
-  co_await check_same(existing, request, terms);
+  if (!existing) co_await fault(Fault::kQueueNameExists, existing.error().message);
+  const Queue seen = co_await as_shown(request.client(), *existing);
+  co_await check_same(*existing, seen, request, terms);
   request.call.is_dry_run = true;
   co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
 }
@@ -190,7 +196,8 @@ Task<json::object> get_attributes(Request& request) {
     wants_all |= name == "All";
     wants_counts |= name == "All" || name.starts_with("Approximate");
   }
-  json::object all = attributes_of(queue, request.region);
+  const Queue seen = co_await as_shown(request.client(), queue);
+  json::object all = attributes_of(seen, request.region);
   if (wants_counts) {
     const remote::JobCounts counts = co_await count_messages(request.client(), queue);
     all["ApproximateNumberOfMessages"] = std::to_string(counts.ready);
@@ -207,7 +214,8 @@ Task<json::object> get_attributes(Request& request) {
 Task<json::object> set_attributes(Request& request) {
   const Queue queue = co_await queue_of(request);
   const Terms terms = co_await terms_of(request);
-  SettingChanges settings = co_await changes_to(queue, request, terms);
+  const Queue seen = co_await as_shown(request.client(), queue);
+  SettingChanges settings = co_await changes_to(queue, seen, request, terms);
   const auto target = settings.find(std::string(metadata::kQueueDeadLetters));
   if (target != settings.end() && target->second != metadata::own_dead_letter_topic(queue.name))
     co_await check_dead_letter_queue(request.client(), settings, queue.is_fifo());

@@ -1,5 +1,6 @@
 #include "gateway/sqs/request.h"
 
+#include "broker/api/hidden_topics.h"
 #include "broker/broker.h"
 #include "metadata/levels.h"
 #include "metadata/names.h"
@@ -33,6 +34,17 @@ Task<std::uint32_t> level_of_cluster(LocalBroker& local) {
   return local.ask<std::uint32_t>([](broker::Broker& broker, const Setter<std::uint32_t>& set) {
     set(broker.shard(0).cluster().level());
   });
+}
+
+Task<metadata::Configs> shown_settings(Client& client, const Queue& queue) {
+  return client.local_broker().ask<metadata::Configs>(
+      [identity = client.identity(), name = queue.name, configs = queue.configs](
+          broker::Broker& broker, const Setter<metadata::Configs>& set) mutable {
+        if (const auto caller =
+                broker::caller_of(broker.shard(0), identity.user, identity.groups, identity.remote))
+          for (auto& [setting, value] : configs) value = broker::shown_setting(*caller, name, setting, value);
+        set(std::move(configs));
+      });
 }
 
 unexpected<Problem> no_such_queue(std::string_view name) {
@@ -86,6 +98,14 @@ Task<Queue> queue_of(const Request& request) {
       co_return co_await std::move(queue);
     co_await request.client().loop().pause(50 * kMillisecondUs);
   }
+}
+
+Task<Queue> as_shown(Client& client, const Queue& queue) {
+  const Task<metadata::Configs> hiding = shown_settings(client, queue);
+  Queue shown = queue;
+  shown.configs = co_await hiding;
+  shown.rules = metadata::queue_rules(shown.configs).value_or(metadata::QueueRules());
+  co_return shown;
 }
 
 Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic) {

@@ -39,6 +39,8 @@ Task<Queue> queue_named(Client& client, std::string name);
 // Also a topic for dead letters, such as dlq.NAME, with the default rules. SQS can only move its letters back.
 Task<Queue> queue_or_letters_named(Client& client, std::string name);
 Task<Queue> queue_of(const Request& request);  // by its QueueUrl
+// For answers: its settings and rules name no topic that the user may not describe.
+Task<Queue> as_shown(Client& client, const Queue& queue);
 // In their order. With `dead_letter_topic`, only the queues whose letters go there.
 Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic);
 Task<remote::JobCounts> count_messages(Client& client, const Queue& queue);
