@@ -14,6 +14,7 @@ namespace kontiki::broker {
 namespace {
 
 constexpr std::int64_t kWithoutRoomWarningMs = 60'000;
+constexpr std::int64_t kSearchAgainUs = 1'000'000;  // after the log could not be read
 
 }  // namespace
 
@@ -44,8 +45,12 @@ void ShareHost::begin_for_fetch(const std::string& group, share::Change& change,
 void ShareHost::await_start(const std::string& group, env::Task then) {
   const auto ref = shard_.cluster().partition(host_.id());
   if (!ref || has_window(group)) return then ? then() : void();
-  if (const auto starting = starting_.find(group); starting != starting_.end())
-    return then ? host_.partition_log().await(starting->second.search.pending(), std::move(then)) : void();
+  if (const auto starting = starting_.find(group); starting != starting_.end()) {
+    if (!then) return;
+    const StartSearch& search = starting->second.search;
+    if (search.has_failed()) return void(shard_.deadlines().after(kSearchAgainUs, std::move(then)));
+    return host_.partition_log().await(search.pending(), std::move(then));
+  }
   const metadata::TopicHold own{ref->partition + 1, shard_.clock().wall_ms()};
   shard_.hold_requests().ask(
       group, ref->topic->id,
@@ -103,8 +108,19 @@ std::optional<Offset> ShareHost::start_of(const std::string& group, const metada
         starting_.insert_or_assign(group, Starting{hold, host_.holds().contains(group), std::move(search)})
             .first;
   }
+  if (starting->second.search.has_failed()) return std::nullopt;  // its timer is set
   const auto start = starting->second.search.next(host_.partition_log(), start_wake_up_);
-  if (start) starting_.erase(starting);
+  if (start) {
+    starting_.erase(starting);
+  } else if (starting->second.search.has_failed()) {
+    shard_.deadlines().after(kSearchAgainUs, [&shard = shard_, id = host_.id(), group] {
+      PartitionHost* host = shard.host(id);
+      ShareHost* share = host == nullptr ? nullptr : host->share_if_any();
+      if (share == nullptr || !share->starting_.contains(group)) return;
+      share->starting_.at(group).search.begin_anew();
+      share->resume_starts();
+    });
+  }
   return start;
 }
 

@@ -9,6 +9,8 @@ std::optional<Offset> StartSearch::next(const PartitionLog& partition_log, WakeU
       pending_ = *step.pending;
       return std::nullopt;
     }
+    has_failed_ = step.error != kafka::ErrorCode::kNone;
+    if (has_failed_) return std::nullopt;
     const bool is_found = step.found && step.found->offset < end_;
     if (first_) return is_found ? end_ : *first_;
     if (!is_found) return end_;
