@@ -6,7 +6,10 @@
 #include "client/records/record_loader.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "kafka/dead_letter.h"
+#include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
+#include "model/time_headers.h"
 #include "remote/groups.h"
 #include "remote/quotas.h"
 
@@ -23,6 +26,21 @@
 
 namespace kontiki::client {
 namespace {
+
+// A broker ignores the times that a letter has from its job, but only in a letter that a broker has written.
+void drop_times_of_letter(RecordView& record, const SavedTopic& topic) {
+  const auto is_on = [&](std::string_view setting) {
+    return std::ranges::any_of(topic.settings,
+                               [&](const auto& one) { return one.first == setting && one.second == "true"; });
+  };
+  const auto marks_letter = [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; };
+  if (std::ranges::none_of(record.headers, marks_letter)) return;
+  const bool is_queue = is_on(metadata::kQueueEnable);
+  if (!is_queue && !is_on("record.ttl.enable")) return;
+  std::erase_if(record.headers, [&](const auto& header) {
+    return header.first == kTtlHeader || (is_queue && header.first == kDeliveryDelayHeader);
+  });
+}
 
 using remote::SettingChanges;
 
@@ -102,6 +120,7 @@ class Restore {
     std::size_t lost_letters = 0;
     auto read = read_saved_records(options_.folder, topic, [&](RecordView record) -> Outcome<bool> {
       if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
+      drop_times_of_letter(record, topic);
       if (present[record.partition].end-- > 0) return true;
       if (const auto added = loader.add(record); !added) return unexpected(added.error());
       return true;
