@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace kontiki::broker {
 
@@ -17,5 +18,8 @@ enum class LetterKind : std::uint8_t {
 
 // The error is a sentence for the user: the topic is a queue that takes no letters.
 Result<LetterKind, std::string> letter_kind(const metadata::Cluster& cluster, const metadata::Topic& topic);
+
+// Whether the topic takes dead letters and is no queue. A letter that is sent there stays a letter.
+bool only_keeps_letters(const metadata::Cluster& cluster, std::string_view name);
 
 }  // namespace kontiki::broker

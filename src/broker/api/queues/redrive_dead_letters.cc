@@ -69,6 +69,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
         kind_(kind),
         request_(std::move(request)),
         group_(letters_group(shard_.cluster(), request_.topic)),
+        target_keeps_letters_(only_keeps_letters(shard_.cluster(), request_.target_topic)),
         deadline_us_(shard_.clock().monotonic_us() + admin_timeout_us(request_.timeout_ms)),
         respond_(std::move(respond)),
         end_(request_.end_offset < 0 ? share::kOffsetMax : Offset(request_.end_offset)) {}
@@ -95,6 +96,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     std::int64_t timestamp_ms;
     ProducerId mover;  // names the partition that wrote the letter; none if a client did
     Slice content;     // a batch of one record; empty while that is still at the origin
+    Slice pointer;     // likewise the letter itself, if its content was not copied
   };
   struct Refusal {
     ErrorCode error;
@@ -166,8 +168,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     for (ReadRecord& record : read.records) {
       const RecordBatchView::Record whole = only_record(record.batch);
       Letter& letter = letters_.emplace_back(record.offset, kafka::read_dead_letter(whole), whole.timestamp,
-                                             record.mover, Slice());
-      if (!letter.facts.is_pointer) letter.content = std::move(record.batch);
+                                             record.mover, Slice(), Slice());
+      (letter.facts.is_pointer ? letter.pointer : letter.content) = std::move(record.batch);
     }
     gather();
   }
@@ -216,8 +218,12 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
                   "its content was not copied, and the message at its offset is newer than the letter"});
     const auto target = target_of(letter, content);
     if (!target) return unexpected(target.error());
-    NewRecord record = job_again(content, headers_after_redrive(letter.facts, request_.target_topic),
-                                 target->queue, shard_.dating_ms());
+    const bool stays_letter = target_keeps_letters_ && request_.target_topic != letter.facts.topic;
+    const auto pointer = letter.facts.is_pointer ? std::optional(only_record(letter.pointer)) : std::nullopt;
+    NewRecord record = stays_letter
+                           ? letter_again(content, pointer, target->queue, shard_.dating_ms())
+                           : job_again(content, headers_after_redrive(letter.facts, request_.target_topic),
+                                       target->queue, shard_.dating_ms());
     if (records_.empty()) {
       // The headers of the redrive do not count: the topic may have taken the job with no byte to spare.
       const auto codec = codec_that_fits(record, target->batch_bytes_max);
@@ -232,7 +238,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       bytes_ = RecordBatchView::kHeaderBytes;
     }
     // The letters of Connect and Spring go back as they came.
-    if (!letter.facts.group.empty() && shard_.cluster().level() >= metadata::kLevelOfQueues)
+    if (!stays_letter && !letter.facts.group.empty() && shard_.cluster().level() >= metadata::kLevelOfQueues)
       mark_as_redriven(record, content, target->only_group);
     const std::size_t bytes = record.size() + kLetterFrameBytes;
     const bool fits = bytes_ + bytes <= std::min(target->batch_bytes_max, limits::kMessageBytesMax);
@@ -410,6 +416,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   const LetterKind kind_;
   const kafka::RedriveDeadLettersRequest request_;
   const std::string group_;
+  const bool target_keeps_letters_;
   const std::int64_t deadline_us_;
   Respond<kafka::RedriveDeadLettersResponse> respond_;
 
@@ -446,6 +453,11 @@ void handle(const RequestContext& context, kafka::RedriveDeadLettersRequest requ
   } else if (std::ranges::adjacent_find(request.offsets, std::greater_equal()) != request.offsets.end()) {
     refusal.error_code = ErrorCode::kInvalidRequest;
     refusal.error_message = "the offsets must rise";
+  } else if (!request.drops && request.target_topic == request.topic) {
+    refusal.error_code = ErrorCode::kInvalidRequest;
+    refusal.error_message =
+        fmt::format("the letters are in '{}' already; name another topic, or none to send each to its origin",
+                    request.topic);
   } else {
     const metadata::Cluster& cluster = context.shard.cluster();
     const auto kind = letter_kind(cluster, *cluster.topic(request.topic));

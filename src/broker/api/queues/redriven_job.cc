@@ -8,6 +8,16 @@
 #include <string>
 
 namespace kontiki::broker {
+namespace {
+
+// A topic with delivery.topic passes the ttl on to a topic that may obey it.
+bool would_delay_or_expire(std::string_view header, const metadata::QueueSettings& target) {
+  const bool passes_on = !target.delivery_topic.empty();
+  if (header == kTtlHeader) return target.obeys_ttl() || passes_on;
+  return (header == kDeliveryTimeHeader || header == kDeliveryDelayHeader) && (target.rules || passes_on);
+}
+
+}  // namespace
 
 LetterHeaders headers_after_redrive(const kafka::DeadLetter& letter, std::string_view target_topic) {
   if (letter.group.empty() || (!target_topic.empty() && target_topic != letter.topic))
@@ -21,10 +31,8 @@ NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
   NewRecord job(now_ms, content.key, content.value);
   for_each_header(content, [&](const RecordHeader& header) {
     const std::string_view name = header.name;
-    const bool delays = target.rules && (name == kDeliveryTimeHeader || name == kDeliveryDelayHeader);
-    const bool expires = target.obeys_ttl() && name == kTtlHeader;
     const bool is_of_redrive = name == kafka::kRedrivesHeader || name == kafka::kRedriveGroupHeader;
-    if (delays || expires || is_of_redrive ||
+    if (would_delay_or_expire(name, target) || is_of_redrive ||
         (kept == LetterHeaders::kNone && kafka::is_dead_letter_header(name)))
       return;
     if (kept == LetterHeaders::kAll || !name.starts_with(kafka::kShareLetterPrefix))
@@ -39,6 +47,24 @@ void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, st
   const std::string count = std::to_string(kafka::count_in_header(content, kafka::kRedrivesHeader) + 1);
   job.add({kafka::kRedrivesHeader, as_bytes(count)});
   if (!group.empty()) job.add({kafka::kRedriveGroupHeader, as_bytes(group)});
+}
+
+NewRecord letter_again(const RecordBatchView::Record& content,
+                       const std::optional<RecordBatchView::Record>& pointer,
+                       const metadata::QueueSettings& target, std::int64_t now_ms) {
+  NewRecord letter(now_ms, content.key, content.value);
+  for_each_header(content, [&](const RecordHeader& header) {
+    if (would_delay_or_expire(header.name, target) || header.name == kafka::kRedriveGroupHeader) return;
+    if (!pointer || !header.name.starts_with(kafka::kShareLetterPrefix))
+      letter.add(header);
+    else if (const auto earlier = kafka::as_earlier_header(header.name))
+      letter.add({*earlier, header.value});
+  });
+  if (pointer)
+    for_each_header(*pointer, [&](const RecordHeader& header) {
+      if (kafka::is_dead_letter_header(header.name)) letter.add(header);
+    });
+  return letter;
 }
 
 std::optional<Codec> codec_that_fits(const NewRecord& job, std::size_t bytes_max) {

@@ -29,6 +29,12 @@ NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
 // Adds the number of this redrive, and the only group that may get the job, unless `group` is empty.
 void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, std::string_view group);
 
+// The letter as a letter of another dead-letter topic, with its origin and its error. A letter that points to its record
+// becomes a copy of `content`, that record: only the batch that the letter first came in may prove its origin.
+NewRecord letter_again(const RecordBatchView::Record& content,
+                       const std::optional<RecordBatchView::Record>& pointer,
+                       const metadata::QueueSettings& target, std::int64_t now_ms);
+
 // The codec with which a batch of this job alone has at most `bytes_max`, since its producer may have compressed it.
 // Codec::kNone if it fits as it is. None if it does not fit.
 std::optional<Codec> codec_that_fits(const NewRecord& job, std::size_t bytes_max);
