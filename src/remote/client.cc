@@ -4,12 +4,15 @@
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/find_coordinator.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/levels.h"
+#include "metadata/queue_partitioners.h"
+#include "metadata/queue_rules.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 namespace kontiki::remote {
@@ -224,17 +227,32 @@ Task<std::map<std::int32_t, std::vector<TopicPartition>>> Client::by_leader(
   co_return led;
 }
 
-Task<std::optional<kafka::Partitioner>> Client::key_rule_of(const std::string& topic) {
+namespace {
+
+constexpr std::array kKeySettings{metadata::kKeyPartitioner, metadata::kQueuePartitioners,
+                                  metadata::kQueueEnable, metadata::kQueueOrdered};
+
+Task<metadata::Configs> key_settings_of(Client& client, const std::string& topic,
+                                        std::span<const std::string_view> names) {
   constexpr std::int8_t kOfTopic = 2;
   kafka::DescribeConfigsRequest request;
-  request.resources.push_back({kOfTopic, topic, std::vector{std::string(metadata::kKeyPartitioner)}});
-  const auto response = co_await ask_any(request);
+  request.resources.push_back({kOfTopic, topic, std::vector<std::string>(names.begin(), names.end())});
+  const auto response = co_await client.ask_any(request);
   const auto& result = *co_await only_entry(response.results);
   co_await check(result.error_code, fmt::format("use the topic '{}'", topic), result.error_message);
-  for (const auto& setting : result.configs)
-    if (setting.name == metadata::kKeyPartitioner)
-      co_return kafka::partitioner_named(setting.value.value_or(""));
-  co_return std::nullopt;
+  metadata::Configs settings;
+  for (const auto& setting : result.configs) settings[setting.name] = setting.value.value_or("");
+  settings.emplace(metadata::kQueuePartitioners,
+                   metadata::kAnyPartitioner);  // as in brokers without the setting
+  co_return settings;
+}
+
+}  // namespace
+
+Task<std::optional<kafka::Partitioner>> Client::key_rule_of(const std::string& topic) {
+  const auto names = std::span(kKeySettings).first(1);  // older brokers tell a writer no other
+  const metadata::Configs settings = co_await key_settings_of(*this, topic, names);
+  co_return kafka::partitioner_named(metadata::key_partitioner_of(settings));
 }
 
 std::optional<kafka::Partitioner> Client::known_partitioner_of(
@@ -245,8 +263,13 @@ std::optional<kafka::Partitioner> Client::known_partitioner_of(
 
 Task<kafka::Partitioner> Client::partitioner_of(const kafka::MetadataResponse::Topic& topic) {
   if (const auto known = known_partitioner_of(topic)) co_return *known;
-  const auto rule = co_await key_rule_of(*topic.name);
-  co_return partitioners_[topic.topic_id] = rule.value_or(kafka::Partitioner::kMurmur2);
+  const metadata::Configs settings = co_await key_settings_of(*this, *topic.name, kKeySettings);
+  const auto rule =
+      kafka::partitioner_named(metadata::key_partitioner_of(settings)).value_or(kafka::Partitioner::kMurmur2);
+  // The next job may change the rule of an ordered queue that is still learning.
+  if (metadata::partitioners_of_queue(settings, topic.partitions.size()).size() < 2)
+    partitioners_[topic.topic_id] = rule;
+  co_return rule;
 }
 
 Task<std::int32_t> Client::coordinator_of(const std::string& key, CoordinatorOf kind) {
