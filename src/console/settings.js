@@ -60,8 +60,9 @@ function valueOf({ amount, size }) {
 }
 
 /** @param {string} name @param {SettingsEffect} effect */
-function warningsOf(name, { affects_retention, removes_messages: removed, compacts_messages: compacted }) {
+function warningsOf(name, { affects_retention, removes_messages: removed, compacts_messages: compacted, warning }) {
   return [
+    warning,
     name === "key.partitioner" && "New messages of a key can then go to another partition than its old ones.",
     affects_retention &&
       removed === null &&

@@ -10,6 +10,7 @@
 #include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "remote/key_order.h"
 #include "remote/queue_json.h"
 
 #include <fmt/format.h>
@@ -87,6 +88,11 @@ Outcome<void> run_queue_alter(Io& io, Session& session, const QueueOptions& opti
   const auto settings = remote::settings_of(*change);
   if (settings && settings->empty() && !change->partitions)
     return failed(ExitCode::kUsage, "nothing to change; see `kontiki queue alter --help`");
+  const remote::SettingChanges rules = settings.value_or(change->settings);
+  const auto warning = session.run(remote::guard_key_order(session.client(), options.name, rules),
+                                   fmt::format("alter queue '{}'", options.name));
+  if (!warning) return unexpected(warning.error());
+  print_warning(io, *warning);
   if (settings)
     print_warning(io, session.wait(remote::fifo_warning(session.client(), options.name, *settings)));
   const auto queue =

@@ -6,6 +6,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "metadata/key_partitioner.h"
+#include "remote/key_order.h"
 #include "remote/removal.h"
 
 #include <fmt/format.h>
@@ -126,12 +127,16 @@ Outcome<void> check(const AlterOptions& options) {
 
 int run_topic_alter(Io& io, const AlterOptions& options) {
   if (auto checked = check(options); !checked) return fail(io, checked.error());
-  return run_in_session(io, [&](Session& session) {
+  return run_in_session(io, [&](Session& session) -> Outcome<void> {
+    const SettingChanges changes = changes_in(options);
+    const auto warning = session.run(remote::guard_key_order(session.client(), options.topic, changes),
+                                     fmt::format("alter topic '{}'", options.topic));
+    if (!warning) return unexpected(warning.error());
+    print_warning(io, *warning);
     const metadata::Removal removal = warn_of_effects(io, session, options);
     auto altered = options.dry_run ? Outcome<void>{} : confirm(io, "alter topic " + options.topic);
     if (altered) altered = alter(session, options);
-    if (altered)
-      warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, options.topic, changes_in(options));
+    if (altered) warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, options.topic, changes);
     if (altered) print(io, options, removal);
     return altered;
   });

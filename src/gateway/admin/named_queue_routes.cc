@@ -2,6 +2,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/warned.h"
+#include "remote/key_order.h"
 #include "remote/queue_json.h"
 
 #include <fmt/format.h>
@@ -69,7 +70,9 @@ Task<Answer> change_queue(Call& call) {
   co_await check_body(error);
   call.change = json_text(body);
   const SettingChanges settings = co_await remote::settings_of(change);
-  const std::string warning = co_await remote::fifo_warning(*call.client, call.arguments[0], settings);
+  std::string warning = co_await remote::guard_key_order(*call.client, call.arguments[0], settings);
+  const std::string of_fifo = co_await remote::fifo_warning(*call.client, call.arguments[0], settings);
+  warning += (warning.empty() || of_fifo.empty() ? "" : " ") + of_fifo;
   const remote::Queue queue = co_await remote::alter_queue(*call.client, call.arguments[0], change);
   co_return Answer(warned(remote::queue_json(queue), warning));
 }

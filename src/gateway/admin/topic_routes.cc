@@ -4,6 +4,7 @@
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
 #include "gateway/admin/warned.h"
+#include "remote/key_order.h"
 #include "remote/offsets.h"
 #include "remote/removal.h"
 #include "remote/settings.h"
@@ -166,6 +167,7 @@ Task<Answer> alter_settings(Call& call) {
   call.is_dry_run = fields.flag("dry_run");
   co_await check_body(error);
   call.change = text_of(changes);
+  const std::string warning = co_await remote::guard_key_order(*call.client, call.arguments[0], changes);
   const bool affects_retention = metadata::RemovalPreview::is_needed(changes);
   metadata::Removal removal{-1, -1};
   if (affects_retention) {
@@ -177,7 +179,7 @@ Task<Answer> alter_settings(Call& call) {
                             {"removes_messages", number_json(removal.removed)},
                             {"compacts_messages", number_json(removal.compacted)}};
   co_await change_settings(*call.client, SettingsOf::kTopic, call.arguments[0], changes, call.is_dry_run);
-  co_return Answer(effect);
+  co_return Answer(warned(effect, warning));
 }
 
 }  // namespace

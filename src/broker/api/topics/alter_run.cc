@@ -6,6 +6,7 @@
 #include "broker/cluster/cluster_view.h"
 #include "kafka/messages/incremental_alter_configs.h"
 #include "metadata/move_targets.h"
+#include "metadata/queue_partitioners.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 
@@ -143,6 +144,12 @@ bool ends_queue(const metadata::Configs& stored, const metadata::CommandBody& co
          !metadata::is_queue(metadata::changed(stored, *change));
 }
 
+bool risks_key_order(const metadata::Topic& topic, std::span<const ConfigChange> changes) {
+  const auto change = plan_expecting(topic, changes);
+  return change && metadata::order_risk(topic.configs, metadata::changed(topic.configs, *change),
+                                        topic.partitions.size()) != metadata::OrderRisk::kNone;
+}
+
 }  // namespace
 
 EditKind kind_of_incremental(const RequestContext& context) {
@@ -177,6 +184,11 @@ AdminResult<PlannedEdit> plan_resource(const RequestContext& context, std::int8_
         "The topic {} is not a queue any more, because {} has turned {} off. Its delayed jobs are ready "
         "now, and its failed jobs get no dead letter from the queue.",
         name, sender_of(context), metadata::kQueueEnable);
+  else if (edit.command && type == kTopicResource && risks_key_order(*cluster.topic(name), meant.changes))
+    edit.note = fmt::format(
+        "The ordered queue {} places keys by another rule now, because {} has changed {} or {}. If it has "
+        "unfinished jobs, new jobs of their keys can overtake them.",
+        name, sender_of(context), metadata::kQueuePartitioners, metadata::kKeyPartitioner);
   else if (!meant.spared.empty())
     edit.note = fmt::format(
         "A request of {} replaced all settings of {:?}. These settings of Kontiki stay: {}. A request that "
