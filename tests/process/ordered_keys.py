@@ -1,7 +1,9 @@
 """An ordered queue has each key in one partition, whichever real writer comes first. See docs/queues.md."""
+import time
 import unittest
 
 import confluent_kafka
+from confluent_kafka import admin
 
 from _cluster import HANG_SECONDS, wait_until
 from _commands import REFUSED, CommandTest
@@ -37,11 +39,7 @@ class OrderedKeys(CommandTest):
         for key in KEYS:
             JsonSqs(self.broker.http, ANY_KEY)("SendMessage", QueueUrl=queue, MessageBody="v", MessageGroupId=key)
 
-    def by_redrive(self, queue):
-        """The letters come from another queue, whose one partition has all keys."""
-        source = "of-" + queue
-        self.do(f"queue create {source}")
-        self.by_http(source)
+    def reject_all(self, source):
         jobs = []
 
         def has_all():
@@ -49,6 +47,13 @@ class OrderedKeys(CommandTest):
             return len(jobs) == len(KEYS)
         wait_until("all are taken", has_all, HANG_SECONDS)
         self.http.post(f"/queues/{source}/{source}/reject", {"receipts": [job["receipt"] for job in jobs]})
+
+    def by_redrive(self, queue, flags="", write=None):
+        """The letters come from another queue. Without flags, its one partition has all keys."""
+        source = "of-" + queue
+        self.do(f"queue create {source} {flags}")
+        (write or self.by_http)(source)
+        self.reject_all(source)
         wait_until("all have a letter", lambda: len(self.records("dlq." + source)) == len(KEYS), HANG_SECONDS)
         self.do(f"dlq redrive dlq.{source} --to {queue}")
 
@@ -88,6 +93,84 @@ class OrderedKeys(CommandTest):
         self.do("queue create jobs --ordered -p 4 -c queue.partitioners=any")
         self.assertEqual(self.by_librdkafka("jobs", partition=2), [])
         self.assert_one_partition_for_each_key("jobs", 1)
+
+    def by_delivery(self, queue, flags, write):
+        self.do(f"topic create of-{queue} {flags} -c delivery.topic={queue}")
+        write("of-" + queue)
+
+    def by_dead_letters(self, queue, flags, write):
+        self.do(f"queue create of-{queue} {flags} --dead-letters {queue}")
+        write("of-" + queue)
+        self.reject_all("of-" + queue)
+
+    def test_moved_jobs_teach_the_rule_of_their_producers(self):
+        sources = [("-p 4", "consistent_random"), ("-p 3", "fnv1a_random"),
+                   ("-p 1 -c key.partitioner=crc32", "consistent_random")]
+        for move in self.by_delivery, self.by_dead_letters, self.by_redrive:
+            for number, (flags, partitioner) in enumerate(sources):
+                with self.subTest(move=move.__name__, source=flags):
+                    queue = f"{move.__name__}{number}"
+                    self.do(f"queue create {queue} --ordered -p 4")
+                    move(queue, flags, lambda source, rule=partitioner: self.by_librdkafka(source, rule))
+                    wait_until("all have arrived", lambda name=queue: len(self.records(name)) == len(KEYS),
+                               HANG_SECONDS)
+                    self.assertEqual(self.by_librdkafka(queue, partitioner), [])
+                    self.assert_one_partition_for_each_key(queue, 2)
+                    self.assertIn(f"queue {queue} has learned queue.partitioners=", self.broker.log_text())
+
+    def test_the_log_names_a_guess_and_few_refusals(self):
+        self.do("queue create jobs --ordered -p 4")
+        self.by_delivery("jobs", "-p 1", self.by_librdkafka)
+        wait_until("all have arrived", lambda: len(self.records("jobs")) == len(KEYS), HANG_SECONDS)
+        self.assertIn("queue jobs has guessed queue.partitioners=murmur2", self.broker.log_text())
+        began = time.monotonic()
+        for _ in range(3):
+            self.assertNotEqual(self.by_librdkafka("jobs"), [])
+        lines = self.broker.log_text().count("has refused a batch: the queue is ordered")
+        self.assertTrue(1 <= lines <= 4 * (1 + (time.monotonic() - began) // 10), lines)  # each partition's shard logs
+
+    def test_unfinished_jobs_keep_their_rule(self):
+        self.do("queue create jobs --ordered -p 4")
+        self.by_librdkafka("jobs")
+        both = "--set queue.partitioners=murmur2 --set key.partitioner=murmur2"
+        for line in ("topic alter jobs --unset queue.partitioners", f"topic alter jobs {both}",
+                     f"queue alter jobs {both}"):
+            self.fails(line, REFUSED, "has 20 unfinished jobs")
+        for path in "/api/topics/jobs/settings", "/api/queues/jobs":
+            settings = {"queue.partitioners": "murmur2", "key.partitioner": "murmur2"}
+            status, answer = self.http.ask("PATCH", path, {"settings": settings})
+            self.assertEqual(status, 409, answer)
+            self.assertIn("has 20 unfinished jobs", answer["message"])
+        self.do("topic alter jobs --set queue.partitioners=crc32")
+        self.assertNotIn("by another rule", self.broker.log_text())
+        self.do("queue purge jobs --yes")
+        self.do(f"topic alter jobs {both}")
+
+    def test_a_change_of_an_unchecked_queue_warns(self):
+        self.do("queue create jobs --ordered -p 4 -c queue.partitioners=any")
+        self.by_http("jobs")
+        for line in "topic alter jobs --set key.partitioner=crc32", "queue alter jobs --set key.partitioner=fnv1a":
+            self.fails(line, 0, "has 20 unfinished jobs")
+        for path, rule in ("/api/topics/jobs/settings", "crc32"), ("/api/queues/jobs", "murmur2"):
+            answer = self.http.must("PATCH", path, {"settings": {"key.partitioner": rule}})
+            self.assertIn("has 20 unfinished jobs", answer["warning"])
+
+    def test_the_reset_of_a_kafka_tool_is_logged(self):
+        self.do("queue create jobs --ordered -p 4")
+        self.by_librdkafka("jobs")
+        client = admin.AdminClient({"bootstrap.servers": self.at[1]})
+        wider = {"queue.partitioners": "murmur2,crc32,fnv1a"}
+        for done in client.alter_configs([admin.ConfigResource("topic", "jobs", set_config=wider)]).values():
+            done.result(HANG_SECONDS)
+        self.assertIn("queue jobs places keys by another rule now", self.broker.log_text())
+
+    def test_http_follows_a_rule_as_soon_as_it_is_learned(self):
+        self.do("queue create jobs --ordered -p 4")
+        # The empty key makes the gateway read the rule, and teaches the queue nothing.
+        self.http.post("/topics/jobs", {"records": [{"key": "", "value": "v"}]}, Content_Type=v2_type("text"))
+        self.assertEqual(self.by_librdkafka("jobs"), [])
+        self.assertNotIn("ordered", str(self.by_http("jobs")[1]))
+        self.assertEqual(len(self.records("jobs")), 1 + 2 * len(KEYS))
 
 
 if __name__ == "__main__":

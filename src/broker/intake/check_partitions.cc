@@ -38,7 +38,9 @@ std::optional<Refusal> check_partitions(const OpenBatch& batch, const Arrival& a
               misplaced_key(*places, *record.key, here->partition));
   });
   facts.settings_first = places->change();
-  return std::move(bad).refusal();
+  auto refusal = std::move(bad).refusal();
+  if (refusal) refusal->note = refusal->message;  // librdkafka does not show the message
+  return refusal;
 }
 
 }  // namespace kontiki::broker::intake

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <string>
 
 namespace kontiki::broker::intake {
@@ -23,6 +24,41 @@ std::optional<KeyPlaces> KeyPlaces::of(const metadata::Cluster& cluster, const m
 
 std::int32_t KeyPlaces::partition_by(std::string_view partitioner, Bytes key) const {
   return kafka::partition_of_key(*kafka::partitioner_named(partitioner), key, topic_->partitions.size());
+}
+
+bool KeyPlaces::all_agree_on(Bytes key) const {
+  return std::ranges::all_of(std::span(partitioners_).subspan(1), [&](std::string_view name) {
+    return partition_by(name, key) == partition_of(key);
+  });
+}
+
+bool KeyPlaces::follow(std::span<const KeyAtSource> keys) {
+  std::vector<std::string_view> likely = partitioners_;
+  // A hint that fits none of them is passed over.
+  const auto keep = [&](const auto& fits) {
+    if (std::ranges::any_of(likely, fits)) std::erase_if(likely, std::not_fn(fits));
+  };
+  keep([&](std::string_view name) {
+    return std::ranges::all_of(keys, [&](const KeyAtSource& one) {
+      const std::size_t width = one.topic->partitions.size();
+      const auto learned = metadata::partitioners_of_queue(one.topic->configs, width);
+      return (learned.empty() || std::ranges::count(learned, name) > 0) &&
+             kafka::partition_of_key(*kafka::partitioner_named(name), as_bytes(one.key), width) ==
+                 one.partition;
+    });
+  });
+  for (const metadata::Topic* topic : {topic_, keys.front().topic}) {
+    const std::string_view chosen = metadata::key_partitioner_of(topic->configs);
+    if (!metadata::is_default_partitioner(chosen))
+      keep([&](std::string_view name) { return name == chosen; });
+  }
+  const auto first = std::ranges::find(partitioners_, likely.front());
+  std::rotate(partitioners_.begin(), first, first + 1);
+  return std::ranges::all_of(keys, [&](const KeyAtSource& one) {
+    return std::ranges::all_of(likely, [&](std::string_view name) {
+      return partition_by(name, as_bytes(one.key)) == partition_of(as_bytes(one.key));
+    });
+  });
 }
 
 bool KeyPlaces::narrow(Bytes key, std::int32_t partition) {

@@ -7,11 +7,20 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 namespace kontiki::broker::intake {
+
+// A key that is about to be moved, and the place that its producer chose.
+struct KeyAtSource {
+  std::string key;
+  const metadata::Topic* topic;
+  std::int32_t partition;
+};
 
 class KeyPlaces {
  public:
@@ -21,6 +30,10 @@ class KeyPlaces {
   // The partitioners that are left. The first is that of Kontiki's own writers, if it is among them.
   const std::vector<std::string_view>& partitioners() const { return partitioners_; }
   std::int32_t partition_of(Bytes key) const { return partition_by(partitioners_.front(), key); }
+  bool all_agree_on(Bytes key) const;
+  // Puts the partitioner first that the producers of the sources seem to use. False if that is a guess.
+  // Requires a key.
+  bool follow(std::span<const KeyAtSource> keys);
   // Keeps the partitioners that choose this partition for the key. False if none does; then all stay.
   bool narrow(Bytes key, std::int32_t partition);
   // The command that stores what narrow() has found, unless another change comes first. None if the topic has it.

@@ -13,6 +13,7 @@ void BadRecords::add(std::int32_t place, kafka::ErrorCode error, std::optional<s
 
 void BadRecords::add(Refusal more) {
   for (auto& [place, mistake] : more.records) add(place, more.error, std::move(mistake));
+  if (refusal_.note.empty()) refusal_.note = std::move(more.note);
 }
 
 std::optional<Refusal> BadRecords::refusal() && {

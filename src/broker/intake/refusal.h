@@ -22,6 +22,7 @@ struct Refusal {
   // The records that the producer must mend, by their place, with the mistake of each. Empty if the batch as a whole
   // is refused.
   std::map<std::int32_t, std::optional<std::string>> records = {};
+  std::string note = {};  // for the broker's log, if the operator should know
 };
 
 // Collects the records that fail a check. The first one gives the refusal its error and its message.

@@ -23,6 +23,16 @@ std::string_view cause_text(share::Cause cause) {
   return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
 }
 
+std::optional<std::string> key_in(const NewRecord& moved) {
+  std::optional<std::string> key;
+  const Slice alone = batch_from({&moved, 1});
+  RecordBatchView::parse(alone.bytes())->for_each([&](const RecordBatchView::Record& record) {
+    if (record.key) key.emplace(as_text(*record.key));
+    return true;
+  });
+  return key;
+}
+
 }  // namespace
 
 // The copy has an absolute time only: consumers pass headers on, and a relative one would delay again.
@@ -166,16 +176,20 @@ void MovedBatch::date_due_copies() {
     if (item.record && replica_.empty() && item.due_ms <= now_ms_) item.record->set_timestamp_ms(item.due_ms);
 }
 
+std::vector<std::string> MovedBatch::keys() const {
+  std::vector<std::string> all;
+  for (const Item& item : items_)
+    if (auto key = item.record.and_then(key_in)) all.push_back(std::move(*key));
+  return all;
+}
+
 std::optional<std::int32_t> MovedBatch::keep_one_partition(
     const std::function<std::int32_t(Bytes)>& partition_of_key) {
   std::optional<std::int32_t> chosen;
   std::erase_if(items_, [&](const Item& item) {
     if (!item.record) return false;
-    std::optional<std::int32_t> partition;
-    const Slice alone = batch_from({&*item.record, 1});
-    RecordBatchView::parse(alone.bytes())->for_each([&](const RecordBatchView::Record& record) {
-      partition = record.key.transform(partition_of_key);
-      return true;
+    const auto partition = key_in(*item.record).transform([&](const std::string& key) {
+      return partition_of_key(as_bytes(key));
     });
     if (!chosen) chosen = partition;
     return partition && partition != chosen;

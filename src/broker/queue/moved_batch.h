@@ -44,6 +44,7 @@ class MovedBatch {
   // Of a complete batch.
   // The copies that are due get their due time as their timestamp, so that a queue does not set them aside again.
   void date_due_copies();
+  std::vector<std::string> keys() const;
   // Keeps the records without a key, and those whose key has the partition of the first key. The value is that
   // partition; none if no record has a key.
   std::optional<std::int32_t> keep_one_partition(const std::function<std::int32_t(Bytes)>& partition_of_key);

@@ -142,12 +142,23 @@ std::optional<Stretch> RecordMover::read_log(Offset from, std::size_t bytes) {
   return read;
 }
 
+bool RecordMover::settle_key_rule(const Move& move, const intake::KeyPlaces& places) {
+  if (places.partitioners().size() == 1) return true;
+  const auto source = shard_.cluster().partition(host_.id());
+  if (!source) return false;
+  std::vector<intake::KeyAtSource> keys;
+  for (std::string& key : move.reading->keys())
+    if (!key.empty()) keys.push_back({std::move(key), source->topic, source->partition});
+  return key_rule_.settle(shard_, places, keys);
+}
+
 // An ordered queue has each key in one partition, and a plan has one target. Later plans take the other records.
 bool RecordMover::aim_by_keys(Move& move) {
   const auto target = shard_.cluster().partition(move.plan.target);
   const bool leaves = target && move.plan.target != host_.id();
   const auto places = leaves ? intake::KeyPlaces::of(shard_.cluster(), *target->topic) : std::nullopt;
   if (!places) return true;
+  if (!settle_key_rule(move, *places)) return false;
   const auto number = move.reading->keep_one_partition([&](Bytes key) { return places->partition_of(key); });
   if (!number) return true;
   std::erase_if(move.plan.due,

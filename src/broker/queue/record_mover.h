@@ -9,6 +9,7 @@
 #include "broker/log/time_lookup.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/queue/read_ahead.h"
+#include "broker/replicas/key_rule.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/shard/deadlines.h"
 #include "metadata/group_configs.h"
@@ -113,7 +114,9 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool read_records(Move& move);  // true: all are read
   // Gives the move the copies that were read ahead. The value is their size.
   std::size_t take_read_ahead(Move& move);
-  bool aim_by_keys(Move& move);  // false if the partition of its keys is busy with another move
+  // False if the partition of its keys is not settled yet, or is busy with another move.
+  bool aim_by_keys(Move& move);
+  bool settle_key_rule(const Move& move, const intake::KeyPlaces& places);
   bool propose_plan(Move& move);
   void replan(Move& move, LogId target);
   void send(Move& move);
@@ -139,6 +142,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   std::string last_group_;                        // whose dead letters began to move; groups take turns
   std::set<partition::WaitingRecord> cancelled_;  // by commands that are under way, which the replica bounds
   ReadAhead read_ahead_;
+  KeyRuleOfMoves key_rule_;
   bool frees_room_ = false;
   std::int64_t frees_room_until_us_ = 0;  // monotonic; so long that answer counts
   std::int64_t witness_ms_ = -1;

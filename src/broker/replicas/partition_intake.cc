@@ -1,6 +1,8 @@
 // PartitionHost: the calls into the room intake, and what follows from their outcomes.
 
+#include "base/log.h"
 #include "broker/intake/intake.h"
+#include "broker/replicas/key_rule.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
@@ -48,9 +50,8 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
 // The result is not needed. The waiting batch is checked against the settings that the topic has afterwards, and asks
 // for a change again if it still needs one.
 void PartitionHost::change_settings(metadata::SetTopicConfigs change) {
-  constexpr std::int64_t kChangeTimeoutUs = 5'000'000;
   rare_.edit().awaits_settings = true;
-  shard_.submit(std::move(change), kChangeTimeoutUs, [&shard = shard_, id = id_](const SubmitResult&) {
+  learn_key_rule(shard_, std::move(change), false, [&shard = shard_, id = id_] {
     if (PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id))
       host->rare_.edit().awaits_settings = false;
   });
@@ -65,6 +66,10 @@ PartitionHost::Progress PartitionHost::refuse_timestamps(Queued& next, const par
 PartitionHost::Progress PartitionHost::refuse(const Slice& batch, intake::Refusal refusal,
                                               ProduceDone& done) {
   if (kafka::is_retriable(refusal.error)) note_refused(sequence_of(batch));
+  if (!refusal.note.empty() && shard_.replicas().may_log_refusal(shard_.clock().monotonic_us()))
+    log(LogLevel::kWarning,
+        "Partition {}-{} has refused a batch: {}. The log names only some of these refusals.", name().topic,
+        name().partition, refusal.note);
   ProduceResult result = failure(refusal.error, std::move(refusal.message));
   for (auto& [place, mistake] : refusal.records) result.bad_records.push_back({place, std::move(mistake)});
   done(std::move(result));

@@ -55,6 +55,12 @@ class Replicas {
   // Calls between leaders and followers for consumers with a rack, which have no answer yet.
   std::size_t& rack_calls() { return rack_calls_; }
   intake::RecentBatches& recent_batches() { return recent_batches_; }
+  static constexpr std::int64_t kRefusalLoggedEveryUs = 10'000'000;
+  bool may_log_refusal(std::int64_t now_us) {
+    if (now_us < refusals_quiet_until_us_) return false;
+    refusals_quiet_until_us_ = now_us + kRefusalLoggedEveryUs;
+    return true;
+  }
 
  private:
   const Hosted& find(LogId log_id) const;
@@ -65,6 +71,7 @@ class Replicas {
   std::size_t queued_bytes_ = 0;  // Invariant: the sum of the partitions'
   std::size_t rack_calls_ = 0;
   intake::RecentBatches recent_batches_;
+  std::int64_t refusals_quiet_until_us_ = 0;  // monotonic
 };
 
 }  // namespace kontiki::broker

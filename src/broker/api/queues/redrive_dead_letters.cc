@@ -12,6 +12,7 @@
 #include "broker/intake/key_places.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/remote_record.h"
+#include "broker/replicas/key_rule.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"
@@ -86,9 +87,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
  private:
   static constexpr std::int64_t kLettersAtOnce = 1024;
   static_assert(kLettersAtOnce <= kRemoteRecordsMax);
-  static constexpr std::size_t kHeldBytesMax =
-      8u << 20;  // of contents; above it, originals are fetched one by one
-  static constexpr std::size_t kLetterFrameBytes = 24;  // of a record in a batch, at most
+  static constexpr std::size_t kHeldBytesMax = 8u << 20;  // of contents; above it, originals come singly
+  static constexpr std::size_t kLetterFrameBytes = 24;    // of a record in a batch, at most
 
   struct Letter {
     Offset offset;
@@ -179,6 +179,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     for (; !letters_.empty(); letters_.pop_front()) {
       if (would_take_job(letters_.front())) return gathered_ > 0 ? commit() : refuse_job();
       if (!request_.drops) {
+        if (!settle_key_rule()) return later(&RedriveRun::gather);
         const auto added = letters_.front().content.empty() ? fetch_original() : add(letters_.front());
         if (!fetching_.empty()) return;
         if (added != true && gathered_ > 0) break;
@@ -263,6 +264,30 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (const metadata::Topic* topic = shard_.cluster().topic(name)) return topic;
     return unexpected(
         Refusal{ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no topic '{}'", name)});
+  }
+
+  // False while the target of the first letter is an ordered queue that has no partition for its key yet.
+  bool settle_key_rule() {
+    const auto target_name = [&](const Letter& letter) -> const std::string& {
+      return request_.target_topic.empty() ? letter.facts.topic : request_.target_topic;
+    };
+    const Letter& first = letters_.front();
+    if (request_.validate_only || first.content.empty()) return true;
+    const auto target = topic_for(target_name(first), metadata::AclOperation::kWrite);
+    const auto places = target ? intake::KeyPlaces::of(shard_.cluster(), **target) : std::nullopt;
+    const auto first_key = places ? only_record(first.content).key : std::nullopt;
+    if (!first_key || first_key->empty() || places->all_agree_on(*first_key)) return true;
+    std::vector<intake::KeyAtSource> keys;
+    for (const Letter& letter : letters_) {
+      if (letter.content.empty() || target_name(letter) != target_name(first)) continue;
+      const auto key = only_record(letter.content).key;
+      const metadata::Topic* origin = shard_.cluster().topic(letter.facts.topic);
+      const metadata::Topic* source = origin != nullptr ? origin : shard_.cluster().topic(request_.topic);
+      if (key && !key->empty() && source != nullptr)
+        keys.push_back({std::string(as_text(*key)), source,
+                        origin != nullptr ? letter.facts.partition : request_.partition});
+    }
+    return key_rule_.settle(shard_, *places, keys);
   }
 
   // The target takes a moved batch unseen, so its rules are checked here.
@@ -420,8 +445,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   const std::int64_t deadline_us_;
   Respond<kafka::RedriveDeadLettersResponse> respond_;
 
-  kafka::RedriveDeadLettersResponse
-      response_;  // next_offset is the position from which the next plan goes on
+  kafka::RedriveDeadLettersResponse response_;  // the next plan goes on from its next_offset
   Offset end_;
   std::deque<Letter> letters_;  // read, and in no plan yet; at most kLettersAtOnce
   std::vector<Offset> open_;    // of the last read
@@ -433,6 +457,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   Codec codec_ = Codec::kNone;
   std::vector<NewRecord> records_;
   std::size_t bytes_ = 0;
+  KeyRuleOfMoves key_rule_;
 
   std::vector<Offset> fetching_;  // of the first letter's origin; empty unless a fetch is under way
   bool fetches_singly_ = false;   // after an error, which may belong to any of the offsets
