@@ -231,7 +231,7 @@ TEST_F(CursorTest, DeletingTheTopicFailsAWaitingLookup) {
   const auto id = client.send(lookup_of(time_of(3)), 7);
   world.sim().run_for(kSecond / 10);
   EXPECT_EQ(client.answers(), 0U);
-  world.submit(0, metadata::DeleteTopic{world.broker(0).shard(0).cluster().topic("t")->id});
+  ASSERT_TRUE(world.submit(0, metadata::DeleteTopic{world.broker(0).shard(0).cluster().topic("t")->id}));
   EXPECT_EQ(client.receive<kafka::ListOffsetsRequest>(id, 7).topics.at(0).partitions.at(0).error_code,
             ErrorCode::kNotLeaderOrFollower);
 }
