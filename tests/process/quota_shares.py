@@ -1,5 +1,6 @@
 """A quota slows clients down. It makes none of them fail or repeat, and each kind of client gets a share."""
 import json
+import time
 import unittest
 from collections import Counter
 
@@ -69,6 +70,21 @@ class QuotaShares(CommandTest):
             producer.flush(HANG_SECONDS)
         self.assertEqual(reports, [None] * 120)
         self.assertEqual(Counter(Counter(one["key"] for one in self.records("t")).values()), {1: 120})
+
+    def test_a_producer_that_fills_its_socket_neither_times_out_nor_repeats(self):
+        """Its messages are twelve seconds of the quota, and a request may take six."""
+        self.do("topic create t")
+        self.do("quota set --default-user --produce 20KB")
+        reports = []
+        producer = self.producer("t", batch_num_messages=1, request_timeout_ms=2000, socket_timeout_ms=6000)
+        keys = [str(number) for number in range(48)]
+        for key in keys:
+            producer.produce("t", "x" * 5 * KB, key, on_delivery=lambda error, _: reports.append(error))
+        began = time.monotonic()
+        producer.flush(HANG_SECONDS)
+        self.assertEqual(reports, [None] * len(keys))
+        self.assertGreater(time.monotonic() - began, 9, "the quota holds")
+        self.assertCountEqual([one["key"] for one in self.records("t")], keys)
 
     def test_each_route_gets_a_share_beside_a_greedy_producer(self):
         self.do("topic create t")

@@ -31,6 +31,10 @@ class ClientTraffic {
 
   bool has_begun() const { return has_begun_; }
   const std::string& client_id() const { return client_id_; }
+  // Confluent's bindings give names of their own.
+  bool is_librdkafka() const {
+    return software_name_.contains("rdkafka") || software_name_.starts_with("confluent-kafka");
+  }
   void show(ConnectedClient& into, std::int64_t now_us) const;
 
  private:

@@ -15,6 +15,7 @@ void Connection::use_throttle(const std::string& client_id) {
   if (throttle_ == nullptr)
     throttle_ = std::make_shared<Throttle>(shard_, client_.user, client_.is_relayed());
   throttle_->set_client_id(client_id);
+  if (client_.traffic.is_librdkafka()) throttle_->expect_pipeline();
 }
 
 bool Connection::waits_before_reading() {

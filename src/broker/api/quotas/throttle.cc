@@ -17,12 +17,13 @@ constexpr std::int64_t kTimeWaitUsMax = 1'000'000;  // as in Kafka
 constexpr std::int64_t kTimeDebtUsMax = 10'000'000;
 // For a client that was not told to pause: a gateway, or the first batch of a connection.
 constexpr std::int64_t kUntoldWaitUsMax = 2'000'000;
-constexpr std::int64_t kProduceWaitUsMax = 20'000'000;  // Java and kafkajs give a request 30 s
-constexpr std::int64_t kProduceDebtUsMax = 60'000'000;  // Java gives a message 120 s
-constexpr std::size_t kBurstRequestsMax = 5;            // a producer sends so many before it has an answer
-constexpr double kRelayedPart = 0.25;                   // of a quota, for small batches and for large ones
-constexpr double kSmallBatchSeconds = 0.1;              // of the quota
-constexpr std::int64_t kFetchPauseUsMax = 1'000'000;    // some clients pause their heartbeats, too
+constexpr std::int64_t kProduceWaitUsMax = 20'000'000;   // Java and kafkajs give a request 30 s
+constexpr std::int64_t kProduceDebtUsMax = 60'000'000;   // Java gives a message 120 s
+constexpr std::int64_t kPipelineWaitUsMax = 30'000'000;  // librdkafka gives a request 60 s
+constexpr std::size_t kBurstRequestsMax = 5;             // a producer sends so many before it has an answer
+constexpr double kRelayedPart = 0.25;                    // of a quota, for small batches and for large ones
+constexpr double kSmallBatchSeconds = 0.1;               // of the quota
+constexpr std::int64_t kFetchPauseUsMax = 1'000'000;     // some clients pause their heartbeats, too
 constexpr std::int64_t kShownThrottledUs = 5'000'000;
 constexpr std::int64_t kSocketWorkUs = 20;    // a request's reading and answering, which are not measured
 constexpr double kMicrosPerPercent = 10'000;  // of a second
@@ -149,7 +150,7 @@ void Throttle::spend(metadata::QuotaKind kind, double amount) {
 void Throttle::start(std::optional<metadata::QuotaKind> bytes_kind) {
   follow_quotas();
   is_lined_up_ = true;
-  is_denied_ = false;
+  is_denied_ = is_sent_back_ = false;
   bytes_kind_ = bytes_kind;
   since_us_ = now_us();
   time_until_us_ = since_us_ + kTimeWaitUsMax;
@@ -168,6 +169,8 @@ void Throttle::line_up_produce(std::size_t bytes) {
   produce_bytes_ = static_cast<double>(bytes);
   start(metadata::kProducerBytes);
   if (account.budget == nullptr) return;
+  is_sent_back_ = has_pipeline_ && pipeline_.line_up(since_us_);
+  if (is_sent_back_) return hurry();
   if (is_untold || until_turn_us(metadata::kProducerBytes) == 0) {
     burst_since_us_ = since_us_;
     burst_requests_ = 0;
@@ -229,7 +232,8 @@ void Throttle::begin_service() {
   is_lined_up_ = false;
   accounts_[metadata::kRequestTime].turn.reset();
   Account& producer = accounts_[metadata::kProducerBytes];
-  if (bytes_kind_ == metadata::kProducerBytes && producer.budget != nullptr && !is_relayed_) {
+  if (bytes_kind_ == metadata::kProducerBytes && producer.budget != nullptr && !is_relayed_ &&
+      !is_sent_back_) {
     shard_.quota_budgets().spend_up_to(*producer.budget, produce_bytes_, kProduceDebtUsMax);
     producer.turn = producer.budget->spent();
   }
@@ -251,6 +255,12 @@ std::int32_t Throttle::waited_ms() const {
 void Throttle::set_produce_timeout(std::int32_t timeout_ms) {
   produce_wait_us_max_ =
       std::clamp(std::int64_t{timeout_ms} * 1000 * 2 / 3, kUntoldWaitUsMax, kProduceWaitUsMax);
+}
+
+// librdkafka waits twice as long for an answer as its request's timeout says, unless it is set otherwise.
+void Throttle::pipelined(std::int32_t timeout_ms) {
+  pipeline_.served(static_cast<std::size_t>(produce_bytes_), now_us() - since_us_,
+                   std::clamp(std::int64_t{timeout_ms} * 1000, kUntoldWaitUsMax, kPipelineWaitUsMax));
 }
 
 std::int32_t Throttle::fetch_bytes_max() const {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/slice.h"
+#include "broker/api/quotas/pipeline.h"
 #include "broker/api/quotas/quota_budgets.h"
 #include "kafka/header.h"
 #include "model/ids.h"
@@ -27,6 +28,8 @@ class Throttle {
   Throttle(ShardContext& shard, const std::string& user, bool is_relayed);
 
   void set_client_id(const std::string& client_id);
+  // The client sends any number of requests without their answers, and retries by default. See pipeline.h.
+  void expect_pipeline() { has_pipeline_ = true; }
 
   // ---- a request, in this order ----
   // A Produce request can wait before its records are read from the socket.
@@ -46,9 +49,13 @@ class Throttle {
   std::int32_t waited_ms() const;
   // The timeout of a Produce request. It bounds the waits of the next ones.
   void set_produce_timeout(std::int32_t timeout_ms);
+  // Both are for a Produce request that its client would repeat unnoticed. A served one needs pipelined_answered().
+  bool is_sent_back() const { return is_sent_back_; }
+  void pipelined(std::int32_t timeout_ms);
   std::int32_t fetch_bytes_max() const;
 
   // ---- for answers ----
+  void pipelined_answered() { pipeline_.answered(); }
   void fetched(std::size_t bytes);
   // The value of throttle_time_ms, for kProducerBytes or kConsumerBytes.
   std::int32_t pause_ms(metadata::QuotaKind kind);
@@ -85,6 +92,7 @@ class Throttle {
   // Of the latest request.
   bool is_lined_up_ = false;
   bool is_denied_ = false;
+  bool is_sent_back_ = false;
   std::optional<metadata::QuotaKind> bytes_kind_;  // none: it moves no records
   std::int64_t since_us_ = 0;
   std::int64_t time_until_us_ = 0;   // then it is served, also without its turn for request time
@@ -96,6 +104,8 @@ class Throttle {
   std::int64_t burst_since_us_ = 0;
   std::size_t burst_requests_ = 0;
   std::int64_t produce_wait_us_max_;
+  bool has_pipeline_ = false;
+  Pipeline pipeline_;
 
   std::int64_t throttled_us_ = 0;
   std::int64_t throttled_until_us_ = 0;

@@ -8,6 +8,7 @@
 #include "kafka/messages/produce.h"
 #include "kafka/messages/share_fetch.h"
 #include "kafka/messages/take_jobs.h"
+#include "model/record_batch.h"
 
 #include <algorithm>
 
@@ -42,6 +43,16 @@ kafka::FetchResponse denied_fetch(const RequestContext& context, const kafka::Fe
   return response;
 }
 
+// The broker drops a repeat of an idempotent producer, and a producer with acks=0 repeats nothing.
+bool would_be_repeated(const kafka::ProduceRequest& request) {
+  if (request.acks == 0 || request.topic_data.empty() || request.topic_data.front().partition_data.empty())
+    return false;
+  const auto& records = request.topic_data.front().partition_data.front().records;
+  if (!records) return false;
+  const auto batch = RecordBatchView::parse(records->bytes());
+  return batch && batch->producer_id() == kNoProducer;
+}
+
 }  // namespace
 
 bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& request,
@@ -52,8 +63,16 @@ bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& req
     respond(response);
     return false;
   }
+  const bool is_pipelined = would_be_repeated(request);
+  if (is_pipelined && context.throttle->is_sent_back()) {
+    // librdkafka does not retry THROTTLING_QUOTA_EXCEEDED.
+    respond(refusal_of(context.shard, request, kafka::ErrorCode::kNotEnoughReplicas));
+    return false;
+  }
+  if (is_pipelined) context.throttle->pipelined(request.timeout_ms);
   context.throttle->set_produce_timeout(request.timeout_ms);
-  respond.amend([throttle = context.throttle](kafka::ProduceResponse& response) {
+  respond.amend([throttle = context.throttle, is_pipelined](kafka::ProduceResponse& response) {
+    if (is_pipelined) throttle->pipelined_answered();
     response.throttle_time_ms = throttle->pause_ms(metadata::kProducerBytes);
   });
   return true;
