@@ -7,6 +7,7 @@
 #include "kafka/messages/redrive_dead_letters.h"
 
 #include "broker/api/queues/letter_kind.h"
+#include "broker/api/queues/open_letters.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/api/queues/redriven_job.h"
 #include "broker/intake/key_places.h"
@@ -21,7 +22,6 @@
 #include "kafka/partitioner.h"
 #include "metadata/key_partitioner.h"
 #include "model/record_headers.h"
-#include "share/open_offsets.h"
 
 #include <fmt/format.h>
 
@@ -44,19 +44,6 @@ RecordBatchView::Record only_record(const Slice& batch) {
     return false;
   });
   return only;
-}
-
-// The first `count_max` open offsets. If `chosen` is not empty, only those count.
-std::vector<Offset> open_letters(const share::Window* window, const RecordsToRead& wanted,
-                                 const std::vector<std::int64_t>& chosen) {
-  std::vector<Offset> open;
-  for (auto at = std::ranges::lower_bound(chosen, wanted.from.value);
-       at != chosen.end() && open.size() < wanted.count_max; ++at)
-    if (Offset(*at) < wanted.end && share::is_open(window, Offset(*at), Offset(*at))) open.emplace_back(*at);
-  if (!chosen.empty()) return open;
-  for (const share::OffsetRun& run : share::open_runs(window, wanted.from, wanted.end, wanted.count_max))
-    for (Offset at = run.first; at <= run.last && open.size() < wanted.count_max; ++at) open.push_back(at);
-  return open;
 }
 
 // One request. Its callbacks own it; its members are used on the connection's shard only.
@@ -108,13 +95,6 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     metadata::QueueSettings queue = {};
     std::string only_group = {};  // empty: all share groups get the job
   };
-  struct Read {
-    ErrorCode error = ErrorCode::kNotLeaderOrFollower;
-    Offset from = kNoOffset;
-    Offset end = kNoOffset;
-    std::vector<Offset> open = {};  // that were read; some may have no record
-    std::vector<ReadRecord> records = {};
-  };
 
   // For any shard: runs a step on the connection's shard, unless the request is answered by then.
   template <class... Values>
@@ -134,28 +114,14 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
         std::max(request_.validate_only ? request_.validate_from : 0, response_.next_offset));
     RecordsToRead wanted{skipped, end_, static_cast<std::size_t>(std::min(left, kLettersAtOnce)),
                          deadline_us_};
-    shard_.to_shard(shard_.shard_of(partition_), [id = partition_, group = group_, chosen = request_.offsets,
-                                                  wanted,
-                                                  done = then(&RedriveRun::take)](ShardContext& at) mutable {
-      with_confirmed_lead(
-          at, id,
-          [&at, id, group, chosen = std::move(chosen), wanted,
-           done = std::move(done)](PartitionHost* host) mutable {
-            if (host == nullptr) return done(Read{});
-            wanted.from = std::max(wanted.from, host->share_start(group));
-            wanted.end = std::min(wanted.end, host->partition().last_stable_offset());
-            wanted.only = open_letters(host->partition().share_groups().find(group), wanted, chosen);
-            if (wanted.only.empty()) return done(Read{ErrorCode::kNone, wanted.from, wanted.end});
-            read_records(
-                at, id, wanted,
-                [wanted, done = std::move(done)](ErrorCode error, std::vector<ReadRecord> records) mutable {
-                  done(Read{error, wanted.from, wanted.end, std::move(wanted.only), std::move(records)});
-                });
-          });
-    });
+    shard_.to_shard(
+        shard_.shard_of(partition_), [id = partition_, group = group_, chosen = request_.offsets, wanted,
+                                      done = then(&RedriveRun::take)](ShardContext& at) mutable {
+          read_open_letters(at, id, std::move(group), std::move(chosen), std::move(wanted), std::move(done));
+        });
   }
 
-  void take(Read read) {
+  void take(OpenLetters read) {
     if (read.error != ErrorCode::kNone) return finish(read.error);
     response_.next_offset = read.from.value;
     end_ = read.end;  // letters that fail again meanwhile are not taken again
