@@ -271,6 +271,22 @@ TEST_F(CursorTest, RecordsThatArriveWhileAGroupFindsItsStartAreDelivered) {
   expect_only_loads();
 }
 
+TEST_F(CursorTest, AGroupThatCannotReadItsStartSkipsNothingAndTriesAgain) {
+  set("share.auto.offset.reset", "latest");
+  fill(5'000);
+  for (const std::string& path : disk().files())
+    if (path.ends_with(".seg") && path.contains(fmt::format("/groups/{}/", host().id().value)))
+      disk().make_unreadable(path, 1000, 512);
+  make_cold();
+  ASSERT_TRUE(world.submit(
+      0, metadata::HoldTopic{"g", world.broker(0).shard(0).cluster().topic("t")->id, time_of(0) - 1}));
+  world.sim().run_for(2 * kSecond);
+  const auto loads = disk().counters().loads;
+  world.sim().run_for(5 * kSecond);
+  EXPECT_FALSE(host().share_progress("g"));
+  EXPECT_THAT(disk().counters().loads - loads, testing::AllOf(testing::Gt(0U), testing::Lt(200U)));
+}
+
 TEST_F(CursorTest, ADeadLetterMovesFromAColdDisk) {
   world.create_topic("dlq.out", 1, 1, {{"errors.deadletterqueue.group.enable", "true"}});
   set("errors.deadletterqueue.topic.name", "dlq.out");
