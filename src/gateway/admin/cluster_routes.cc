@@ -51,8 +51,9 @@ json::array problems_of(const ClusterSurvey& survey, std::vector<json::object>& 
         "A partition needs a majority of its replicas. Start the stopped brokers.");
   for (std::size_t i = 0; i < survey.brokers.size(); ++i) {
     const auto& broker = survey.brokers[i];
-    const json::value& total = reports[i]["disk_total_bytes"];
-    const json::value& free = reports[i]["disk_free_bytes"];
+    // Copies, since a lookup of a missing name adds it and may move the other values.
+    const json::value total = reports[i]["disk_total_bytes"];
+    const json::value free = reports[i]["disk_free_bytes"];
     constexpr std::string_view kDiskAdvice = "Delete topics, lower their retention, or enlarge the disk.";
     if (!broker.is_up)
       add(1, fmt::format("Broker {} is down.", broker.id),
