@@ -39,8 +39,6 @@ endfunction()
 set(kontiki_cold_flag -Og)
 if(KONTIKI_SANITIZE AND NOT KONTIKI_FUZZ)
   set(kontiki_cold_flag -O0)
-elseif(KONTIKI_PROFILE STREQUAL "use")  # a package is built once and runs long
-  set(kontiki_cold_flag -O2 -Wno-error)
 endif()
 
 # kontiki_library(<name> <folder> [FLAT|FOLDERS] LINK <targets...> COLD <globs...> HOT <files...>): library
@@ -68,7 +66,7 @@ function(kontiki_library name folder)
       endif()
       list(REMOVE_ITEM sources ${cold})
       kontiki_batches(cold kontiki_${name} ${cold})
-      set_source_files_properties(${cold} PROPERTIES COMPILE_OPTIONS "${kontiki_cold_flag}")
+      set_source_files_properties(${cold} PROPERTIES COMPILE_OPTIONS ${kontiki_cold_flag})
     endif()
     if(sources)
       kontiki_batches(sources kontiki_${name} ${sources})
