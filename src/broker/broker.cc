@@ -186,7 +186,10 @@ void Broker::begin() {
     folder_age_.begin();
     controller_->begin(self);
   });
-  shards_[0]->executor().post([this] { disk_watch_.begin(); });
+  shards_[0]->executor().post([this] {
+    disk_watch_.begin();
+    status_board_.begin();
+  });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });
 }
 

@@ -14,6 +14,7 @@
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/roll_call.h"
+#include "broker/cluster/status_board.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
@@ -76,6 +77,7 @@ class Broker final : public ClusterNode {
   Elections& elections() override { return elections_; }
   FolderAge& folder_age() override { return folder_age_; }
   DiskWatch& disk_watch() override { return disk_watch_; }
+  StatusBoard& status_board() override { return status_board_; }
   LevelKeeper& level_keeper() override { return level_keeper_; }
 
   // multiraft::NodeEvents
@@ -105,6 +107,7 @@ class Broker final : public ClusterNode {
   Elections elections_{*this};
   FolderAge folder_age_{*this};
   DiskWatch disk_watch_{*this};
+  StatusBoard status_board_{*this};
   LevelKeeper level_keeper_{*this};
   ConnectionQuota quota_;
   std::vector<std::unique_ptr<ShardBroker>> owned_shards_;

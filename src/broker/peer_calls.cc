@@ -14,6 +14,7 @@
 #include "broker/cluster/refused_topics.h"
 #include "broker/cluster/report_call.h"
 #include "broker/cluster/roll_call.h"
+#include "broker/cluster/status_call.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/queue/moved_batches.h"
 #include "broker/queue/remote_record.h"
@@ -52,7 +53,8 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<ShareOffsetsCall>,     &answer_if_it_is<LateAcknowledgement>,
       &answer_if_it_is<MovedBatchCall>,       &answer_if_it_is<ReadRecordsCall>,
       &answer_if_it_is<HasBegunCall>,         &answer_if_it_is<AppliedCall>,
-      &answer_if_it_is<BarTopicsCall>,
+      &answer_if_it_is<BarTopicsCall>,        &answer_if_it_is<StatusCall>,
+      &answer_if_it_is<ReplicaSizesCall>,
   };
   for (const auto answer : kCalls)
     if (answer(at, request, reply)) return;

@@ -35,6 +35,7 @@ inline constexpr std::uint32_t kLevelOfWorkerOutput = 7;
 inline constexpr std::uint32_t kLevelOfQueuePartitioners = 7;
 inline constexpr std::uint32_t kLevelOfTopicLinks = 7;
 inline constexpr std::uint32_t kLevelOfConfirmations = 7;
+inline constexpr std::uint32_t kLevelOfStatus = 7;
 inline constexpr std::uint32_t kLevelOfRefusedTopics = 7;
 inline constexpr std::uint32_t kLevelOfKafkaValues = 7;  // see needs_level_of_kafka_values()
 inline constexpr std::uint32_t kLevelMax = 7;            // known to this program

@@ -197,6 +197,10 @@ const LeaderTable& Shard::leaders() const {
   return parts_->leaders.table();
 }
 
+Findings& Shard::findings() {
+  return parts_->findings;
+}
+
 void Shard::replicas_complete() {
   parts_->complete = true;
 }

@@ -8,6 +8,7 @@
 #include "base/settled_clock.h"
 #include "env/clock.h"
 #include "env/executor.h"
+#include "model/finding.h"
 #include "multiraft/leader_table.h"
 #include "multiraft/options.h"
 #include "multiraft/replica.h"
@@ -37,6 +38,7 @@ class Shard {
   std::size_t number() const;
   env::Executor& executor();
   const LeaderTable& leaders() const;
+  Findings& findings();
 
   // Starts this node's member of a log: from what the store recovered, or empty. `self` is the member's id
   // in `configuration` (the broker id, or the seed slot in the metadata log), which is that of the log's

@@ -6,6 +6,7 @@
 
 #include "env/clock.h"
 #include "env/executor.h"
+#include "model/finding.h"
 #include "multiraft/applier.h"
 #include "multiraft/calls.h"
 #include "multiraft/disk_rooms.h"
@@ -49,6 +50,7 @@ struct ShardParts {
   std::uint64_t last_read = 0;                                   // number of the last raft::ReadIndex
   bool complete = false;                                         // see Shard::replicas_complete()
   bool closed = false;
+  Findings findings{};
 
   ReadyLoop loop{*this};
   Sender sender{*this};

@@ -28,6 +28,7 @@ class Elections;
 class FolderAge;
 class LevelKeeper;
 class RollCall;
+class StatusBoard;
 
 class ClusterNode : public multiraft::NodeEvents {
  public:
@@ -40,6 +41,7 @@ class ClusterNode : public multiraft::NodeEvents {
   virtual Elections& elections() = 0;
   virtual FolderAge& folder_age() = 0;
   virtual DiskWatch& disk_watch() = 0;
+  virtual StatusBoard& status_board() = 0;
   virtual LevelKeeper& level_keeper() = 0;
   const metadata::Seeds& seeds() const { return seeds_; }
   // It is none of the seeds: it learns of the metadata, and votes on it only where they are few.

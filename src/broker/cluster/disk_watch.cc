@@ -70,6 +70,7 @@ void DiskWatch::look() {
   const BrokerOptions& options = broker_.options();
   is_near_ = room_ != DiskRoom::kEnough;
   if (const auto space = broker_.disk().space(options.data_dir)) {
+    space_ = *space;
     floors_ = DiskFloors::of(space->total_bytes, broker_.shard_count(), options.node);
     is_near_ |= space->usable_bytes < floors_.little_bytes + kNearBytes;
     broker_.node().set_headroom(space->usable_bytes - std::min(space->usable_bytes, floors_.none_bytes()));

@@ -45,6 +45,7 @@ class DiskWatch {
 
   multiraft::DiskRoom room() const { return room_; }
   const DiskFloors& floors() const { return floors_; }
+  const env::DiskSpace& space() const { return space_; }  // at the last look
 
  private:
   struct Told {
@@ -59,6 +60,7 @@ class DiskWatch {
   void forget_others();
 
   ClusterNode& broker_;
+  env::DiskSpace space_ = {};
   DiskFloors floors_;
   multiraft::DiskRoom room_ = multiraft::DiskRoom::kEnough;
   std::map<NodeId, Told> others_;  // Invariant: those that have not enough

@@ -48,6 +48,8 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kHasBegun = 29,
   kApplied = 30,
   kBarTopics = 31,
+  kStatus = 32,
+  kReplicaSizes = 33,
 };
 
 enum class CallStatus : std::uint8_t {

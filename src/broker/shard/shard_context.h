@@ -79,6 +79,7 @@ class ShardContext {
   multiraft::Shard& raft() { return raft_; }
   multiraft::Node& node() { return node_; }  // on shard 0 only
   Deadlines& deadlines() { return deadlines_; }
+  Findings& findings() { return raft_.findings(); }
   Prng& prng() { return prng_; }
   Metrics& metrics() { return metrics_; }
   // Invariant: only topics of cluster() are entered, and deleted ones are removed.
