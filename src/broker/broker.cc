@@ -188,6 +188,7 @@ void Broker::begin() {
   });
   shards_[0]->executor().post([this] {
     disk_watch_.begin();
+    status_board_.on_round([this] { silences_.look(); });
     status_board_.begin();
   });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });
@@ -303,6 +304,7 @@ void Broker::leadership_shared(const multiraft::Leadership& leadership) {
 void Broker::nodes_changed() {
   folder_age_.nodes_changed();
   controller_->nodes_changed();
+  silences_.nodes_changed();
 }
 
 void Broker::call(std::size_t shard, const Slice& request, Reply reply) {

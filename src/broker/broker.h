@@ -14,6 +14,7 @@
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/roll_call.h"
+#include "broker/cluster/silences.h"
 #include "broker/cluster/status_board.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/shard/metrics.h"
@@ -74,6 +75,7 @@ class Broker final : public ClusterNode {
   // ClusterNode
   Controller& controller() override { return *controller_; }
   RollCall& roll_call() override { return roll_call_; }
+  Silences& silences() override { return silences_; }
   Elections& elections() override { return elections_; }
   FolderAge& folder_age() override { return folder_age_; }
   DiskWatch& disk_watch() override { return disk_watch_; }
@@ -104,6 +106,7 @@ class Broker final : public ClusterNode {
 
   std::unique_ptr<Controller> controller_;
   RollCall roll_call_{*this};
+  Silences silences_{*this};
   Elections elections_{*this};
   FolderAge folder_age_{*this};
   DiskWatch disk_watch_{*this};

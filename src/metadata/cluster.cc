@@ -74,6 +74,8 @@ const char* to_string(Error error) {
       return "the rule names no user, host or resource, or one that is too long";
     case Error::kNotAsExpected:
       return "a setting does not have the expected value";
+    case Error::kOvertaken:
+      return "the partition or a broker has changed since the move was planned";
   }
   return "?";
 }
@@ -180,6 +182,7 @@ Error Cluster::check_command(const SetClusterId& command) const {
 
 void Cluster::execute(const SetClusterId& command, ApplyResult& result) {
   cluster_id_ = command.id;
+  knows_all_pins_ = level_ >= kLevelOfHealing;
   result.changes.push_back(ClusterIdChanged{command.id});
 }
 
@@ -216,6 +219,7 @@ Error Cluster::check_command(const RegisterNode& command) const {
 }
 
 void Cluster::execute(const RegisterNode& command, ApplyResult& result) {
+  gone_.erase(command.node.id);
   const auto [it, is_new] = nodes_.try_emplace(command.node.id);
   Node node = command.node;
   const bool same_folder = !is_new && it->second.incarnation == node.incarnation;
@@ -227,15 +231,14 @@ void Cluster::execute(const RegisterNode& command, ApplyResult& result) {
 
 Error Cluster::check_command(const RemoveNode& command) const {
   if (!nodes_.contains(command.node)) return Error::kUnknownNode;
-  for (const auto& [name, topic] : topics_)
-    for (const PartitionInfo& partition : topic.partitions)
-      if (has(partition.replicas, command.node)) return Error::kNodeInUse;
-  return Error::kNone;
+  return has_replicas_on(command.node) ? Error::kNodeInUse : Error::kNone;
 }
 
 void Cluster::execute(const RemoveNode& command, ApplyResult& result) {
   nodes_.erase(command.node);
   broker_configs_.erase(command.node);
+  drained_.erase(command.node);
+  gone_.erase(command.node);
   result.changes.push_back(NodeChanged{command.node});
 }
 
@@ -365,6 +368,7 @@ Error Cluster::check_command(const CreateTopic& command) const {
   if (topics_.contains(command.name)) return Error::kTopicExists;
   if (collisions_.contains(collision_key(command.name))) return Error::kCollides;
   if (command.id.is_zero() || names_.contains(command.id)) return Error::kInvalidRequest;
+  if (command.is_by_hand && level_ < kLevelOfHealing) return Error::kInvalidRequest;
   if (!are_within_limits(command.configs)) return Error::kInvalidConfig;
   if (command.partitions.size() > limits::kPartitionsPerTopicMax) return Error::kInvalidPartitions;
   return check_replicas(command.partitions, 0);
@@ -400,6 +404,7 @@ void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
 Error Cluster::check_command(const CreatePartitions& command) const {
   const Topic* found = topic(command.id);
   if (found == nullptr) return Error::kUnknownTopic;
+  if (command.is_by_hand && level_ < kLevelOfHealing) return Error::kInvalidRequest;
   const std::size_t existing = found->partitions.size();
   if (command.existing < 0 || static_cast<std::size_t>(command.existing) != existing)
     return Error::kInvalidPartitions;
@@ -444,6 +449,8 @@ void Cluster::add_partitions(Topic& topic, const PreparedEntry& entry) {
   const std::size_t added = topic.partitions.size() - before;
   places_.add(next_log_id_, added, {topic.id, static_cast<std::int32_t>(before)});
   next_log_id_ = LogId(next_log_id_.value + added);
+  for (std::size_t i = before; i < topic.partitions.size() && !gone_.empty(); ++i)
+    for (const NodeId node : topic.partitions[i].replicas) gone_.erase(node);
 }
 
 void Cluster::index_names(const Topic& topic) {

@@ -123,6 +123,13 @@ class Cluster {
   const PartitionInfo* partition(std::string_view topic, std::int32_t partition) const;
   // Partitions with a running reassignment.
   const std::set<LogId>& reassigning() const { return reassigning_; }
+  bool has_replicas_on(NodeId node) const;  // looks at every partition
+  // `cluster spread --without` has emptied the broker. It gets a replica only if no other broker can take it.
+  bool is_drained(NodeId node) const { return drained_.contains(node); }
+  // The broker is dead, and holds no replica and no vote. It counts again once it registers or gets a replica.
+  bool is_gone(NodeId node) const { return gone_.contains(node); }
+  // The cluster was founded at kLevelOfHealing or later, so it knows all partitions that were placed by hand.
+  bool knows_all_pins() const { return knows_all_pins_; }
   // Who clients may log in as, beside those that each broker is told of at its start.
   const std::map<std::string, ScramCredentials, std::less<>>& users() const { return users_; }
   const AccessKeys& access_keys() const { return access_keys_; }
@@ -159,6 +166,8 @@ class Cluster {
   Error check_command(const SetTopicConfigs& command) const;
   Error check_command(const AllocateProducerIds& command) const;
   Error check_command(const ReassignPartition& command) const;
+  Error check_command(const MoveReplicas& command) const;
+  Error check_command(const MarkBroker& command) const;
   Error check_command(const FinishReassignment& command) const;
   Error check_command(const SetUserCredentials& command) const;
   Error check_command(const SetAccessKey& command) const;
@@ -182,6 +191,8 @@ class Cluster {
   void execute(const SetTopicConfigs& command, ApplyResult& result);
   void execute(const AllocateProducerIds& command, ApplyResult& result);
   void execute(const ReassignPartition& command, ApplyResult& result);
+  void execute(const MoveReplicas& command, ApplyResult& result);
+  void execute(const MarkBroker& command, ApplyResult& result);
   void execute(const FinishReassignment& command, ApplyResult& result);
   void execute(const SetUserCredentials& command, ApplyResult& result);
   void execute(const SetAccessKey& command, ApplyResult& result);
@@ -196,6 +207,9 @@ class Cluster {
   void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
   void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
   void forget_oldest_deleted_group();
+  PartitionInfo& reassign(const TopicId& id, std::int32_t partition, const Replicas& target,
+                          ApplyResult& result);
+  std::size_t racks_of(const Replicas& replicas) const;
 
   const PartitionInfo* partition(const TopicId& id, std::int32_t partition) const;
   PartitionInfo& partition_for_change(const TopicId& id, std::int32_t partition);
@@ -219,6 +233,9 @@ class Cluster {
   bool read_broker_configs(ByteReader& in);
   void write_holds(ByteWriter& out) const;
   bool read_holds(ByteReader& in);
+  bool has_healing_state() const;
+  void write_healing(ByteWriter& out) const;
+  bool read_healing(ByteReader& in);
 
   Index applied_;
   Uuid cluster_id_;
@@ -241,6 +258,9 @@ class Cluster {
   // Deleted groups that have settings, with the index of their deletion. Their settings make room for those
   // of other groups.
   std::map<std::string, Index, std::less<>> deleted_groups_;
+  std::set<NodeId> drained_;  // Invariant: each is registered.
+  std::set<NodeId> gone_;     // Invariant: each is registered, and has no replica.
+  bool knows_all_pins_ = false;
 
   // Derived from the above.
   std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_

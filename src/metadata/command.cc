@@ -34,6 +34,10 @@ enum class Kind : std::uint8_t {
   kSetAccessKey = 30,
   kSetQuotas = 45,
   kSetExpectedTopicConfigs = 50,
+  kPlacedByHand = 51,  // the kind of a command that creates partitions follows
+  kMoveReplicas = 52,
+  kSpreadPartition = 53,
+  kMarkBroker = 54,
 };
 
 Kind kind_of(const SetClusterId&) {
@@ -58,8 +62,14 @@ Kind kind_of(const SetTopicConfigs& command) {
 Kind kind_of(const AllocateProducerIds&) {
   return Kind::kAllocateProducerIds;
 }
-Kind kind_of(const ReassignPartition&) {
-  return Kind::kReassignPartition;
+Kind kind_of(const ReassignPartition& command) {
+  return command.is_by_hand ? Kind::kReassignPartition : Kind::kSpreadPartition;
+}
+Kind kind_of(const MoveReplicas&) {
+  return Kind::kMoveReplicas;
+}
+Kind kind_of(const MarkBroker&) {
+  return Kind::kMarkBroker;
 }
 Kind kind_of(const FinishReassignment&) {
   return Kind::kFinishReassignment;
@@ -197,6 +207,19 @@ void write(ByteWriter& out, const ReassignPartition& command) {
   out.fixed(command.partition);
   write_replicas(out, command.target);
 }
+void write(ByteWriter& out, const MoveReplicas& command) {
+  out.uuid(command.id);
+  out.fixed(command.partition);
+  out.fixed(command.reassignments);
+  write_replicas(out, command.expected);
+  write_replicas(out, command.target);
+  out.fixed(static_cast<std::uint8_t>(command.mover));
+}
+void write(ByteWriter& out, const MarkBroker& command) {
+  out.fixed(command.node.value);
+  out.fixed(static_cast<std::uint8_t>(command.mark));
+  out.fixed(static_cast<std::uint8_t>(command.is_set));
+}
 void write(ByteWriter& out, const FinishReassignment& command) {
   out.uuid(command.id);
   out.fixed(command.partition);
@@ -294,12 +317,57 @@ AllocateProducerIds read_allocate_producer_ids(ByteReader& in) {
   return command;
 }
 
-ReassignPartition read_reassign_partition(ByteReader& in) {
+ReassignPartition read_reassign_partition(ByteReader& in, bool is_by_hand) {
   ReassignPartition command;
+  command.is_by_hand = is_by_hand;
   command.id = in.uuid();
   command.partition = in.fixed<std::int32_t>();
   command.target = read_replicas(in);
   return command;
+}
+
+std::optional<CommandBody> read_move_replicas(ByteReader& in) {
+  MoveReplicas command;
+  command.id = in.uuid();
+  command.partition = in.fixed<std::int32_t>();
+  command.reassignments = in.fixed<std::uint64_t>();
+  command.expected = read_replicas(in);
+  command.target = read_replicas(in);
+  command.mover = static_cast<Mover>(in.fixed<std::uint8_t>());
+  if (command.mover > Mover::kBalancing) return std::nullopt;
+  return command;
+}
+
+std::optional<CommandBody> read_mark_broker(ByteReader& in) {
+  MarkBroker command;
+  command.node = NodeId(in.fixed<std::int32_t>());
+  command.mark = static_cast<MarkBroker::Mark>(in.fixed<std::uint8_t>());
+  command.is_set = in.fixed<std::uint8_t>() != 0;
+  if (command.mark > MarkBroker::Mark::kGone) return std::nullopt;
+  return command;
+}
+
+// Null for a command that creates no partitions.
+template <class Body>
+auto* by_hand_flag(Body& body) {
+  auto* topic = std::get_if<CreateTopic>(&body);
+  if (auto* queue = std::get_if<MakeQueue>(&body); queue != nullptr && !queue->created.empty())
+    topic = &queue->created.front();
+  auto* grown = std::get_if<CreatePartitions>(&body);
+  if (grown != nullptr) return &grown->is_by_hand;
+  return topic == nullptr ? nullptr : &topic->is_by_hand;
+}
+
+std::optional<CommandBody> read_placed_by_hand(ByteReader& in) {
+  const auto kind = static_cast<Kind>(in.fixed<std::uint8_t>());
+  CommandBody body;
+  if (kind == Kind::kCreateTopic) body = read_create_topic(in);
+  if (kind == Kind::kCreatePartitions) body = read_create_partitions(in);
+  if (kind == Kind::kMakeQueue) body = read_make_queue(in);
+  bool* is_by_hand = by_hand_flag(body);
+  if (is_by_hand != nullptr) *is_by_hand = true;
+  if (is_by_hand == nullptr && in.ok()) return std::nullopt;
+  return body;
 }
 
 FinishReassignment read_finish_reassignment(ByteReader& in) {
@@ -343,7 +411,14 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
     case Kind::kAllocateProducerIds:
       return read_allocate_producer_ids(in);
     case Kind::kReassignPartition:
-      return read_reassign_partition(in);
+    case Kind::kSpreadPartition:
+      return read_reassign_partition(in, kind == Kind::kReassignPartition);
+    case Kind::kPlacedByHand:
+      return read_placed_by_hand(in);
+    case Kind::kMoveReplicas:
+      return read_move_replicas(in);
+    case Kind::kMarkBroker:
+      return read_mark_broker(in);
     case Kind::kFinishReassignment:
       return read_finish_reassignment(in);
     case Kind::kRegisterNodeAmongSeeds:
@@ -389,10 +464,13 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
 Slice encode(const Command& command) {
   ByteWriter out;
   out.fixed(kVersion);
+  const bool* flag = by_hand_flag(command.body);
+  const bool is_by_hand = flag != nullptr && *flag;
   std::visit(
       [&](const auto& body) {
-        out.fixed(static_cast<std::uint8_t>(kind_of(body)));
+        out.fixed(static_cast<std::uint8_t>(is_by_hand ? Kind::kPlacedByHand : kind_of(body)));
         out.uuid(command.token);
+        if (is_by_hand) out.fixed(static_cast<std::uint8_t>(kind_of(body)));
         write(out, body);
       },
       command.body);

@@ -45,6 +45,7 @@ struct CreateTopic {
   TopicId id;
   Configs configs;                   // checked by the proposer (topic_configs.h), not by apply
   std::vector<Replicas> partitions;  // placed by the proposer (placement.h)
+  bool is_by_hand = false;           // the client has chosen the replicas, which pins the partitions
   friend bool operator==(const CreateTopic&, const CreateTopic&) = default;
 };
 
@@ -58,6 +59,7 @@ struct CreatePartitions {
   TopicId id;
   std::int32_t existing = 0;
   std::vector<Replicas> added;
+  bool is_by_hand = false;  // as in CreateTopic
   friend bool operator==(const CreatePartitions&, const CreatePartitions&) = default;
 };
 
@@ -80,7 +82,30 @@ struct ReassignPartition {
   TopicId id;
   std::int32_t partition = 0;
   Replicas target;
+  bool is_by_hand =
+      true;  // it pins the partition from kLevelOfHealing on; a move of `cluster spread` unpins it
   friend bool operator==(const ReassignPartition&, const ReassignPartition&) = default;
+};
+
+// A reassignment that the metadata's leader has planned. It applies only to the partition as the plan saw it, so it never
+// overwrites an operator's. It cannot change the number of replicas.
+struct MoveReplicas {
+  TopicId id;
+  std::int32_t partition = 0;
+  std::uint64_t reassignments = 0;  // expected: PartitionInfo::reassignments
+  Replicas expected = {};           // PartitionInfo::target()
+  Replicas target = {};
+  Mover mover = Mover::kHealing;  // that of the running reassignment, if there is one
+  friend bool operator==(const MoveReplicas&, const MoveReplicas&) = default;
+};
+
+// Sets or clears a mark of a registered broker: see Cluster::is_drained() and is_gone().
+struct MarkBroker {
+  enum class Mark : std::uint8_t { kDrained = 0, kGone = 1 };  // never renumber
+  NodeId node;
+  Mark mark = Mark::kDrained;
+  bool is_set = true;
+  friend bool operator==(const MarkBroker&, const MarkBroker&) = default;
 };
 
 // The partition's leader says that reassignment `number` is complete: its configuration is committed, and
@@ -152,7 +177,7 @@ struct MakeQueue {
     TopicId id;
     friend bool operator==(const Hold&, const Hold&) = default;
   };
-  std::vector<CreateTopic> created = {};      // the outcome has the id of the first
+  std::vector<CreateTopic> created = {};      // the outcome has the id of the first; only that may be by hand
   std::vector<SetTopicConfigs> changed = {};  // topics that exist, each once; without `expected`
   std::vector<Hold> holds = {};
   friend bool operator==(const MakeQueue&, const MakeQueue&) = default;
@@ -187,7 +212,7 @@ using CommandBody =
     std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions, SetTopicConfigs,
                  AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, SetAccessKey,
                  RemoveNode, ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic,
-                 ReleaseTopics, MakeQueue, SetQuotas>;
+                 ReleaseTopics, MakeQueue, MoveReplicas, MarkBroker, SetQuotas>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

@@ -36,20 +36,22 @@ PreparedEntry Cluster::prepare(const Entry& entry) const {
   if (prepared.error != Error::kNone) return prepared;
 
   LogId next = next_log_id_;
-  const auto add = [&](const TopicId& id, const std::vector<Replicas>& added) {
+  const auto add = [&](const TopicId& id, const std::vector<Replicas>& added, bool is_by_hand) {
     std::vector<PartitionInfo> all;
     if (const Topic* known = topic(id)) all.assign(known->partitions.begin(), known->partitions.end());
     all.reserve(all.size() + added.size());
     for (const Replicas& replicas : added) {
-      all.push_back({.log_id = next, .replicas = replicas, .founders = replicas});
+      all.push_back({.log_id = next, .replicas = replicas, .founders = replicas, .is_pinned = is_by_hand});
       ++next;
     }
     prepared.partitions.emplace(id, std::move(all));
   };
-  if (const auto* created = std::get_if<CreateTopic>(&body)) add(created->id, created->partitions);
-  if (const auto* grown = std::get_if<CreatePartitions>(&body)) add(grown->id, grown->added);
+  if (const auto* created = std::get_if<CreateTopic>(&body))
+    add(created->id, created->partitions, created->is_by_hand);
+  if (const auto* grown = std::get_if<CreatePartitions>(&body))
+    add(grown->id, grown->added, grown->is_by_hand);
   if (const auto* queue = std::get_if<MakeQueue>(&body))
-    for (const CreateTopic& created : queue->created) add(created.id, created.partitions);
+    for (const CreateTopic& created : queue->created) add(created.id, created.partitions, created.is_by_hand);
   return prepared;
 }
 

@@ -63,6 +63,7 @@ PartitionInfo& Cluster::partition_for_change(const TopicId& id, std::int32_t num
 Error Cluster::check_command(const ReassignPartition& command) const {
   const PartitionInfo* found = partition(command.id, command.partition);
   if (found == nullptr) return Error::kUnknownTopic;
+  if (!command.is_by_hand && level_ < kLevelOfHealing) return Error::kInvalidRequest;
   if (command.target.empty()) return found->reassignment ? Error::kNone : Error::kNoReassignment;
   if (command.target.size() > limits::kReplicasMax || has_repeats(command.target))
     return Error::kInvalidAssignment;
@@ -72,14 +73,26 @@ Error Cluster::check_command(const ReassignPartition& command) const {
 }
 
 void Cluster::execute(const ReassignPartition& command, ApplyResult& result) {
-  PartitionInfo& info = partition_for_change(command.id, command.partition);
-  const Replicas target = command.target.empty() ? info.reassignment->before : command.target;
-  if (target == info.target()) return;
-  result.changes.push_back(ReplicasChanged{command.id, command.partition});
+  const Replicas target = command.target.empty()
+                              ? partition(command.id, command.partition)->reassignment->before
+                              : command.target;
+  PartitionInfo& info = reassign(command.id, command.partition, target, result);
+  if (level_ < kLevelOfHealing) return;
+  if (info.reassignment) info.reassignment->mover = Mover::kOperator;
+  info.is_pinned = command.is_by_hand;
+  info.racks_wanted = 0;
+}
+
+PartitionInfo& Cluster::reassign(const TopicId& id, std::int32_t partition, const Replicas& target,
+                                 ApplyResult& result) {
+  PartitionInfo& info = partition_for_change(id, partition);
+  if (target == info.target()) return info;
+  result.changes.push_back(ReplicasChanged{id, partition});
+  for (const NodeId node : target) gone_.erase(node);
   const bool same_nodes = without(target, info.replicas).empty() && without(info.replicas, target).empty();
   if (!info.reassignment && same_nodes) {
     info.replicas = target;  // another preferred leader
-    return;
+    return info;
   }
   ++info.reassignments;
   for (const NodeId node : without(target, info.replicas))
@@ -88,6 +101,7 @@ void Cluster::execute(const ReassignPartition& command, ApplyResult& result) {
   info.replicas = both(target, info.replicas);
   info.reassignment = Reassignment{before, target};
   reassigning_.insert(info.log_id);
+  return info;
 }
 
 Error Cluster::check_command(const FinishReassignment& command) const {

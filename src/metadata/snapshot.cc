@@ -22,7 +22,8 @@ constexpr std::uint16_t kVersionOfBrokerConfigs = 6;
 constexpr std::uint16_t kVersionOfHolds = 7;  // and of deleted groups
 constexpr std::uint16_t kVersionOfAccessKeys = 8;
 constexpr std::uint16_t kVersionOfQuotas = 9;
-constexpr std::uint16_t kVersionMax = kVersionOfQuotas;
+constexpr std::uint16_t kVersionOfHealing = 10;
+constexpr std::uint16_t kVersionMax = kVersionOfHealing;
 
 void write_partition(ByteWriter& out, const PartitionInfo& partition) {
   write_replicas(out, partition.replicas);
@@ -62,7 +63,7 @@ void read_partition(ByteReader& in, PartitionInfo& partition) {
 bool is_sound(const PartitionInfo& partition) {
   if (partition.replicas.empty() || partition.founders.empty()) return false;
   if (!partition.reassignment) return true;
-  const auto& [before, target] = *partition.reassignment;
+  const auto& [before, target, mover] = *partition.reassignment;
   const auto is_replica = [&](NodeId node) { return has(partition.replicas, node); };
   return !before.empty() && !target.empty() && std::all_of(target.begin(), target.end(), is_replica) &&
          std::all_of(before.begin(), before.end(), is_replica);
@@ -114,6 +115,7 @@ Outcome read_outcome(ByteReader& in) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (has_healing_state()) return kVersionOfHealing;
   if (!quotas_.empty()) return kVersionOfQuotas;
   if (!access_keys_.empty()) return kVersionOfAccessKeys;
   if (!holds_.empty() || !deleted_groups_.empty()) return kVersionOfHolds;
@@ -132,6 +134,7 @@ Slice Cluster::snapshot() const {
 }
 
 void Cluster::write_state(ByteWriter& out) const {
+  const std::uint16_t version = needed_version();
   out.fixed(applied_.value);
   out.uuid(cluster_id_);
   out.fixed(next_log_id_.value);
@@ -145,33 +148,34 @@ void Cluster::write_state(ByteWriter& out) const {
     out.uuid(token);
     write_outcome(out, outcomes_.at(token));
   }
-  if (needed_version() < kVersionOfUsers) return;
+  if (version < kVersionOfUsers) return;
   out.fixed(static_cast<std::uint32_t>(users_.size()));
   for (const auto& [name, credentials] : users_) write_user(out, name, credentials);
   for (const auto& [id, node] : nodes_) {
     out.fixed(static_cast<std::uint8_t>(node.external.has_value()));
     if (node.external) write_endpoint(out, *node.external);
   }
-  if (needed_version() < kVersionOfAcls) return;
+  if (version < kVersionOfAcls) return;
   std::vector<Acl> acls;
   acls_.for_each([&](const Acl& acl) { acls.push_back(acl); });
   write_acls(out, acls);
-  if (needed_version() < kVersionOfLevels) return;
+  if (version < kVersionOfLevels) return;
   out.fixed(level_);
   out.fixed(static_cast<std::uint32_t>(group_configs_.size()));
   for (const auto& [group, configs] : group_configs_) {
     out.text(group);
     write_configs(out, configs);
   }
-  if (needed_version() < kVersionOfBrokerConfigs) return;
+  if (version < kVersionOfBrokerConfigs) return;
   out.fixed(static_cast<std::uint32_t>(broker_configs_.size()));
   for (const auto& [node, configs] : broker_configs_) {
     out.fixed(node.value);
     write_configs(out, configs);
   }
-  if (needed_version() >= kVersionOfHolds) write_holds(out);
-  if (needed_version() >= kVersionOfAccessKeys) write_access_keys(out);
-  if (needed_version() >= kVersionOfQuotas) write_quotas(out, quotas_);
+  if (version >= kVersionOfHolds) write_holds(out);
+  if (version >= kVersionOfAccessKeys) write_access_keys(out);
+  if (version >= kVersionOfQuotas) write_quotas(out, quotas_);
+  if (version >= kVersionOfHealing) write_healing(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -198,6 +202,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfHolds || read_holds(in)) &&
          (version < kVersionOfAccessKeys || read_access_keys(in)) &&
          (version < kVersionOfQuotas || read_stored_quotas(in)) &&
+         (version < kVersionOfHealing || read_healing(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

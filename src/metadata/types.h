@@ -58,10 +58,14 @@ struct Membership {
   friend bool operator==(const Membership&, const Membership&) = default;
 };
 
+// The owner of a reassignment. The metadata's leader owns all but the operator's. Never renumber.
+enum class Mover : std::uint8_t { kOperator = 0, kHealing = 1, kRacks = 2, kBalancing = 3 };
+
 // A reassignment that is not complete yet.
 struct Reassignment {
   Replicas before;  // what it is withdrawn to
   Replicas target;
+  Mover mover = Mover::kOperator;
   friend bool operator==(const Reassignment&, const Reassignment&) = default;
 };
 
@@ -75,6 +79,8 @@ struct PartitionInfo {
   std::uint64_t reassignments = 0;           // so many were started; the number of the newest
   Term term = {};                            // in which the newest that came true was known to be committed
   std::optional<Reassignment> reassignment = {};
+  bool is_pinned = false;         // an operator has chosen its replicas, so balancing leaves it alone
+  std::uint8_t racks_wanted = 0;  // it was in so many racks, and healing has left it in fewer; else 0
 
   const Replicas& target() const { return reassignment ? reassignment->target : replicas; }
   Replicas adding() const;    // in the target, and not there before
@@ -141,6 +147,7 @@ enum class Error : std::uint8_t {
   kNodeInUse = 19,                 // partitions have replicas on the node (42)
   kInvalidAcl = 20,                // no name, no user, too long (42)
   kNotAsExpected = 21,             // another change of a setting came first (95)
+  kOvertaken = 22,                 // the partition or a broker has changed since the move was planned (60)
 };
 const char* to_string(Error error);
 

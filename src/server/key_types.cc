@@ -30,6 +30,7 @@ Result<std::int64_t, std::string> read_number(const std::string& text, const Num
     return unexpected(
         fmt::format("must be a whole number from {} to {}, not '{}'", range.low, range.high, text));
   }
+  if (text == "0" && range.low == 0) return 0;
   // A retention of "7" must not be seven milliseconds.
   if (spelling.unit_ms == Spelling::kNeedsUnit && text.find_first_not_of("+0123456789") == text.npos)
     return unexpected(fmt::format("needs a unit, such as 12h or 7d, not '{}'", text));

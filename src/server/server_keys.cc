@@ -50,6 +50,8 @@ std::vector<ServerKey> cluster_keys() {
       number_key({{"shards"}}, {kCount, 1, 256}, KONTIKI_FIELD(shards),
                  "The threads that serve partitions. A data folder keeps its number.",
                  "one per processor and 512MiB of memory"),
+      live_key({{"heal-after", Spelling::kNeedsUnit}, {"heal.after.ms"}}, kDuration),
+      live_key({{"balance"}, {"balance.replicas"}}),
       live_key({{"move-bytes-per-second"}, {"move.bytes.per.second"}}, kSize),
       bool_key(
           {{"accept-old-copy"}}, KONTIKI_FIELD(accept_old_copy),

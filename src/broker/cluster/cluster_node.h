@@ -28,6 +28,7 @@ class Elections;
 class FolderAge;
 class LevelKeeper;
 class RollCall;
+class Silences;
 class StatusBoard;
 
 class ClusterNode : public multiraft::NodeEvents {
@@ -38,6 +39,7 @@ class ClusterNode : public multiraft::NodeEvents {
   multiraft::Node& node() { return *node_; }
   virtual Controller& controller() = 0;
   virtual RollCall& roll_call() = 0;
+  virtual Silences& silences() = 0;
   virtual Elections& elections() = 0;
   virtual FolderAge& folder_age() = 0;
   virtual DiskWatch& disk_watch() = 0;

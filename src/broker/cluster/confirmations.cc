@@ -43,6 +43,7 @@ bool Confirmations::is_needed(const metadata::CommandBody& command) {
          !std::holds_alternative<metadata::RegisterNode>(command) &&
          !std::holds_alternative<metadata::AllocateProducerIds>(command) &&
          !std::holds_alternative<metadata::FinishReassignment>(command) &&
+         !std::holds_alternative<metadata::MoveReplicas>(command) &&
          !std::holds_alternative<metadata::RaiseLevel>(command) &&
          !std::holds_alternative<metadata::HoldTopic>(command);
 }

@@ -97,6 +97,25 @@ std::vector<LiveSetting> membership_settings() {
   };
 }
 
+std::vector<LiveSetting> healing_settings() {
+  constexpr std::int64_t kYearMs = 365 * 86'400'000LL;
+  return {
+      {ranged(
+           "heal.after.ms", 0, kYearMs,
+           "Replaces the replicas and the vote of a broker that is silent for this long. 0 turns healing and balancing off."),
+       KONTIKI_FIELD(heal_after_ms)},
+      {{"balance.replicas",
+        metadata::ConfigType::kString,
+        "",
+        "Moves replicas to nearly empty brokers, and off nearly full disks: true, false or auto. auto is true in a new "
+        "cluster, and false in one that an older release founded.",
+        0,
+        0,
+        {"auto", "false", "true"}},
+       KONTIKI_FIELD(balance)},
+  };
+}
+
 std::vector<LiveSetting> make_live_settings() {
   using metadata::ConfigType;
   return {
@@ -210,6 +229,7 @@ std::span<const LiveSetting> live_settings() {
   static const std::vector<LiveSetting> kTable = [] {
     std::vector<LiveSetting> table = make_live_settings();
     std::ranges::move(membership_settings(), std::back_inserter(table));
+    std::ranges::move(healing_settings(), std::back_inserter(table));
     return table;
   }();
   return kTable;

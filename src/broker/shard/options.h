@@ -63,6 +63,12 @@ inline constexpr std::int64_t kNoThrottle = std::numeric_limits<std::int64_t>::m
 
 using GivenUsers = std::map<std::string, ScramCredentials, std::less<>>;
 
+enum class Balance : std::uint8_t {
+  kAuto,
+  kFalse,
+  kTrue
+};  // kAuto: only in a cluster that knows all its pins
+
 struct BrokerOptions {
   NodeId node_id{1};
   std::string data_dir;                    // exists and belongs to this process
@@ -99,6 +105,10 @@ struct BrokerOptions {
   // Bytes per second; Kafka's tools set them for a reassignment.
   std::int64_t leader_throttle = kNoThrottle;
   std::int64_t follower_throttle = kNoThrottle;
+
+  // Those of the metadata's leader count.
+  std::int64_t heal_after_ms = 900'000;  // 0: it moves nothing
+  Balance balance = Balance::kAuto;
 
   std::size_t metrics_topics_max = 500;
   std::size_t metrics_groups_max = 1000;
