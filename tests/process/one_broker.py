@@ -21,7 +21,7 @@ class Starting(ProcessTest):
     def test_serves_after_half_a_second_of_cpu_and_says_where(self):
         broker = self.one_broker()
         self.assertLess(broker.cpu_seconds(), START_SECONDS_MAX)  # other tests may hold up the start
-        self.assertIn(broker.kafka, broker.log_text())
+        wait_until("the log names the address", lambda: broker.kafka in broker.log_text())
 
     def test_interrupt_and_terminate_end_cleanly(self):
         broker = self.one_broker()
