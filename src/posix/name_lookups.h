@@ -1,6 +1,6 @@
 // NameLookups: resolves host names. Each name is looked up on a thread of its own, so that one
 // for which the name service takes long delays no other. A caller that asks for it meanwhile gets the same
-// answer.
+// answer. While the name service fails or is slow, callers get the last addresses that it gave for the name.
 //
 // Owned by an AsioNetwork, for the *.cc files of posix/; used from every shard. A lookup may outlive it, and
 // the loop that waits for it.
