@@ -96,8 +96,9 @@ Result<std::unique_ptr<env::Listener>, NetworkError> OptionalTlsNetwork::listen(
   const auto tell = std::make_shared<Accept>(std::move(accept));
   const std::size_t silent_max = std::clamp<std::size_t>(
       static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / kFilesPerSilent, 1, kSilentMax);
-  Accept look = [this, executors, silent, silent_max, tell](std::size_t number,
-                                                            std::unique_ptr<env::Connection> connection) {
+  const auto handshakes = HandshakeQueue::for_each(executors);
+  Accept look = [this, executors, silent, silent_max, tell, handshakes](
+                    std::size_t number, std::unique_ptr<env::Connection> connection) {
     auto& all = silent[number]->all;
     env::Executor& executor = *executors[number];
     // The oldest one is closed, so that silent connections keep no other out.
@@ -107,19 +108,21 @@ Result<std::unique_ptr<env::Listener>, NetworkError> OptionalTlsNetwork::listen(
     }
     const auto one = all.insert(all.end(), {std::move(connection)});
     one->timer = executor.schedule(kSilentUs, [kept = silent[number], one] { kept->all.erase(one); });
-    one->connection->read_exactly(kLookBytes, [this, &all, &executor, tell, one, number](auto bytes) {
-      const env::TimerId timer = one->timer;
-      std::unique_ptr<env::Connection> heard = std::move(one->connection);
-      all.erase(one);
-      executor.cancel(timer);  // last: if the listener is gone, the timer is what keeps the list
-      if (!bytes) return executor.post([heard = std::move(heard)] {});  // whose callback this is
-      if (begins_tls(bytes->bytes())) {
-        (*tell)(number, std::make_unique<TlsConnection>(std::move(heard), executor,
-                                                        context_.new_ssl(TlsContext::Side::kServer), *bytes));
-      } else {
-        (*tell)(number, std::make_unique<Resumed>(std::move(heard), *bytes));
-      }
-    });
+    one->connection->read_exactly(
+        kLookBytes, [this, &all, &executor, tell, one, number, queue = handshakes[number]](auto bytes) {
+          const env::TimerId timer = one->timer;
+          std::unique_ptr<env::Connection> heard = std::move(one->connection);
+          all.erase(one);
+          executor.cancel(timer);  // last: if the listener is gone, the timer is what keeps the list
+          if (!bytes) return executor.post([heard = std::move(heard)] {});  // whose callback this is
+          if (begins_tls(bytes->bytes())) {
+            (*tell)(number, std::make_unique<TlsConnection>(std::move(heard), executor,
+                                                            context_.new_ssl(TlsContext::Side::kServer),
+                                                            *bytes, queue));
+          } else {
+            (*tell)(number, std::make_unique<Resumed>(std::move(heard), *bytes));
+          }
+        });
   };
   return plain_.listen(address, std::move(executors), std::move(look));
 }

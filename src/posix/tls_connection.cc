@@ -116,8 +116,10 @@ std::string reason_of(const SSL* ssl) {
 }  // namespace
 
 TlsConnection::TlsConnection(std::unique_ptr<env::Connection> plain, env::Executor& executor,
-                             TlsContext::Ssl ssl, const Slice& first)
+                             TlsContext::Ssl ssl, const Slice& first,
+                             std::shared_ptr<HandshakeQueue> handshakes)
     : TlsConnection(std::move(plain), executor, std::move(ssl), std::make_unique<TlsWire>()) {
+  handshakes_ = std::move(handshakes);
   if (!first.empty()) wire_->received.push_back(first);
   BIO* bio = bio_over(*wire_);
   SSL_set_bio(ssl_.get(), bio, bio);
@@ -139,6 +141,22 @@ void TlsConnection::post(void (TlsConnection::*what)()) {
 
 bool TlsConnection::is_open() {
   if (SSL_is_init_finished(ssl_.get()) == 1) return true;
+  if (handshakes_ == nullptr || wire_->received.empty()) return shake_hands();
+  if (!std::exchange(awaits_turn_, true))
+    handshakes_->add([this, alive = std::weak_ptr(alive_)] {
+      if (!alive.expired()) take_turn();
+    });
+  return false;
+}
+
+void TlsConnection::take_turn() {
+  awaits_turn_ = false;
+  if (over_) return;
+  if (shake_hands()) write_on();
+  post(&TlsConnection::read_on);
+}
+
+bool TlsConnection::shake_hands() {
   clear_errors();
   const int returned = SSL_do_handshake(ssl_.get());
   flush();
@@ -223,7 +241,7 @@ void TlsConnection::read_on() {
     if (over_) return finish_read(unexpected(NetworkError::kClosed));
     if (read_->have == read_->size) return finish_read(Slice(read_->into));
     if ((is_open() && decrypt()) || over_) continue;
-    if (ended_) return finish_read(unexpected(NetworkError::kClosed));
+    if (ended_ && !awaits_turn_) return finish_read(unexpected(NetworkError::kClosed));
     return;
   }
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "env/network.h"
+#include "posix/handshake_queue.h"
 #include "posix/tls_context.h"
 
 #include <cstddef>
@@ -18,9 +19,9 @@ struct TlsWire;  // what OpenSSL reads from, and writes to
 
 class TlsConnection : public env::Connection {
  public:
-  // `first`: bytes of the stream that have been read already.
+  // `first`: bytes of the stream that have been read already. `handshakes`: null if the handshake need not queue.
   TlsConnection(std::unique_ptr<env::Connection> plain, env::Executor& executor, TlsContext::Ssl ssl,
-                const Slice& first = {});
+                const Slice& first = {}, std::shared_ptr<HandshakeQueue> handshakes = nullptr);
   ~TlsConnection() override;
 
   void read_exactly(std::size_t size, ReadDone done) override { read(size, true, std::move(done)); }
@@ -64,6 +65,8 @@ class TlsConnection : public env::Connection {
   std::size_t write_record();
   // Whether both sides have agreed on their keys; goes on with that if not.
   bool is_open();
+  bool shake_hands();
+  void take_turn();
   // After a call of OpenSSL that did not do what it should: it needs more bytes, or this is the end.
   void needs_more(int returned);
   void ask_for_more();
@@ -76,6 +79,8 @@ class TlsConnection : public env::Connection {
   std::unique_ptr<env::Connection> plain_;
   std::unique_ptr<TlsWire> wire_;  // outlives ssl_
   TlsContext::Ssl ssl_;
+  std::shared_ptr<HandshakeQueue> handshakes_;
+  bool awaits_turn_ = false;
   bool asking_ = false;            // for more bytes
   bool over_ = false;              // closed here, or failed
   bool ended_ = false;             // nothing more comes in; what is queued may still go out

@@ -8,10 +8,12 @@ namespace kontiki::posix {
 
 Result<std::unique_ptr<env::Listener>, env::NetworkError> TlsNetwork::listen(
     const env::Address& address, std::vector<env::Executor*> executors, Accept accept) {
-  Accept encrypted = [this, executors, accept = std::move(accept)](
-                         std::size_t number, std::unique_ptr<env::Connection> connection) {
+  Accept encrypted = [this, executors, handshakes = HandshakeQueue::for_each(executors),
+                      accept = std::move(accept)](std::size_t number,
+                                                  std::unique_ptr<env::Connection> connection) {
     accept(number, std::make_unique<TlsConnection>(std::move(connection), *executors[number],
-                                                   context_.new_ssl(TlsContext::Side::kServer)));
+                                                   context_.new_ssl(TlsContext::Side::kServer), Slice(),
+                                                   handshakes[number]));
   };
   return plain_.listen(address, std::move(executors), std::move(encrypted));
 }
