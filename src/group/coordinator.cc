@@ -32,11 +32,12 @@ void Coordinator::become_leader(Term term, std::int64_t now_ms) {
 
 void Coordinator::start_serving(std::int64_t now_ms) {
   serving_ = true;
-  next_expiry_ms_ = now_ms + config_.retention_check_interval_ms;
+  // The time of the next look for expired offsets outlasts a lead.
+  next_expiry_ms_ =
+      std::min(std::max(next_expiry_ms_, now_ms + 1), now_ms + config_.retention_check_interval_ms);
   for (const auto& [name, group] : groups_.all()) {
     if (group.state == State::kEmpty) continue;
     LiveGroup& live = live_.emplace(name, LiveGroup::of(group)).first->second;
-    // Nobody is blamed for the time in which there was no coordinator.
     const bool is_assigned = group.state == State::kStable;
     for (auto& [id, member] : live.members) {
       member.touch(now_ms);
@@ -48,6 +49,7 @@ void Coordinator::start_serving(std::int64_t now_ms) {
         consumer.revoke_by_ms = now_ms + consumer.consumer.rebalance_timeout_ms;
     }
     if (!is_assigned) live.sync_deadline_ms = now_ms + live.rebalance_timeout_ms();
+    earlier_.resume(name, live, now_ms);
     if (group.state == State::kPreparingRebalance) prepare_rebalance(name, live, now_ms);
     settle(name);
   }
@@ -62,6 +64,8 @@ std::int64_t Coordinator::session_ms(const std::string& name, const LiveGroup& g
 
 void Coordinator::step_down() {
   constexpr Error kError = Error::kNotCoordinator;
+  if (serving_) earlier_.clear();
+  for (const auto& [name, group] : live_) earlier_.note(name, group);
   for (InFlight& command : in_flight_)
     for (Answer& answer : command.answers) {
       std::visit([&](auto& body) { body = refused(body, kError); }, answer.body);
@@ -77,7 +81,6 @@ void Coordinator::step_down() {
   live_.clear();
   live_bytes_ = 0;
   timers_.clear();
-  next_expiry_ms_ = kNever;
   leader_term_.reset();
   serving_ = false;
 }
@@ -195,6 +198,7 @@ void Coordinator::settle(const std::string& name) {
 // ---- time -----------------------------------------------------------------------------------------------
 
 std::int64_t Coordinator::next_deadline_ms() const {
+  if (!serving_) return kNever;
   return timers_.empty() ? next_expiry_ms_ : std::min(next_expiry_ms_, timers_.begin()->first);
 }
 

@@ -25,6 +25,7 @@
 #include "base/settled_clock.h"
 #include "group/assignor.h"
 #include "group/command.h"
+#include "group/earlier_deadlines.h"
 #include "group/groups.h"
 #include "group/live_group.h"
 #include "group/requests.h"
@@ -220,13 +221,14 @@ class Coordinator {
 
   WallAhead wall_ahead_;
   Term newest_term_;  // that was led
+  EarlierDeadlines earlier_;
+  std::int64_t next_expiry_ms_ = kNever;
   // The rest is empty while not serving.
   std::optional<Term> leader_term_;
   bool serving_ = false;
   Live live_;                   // groups with members, promises or commands on their way
   std::size_t live_bytes_ = 0;  // of them, as of the last settle()
   std::set<std::pair<std::int64_t, std::string>> timers_;  // (wake_ms, group)
-  std::int64_t next_expiry_ms_ = kNever;
   std::deque<InFlight>
       in_flight_;  // proposed or to be, in the order of the log; bounded by check_capacity() and the groups
   std::size_t in_flight_bytes_ = 0;                           // of their payloads

@@ -25,6 +25,7 @@ struct LiveMember {
   bool is_new = false;               // has not been in a generation yet
   bool owes_sync = false;            // of this generation
   std::int64_t expires_ms = kNever;
+  std::int64_t inherited_ms = -1;  // expires_ms at the start of this lead
 
   // Whoever waits for us is alive; but a newcomer's connection is not trusted for ever.
   std::int64_t deadline_ms() const { return sync || (join && !is_new) ? kNever : expires_ms; }
@@ -37,6 +38,7 @@ struct LiveConsumer {
   // By then it must have given up what it was told to. A classic member must have sent the JoinGroup or the
   // SyncGroup that is due.
   std::int64_t revoke_by_ms = kNever;
+  std::int64_t inherited_ms = -1;  // expires_ms at the start of this lead
 };
 
 struct LiveGroup {

@@ -50,6 +50,7 @@ void Coordinator::prepare_rebalance(const std::string& name, LiveGroup& group, s
     group.initial_left_ms = std::max<std::int64_t>(all_ms - wait_ms, 0);
   }
   group.join_deadline_ms = now_ms + wait_ms;
+  earlier_.resume_join(name, group, now_ms);
   if (group.is_initial && wait_ms <= 0)
     complete_join(name, group, now_ms);
   else

@@ -25,13 +25,23 @@ void Coordinator::become_leader(Term term, std::int64_t now_ms) {
 
 void Coordinator::start_serving(std::int64_t now_ms) {
   serving_ = true;
-  next_expiry_ms_ = now_ms + config_.expiry_interval_ms;
+  // The time of the next look for expired ids outlasts a lead.
+  next_expiry_ms_ =
+      std::min(std::max(next_expiry_ms_, now_ms + kNextExpiriesMs), now_ms + config_.expiry_interval_ms);
   for (const auto& [id, known] : transactions_.all()) {
     if (known.state != State::kOngoing && !is_decided(known.state)) continue;
     Live& live = live_[id];
-    if (is_reservation(known)) live.dormant = Dormant{without_reservation(known, true), now_ms};
+    if (is_reservation(known))
+      live.dormant = Dormant{without_reservation(known, true), now_ms};
+    else if (known.state == State::kOngoing)
+      live.abort_ms = inherited_abort_ms(known, now_ms);
     go_on(id, now_ms);
   }
+}
+
+// The timeout counts from the beginning in the log. A wrong clock there gives one more timeout at most.
+std::int64_t Coordinator::inherited_abort_ms(const Transaction& known, std::int64_t now_ms) const {
+  return std::min(known.begin_ms - wall_ahead_.dating_ms, now_ms) + known.timeout_ms;
 }
 
 void Coordinator::step_down() {
@@ -46,7 +56,6 @@ void Coordinator::step_down() {
   proposals_.clear();
   tellings_.clear();
   inquiries_.clear();
-  next_expiry_ms_ = kNever;
   leader_term_.reset();
   serving_ = false;
 }
@@ -108,7 +117,7 @@ void Coordinator::go_on(const std::string& id, std::int64_t now_ms) {
   settle(at);
 }
 
-// Does what the state demands without a request. A transaction's time counts from when this leader can serve it.
+// Does what the state demands without a request.
 void Coordinator::carry_on(const std::string& id, Live& live, const Transaction& known, std::int64_t now_ms) {
   if (auto ending = ending_of(known); ending && ending->event.number > live.ended_number) {
     live.ended_number = ending->event.number;
@@ -265,6 +274,7 @@ void Coordinator::told(const Telling& telling, bool all, std::int64_t now_ms) {
 // ---- time -----------------------------------------------------------------------------------------------
 
 std::int64_t Coordinator::next_deadline_ms() const {
+  if (!serving_) return kNever;
   return timers_.empty() ? next_expiry_ms_ : std::min(next_expiry_ms_, timers_.begin()->first);
 }
 

@@ -138,6 +138,7 @@ class Coordinator {
   using AllLive = std::map<std::string, Live, std::less<>>;
 
   void start_serving(std::int64_t now_ms);
+  std::int64_t inherited_abort_ms(const Transaction& known, std::int64_t now_ms) const;
   // The next step of an id, if none is under way; and after each change of what is live.
   void go_on(const std::string& id, std::int64_t now_ms);
   void settle(AllLive::iterator at);
@@ -176,13 +177,13 @@ class Coordinator {
   const Config config_;
   WallAhead wall_ahead_;
   Term newest_term_;  // that was led
+  std::int64_t next_expiry_ms_ = kNever;
   // The rest is empty while not serving.
   std::optional<Term> leader_term_;
   bool serving_ = false;
   AllLive live_;                                           // ids with something under way, or open
   std::set<std::pair<std::int64_t, std::string>> timers_;  // (wake_ms, id)
   std::deque<std::string> in_flight_;  // ids whose commands are on their way, in the order of the log
-  std::int64_t next_expiry_ms_ = kNever;
   std::vector<Slice> proposals_;
   std::vector<Answer> answers_;
   std::vector<Telling> tellings_;

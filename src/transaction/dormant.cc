@@ -27,7 +27,7 @@ void Coordinator::watch_dormant(const std::string& id, Live& live, const Transac
   inquiries_.push_back({id, known.producer, known.number, known.participants});
 }
 
-// The transaction's time counts from when this leader began to serve.
+// The transaction's time counts from its reservation, which a leader keeps only for a prompt producer.
 void Coordinator::found_begun(const Inquiry& inquiry, std::int64_t now_ms) {
   const auto at = live_.find(inquiry.id);
   const Transaction* known = find(inquiry.id);
@@ -35,7 +35,7 @@ void Coordinator::found_begun(const Inquiry& inquiry, std::int64_t now_ms) {
   Live& live = at->second;
   if (!live.dormant || live.step != Live::Step::kIdle) return;
   if (known->producer != inquiry.producer || known->number != inquiry.number) return;
-  live.abort_ms = live.dormant->since_ms + known->timeout_ms;
+  live.abort_ms = inherited_abort_ms(*known, live.dormant->since_ms);
   live.dormant.reset();
   go_on(inquiry.id, now_ms);
 }
