@@ -5,6 +5,7 @@
 #include "broker/api/handlers.h"
 #include "broker/cluster/leader_wait.h"
 #include "broker/replicas/command_host.h"
+#include "broker/replicas/confirm_leads.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"
@@ -29,12 +30,19 @@ struct ListOffsetsLookup {
   kafka::ListOffsetsRequest::Partition want;
   kafka::ListOffsetsResponse::Partition answer;
   PartitionReader::OffsetSearch search = {};
+  bool is_confirmed = false;  // a majority has confirmed the lead since the request came
 };
 
 void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
   if (PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(lookup.log_id)) {
     lookup.answer =
         host->reader().list_offsets(lookup.want, lookup.version, lookup.isolation_level, lookup.search);
+    if (!lookup.is_confirmed && lookup.answer.error_code == kafka::ErrorCode::kNone) {
+      lookup.search = {};
+      lookup.answer = {.partition_index = lookup.want.partition_index};
+      lookup.answer.error_code =
+          lookup.version >= 5 ? kafka::ErrorCode::kOffsetNotAvailable : kafka::ErrorCode::kLeaderNotAvailable;
+    }
     return;
   }
   lookup.search = {};
@@ -102,9 +110,19 @@ void looked_up(const std::shared_ptr<ListRun>& run, std::vector<ListOffsetsLooku
   run->respond(run->response);
 }
 
+// A leader that was replaced without knowing it would tell an old end of the log.
 void ask(const std::shared_ptr<ListRun>& run, std::vector<ListOffsetsLookup> lookups) {
-  gather<ListOffsetsLookup>(run->shard, std::move(lookups), &look_up,
-                            [run](std::vector<ListOffsetsLookup> done) { looked_up(run, std::move(done)); });
+  std::vector<LogId> logs;
+  for (const ListOffsetsLookup& lookup : lookups)
+    if (!lookup.is_confirmed) logs.push_back(lookup.log_id);
+  confirm_leads(run->shard, logs, [run, asked = std::move(lookups)](const std::vector<bool>& leads) mutable {
+    std::size_t next = 0;
+    for (ListOffsetsLookup& lookup : asked)
+      if (!lookup.is_confirmed) lookup.is_confirmed = leads[next++];
+    gather<ListOffsetsLookup>(
+        run->shard, std::move(asked), &look_up,
+        [run](std::vector<ListOffsetsLookup> done) { looked_up(run, std::move(done)); });
+  });
 }
 
 }  // namespace
