@@ -118,7 +118,8 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
   if (!identity) return unexpected(Problem{identity.error().reason, identity.error().message});
   identity_ = *identity;
   folder_age_.open(identity_.incarnation);
-  options_.node.known_time_ms = read_known_time(disk_, options_.data_dir);
+  options_.node.known_time_ms = read_known_time(disk_, options_.data_dir, kSettledTimeName);
+  clock_watch_.open();
   options_.node.incarnation = identity->incarnation;
   known_cluster_ = read_known_cluster(disk_, options_.data_dir);
   options_.node.cluster_id = known_cluster_.id;
@@ -183,6 +184,7 @@ void Broker::begin() {
                             .external = external};
   for (auto& shard : owned_shards_) shard->executor().post([&shard = *shard] { shard.begin(); });
   shards_[0]->executor().post([this, self] {
+    clock_watch_.begin();
     folder_age_.begin();
     controller_->begin(self);
   });
@@ -274,6 +276,7 @@ void Broker::collect(std::move_only_function<void(Metrics)> done) {
   const metadata::Cluster& cluster = shards_[0]->cluster();
   sum->metrics.nodes_known = cluster.nodes().size();
   sum->metrics.nodes_alive = shards_[0]->alive().size();
+  sum->metrics.clock_offset_ms = clock_watch_.offset_ms();
   sum->metrics.topics = cluster.topics().size();
   sum->metrics.partitions = cluster.partition_count();
   sum->metrics.feature_level = cluster.level();
@@ -302,6 +305,7 @@ void Broker::leadership_shared(const multiraft::Leadership& leadership) {
 }
 
 void Broker::nodes_changed() {
+  clock_watch_.nodes_changed();
   folder_age_.nodes_changed();
   controller_->nodes_changed();
   silences_.nodes_changed();

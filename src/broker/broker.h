@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "broker/cluster/clock_watch.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/disk_watch.h"
 #include "broker/cluster/elections.h"
@@ -73,6 +74,7 @@ class Broker final : public ClusterNode {
   ShardBroker& shard(std::size_t number) { return *owned_shards_[number]; }
 
   // ClusterNode
+  ClockWatch& clock_watch() override { return clock_watch_; }
   Controller& controller() override { return *controller_; }
   RollCall& roll_call() override { return roll_call_; }
   Silences& silences() override { return silences_; }
@@ -108,6 +110,7 @@ class Broker final : public ClusterNode {
   RollCall roll_call_{*this};
   Silences silences_{*this};
   Elections elections_{*this};
+  ClockWatch clock_watch_{*this};
   FolderAge folder_age_{*this};
   DiskWatch disk_watch_{*this};
   StatusBoard status_board_{*this};

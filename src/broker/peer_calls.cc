@@ -2,6 +2,7 @@
 
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
+#include "broker/cluster/clock_watch.h"
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
@@ -53,8 +54,8 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<ShareOffsetsCall>,     &answer_if_it_is<LateAcknowledgement>,
       &answer_if_it_is<MovedBatchCall>,       &answer_if_it_is<ReadRecordsCall>,
       &answer_if_it_is<HasBegunCall>,         &answer_if_it_is<AppliedCall>,
-      &answer_if_it_is<BarTopicsCall>,        &answer_if_it_is<StatusCall>,
-      &answer_if_it_is<ReplicaSizesCall>,
+      &answer_if_it_is<BarTopicsCall>,        &answer_if_it_is<ClockCall>,
+      &answer_if_it_is<StatusCall>,           &answer_if_it_is<ReplicaSizesCall>,
   };
   for (const auto answer : kCalls)
     if (answer(at, request, reply)) return;

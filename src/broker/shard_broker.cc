@@ -93,7 +93,6 @@ void ShardBroker::set_alive(std::vector<NodeId> alive) {
 void ShardBroker::begin() {
   upkeep();
   preferred_leaders_.begin();
-  due_clock().begin();
 }
 
 void ShardBroker::upkeep() {

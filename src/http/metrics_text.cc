@@ -203,6 +203,13 @@ void show_disk(Page& page, const broker::Metrics& metrics) {
              metrics.disk_floor_bytes);
 }
 
+void show_clock(Page& page, const broker::Metrics& metrics) {
+  page.gauge(
+      "kontiki_clock_offset_seconds",
+      "How far this machine's clock is ahead of the majority's time; 0 while they agree within a second.",
+      static_cast<double>(metrics.clock_offset_ms) / 1000);
+}
+
 void show_level(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_feature_level", "The feature level of the cluster.", metrics.feature_level);
   page.gauge("kontiki_feature_level_offered", "The highest feature level that this broker offers.",
@@ -383,6 +390,7 @@ std::string metrics_text(const broker::Metrics& metrics, const Vitals& vitals) {
   Page page;
   show_vitals(page, vitals);
   show_disk(page, metrics);
+  show_clock(page, metrics);
   show_cluster(page, metrics);
   show_level(page, metrics);
   show_requests(page, metrics);

@@ -35,6 +35,7 @@ inline constexpr std::uint32_t kLevelOfWorkerOutput = 7;
 inline constexpr std::uint32_t kLevelOfQueuePartitioners = 7;
 inline constexpr std::uint32_t kLevelOfTopicLinks = 7;
 inline constexpr std::uint32_t kLevelOfConfirmations = 7;
+inline constexpr std::uint32_t kLevelOfClocks = 7;
 inline constexpr std::uint32_t kLevelOfStatus = 7;
 inline constexpr std::uint32_t kLevelOfRefusedTopics = 7;
 inline constexpr std::uint32_t kLevelOfHealing = 7;  // also of balancing, pins, and drained and gone brokers

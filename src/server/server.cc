@@ -22,6 +22,7 @@
 #include "posix/spare_memory.h"
 #include "posix/workers.h"
 #include "server/audit_log.h"
+#include "server/broker_time.h"
 #include "server/local_clients.h"
 #include "server/providers.h"
 #include "server/reload.h"
@@ -223,6 +224,7 @@ class Server {
                                         {&networks_.clients(), &networks_.external_clients()});
     if (!broker) fatal(broker.error().reason, broker.error().message);
     broker_ = std::move(*broker);
+    broker_time_.follow(broker_->clock());
     if (providers_) providers_->start();
     show_pages();
     gateway_->open(*broker_);
@@ -290,7 +292,7 @@ class Server {
     options.report_keys = access_.report_keys;
     options.audit = access_.audit;
     options.run_aside = std::bind_front(&posix::Workers::add_revocable, &http_workers_);
-    gateway_.emplace(http_executor_, clock_, networks_.peers(), options, pages_.handler());
+    gateway_.emplace(http_executor_, broker_time_, networks_.peers(), options, pages_.handler());
     auto server = http::Server::start(networks_.http(), http_executor_,
                                       {.listen = config_.http,
                                        .connections_max = options.requests_max + kProbeConnections,
@@ -391,6 +393,7 @@ class Server {
   const ServerConfig& config_;
   posix::DataFolder folder_;
   posix::PosixClock clock_;
+  BrokerTime broker_time_{clock_};
   ServerNetworks networks_;
   posix::SpareMemory spare_memory_;
   posix::BatchScheduling scheduling_;

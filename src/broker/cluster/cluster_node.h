@@ -22,6 +22,7 @@
 
 namespace kontiki::broker {
 
+class ClockWatch;
 class Controller;
 class DiskWatch;
 class Elections;
@@ -34,9 +35,10 @@ class StatusBoard;
 class ClusterNode : public multiraft::NodeEvents {
  public:
   const BrokerOptions& options() const { return options_; }
-  env::Clock& clock() { return clock_; }
+  ClusterClock& clock() { return clock_; }
   env::Disk& disk() { return disk_; }  // from every shard
   multiraft::Node& node() { return *node_; }
+  virtual ClockWatch& clock_watch() = 0;
   virtual Controller& controller() = 0;
   virtual RollCall& roll_call() = 0;
   virtual Silences& silences() = 0;
@@ -80,7 +82,7 @@ class ClusterNode : public multiraft::NodeEvents {
   ClusterNode(env::Clock& clock, env::Disk& disk, BrokerOptions options);
   ~ClusterNode() override;
 
-  env::Clock& clock_;
+  ClusterClock clock_;
   env::Disk& disk_;
   BrokerOptions options_;
   Identity identity_;

@@ -1,6 +1,7 @@
 #include "broker/cluster/controller.h"
 
 #include "base/log.h"
+#include "broker/cluster/clock_watch.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/metadata_members.h"
@@ -345,10 +346,12 @@ void Controller::node_registered(const SubmitResult& result) {
   broker_.keep_number_of_seeds();
   log(LogLevel::kDebug, "Registered as node {} at {}:{}.", self.id.value, self.host, self.port);
   // The registration was appended after everything committed before this process started. Partitions take
-  // part only with a folder that has forgotten nothing.
+  // part only with a folder that has forgotten nothing, and with the majority's time.
   broker_.folder_age().check([this] {
-    may_open_ = true;
-    open_shards();
+    broker_.clock_watch().check([this] {
+      may_open_ = true;
+      open_shards();
+    });
   });
 }
 

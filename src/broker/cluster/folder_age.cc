@@ -278,7 +278,7 @@ void FolderAge::keep_time() {
   if (std::exchange(is_keeping_time_, true)) return;
   ShardContext& own = broker_.shard(0);
   const std::int64_t known_ms = own.clock().monotonic_us() / 1000 + own.wall_ahead().expiring_ms;
-  write_known_time(broker_.disk(), broker_.options().data_dir, known_ms, own.executor(),
+  write_known_time(broker_.disk(), broker_.options().data_dir, kSettledTimeName, known_ms, own.executor(),
                    [this] { is_keeping_time_ = false; });
 }
 

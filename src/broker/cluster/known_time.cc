@@ -10,15 +10,14 @@
 namespace kontiki::broker {
 namespace {
 
-constexpr const char* kClockName = "clock";
 constexpr std::uint32_t kClockMagic = 0x4b43544b;  // "KTCK"
 constexpr std::uint16_t kClockVersion = 1;
 constexpr std::size_t kClockBytes = 4 + 2 + 8 + 4;
 
 }  // namespace
 
-std::int64_t read_known_time(env::Disk& disk, const std::string& dir) {
-  const auto read = read_small_file(disk, dir, kClockName, kClockBytes);
+std::int64_t read_known_time(env::Disk& disk, const std::string& dir, const char* name) {
+  const auto read = read_small_file(disk, dir, name, kClockBytes);
   if (!read || read->size() != kClockBytes) return 0;
   ByteReader in(read->bytes());
   const bool is_known =
@@ -28,21 +27,21 @@ std::int64_t read_known_time(env::Disk& disk, const std::string& dir) {
   return is_known && is_sound ? known_ms : 0;
 }
 
-void write_known_time(env::Disk& disk, const std::string& dir, std::int64_t known_ms, env::Executor& executor,
-                      env::Task done) {
+void write_known_time(env::Disk& disk, const std::string& dir, const char* name, std::int64_t known_ms,
+                      env::Executor& executor, env::Task done) {
   ByteWriter out;
   out.fixed(kClockMagic);
   out.fixed(kClockVersion);
   out.fixed(known_ms);
   out.fixed(crc32c(out.bytes()));
-  auto written = [dir, done = std::move(done)](const env::DiskResult<void>& result) mutable {
+  auto written = [dir, name, done = std::move(done)](const env::DiskResult<void>& result) mutable {
     if (!result)
       log(LogLevel::kWarning,
-          "Cannot write {}/{}: {}. After the next start, expired records may stay some minutes longer.", dir,
-          kClockName, env::to_string(result.error()));
+          "Cannot write {}/{}: {}. After the next start, records may expire or become due some minutes late.",
+          dir, name, env::to_string(result.error()));
     done();
   };
-  replace_small_file(disk, dir, kClockName, out.take(), executor, std::move(written));
+  replace_small_file(disk, dir, name, out.take(), executor, std::move(written));
 }
 
 }  // namespace kontiki::broker

@@ -51,6 +51,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kRestartLock = 35,
   kStatus = 32,
   kReplicaSizes = 33,
+  kClock = 48,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -65,6 +65,7 @@ PartitionHost::Progress PartitionHost::try_produce(Queued& next) {
     return Progress::kHandled;
   }
   partition::Admission admission = partition_.admit(batch, shard_.dating_ms());
+  if (admission.log_append_time_ms < 0) shard_.clock().witness(admission.max_timestamp);
   if (next.is_version2 && admission.lacks_earlier &&
       admission.verdict == partition::Admission::Verdict::kAppend) {
     admission.verdict = partition::Admission::Verdict::kRefused;

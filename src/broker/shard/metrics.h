@@ -157,6 +157,7 @@ struct Metrics {
   // Of this broker's disk.
   bool is_disk_full = false;           // it takes no more messages
   std::uint64_t disk_floor_bytes = 0;  // with less that is free it does not
+  std::int64_t clock_offset_ms = 0;    // of the machine, against the majority's time
 
   Usage usage;
 

@@ -14,7 +14,7 @@ std::uint64_t seed_of(const BrokerOptions& options, std::size_t number) {
 
 }  // namespace
 
-ShardContext::ShardContext(const BrokerOptions& options, env::Clock& clock, multiraft::Node& node,
+ShardContext::ShardContext(const BrokerOptions& options, ClusterClock& clock, multiraft::Node& node,
                            std::size_t number, const std::vector<ShardContext*>& shards)
     : options_(options),
       clock_(clock),

@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "base/settled_clock.h"
 #include "broker/shard/allowance.h"
+#include "broker/shard/cluster_clock.h"
 #include "broker/shard/deadlines.h"
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
@@ -71,7 +72,7 @@ class ShardContext {
   NodeId self() const { return options_.node_id; }
   std::size_t number() const { return number_; }
   bool is_stopped() const { return stopped_; }  // then its logs may be closed
-  env::Clock& clock() { return clock_; }
+  ClusterClock& clock() { return clock_; }
   WallAhead wall_ahead() { return raft_.wall_ahead(); }
   // The wall clock's time, for the dates of what is deleted by them later.
   std::int64_t dating_ms() { return clock_.monotonic_us() / 1000 + wall_ahead().dating_ms; }
@@ -195,12 +196,12 @@ class ShardContext {
 
  protected:
   // `shards`: all of the broker's, by number; complete before anything runs.
-  ShardContext(const BrokerOptions& options, env::Clock& clock, multiraft::Node& node, std::size_t number,
+  ShardContext(const BrokerOptions& options, ClusterClock& clock, multiraft::Node& node, std::size_t number,
                const std::vector<ShardContext*>& shards);
   ~ShardContext() = default;
 
   BrokerOptions options_;
-  env::Clock& clock_;
+  ClusterClock& clock_;
   multiraft::Node& node_;
   const std::size_t number_;
   const std::vector<ShardContext*>& shards_;

@@ -1,6 +1,7 @@
 // Brokers of different versions understand each other. The hand-written encoders of level 3 wrote the bytes here.
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
+#include "broker/cluster/clock_watch.h"
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
@@ -149,6 +150,10 @@ TEST(PeerCallBytes, OfChangesToTheMetadata) {
   expect_peer_bytes(AppliedCall{Index(7)}, "011e0700000000000000", {Index(300)}, "01002c01000000000000");
   expect_peer_bytes(BarTopicsCall{{"t"}}, "011f010000000100000074", {}, "0100");
   EXPECT_FALSE(is_peer_call<BarTopicsCall>("011f010000000100000020"));
+}
+
+TEST(PeerCallBytes, OfTheQuestionForTheTime) {
+  expect_peer_bytes(ClockCall{}, "0130", {1, 2, 3}, "0100010000000000000002000000000000000300000000000000");
 }
 
 TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {

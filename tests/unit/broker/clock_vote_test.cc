@@ -1,0 +1,41 @@
+// The majority's time is found from any mix of right and wrong clocks.
+
+#include "broker/cluster/clock_vote.h"
+
+#include <gtest/gtest.h>
+
+namespace kontiki::broker {
+namespace {
+
+TEST(ClockVote, AClockNearTheMajorityCountsAsItIs) {
+  EXPECT_EQ(agreed_offset_ms({900}, {{0}, {-600'000}}, 3), 900);
+}
+
+TEST(ClockVote, AWrongClockFollowsTheMajority) {
+  EXPECT_EQ(agreed_offset_ms({-600'000}, {{0}, {20}}, 3), 0);
+  EXPECT_EQ(agreed_offset_ms({1'100}, {{0}, {20}}, 3), 20);
+  EXPECT_EQ(agreed_offset_ms({5'000}, {{5'000}, {0}, {10}, {20}}, 5), 20);
+}
+
+TEST(ClockVote, AWrongClockAtTheLimitDoesNotSwing) {
+  EXPECT_EQ(agreed_offset_ms({990, 0}, {{0}, {0}}, 3), 0);
+  EXPECT_EQ(agreed_offset_ms({400, 0}, {{0}, {0}}, 3), 400);
+}
+
+TEST(ClockVote, TwoOfFiveAreNoMajority) {
+  EXPECT_EQ(agreed_offset_ms({9'000, 0}, {{9'000, 0}}, 5), 0);
+}
+
+TEST(ClockVote, WithoutAMajorityTheEarlierResultStays) {
+  EXPECT_EQ(agreed_offset_ms({-600'000, 0}, {{0, 0}}, 3), 0);
+  EXPECT_EQ(agreed_offset_ms({-600'000}, {{0, 0}}, 3), 0) << "a broker that starts learns it";
+  EXPECT_EQ(agreed_offset_ms({-600'000}, {{0}}, 3), std::nullopt);
+}
+
+TEST(ClockVote, ALoneBrokerTakesTheEarlierOfTheTwoTimes) {
+  EXPECT_EQ(agreed_offset_ms({600'000, 0}, {}, 3), 0);
+  EXPECT_EQ(agreed_offset_ms({-600'000, 0}, {}, 3), std::nullopt);
+}
+
+}  // namespace
+}  // namespace kontiki::broker
