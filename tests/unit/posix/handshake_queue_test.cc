@@ -3,10 +3,10 @@
 #include "posix/handshake_queue.h"
 
 #include "posix/asio_executor.h"
+#include "posix/posix_clock.h"
 
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <string>
 
 namespace kontiki::posix {
@@ -14,13 +14,14 @@ namespace {
 
 TEST(HandshakeQueue, GivesTheLoopBackBetweenSlowSteps) {
   AsioExecutor executor;
+  const PosixClock clock;
   const auto queue = std::make_shared<HandshakeQueue>(executor);
   std::string order;
   executor.post([&] {
     for (const char name : std::string("abc"))
       queue->add([&, name] {
-        const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(2);
-        while (std::chrono::steady_clock::now() < until) {
+        const std::int64_t until_us = clock.monotonic_us() + 2'000;
+        while (clock.monotonic_us() < until_us) {
         }
         order += name;
         executor.post([&] { order += '.'; });
