@@ -342,11 +342,7 @@ TopicSettings topic_settings(const Configs& configs) {
   const auto share = [&](std::string_view name) { return fraction(readable(name)).value_or(0); };
   const bool deletes = readable("cleanup.policy").contains("delete");
   const std::optional<QueueRules> rules = queue_rules(configs);
-  // A new leader reads the ids of recent jobs from the log.
-  const auto kept_ms = [&](std::string_view name) -> std::int64_t {
-    const std::int64_t ms = deletes ? integer(name) : -1;
-    return ms >= 0 && rules ? std::max<std::int64_t>(ms, rules->unique_ms) : ms;
-  };
+  const auto kept_ms = [&](std::string_view name) -> std::int64_t { return deletes ? integer(name) : -1; };
   return {.retention_ms = kept_ms("retention.ms"),
           .retention_bytes = deletes ? integer("retention.bytes") : -1,
           .segment_bytes = std::max(integer("segment.bytes"), kSegmentBytesMin),

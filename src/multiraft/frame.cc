@@ -27,7 +27,9 @@ enum class Type : std::uint8_t {
   kCall,
   kAnswer,
   kSnapshotWanted,
-  kRelay
+  kRelay,
+  kHeldWanted,
+  kHeldEntries
 };
 
 // Writes a frame's meta section and collects the payload pieces that follow it.
@@ -89,6 +91,7 @@ struct FrameWriter {
     meta.fixed(f.number);
     meta.fixed(f.bytes);
     meta.fixed(f.at);
+    if (f.has_held) put(meta, f.has_held);
     payload.add(f.state);
     return Type::kSnapshotTransfer;
   }
@@ -107,6 +110,14 @@ struct FrameWriter {
     meta.fixed(f.number);
     put(meta, f.installed);
     return Type::kSnapshotDone;
+  }
+  Type operator()(const HeldWanted& f) const {
+    write_held_wanted(meta, f);
+    return Type::kHeldWanted;
+  }
+  Type operator()(const HeldEntries& f) const {
+    write_held_entries(meta, f, payload);
+    return Type::kHeldEntries;
   }
   Type operator()(const Call& f) const {
     meta.fixed(f.id);
@@ -177,6 +188,7 @@ SnapshotTransfer take_snapshot_transfer(ByteReader& in, const Slice& payload) {
   f.number = in.fixed<std::uint64_t>();
   f.bytes = in.fixed<std::uint64_t>();
   f.at = in.fixed<std::uint64_t>();
+  f.has_held = in.left() != 0 && take_bool(in);
   f.state = payload;
   return f;
 }
@@ -237,6 +249,13 @@ Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& pay
       return Answer{in.fixed<std::uint64_t>(), payload};
     case Type::kRelay:
       return take_relay_frame(in);
+    case Type::kHeldWanted:
+      return read_held_wanted(in);
+    case Type::kHeldEntries: {
+      auto held = read_held_entries(in, payload);
+      if (!held) return unexpected(FrameError::kMalformed);
+      return std::move(*held);
+    }
   }
   return unexpected(FrameError::kUnknownType);
 }

@@ -8,6 +8,7 @@
 #include "base/slice.h"
 #include "env/network.h"
 #include "model/entry.h"
+#include "multiraft/held_frames.h"
 #include "multiraft/leader_table.h"
 #include "multiraft/raft_messages.h"
 #include "raft/message.h"
@@ -67,6 +68,7 @@ struct SnapshotTransfer {
   std::uint64_t bytes = 0;   // of the whole state
   std::uint64_t at = 0;      // where in it this piece begins
   Slice state;               // the piece
+  bool has_held = false;     // the receiver fetches the held entries before it installs the snapshot
 };
 // The answer to every piece but the last.
 struct SnapshotWanted {
@@ -103,7 +105,7 @@ struct Relay {
 };
 
 using Frame = std::variant<Hello, HelloReply, Heartbeat, RaftMessages, Leaderships, SnapshotTransfer,
-                           SnapshotDone, Call, Answer, SnapshotWanted, Relay>;
+                           SnapshotDone, Call, Answer, SnapshotWanted, Relay, HeldWanted, HeldEntries>;
 
 // The frame as pieces to send, header included.
 std::vector<Slice> encode_frame(const Frame& frame);

@@ -17,14 +17,14 @@ constexpr std::size_t kReplayPerLog = 4;          // less would have busy replic
 constexpr std::size_t kSaveBytesMin = 64u << 10;  // applied since the last snapshot: less is not worth a file
 constexpr std::int64_t kCompactionPauseUs = 300'000'000;  // after one that the disk did not allow
 
-storage::Retention retention_of(const Replica& replica) {
+}  // namespace
+
+storage::Retention LogUpkeep::retention_of(const Replica& replica) {
   storage::Retention retention = replica.retention();
   retention.below = replica.state.machine.deleted_below();
   replica.state.machine.adjust(retention);
   return retention;
 }
-
-}  // namespace
 
 LogUpkeep::LogUpkeep(ShardParts& shard)
     : shard_(shard),
@@ -70,6 +70,7 @@ void LogUpkeep::visit_next_replicas() {
       ++saves;
     }
     if (retain(*replica, saves_to_cut < kUpkeepSavesMax)) ++saves_to_cut;
+    if (hold(*replica, saves_to_cut < kUpkeepSavesMax)) ++saves_to_cut;
     if (compact(*replica, completed < kUpkeepSavesMax)) ++completed;
   }
   if (upkeep_queue_.empty() && (shard_.complete || shard_.recovered.empty())) first_round_ = false;
@@ -97,6 +98,7 @@ bool LogUpkeep::save_snapshot(Replica& replica) {
     saved->state.snapshot_applied = applied;
     saved->state.is_snapshot_found = false;
     retain(*saved);
+    hold(*saved, false);
   });
   return true;
 }
@@ -135,11 +137,7 @@ bool LogUpkeep::retain(Replica& replica, bool may_save) {
   }
   const Index covered = replica.state.is_snapshot_found ? Index(0) : replica.state.snapshot_applied;
   const LogStart start = shard_.store->retain(replica.id(), retention, retention_now_ms_, covered);
-  if (start.index > replica.core().start_index()) {
-    shard_.loop.step(replica, raft::LogStartMoved{start.index, start.term});
-    replica.state.machine.log_start_moved(start);
-    shard_.rooms.log_start_moved(replica);
-  }
+  if (start.index > replica.core().start_index()) start_moved(replica);
   const bool saves = !replica.state.is_snapshot_found && wants_more(covered) && save_snapshot(replica);
   return saves || syncs;
 }

@@ -6,6 +6,8 @@
 #include "multiraft/replica.h"
 
 #include <cstdint>
+#include <deque>
+#include <optional>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
@@ -29,13 +31,23 @@ class LogUpkeep {
   void save_anew(Replica& replica, const storage::Error& error);
   // See Replica::would_free_more().
   bool would_free_more(const Replica& replica, Offset keep_from, Offset finished_below) const;
+  // See Replica::awaits_cleaning().
+  bool awaits_cleaning(const Replica& replica) const;
+  // Tells the core and the state machine where the store's log begins now.
+  void start_moved(Replica& replica);
 
  private:
+  static storage::Retention retention_of(const Replica& replica);
   // Returns false if nothing is new, or if the snapshot has to wait.
   bool save_snapshot(Replica& replica);
   bool is_snapshot_due(const Replica& replica) const;
   bool retain(Replica& replica, bool may_save = true);
   bool compact(Replica& replica, bool may_complete);
+  // log_upkeep_held.cc
+  std::optional<storage::HoldRule> hold_rule(const Replica& replica) const;
+  bool hold(Replica& replica, bool may_save);
+  void clean(Replica& replica, const storage::HoldRule& rule);
+  void cleaned(LogId id, const Result<void, storage::Error>& result);
 
   ShardParts& shard_;
   SettledClock settled_clock_;
@@ -48,6 +60,7 @@ class LogUpkeep {
   bool began_compaction_ = false;  // in this round
   // The compaction of these logs failed, and pauses until the given time.
   std::unordered_map<LogId, std::int64_t> compacted_from_us_;
+  std::deque<LogId> uncleaned_;  // their held segments wait for the store's cleaner; each is here once
 };
 
 }  // namespace kontiki::multiraft

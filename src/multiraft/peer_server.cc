@@ -318,6 +318,12 @@ bool PeerServer::handle(Incoming& from, Frame&& frame) {
   } else if (auto* wanted = std::get_if<SnapshotWanted>(&frame)) {
     Shard& shard = node_.shard(node_.shard_of(wanted->log_id));
     shard.executor().post([&shard, wanted = *wanted] { shard.parts().transfers.piece_wanted(wanted); });
+  } else if (auto* next = std::get_if<HeldWanted>(&frame)) {
+    Shard& shard = node_.shard(node_.shard_of(next->log_id));
+    shard.executor().post([&shard, wanted = *next] { shard.parts().transfers.held_wanted(wanted); });
+  } else if (auto* held = std::get_if<HeldEntries>(&frame)) {
+    Shard& shard = node_.shard(node_.shard_of(held->log_id));
+    shard.executor().post([&shard, held = std::move(*held)] { shard.parts().transfers.receive_held(held); });
   } else if (auto* done = std::get_if<SnapshotDone>(&frame)) {
     Shard& shard = node_.shard(node_.shard_of(done->log_id));
     shard.executor().post([&shard, done = *done] { shard.parts().transfers.answered(done); });

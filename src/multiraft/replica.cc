@@ -32,11 +32,29 @@ Offset Replica::next_offset() const {
 LogStart Replica::log_start() const {
   return shard_.store->start(id_);
 }
+Offset Replica::first_offset() const {
+  return shard_.store->held_start(id_).next_offset;
+}
+bool Replica::has_held() const {
+  return shard_.store->has_held(id_);
+}
 std::uint64_t Replica::size_bytes() const {
   return shard_.store->size_bytes(id_);
 }
 void Replica::set_segment_bytes(std::size_t bytes) {
   shard_.store->set_segment_bytes(id_, bytes);
+}
+
+void Replica::set_retention(const storage::Retention& retention) {
+  const bool is_lowered = storage::is_lower_limit(retention.bytes, state.retention_bytes) ||
+                          storage::is_lower_limit(retention.time_ms, state.retention_ms);
+  if (is_lowered && state.retention_bytes != ReplicaState::kNoRetentionYet) give_back_soon();
+  state.retention_bytes = retention.bytes;
+  state.retention_ms = retention.time_ms;
+}
+
+void Replica::give_back_soon() {
+  shard_.store->give_back_soon(id_);
 }
 
 bool Replica::is_busy(Urgency urgency) const {
@@ -93,6 +111,16 @@ Result<T, storage::Error> Replica::noticed(Result<T, storage::Error> read) {
 Result<std::vector<Entry>, storage::Error> Replica::read_from_offset(Offset from, std::size_t bytes_max,
                                                                      storage::Wait wait) {
   return noticed(shard_.store->read_from_offset(id_, from, state.applied, bytes_max, wait));
+}
+
+Result<storage::HeldRecords, storage::Error> Replica::read_held_records(Offset from, std::size_t bytes_max,
+                                                                        storage::Wait wait) {
+  return noticed(shard_.store->read_held_records(id_, from, bytes_max, wait));
+}
+
+Result<storage::HeldPiece, storage::Error> Replica::read_held(Index first, Index last, std::size_t bytes_max,
+                                                              storage::Wait wait) {
+  return noticed(shard_.store->read_held(id_, first, last, bytes_max, wait));
 }
 
 void Replica::load(const storage::Piece& piece, env::Task done, const std::shared_ptr<storage::Pins>& pins) {
@@ -171,6 +199,10 @@ bool Replica::finds_room(DiskRoom least) {
 
 bool Replica::is_short_of_room() const {
   return shard_.rooms.is_any_short(*this);
+}
+
+bool Replica::awaits_cleaning() const {
+  return shard_.upkeep.awaits_cleaning(*this);
 }
 
 bool Replica::would_free_more(Offset keep_from, Offset finished_below) const {

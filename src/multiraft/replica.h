@@ -11,6 +11,7 @@
 #include "raft/core.h"
 #include "storage/store.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -63,6 +64,9 @@ class Replica {
   // Log end offset, uncommitted entries included: the base offset of the next kData proposal.
   Offset next_offset() const;
   LogStart log_start() const;
+  // The first offset that can be read. Below log_start() it is that of a held segment.
+  Offset first_offset() const;
+  bool has_held() const;
 
   // Appends all proposals, in order, as consecutive entries, or none. The value is the entry index of the
   // first; the proposal is committed when an entry with this index AND the term at the time of the call is
@@ -83,11 +87,19 @@ class Replica {
   // Whether retention or compaction would take more if the state machine needed only the records from `keep_from`
   // on, and had finished those below `finished_below`.
   bool would_free_more(Offset keep_from, Offset finished_below) const;
+  // The disk is down to its reserve, and this log's commands are about to be freed. Commands that can wait should,
+  // until the machine is told that the log's start has moved.
+  bool awaits_cleaning() const;
 
   // Reads committed, applied data: batches from the one holding `from` on, at most `bytes_max` of payload but
   // at least one batch if there is one below the applied index. Wait::kNo: see storage::Store.
   Result<std::vector<Entry>, storage::Error> read_from_offset(Offset from, std::size_t bytes_max,
                                                               storage::Wait wait = storage::Wait::kForDevice);
+  // The same below log_start(); and committed entries by index, wherever they stand. See storage::Store.
+  Result<storage::HeldRecords, storage::Error> read_held_records(
+      Offset from, std::size_t bytes_max, storage::Wait wait = storage::Wait::kForDevice);
+  Result<storage::HeldPiece, storage::Error> read_held(Index first, Index last, std::size_t bytes_max,
+                                                       storage::Wait wait = storage::Wait::kForDevice);
   // Brings what a read did not find in memory there; `done` runs on the shard's executor. See storage::Store.
   void load(const storage::Piece& piece, env::Task done,
             const std::shared_ptr<storage::Pins>& pins = nullptr);
@@ -121,12 +133,11 @@ class Replica {
   // Starts an election now instead of after a timeout; for the preferred leader of a new log.
   void campaign();
   void set_segment_bytes(std::size_t bytes);
-  void set_retention(const storage::Retention& retention) {
-    state.retention_bytes = retention.bytes;
-    state.retention_ms = retention.time_ms;
-  }
+  void set_retention(const storage::Retention& retention);
+  // A setting of the machine's own retention was lowered; see storage::Store.
+  void give_back_soon();
   storage::Retention retention() const {
-    return {.bytes = state.retention_bytes, .time_ms = state.retention_ms};
+    return {.bytes = std::max<std::int64_t>(state.retention_bytes, -1), .time_ms = state.retention_ms};
   }
 
   // ---- for the parts of the shard

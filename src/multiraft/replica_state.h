@@ -7,6 +7,7 @@
 #include "raft/core.h"
 
 #include <cstdint>
+#include <limits>
 #include <variant>
 
 namespace kontiki::multiraft {
@@ -30,7 +31,8 @@ struct ReplicaState {
   std::size_t proposed_bytes = 0;
 
   // LogUpkeep and SnapshotTransfers
-  std::int64_t retention_bytes = -1;
+  static constexpr std::int64_t kNoRetentionYet = std::numeric_limits<std::int64_t>::min();
+  std::int64_t retention_bytes = kNoRetentionYet;
   std::int64_t retention_ms = -1;
   std::size_t bytes_since_snapshot = 0;
   Index snapshot_applied{};     // a snapshot stands for the log up to here

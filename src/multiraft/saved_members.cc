@@ -93,7 +93,7 @@ Slice state_to_save(const Replica& replica, const Slice& state, Index applied) {
 Slice state_to_install(const Replica& replica, const SnapshotTransfer& snapshot, const Slice& state) {
   SavedState saved{{}, state};
   for (const auto& [index, configuration] : replica.core().configurations())
-    if (index < snapshot.start.index) saved.configurations.emplace_back(index, configuration);
+    if (index <= replica.core().commit()) saved.configurations.emplace_back(index, configuration);
   saved.configurations.emplace_back(snapshot.start.index, snapshot.configuration);
   return encode_saved_state(saved);
 }

@@ -140,7 +140,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
   replica->state.applied = applied;
   replica->state.snapshot_applied = covered;
   replica->state.is_snapshot_found = covered > Index(0);
-  if (restored.start > Index(0)) machine.log_start_moved(parts_->store->start(id));
+  if (restored.start > Index(0)) machine.log_start_moved(parts_->store->held_start(id));
   if (restored.commit > applied) {
     replica->state.notices.push_back(raft::CommitRange{applied, restored.commit});
     parts_->applier.notify(*replica);

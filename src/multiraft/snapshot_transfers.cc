@@ -12,8 +12,6 @@
 namespace kontiki::multiraft {
 namespace {
 
-constexpr std::int64_t kPiecesUs = 10'000'000;  // for the next piece of a state, or for who wants it
-
 // Of the same state, from where the last one ended.
 bool follows(const std::vector<SnapshotTransfer>& pieces, const SnapshotTransfer& next) {
   if (pieces.empty()) return next.at == 0 && next.state.size() < next.bytes;
@@ -35,6 +33,7 @@ SnapshotTransfer joined(const std::vector<SnapshotTransfer>& pieces) {
 }  // namespace
 
 void SnapshotTransfers::expire(std::int64_t now_us) {
+  resume_fetches();
   std::erase_if(received_snapshots_, [&](const auto& entry) { return entry.second.until_us <= now_us; });
   std::erase_if(sent_snapshots_, [&](const auto& entry) {
     if (entry.second.until_us > now_us) return false;
@@ -83,6 +82,7 @@ void SnapshotTransfers::send(Replica& replica, NodeId to) {
   transfer.number = ++last_snapshot_;
   transfer.bytes = saved->state.size();
   transfer.state = std::move(saved->state);
+  transfer.has_held = shard_.store->has_held(replica.id());
   CHECK(transfer.applied >= transfer.start.index, "retention went past the newest snapshot");
   log(LogLevel::kInfo, "{}: sending a snapshot at {} to node {}", replica.state.machine.log_name(),
       transfer.applied.value, peer->broker.value);
@@ -176,10 +176,12 @@ void SnapshotTransfers::installed(const SnapshotTransfer& snapshot) {
   if (snapshot.applied > replica->state.applied)
     CHECK(replica->state.machine.restore(snapshot.state), "it was tried before it was saved");
   replica->state.applied = std::max(replica->state.applied, snapshot.applied);
-  shard_.store->reset(snapshot.log_id, snapshot.start);
+  if (snapshot.has_held && begin_fetch(*replica, snapshot)) return;
+  fetches_.erase(snapshot.log_id);
+  shard_.store->reset(snapshot.log_id, snapshot.start, snapshot.has_held);
   shard_.loop.step(
       *replica, raft::SnapshotInstalled{snapshot.start.index, snapshot.start.term, snapshot.configuration});
-  replica->state.machine.log_start_moved(snapshot.start);
+  replica->state.machine.log_start_moved(shard_.store->held_start(snapshot.log_id));
   shard_.loop.after_persist(
       {snapshot.log_id,
        0,

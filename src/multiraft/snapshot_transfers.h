@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <unordered_map>
 #include <vector>
 
@@ -19,6 +20,7 @@ class SnapshotTransfers {
   // The leader's side.
   void send(Replica& replica, NodeId to);
   void piece_wanted(const SnapshotWanted& wanted);
+  void held_wanted(const HeldWanted& wanted, int loads = 0);
   void answered(const SnapshotDone& done);
   void cancel(LogId id, NodeId to) { sent_snapshots_.erase({id, to}); }
   void cancel_all(NodeId to) {
@@ -27,11 +29,15 @@ class SnapshotTransfers {
 
   // The member's side.
   void receive(SnapshotTransfer piece);
+  void receive_held(const HeldEntries& held);
 
   // Drops the transfers whose other side has been silent for long.
   void expire(std::int64_t now_us);
 
  private:
+  static constexpr std::int64_t kPiecesUs =
+      10'000'000;  // for the next piece, or for the member that wants it
+
   struct Sent {
     SnapshotTransfer whole;  // without the state, if one piece was enough
     std::int64_t until_us = 0;
@@ -40,6 +46,17 @@ class SnapshotTransfers {
     std::vector<SnapshotTransfer> pieces;
     std::int64_t until_us = 0;
   };
+  // A snapshot whose state is saved, and whose held entries are on their way.
+  struct Fetch {
+    SnapshotTransfer offer;  // without the state
+    bool is_paused = false;  // no question is open, so the next upkeep tries again
+  };
+  // snapshot_transfers_held.cc
+  bool begin_fetch(Replica& replica, const SnapshotTransfer& snapshot);
+  Replica* fetching_replica(LogId id);
+  void fetch_next(LogId id);
+  void resume_fetches();
+
   void send_later(Replica& replica, NodeId to);
   void send_piece(const Replica& replica, const SnapshotTransfer& whole, std::uint64_t at);
   void install(Replica& replica, const SnapshotTransfer& snapshot);
@@ -50,7 +67,9 @@ class SnapshotTransfers {
   ShardParts& shard_;
   std::map<std::pair<LogId, NodeId>, Sent> sent_snapshots_;  // by log and receiver
   std::unordered_map<LogId, Received> received_snapshots_;
+  std::map<LogId, Fetch> fetches_;
   std::uint64_t last_snapshot_ = 0;  // number of the last offer
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace kontiki::multiraft

@@ -50,6 +50,8 @@ class StateMachine {
   virtual Offset deleted_below() const { return Offset(0); }
   // Sets which records that state still needs, and which it has finished.
   virtual void adjust(storage::Retention& /*retention*/) const {}
+  // None: the log's start never passes an entry that the state needs, and the log has no held segments.
+  virtual std::optional<storage::Holding> holding() const { return std::nullopt; }
   // None: never. Payloads may only change in what the state does not depend on.
   virtual std::optional<CompactionRule> compaction_rule() const { return std::nullopt; }
   // What the log is compacted by, once it is due.
@@ -59,7 +61,8 @@ class StateMachine {
   // Its log grows with what clients store. Others are small, and are written to also when the disk is nearly
   // full.
   virtual bool holds_messages() const { return false; }
-  // The log's start moved (retention, or a snapshot was installed): earlier offsets are gone.
+  // The log's start moved (retention, or a snapshot was installed): earlier offsets are gone. With held segments,
+  // `start` is the place before the first of them.
   virtual void log_start_moved(const LogStart& start) = 0;
 };
 

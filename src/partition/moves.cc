@@ -3,6 +3,7 @@
 #include "base/check.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace kontiki::partition {
 namespace {
@@ -12,9 +13,20 @@ constexpr int kSequenceBits = 31;
 constexpr int kEpochBits = 15;
 constexpr std::int32_t kFreesRoomEpoch = -2;
 
+constexpr std::int64_t kBlockOffsets = 64;
+
 Offset block_of(Offset offset) {
-  constexpr std::int64_t kBlockOffsets = 64;
   return offset - offset.value % kBlockOffsets;
+}
+
+// The bits of the block's offsets below `end`.
+std::uint64_t block_bits_below(Offset block, Offset end) {
+  if (end - block >= kBlockOffsets) return ~std::uint64_t{0};
+  return end <= block ? 0 : (std::uint64_t{1} << (end - block)) - 1;
+}
+
+std::uint64_t block_bit_of(Offset offset) {
+  return std::uint64_t{1} << (static_cast<std::uint64_t>(offset.value) % kBlockOffsets);
 }
 
 }  // namespace
@@ -54,6 +66,13 @@ Offset Moves::needed_from() const {
 Offset Moves::next_waiting(Offset from) const {
   const auto block = blocks_.lower_bound(block_of(from));
   return std::max(from, block == blocks_.end() ? scheduled_end_ : block->first);
+}
+
+std::int64_t Moves::waiting_in(Offset from, Offset to) const {
+  std::int64_t count = 0;
+  for (auto at = blocks_.lower_bound(block_of(from)); at != blocks_.end() && at->first < to; ++at)
+    count += std::popcount(at->second & block_bits_below(at->first, to) & ~block_bits_below(at->first, from));
+  return count;
 }
 
 std::optional<std::uint32_t> Moves::cancelled_by(std::int64_t token) const {
@@ -99,14 +118,14 @@ std::uint64_t Moves::newest_from(ProducerId source) const {
 }
 
 void Moves::insert(const WaitingRecord& record) {
-  if (waiting_.insert(record)) ++blocks_[block_of(record.offset)];
+  if (waiting_.insert(record)) blocks_[block_of(record.offset)] |= block_bit_of(record.offset);
 }
 
 void Moves::erase(const std::vector<WaitingRecord>& records) {
   for (const WaitingRecord& record : records) {
     if (!waiting_.erase(record)) continue;
     const auto block = blocks_.find(block_of(record.offset));
-    if (--block->second == 0) blocks_.erase(block);
+    if (block != blocks_.end() && (block->second &= ~block_bit_of(record.offset)) == 0) blocks_.erase(block);
   }
 }
 

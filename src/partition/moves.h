@@ -38,6 +38,7 @@ class Moves {
   Offset needed_from() const;
   // No record waits from `from` up to the result, which is scheduled_end() at most, unless `from` lies beyond.
   Offset next_waiting(Offset from) const;
+  std::int64_t waiting_in(Offset from, Offset to) const;  // of the offsets [from, to)
   // How many records the request with this token has cancelled; none if it is not known.
   std::optional<std::uint32_t> cancelled_by(std::int64_t token) const;
   void apply(const ScheduleRecords& schedule);
@@ -70,7 +71,7 @@ class Moves {
   std::vector<MovePlan> plans_;                  // Invariant: no two have the same target.
   std::map<ProducerId, std::uint64_t> arrived_;  // one for each partition that ever moved records here
   std::vector<std::pair<std::int64_t, std::uint32_t>> cancelled_;  // tokens and counts, oldest first
-  std::map<Offset, std::uint32_t> blocks_;  // Derived: how many records wait in each block of offsets.
+  std::map<Offset, std::uint64_t> blocks_;  // Derived: a bit for each waiting record, in blocks of offsets.
 };
 
 }  // namespace kontiki::partition

@@ -28,6 +28,8 @@ class Groups {
   // How much of limits::kShareRangesMax is taken. A group counts as well, and long names and reasons as several.
   std::size_t ranges() const { return ranges_; }
   std::int64_t archiving_records() const { return archiving_; }
+  // How many commands among these entries have to stay in the log.
+  std::int64_t live_pages_in(Index /*first*/, Index /*last*/) const { return 0; }
   bool has_reasons() const;  // of workers
   // How many more ranges the group may make by acquiring records; 0 or less: none. A group may have as many
   // as are left for all groups, so the back-offs of one group leave room for the others.

@@ -68,6 +68,15 @@ Part Window::part_from(Offset offset) const {
   return {.first = offset, .last = range.last, .state = range.state, .deliveries = range.deliveries};
 }
 
+std::int64_t Window::unfinished_in(Offset from, Offset to) const {
+  from = std::max(from, start_);
+  std::int64_t unfinished = std::max<std::int64_t>(to - from, 0);
+  for (auto at = find(from); at != ranges_.end() && at->first < to && from < to; ++at)
+    if (at->second.state == State::kFinished)
+      unfinished -= std::min(at->second.last + 1, to) - std::max(at->first, from);
+  return unfinished;
+}
+
 Window::Ranges::const_iterator Window::next_available(Offset from) const {
   const auto here = find(from);
   if (here != ranges_.end() && here->second.state == State::kAvailable) return here;

@@ -106,6 +106,7 @@ class Window {
   Ranges::const_iterator find(Offset offset) const;
   // The offsets from this one on that are in its state. Those beyond the window are available.
   Part part_from(Offset offset) const;
+  std::int64_t unfinished_in(Offset from, Offset to) const;  // of the offsets [from, to)
   // The first available range that does not end before `from`; end() of ranges() if there is none.
   Ranges::const_iterator next_available(Offset from) const;
   const Held* held_by(std::string_view member) const;                             // null if nothing

@@ -289,7 +289,11 @@ void Compactor::put_in_place() {
   if (segment != log->segments.end()) {  // else retention has taken it
     segments_.replace(*log, *segment, run.copy->segment, run.copy->indexer);
     run.has_cleaned |= !run.copy->was_clean && segment->is_clean();
-    kept_.release(log->id, log->whole_to());
+    // The log's start may have moved, and not be durable yet.
+    hooks_.when_durable([this, id = log->id, epoch = log->epoch, left = log->kept_ranges()] {
+      const auto it = logs_.find(id);
+      if (it != logs_.end() && it->second->epoch == epoch) kept_.release(id, left, false);
+    });
   }
   run.copy.reset();
   step();

@@ -43,6 +43,15 @@ std::string text_of(const LogStart& start) {
                      start.next_offset.value);
 }
 
+std::string text_of(const std::vector<HeldFile>& held) {
+  std::string out;
+  for (const HeldFile& file : held)
+    out += fmt::format(", holds {} to {} in {}", file.first.value, file.last.value,
+                       file.number == 0 ? file.first.value : file.number) +
+           (file.number == 0 ? ".seg" : ".held");
+  return out;
+}
+
 std::string text_of(const WalRecord& record) {
   const auto log = record.log_id.value;
   switch (record.type) {
@@ -53,10 +62,10 @@ std::string text_of(const WalRecord& record) {
     case RecordType::kState:
     case RecordType::kReset:
       return fmt::format(
-          "  {} group {} term {} voted for {} log after {} in segments up to {}, {} bytes of segment {}",
+          "  {} group {} term {} voted for {} log after {} in segments up to {}, {} bytes of segment {}{}",
           record.type == RecordType::kState ? "state" : "reset", log, record.state.hard.term.value,
           record.state.hard.voted_for.value, text_of(record.state.start), text_of(record.state.end.last),
-          record.state.end.bytes, record.state.end.first.value);
+          record.state.end.bytes, record.state.end.first.value, text_of(record.state.held));
     case RecordType::kRemove:
       return fmt::format("  remove group {}", log);
     case RecordType::kSeal:
@@ -148,6 +157,7 @@ class Dump {
       const Slice payload = rest.sub(kSegmentEntryBytes, bytes - kSegmentEntryBytes);
       if (!entry->is_kept && !is_intact(header->log_id, rest.bytes(), payload))
         return bad(at, "an entry does not match its checksum");
+      if (header->version == kHeldVersion) expected = std::max(expected, entry->header.index);
       if (entry->header.index != expected)
         return bad(at, fmt::format("entry {} belongs here", expected.value));
       line_(fmt::format("byte {}: {}", at, text_of(entry->header, entry->payload_bytes)));

@@ -112,7 +112,7 @@ void KeptFiles::settle() {
     }
     track(number, *payloads);
     const File& file = files_.at(number);
-    if (is_wasteful(file)) found_wasteful_.insert(number);
+    if (file.bytes_held > file.bytes_alive) found_wasteful_.insert(number);
     if (file.logs == 0) remove(number);
   }
 }
@@ -120,26 +120,36 @@ void KeptFiles::settle() {
 // What is dead by what is staged only may be left out: the file goes after a flush that covers all of that.
 void KeptFiles::track(std::uint64_t number, const std::vector<WalPayload>& payloads) {
   File& file = files_[number];
-  std::map<LogId, Alive> all;
+  std::map<LogId, std::vector<IndexRange>> ranges;
+  std::map<std::pair<LogId, Index>, Alive> all;  // by the log's range
   for (const auto& payload : payloads) {
-    Alive& alive = all[payload.log_id];
+    file.bytes_held += payload.bytes;
+    const auto log = logs_.find(payload.log_id);
+    if (log == logs_.end()) continue;
+    std::vector<IndexRange>& left = ranges[payload.log_id];
+    if (left.empty()) left = log->second->kept_ranges();
+    const auto range = std::ranges::lower_bound(left, payload.index, {}, &IndexRange::last);
+    if (payload.index < range->first) continue;
+    Alive& alive =
+        all.try_emplace({payload.log_id, range->first}, Alive{number, payload.index, payload.index})
+            .first->second;
+    alive.first = std::min(alive.first, payload.index);
     alive.last = std::max(alive.last, payload.index);
     alive.bytes += payload.bytes;
-    file.bytes_held += payload.bytes;
   }
-  for (auto& [id, alive] : all) {
-    const auto log = logs_.find(id);
-    if (log == logs_.end() || alive.last <= log->second->whole_to()) continue;
-    alive.file = number;
+  for (const auto& [of, alive] : all) {
     ++file.logs;
     file.bytes_alive += alive.bytes;
-    alive_[id].push_back(alive);
+    alive_[of.first].push_back(alive);
   }
 }
 
-bool KeptFiles::is_alive(LogId log_id, std::uint64_t number) const {
-  const auto of = alive_.find(log_id);
-  return of != alive_.end() && std::ranges::binary_search(of->second, number, {}, &Alive::file);
+bool KeptFiles::is_alive(const WalPayload& payload, std::uint64_t number) const {
+  const auto of = alive_.find(payload.log_id);
+  if (of == alive_.end()) return false;
+  return std::ranges::any_of(
+      std::ranges::equal_range(of->second, number, {}, &Alive::file),
+      [&](const Alive& alive) { return alive.first <= payload.index && payload.index <= alive.last; });
 }
 
 std::shared_ptr<env::File> KeptFiles::keep(std::uint64_t number, std::vector<WalPayload> payloads) {
@@ -190,6 +200,7 @@ void KeptFiles::emptied(std::uint64_t number) {
     return log != logs_.end() && log->second->read_at > number;
   };
   if (is_wasteful(file)) wasteful_.insert(number);
+  if (file.is_hurried || gives_back_) hurry(number);
   if (file.logs == 0) {
     remove(number);
   } else if (std::ranges::none_of(places_, is_read)) {
@@ -200,25 +211,62 @@ void KeptFiles::emptied(std::uint64_t number) {
 }
 
 void KeptFiles::release(LogId log_id, Index to) {
-  release_if(log_id, [to](const Alive& alive) { return alive.last <= to; });
+  release(log_id, true, [to](const Alive& alive, std::vector<Alive>& stays) {
+    if (alive.last > to) stays.push_back(alive);
+  });
+}
+
+// Without a hurry a file that is alive in part counts as before, so that it stays fit for its next use.
+void KeptFiles::release(LogId log_id, std::span<const IndexRange> left, bool hurries) {
+  release(log_id, hurries, [&](const Alive& alive, std::vector<Alive>& stays) {
+    for (auto range = std::ranges::lower_bound(left, alive.first, {}, &IndexRange::last);
+         range != left.end() && range->first <= alive.last; ++range) {
+      if (!hurries) return stays.push_back(alive);
+      const Index first = std::max(alive.first, range->first);
+      const Index last = std::min(alive.last, range->last);
+      const std::uint64_t entries = alive.last.value - alive.first.value + 1;
+      // The bytes are an estimate; the list decides which payloads stay.
+      stays.push_back({alive.file, first, last, alive.bytes * (last.value - first.value + 1) / entries});
+    }
+  });
 }
 
 void KeptFiles::release_files(LogId log_id, std::uint64_t number) {
-  release_if(log_id, [number](const Alive& alive) { return alive.file < number; });
+  release(log_id, false, [number](const Alive& alive, std::vector<Alive>& stays) {
+    if (alive.file >= number) stays.push_back(alive);
+  });
 }
 
-void KeptFiles::release_if(LogId log_id, const std::function<bool(const Alive&)>& is_gone) {
+void KeptFiles::release(LogId log_id, bool hurries, const Leave& leave) {
   const auto of = alive_.find(log_id);
   if (of == alive_.end()) return;
-  std::erase_if(of->second, [&](const Alive& alive) {
-    if (!is_gone(alive)) return false;
+  std::vector<Alive> stays;
+  for (const Alive& alive : of->second) {
+    const std::size_t had = stays.size();
+    leave(alive, stays);
+    const auto parts = std::span(stays).subspan(had);
+    if (parts.size() == 1 && parts[0].first == alive.first && parts[0].last == alive.last) continue;
     File& file = files_.at(alive.file);
     file.bytes_alive -= alive.bytes;
+    for (const Alive& part : parts) file.bytes_alive += part.bytes;
+    file.logs = file.logs - 1 + parts.size();
     if (is_wasteful(file) && !found_wasteful_.contains(alive.file)) wasteful_.insert(alive.file);
-    if (--file.logs == 0 && file.is_emptied) remove(alive.file);
-    return true;
-  });
+    if (hurries) hurry(alive.file);
+    if (file.logs == 0 && file.is_emptied) remove(alive.file);
+  }
+  of->second = std::move(stays);
   if (of->second.empty()) alive_.erase(of);
+}
+
+void KeptFiles::hurry(std::uint64_t number) {
+  File& file = files_.at(number);
+  file.is_hurried = true;
+  if (file.is_emptied) hurried_.insert(number);
+}
+
+void KeptFiles::hurry_all() {
+  for (const auto& [number, file] : files_)
+    if (file.bytes_held > file.bytes_alive) hurry(number);
 }
 
 void KeptFiles::remove(std::uint64_t number) {
@@ -232,6 +280,7 @@ void KeptFiles::remove(std::uint64_t number) {
   files_.erase(number);
   wasteful_.erase(number);
   found_wasteful_.erase(number);
+  hurried_.erase(number);
 }
 
 void KeptFiles::upkeep(bool may_hold) {
@@ -251,9 +300,11 @@ void KeptFiles::offer_unused(const std::function<bool(const std::string&)>& take
 
 // The logs of a file reach their retention one after the other. Holes would spoil the file for its next use.
 void KeptFiles::shrink_one(env::Executor& executor, env::Task done) {
-  auto& next = wasteful_.size() > wanted_ ? wasteful_ : found_wasteful_;
+  auto& next = hurries() ? hurried_ : wasteful_.size() > wanted_ ? wasteful_ : found_wasteful_;
   if (next.empty() || *is_shrinking_) return;
   const std::uint64_t number = next.extract(next.begin()).value();
+  wasteful_.erase(number);
+  found_wasteful_.erase(number);
   File& file = files_.at(number);
   file.bytes_held = file.bytes_alive;
   file.is_whole = false;  // so it never becomes the spare, which a late hole would damage
@@ -285,7 +336,7 @@ std::vector<env::ByteRange> KeptFiles::dead_ranges(std::uint64_t number,
     if (from < to) ranges.push_back({from, to - from});
   };
   for (const auto& payload : payloads) {
-    if (!is_alive(payload.log_id, number)) continue;
+    if (!is_alive(payload, number)) continue;
     add_to(payload.at);
     from = payload.at + payload.bytes;
   }

@@ -1,7 +1,7 @@
 // KeptFiles: the WAL files that stay when they are emptied, since segments point to the payloads of large
 // entries in them: so a large entry is written once. A list beside each file says which payloads of which
 // logs segments may point to. When all of these logs have removed theirs the file goes; when less than
-// half of it is alive, the rest of its space is given back. Owned by the Store, used on its shard.
+// half of it is alive, or after a deletion, the rest of its space is given back. Owned by the Store, used on its shard.
 //
 // While files are kept at a high rate, those that go are held back to be written over.
 //
@@ -23,6 +23,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -59,6 +60,12 @@ class KeptFiles {
 
   // What the log had up to entry `to` is removed, durably.
   void release(LogId log_id, Index to);
+  // All but these entries are. With `hurries`, their space goes back soon, however much else their files hold.
+  void release(LogId log_id, std::span<const IndexRange> left, bool hurries);
+  void hurry_all();  // for all that was released before
+  // Meanwhile newly kept files give back all but their payloads.
+  void set_gives_back(bool gives_back) { gives_back_ = gives_back; }
+  bool hurries() const { return !hurried_.empty(); }
   // What it had in files before `number` is.
   void release_files(LogId log_id, std::uint64_t number);
   // Gives back the space of what is not alive, of one file, off the shard. Then `done` runs. Does nothing if no file
@@ -76,23 +83,28 @@ class KeptFiles {
 
  private:
   struct File {
-    std::size_t logs = 0;  // with something alive in it
+    std::size_t logs = 0;  // the number of its Alives
     std::uint64_t bytes_alive = 0;
     std::uint64_t bytes_held = 0;  // Invariant: >= bytes_alive
     bool is_emptied = false;
+    bool is_hurried = false;
     bool is_whole = false;  // this process has written it, and has given none of its space back
   };
-  struct Alive {  // what a log has in a file
+  struct Alive {  // what a log has in a file; several if held segments leave gaps
     std::uint64_t file = 0;
+    Index first;
     Index last;
     std::uint64_t bytes = 0;
   };
-  void release_if(LogId log_id, const std::function<bool(const Alive&)>& is_gone);
+  // `leave` adds what stays of an Alive.
+  using Leave = std::function<void(const Alive&, std::vector<Alive>&)>;
+  void release(LogId log_id, bool hurries, const Leave& leave);
+  void hurry(std::uint64_t number);
   void track(std::uint64_t number, const std::vector<WalPayload>& payloads);
   static bool is_wasteful(const File& file) {
     return file.is_emptied && file.bytes_held > 2 * file.bytes_alive;
   }
-  bool is_alive(LogId log_id, std::uint64_t number) const;
+  bool is_alive(const WalPayload& payload, std::uint64_t number) const;
   void remove(std::uint64_t number);
   std::vector<env::ByteRange> dead_ranges(std::uint64_t number, const std::vector<WalPayload>& payloads,
                                           std::uint64_t file_bytes) const;
@@ -108,6 +120,8 @@ class KeptFiles {
   // Invariant: all files that are wasteful. Those of earlier processes come last: most were shrunk by them,
   // which is not known any more.
   std::set<std::uint64_t> wasteful_, found_wasteful_;
+  std::set<std::uint64_t> hurried_;  // they come first
+  bool gives_back_ = false;
   std::shared_ptr<bool> is_shrinking_ = std::make_shared<bool>(false);  // the answer may outlive this
   std::deque<std::size_t> kept_by_second_{0};            // numbers of files; the present second is the last
   std::size_t wanted_ = 0;                               // unused files that may wait for their next use

@@ -43,13 +43,66 @@ void Log::drop_terms(Index to) {
   std::erase_if(terms, [to](const TermSpan& span) { return span.last <= to; });
 }
 
-Index Log::whole_to() const {
+std::vector<IndexRange> Log::kept_ranges() const {
+  std::vector<IndexRange> ranges;
+  const auto add = [&](Index first, Index last) {
+    if (ranges.empty() || ranges.back().last + 1 < first) ranges.push_back({first, last});
+    ranges.back().last = last;
+  };
+  for (const Segment& segment : held->segments)
+    if (segment.number == 0 && has_kept_places(segment.version)) add(segment.first(), segment.last);
   Index to = start.index;
   for (const auto& segment : segments) {
     if (has_kept_places(segment.version)) break;
     to = segment.last;
   }
-  return to;
+  add(to + 1, Index(std::numeric_limits<std::uint64_t>::max()));
+  return ranges;
+}
+
+std::span<Segment> Log::held_below_start() {
+  Held* all = held.find();
+  if (all == nullptr) return {};
+  return {all->segments.begin(), std::ranges::upper_bound(all->segments, start.index, {}, &Segment::last)};
+}
+
+std::vector<std::reference_wrapper<Segment>> Log::readable_segments() {
+  const std::span<Segment> below = held_below_start();
+  std::vector<std::reference_wrapper<Segment>> all(below.begin(), below.end());
+  all.insert(all.end(), segments.begin(), segments.end());
+  return all;
+}
+
+Segment* Log::find_held(const HeldFile& file) {
+  Held* all = held.find();
+  if (all == nullptr) return nullptr;
+  const auto at = std::ranges::lower_bound(all->segments, file.last, {}, &Segment::last);
+  return at != all->segments.end() && at->file() == file ? &*at : nullptr;
+}
+
+std::vector<Segment> Log::take_held(const std::function<bool(const Segment&)>& goes) {
+  Held& all = held.edit();
+  std::vector<Segment> gone, left;
+  for (const Segment& segment : all.segments) (goes(segment) ? gone : left).push_back(segment);
+  for (const Segment& segment : gone) all.measures.erase(segment.first());
+  all.segments = std::move(left);
+  return gone;
+}
+
+void Log::expect_held(const std::vector<HeldFile>& files) {
+  for (const HeldFile& file : files) {
+    Segment& segment = held.edit().segments.emplace_back();
+    segment.prev.index = file.first - 1;
+    segment.last = file.last;
+    segment.number = file.number;
+    held.edit().fetched_to = file.last;
+  }
+}
+
+LogState Log::state() const {
+  LogState all{hard, start, durable};
+  for (const Segment& segment : held->segments) all.held.push_back(segment.file());
+  return all;
 }
 
 Offset Log::complete_to() const {

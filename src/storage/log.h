@@ -2,14 +2,20 @@
 // with the arithmetic of a log on it, no I/O. A quiet log costs a few hundred bytes.
 #pragma once
 
+#include "base/lazy.h"
+#include "storage/held_list.h"
 #include "storage/segment_format.h"
 #include "storage/store_types.h"
 #include "storage/tail.h"
 #include "storage/wal_format.h"
 
 #include <cstdint>
+#include <functional>
+#include <limits>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -33,13 +39,55 @@ struct Segment {
   // compacted one, kDirty if not all that its records replace was looked for.
   std::int64_t compacted_ms = 0;
   static constexpr std::int64_t kDirty = -1;
+  std::uint64_t number =
+      0;  // in the name of a held segment that was written as such; 0: its first index names it
 
   std::uint64_t size_bytes(Counted counted) const {
     return bytes - (counted == Counted::kAll ? 0 : command_bytes);
   }
   bool is_compacted() const { return version == kCompactedVersion; }
   bool is_clean() const { return is_compacted() && compacted_ms != kDirty; }
+  bool has_gaps() const { return version == kHeldVersion; }
+  // Requires that it has no timestamp. The offsets of a segment with gaps may rise between two commands.
+  bool has_undated_records() const {
+    return next_offset > prev.next_offset && !(has_gaps() && command_bytes + kSegmentHeaderBytes >= bytes);
+  }
+  bool may_have_aborts() const {
+    return next_offset > prev.next_offset && (compacted_ms == kDirty || !(is_compacted() || has_gaps()));
+  }
   Index first() const { return prev.index + 1; }
+  HeldFile file() const { return {first(), last, number}; }
+};
+
+// What the last reading of a held segment has found.
+struct HeldMeasure {
+  std::optional<std::uint64_t> live_bytes = {};  // none: it was not read since the start
+  bool is_wasteful = false;
+  bool had_expired = false;
+  std::uint64_t needed = 0;      // the sieve's count at that time
+  std::uint64_t needed_min = 0;  // below this count it may be wasteful
+  // By the steady clock.
+  std::optional<std::int64_t> outdated_since_ms = {};
+  std::int64_t paused_until_ms = std::numeric_limits<std::int64_t>::min();
+  std::int64_t aborts_stay_until_ms = std::numeric_limits<std::int64_t>::min();
+};
+
+class HeldWriter;
+
+// The segments outside of the raft log: docs/design/held-segments.md.
+struct Held {
+  // Invariant: they rise without overlap. Each ends at or before the log's start, or else it begins behind it and
+  // was fetched ahead of a snapshot.
+  std::vector<Segment> segments;
+  std::map<Index, HeldMeasure> measures;  // by the first index
+  Index fetched_to;                       // the segments hold all that is needed up to here
+  std::shared_ptr<HeldWriter> fetching;   // the file that fetched entries go into; null: none
+  Index fetching_to;                      // with that file
+};
+
+struct IndexRange {
+  Index first;
+  Index last;
 };
 
 // Where the last read from a segment ended, for the next one to go on there without a look into the index.
@@ -58,6 +106,7 @@ struct Log {
   Index committed;
   std::vector<TermSpan> terms;    // of the entries after `start`
   std::vector<Segment> segments;  // oldest first; only the last one is not sealed
+  Lazy<Held> held;
   Tail tail;                      // Invariant: begins right after the segments' last entry
   std::size_t segment_bytes = 0;  // 0 = the store's default
   std::uint64_t state_file = 0;   // WAL file of its newest state
@@ -80,6 +129,7 @@ struct Log {
   Index rested;
   Index resting;
   std::optional<std::int64_t> resting_since_ms;
+  std::int64_t hurries_until_ms = std::numeric_limits<std::int64_t>::min();  // see Store::give_back_soon()
 
   LogStart segments_end() const;  // last entry in segments, or the start
   Index last() const { return tail.empty() ? segments_end().index : tail.last(); }
@@ -94,11 +144,22 @@ struct Log {
   void cut_terms(Index from);                       // forgets the terms of `from` and after
   void drop_terms(Index to);                        // forgets the terms up to `to`
   std::uint64_t size_bytes(Counted counted) const;  // of its segments and its tail
-  // Up to here nothing of the log stands in WAL files that are kept.
-  Index whole_to() const;
+  // The entries whose payloads may stand in kept WAL files, now or later; rising.
+  std::vector<IndexRange> kept_ranges() const;
+  // The start stays where it is meanwhile, since the fetched entries follow it.
+  bool is_fetching() const {
+    return held->fetching != nullptr || (!held->segments.empty() && held->segments.back().last > start.index);
+  }
+  std::span<Segment> held_below_start();
+  std::vector<std::reference_wrapper<Segment>> readable_segments();  // those, and then the log's own
+  Segment* find_held(const HeldFile& file);                          // null if it is gone
+  // Takes these out of the list. `goes` sees each held segment once, in order.
+  std::vector<Segment> take_held(const std::function<bool(const Segment&)>& goes);
+  // Before recovery has read the files.
+  void expect_held(const std::vector<HeldFile>& files);
   bool is_open() const { return !segments.empty() && !segments.back().sealed; }
   Offset complete_to() const;  // where the last complete segment ends, or the log begins
-  LogState state() const { return {hard, start, durable}; }
+  LogState state() const;
 };
 
 using LogTable = std::unordered_map<LogId, std::unique_ptr<Log>>;

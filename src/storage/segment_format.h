@@ -18,6 +18,7 @@ inline constexpr std::size_t kKeptPlaceBytes = 24;     // what stands instead of
 inline constexpr std::uint32_t kFirstKeptVersion = 3;  // version 2 has no such places
 inline constexpr std::uint32_t kCompactedVersion = 4;  // nor has this one, and it takes no more entries
 inline constexpr std::uint32_t kSegmentVersion = 5;    // several places may share one hole
+inline constexpr std::uint32_t kHeldVersion = 6;       // as 4, with gaps between the entries
 inline constexpr std::size_t kIndexHeaderBytes = 32;
 inline constexpr std::size_t kIndexEntryBytes = 48;
 
@@ -28,7 +29,7 @@ struct SegmentHeader {
   std::int64_t compacted_ms = 0;  // wall clock; see Segment
 };
 inline bool is_known_segment(std::uint32_t version) {
-  return version >= 2 && version <= kSegmentVersion;
+  return version >= 2 && version <= kHeldVersion;
 }
 inline bool has_kept_places(std::uint32_t version) {
   return version == kFirstKeptVersion || version == kSegmentVersion;

@@ -82,7 +82,7 @@ Result<Slice, Error> Segments::read_kept(const KeptPlace& place, std::size_t byt
 
 Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const How& how, Place& place,
                                    const Visitor& visit) {
-  const std::string path = path_of(log.id, segment.first());
+  const std::string path = path_of(log.id, segment);
   // What follows may be a hole, which need not be read: so it begins with little, and so after each hole.
   std::size_t wanted = std::min(how.chunk_bytes, kProbeBytes);
   std::size_t needed = kSegmentEntryBytes;
@@ -105,6 +105,8 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
       }
       const std::size_t stored = entry ? entry->stored_bytes(segment.version) : kSegmentEntryBytes;
       if (stored > segment.bytes - place.position) return unexpected(does_not_fit(path, place.position));
+      if (entry && segment.has_gaps() && entry->header.index <= segment.last)
+        place.index = std::max(place.index, entry->header.index);
       if (entry && entry->header.index != place.index) {
         return unexpected(damaged(path, place.position,
                                   fmt::format("entry {} stands where entry {} belongs",
@@ -166,7 +168,7 @@ Result<void, Error> Segments::scan_after(Log& log, Segment& segment, const Befor
 Result<std::vector<IndexEntry>, Error> Segments::read_index(const Log& log, const Segment& segment,
                                                             std::uint64_t from, std::uint64_t count,
                                                             Wait wait) {
-  const std::string path = index_path_of(log.id, segment.first());
+  const std::string path = index_path_of(log.id, segment);
   auto bytes = read_at(path, kIndexHeaderBytes + from * kIndexEntryBytes,
                        static_cast<std::size_t>(count * kIndexEntryBytes), wait);
   if (!bytes && bytes.error().piece) {  // a search goes on before it or behind it: load the whole index
@@ -199,7 +201,7 @@ Result<IndexEntry, Error> Segments::find_block(const Log& log, const Segment& se
   const auto rest = read_index(log, segment, low, high - low, wait);
   if (!rest) return unexpected(rest.error());
   if (rest->empty()) {
-    return unexpected(damaged(index_path_of(log.id, segment.first()), 0, "the index is empty"));
+    return unexpected(damaged(index_path_of(log.id, segment), 0, "the index is empty"));
   }
   IndexEntry best = rest->front();
   for (const auto& entry : *rest) {
@@ -209,7 +211,7 @@ Result<IndexEntry, Error> Segments::find_block(const Log& log, const Segment& se
 }
 
 Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, Segment& segment) {
-  const std::string path = index_path_of(log.id, segment.first());
+  const std::string path = index_path_of(log.id, segment);
   Segment fresh = segment;
   fresh.last = segment.prev.index;
   fresh.next_offset = segment.prev.next_offset;
@@ -239,7 +241,7 @@ Result<void, Error> Segments::write_new_index(LogId log_id, const Segment& segme
     const auto summary = summary_of(segment, indexer.last_term(), all);
     all.insert(all.end(), summary.begin(), summary.end());
   }
-  const std::string path = index_path_of(log_id, segment.first());
+  const std::string path = index_path_of(log_id, segment);
   files_.forget(path);
   auto opened = files_.get(path, env::OpenMode::kCreate);
   if (!opened) return unexpected(io_error("write", path, opened.error()));

@@ -80,8 +80,10 @@ Result<std::vector<Index>, Error> Segments::list_live(const Log& log) {
         remove_copy(log.id, Index(*copied));
         removed = true;
       }
+      removed |= remove_if_unlisted(log.id, log.held->segments, name);
       if (!first && !index_first) continue;
       const Index at(first ? *first : *index_first);
+      if (has_original(log.held->segments, at)) continue;
       if (at <= log.start.index || at > log.durable.last.index) {
         remove_files(log.id, at);
         removed = true;
@@ -111,6 +113,7 @@ Result<std::vector<Index>, Error> Segments::list_live(const Log& log) {
 Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& configurations) {
   const auto firsts = list_live(log);
   if (!firsts) return unexpected(firsts.error());
+  if (auto held = recover_held(log); !held) return held;
   LogStart prev = log.start;
   for (std::size_t i = 0; i < firsts->size(); ++i) {
     const std::string path = path_of(log.id, (*firsts)[i]);
@@ -119,7 +122,7 @@ Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& co
     const auto header = decode_segment_header(bytes->bytes());
     if (!header) return unexpected(damaged(path, 0, "the file header does not match its checksum"));
     if (!is_known_segment(header->version))
-      return unexpected(other_format(path, header->version, kSegmentVersion));
+      return unexpected(other_format(path, header->version, kHeldVersion));
     if (header->log_id != log.id || header->prev != prev) {
       return unexpected(damaged(
           path, 16,
@@ -149,7 +152,7 @@ Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& co
 Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Log& log, Segment& segment,
                                                                 Index last) {
   segment.sealed = true;
-  const std::string path = path_of(log.id, segment.first());
+  const std::string path = path_of(log.id, segment);
   const auto opened = files_.get(path, env::OpenMode::kRead);
   if (!opened) return unexpected(io_error("open", path, opened.error()));
   const auto size = (*opened)->size();
@@ -158,7 +161,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Log& log, 
   segment.bytes = *size;
   segment.last = last;
 
-  const std::string index_path = index_path_of(log.id, segment.first());
+  const std::string index_path = index_path_of(log.id, segment);
   const auto index = files_.get(index_path, env::OpenMode::kRead);
   const auto index_size = index ? (*index)->size() : env::DiskResult<std::uint64_t>(0);
   const auto header = read_at(index_path, 0, kIndexHeaderBytes);
@@ -198,7 +201,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Log& log, 
 }
 
 Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Log& log, Segment& segment) {
-  const std::string path = path_of(log.id, segment.first());
+  const std::string path = path_of(log.id, segment);
   const auto opened = files_.get(path, env::OpenMode::kWrite);
   if (!opened) return unexpected(io_error("open", path, opened.error()));
   const auto size = (*opened)->size();
@@ -214,7 +217,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Log& log, 
   known.last = log.durable.last.index;
   known.bytes = log.durable.bytes;
   std::vector<IndexEntry> blocks;
-  const std::string index_path = index_path_of(log.id, segment.first());
+  const std::string index_path = index_path_of(log.id, segment);
   const auto bytes = read_whole_file(disk_, index_path);
   if (bytes && is_index_header(bytes->bytes(), log.id, segment.first())) {
     for (std::size_t at = kIndexHeaderBytes; at + kIndexEntryBytes <= bytes->size(); at += kIndexEntryBytes) {

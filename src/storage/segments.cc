@@ -92,6 +92,11 @@ std::vector<IndexEntry> summary_of(const Segment& segment, Term last_term,
   return out;
 }
 
+bool has_original(std::span<const Segment> held, Index first) {
+  const auto at = std::ranges::lower_bound(held, first, {}, &Segment::last);
+  return at != held.end() && at->first() == first && at->number == 0;
+}
+
 std::string Segments::path_of(LogId log_id, Index first) const {
   return folder_of(log_id) + "/" + number_name(first.value, ".seg");
 }
@@ -102,6 +107,16 @@ std::string Segments::index_path_of(LogId log_id, Index first) const {
 
 std::string Segments::copy_path_of(LogId log_id, Index first) const {
   return folder_of(log_id) + "/" + number_name(first.value, kCopySuffix);
+}
+
+std::string Segments::path_of(LogId log_id, const Segment& segment) const {
+  if (segment.number == 0) return path_of(log_id, segment.first());
+  return folder_of(log_id) + "/" + number_name(segment.number, kHeldSuffix);
+}
+
+std::string Segments::index_path_of(LogId log_id, const Segment& segment) const {
+  if (segment.number == 0) return index_path_of(log_id, segment.first());
+  return folder_of(log_id) + "/" + number_name(segment.number, kHeldIndexSuffix);
 }
 
 std::shared_ptr<env::File> Segments::file(const std::string& path, env::OpenMode mode, Unsynced& unsynced) {
@@ -339,11 +354,19 @@ void Segments::remove_files(LogId log_id, Index first) {
   remove_copy(log_id, first);
 }
 
+void Segments::remove_files(LogId log_id, const Segment& segment) {
+  if (segment.number == 0) return remove_files(log_id, segment.first());
+  for (const auto& path : {path_of(log_id, segment), index_path_of(log_id, segment)}) {
+    files_.forget(path);
+    discarded_.take(path);
+  }
+}
+
 void Segments::remove_copy(LogId log_id, Index first) {
   discarded_.take(copy_path_of(log_id, first));
 }
 
-void Segments::remove_all_files(LogId log_id) {
+void Segments::remove_all_files(LogId log_id, std::span<const Segment> held) {
   const std::string folder = folder_of(log_id);
   const auto names = disk_.list(folder);
   if (!names) {
@@ -354,7 +377,8 @@ void Segments::remove_all_files(LogId log_id) {
     auto first = parse_number_name(name, ".seg");
     if (!first) first = parse_number_name(name, ".idx");
     if (!first) first = parse_number_name(name, kCopySuffix);
-    if (first) remove_files(log_id, Index(*first));
+    if (first && !has_original(held, Index(*first))) remove_files(log_id, Index(*first));
+    remove_if_unlisted(log_id, held, name);
   }
   require(disk_.sync_dir(folder), "sync the folder", folder);
 }

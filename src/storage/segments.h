@@ -18,6 +18,7 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,6 +51,9 @@ class Indexer {
 
 inline constexpr std::string_view kCopySuffix = ".copy";  // of a segment's copy, until it takes its place
 
+inline constexpr std::string_view kHeldSuffix = ".held";
+inline constexpr std::string_view kHeldIndexSuffix = ".hidx";
+
 class Segments {
  public:
   Segments(env::Disk& disk, FileCache& files, const KeptFiles& kept, Discarded& discarded, std::string dir,
@@ -65,6 +69,9 @@ class Segments {
   std::string path_of(LogId log_id, Index first) const;
   std::string index_path_of(LogId log_id, Index first) const;
   std::string copy_path_of(LogId log_id, Index first) const;
+  // These also know held segments.
+  std::string path_of(LogId log_id, const Segment& segment) const;
+  std::string index_path_of(LogId log_id, const Segment& segment) const;
 
   // ---- writing
   struct Moved {
@@ -85,8 +92,11 @@ class Segments {
   // Nobody reads the log's segments now: what was written and synced need not stay in memory.
   void drop_cache(const Log& log);
   void remove_files(LogId log_id, Index first);  // of one segment
+  void remove_files(LogId log_id, const Segment& segment);
   void remove_copy(LogId log_id, Index first);
-  void remove_all_files(LogId log_id);  // of all segments, durably; snapshots stay
+  // Of all segments but these, durably; snapshots stay.
+  void remove_all_files(LogId log_id, std::span<const Segment> held = {});
+  Result<void, Error> write_new_index(LogId log_id, const Segment& segment, const Indexer& indexer);
 
   // ---- reading: only what stands in segments
   struct Place {
@@ -147,13 +157,15 @@ class Segments {
                                                     Wait wait = Wait::kForDevice);
   Result<IndexEntry, Error> find_block(const Log& log, const Segment& segment, const Before& before,
                                        Wait wait);
-  Result<void, Error> write_new_index(LogId log_id, const Segment& segment, const Indexer& indexer);
   // Makes the index anew from the segment; an Error if that is damaged.
   Result<std::vector<IndexEntry>, Error> rebuild_index(const Log& log, Segment& segment);
 
   Result<std::vector<Index>, Error> list_live(const Log& log);
   Result<std::vector<IndexEntry>, Error> recover_sealed(const Log& log, Segment& segment, Index last);
   Result<std::vector<IndexEntry>, Error> recover_active(const Log& log, Segment& segment);
+  Result<void, Error> recover_held(Log& log);
+  // Removes a file with the name of a held segment that is none of these. False if it stays.
+  bool remove_if_unlisted(LogId log_id, std::span<const Segment> held, const std::string& name);
   Result<void, Error> recover_all(Log& log, std::vector<EntryHeader>& configurations);
 
   env::Disk& disk_;
@@ -166,6 +178,8 @@ class Segments {
   ReadCache read_cache_{options_};
 };
 
+// One of these held segments has the files that are named after this index.
+bool has_original(std::span<const Segment> held, Index first);
 std::vector<std::byte> encode_index_entries(const std::vector<IndexEntry>& entries);
 // What a sealed segment's index ends with.
 std::vector<IndexEntry> summary_of(const Segment& segment, Term last_term,

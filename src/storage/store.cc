@@ -14,7 +14,8 @@ namespace {
 // close() moves what would make the next start slow; a few entries stay in the WAL, or a clean stop of a
 // hundred thousand quiet logs would take minutes.
 constexpr std::size_t kCloseMovesBytesMin = 256u << 10;
-constexpr std::int64_t kShrinkUs = 100'000;        // of each upkeep; the disk has flushes to serve
+constexpr std::int64_t kShrinkUs = 100'000;  // of each upkeep; the disk has flushes to serve
+constexpr std::int64_t kHurriedShrinkUs = 900'000;
 constexpr std::int64_t kCloseMovesUs = 3'000'000;  // then the next start reads the rest from the WAL
 // Between two pieces by which the log is lengthened: what comes meanwhile waits for one of them at most.
 constexpr std::int64_t kLengthenPauseUs = 40'000;
@@ -69,6 +70,7 @@ void Store::remove(LogId log_id) {
   parts_->wal.stage_remove(log_id);
   const bool folder = it->second->folder;
   const bool doubtful = it->second->hard.doubt.open;
+  parts_->count_dropped_from_wal(it->second->tail.bytes());
   parts_->logs.erase(it);
   parts_->segments.read_cache().forget(log_id);
   parts_->after_flush([this, log_id] {
@@ -92,6 +94,9 @@ void Store::append(LogId log_id, std::span<const Entry> entries) {
   const Index first = entries.front().header.index;
   CHECK(first > to.committed && first > to.segments_end().index, "a committed entry is never cut");
   CHECK(first <= to.last() + 1, "an append must follow on the log");
+  // The log goes on by itself, so it needs no snapshot.
+  if (to.held.find() != nullptr && (to.is_fetching() || to.held->fetched_to > to.start.index))
+    parts_->drop_fetched(to, to.start.index);
   if (first <= to.last()) {
     to.tail.cut(first);
     to.cut_terms(first);
@@ -118,15 +123,18 @@ void Store::set_hard_state(LogId log_id, const HardState& state) {
   if (settled) parts_->drop_damaged(log_id);
 }
 
-void Store::reset(LogId log_id, const LogStart& start) {
+void Store::reset(LogId log_id, const LogStart& start, bool keeps_held) {
   Log& to = parts_->find(log_id);
+  CHECK(!keeps_held || has_fetched(log_id, start.index), "the held segments reach the new start");
+  if (!keeps_held) to.held.reset();
   parts_->restart_log(to, start);
   to.cleaning = to.folder;
-  parts_->after_flush([this, log_id, until = start.index, epoch = to.epoch] {
+  parts_->after_flush([this, log_id, left = to.kept_ranges(), epoch = to.epoch] {
     const auto it = parts_->logs.find(log_id);
     if (it == parts_->logs.end() || it->second->epoch != epoch) return;  // a later step cleans
-    if (std::exchange(it->second->cleaning, false)) parts_->segments.remove_all_files(log_id);
-    parts_->kept.release(log_id, until);
+    if (std::exchange(it->second->cleaning, false))
+      parts_->segments.remove_all_files(log_id, it->second->held->segments);
+    parts_->kept.release(log_id, left, true);
   });
 }
 
@@ -182,7 +190,7 @@ void StoreParts::flush_done() {
   mover.flushed();
   run_cleanups(std::move(flushing_cleanups));
   flushing_cleanups.clear();
-  if (!closed) mover.start_if_due(options.wal_bytes_max, options.wal_file_bytes / 2);
+  if (!closed) move_if_due();
   env::Task done = std::move(flushing);
   flushing = nullptr;
   if (waiting != nullptr || flush_wanted) start_flush();
@@ -205,7 +213,9 @@ void Store::set_has_consumers(LogId log_id, bool has_consumers) {
 
 std::uint64_t Store::size_bytes(LogId log_id, Counted counted) const {
   const Log& log = parts_->find(log_id);
-  return log.size_bytes(counted);
+  std::uint64_t bytes = log.size_bytes(counted);
+  for (const Segment& segment : log.held->segments) bytes += segment.size_bytes(counted);
+  return bytes;
 }
 
 void Store::save_snapshot(LogId log_id, Index applied, const Slice& state, env::Task done) {
@@ -224,11 +234,12 @@ void Store::upkeep() {
   if (parts_->lengthening == env::TimerId::kNone) parts_->lengthen_wal();
   parts_->kept.upkeep(!parts_->is_nearly_full);
   parts_->discarded.empty();
-  parts_->shrink_kept_files(parts_->clock.monotonic_us() + kShrinkUs);
+  parts_->shrink_kept_files(parts_->clock.monotonic_us() +
+                            (parts_->kept.hurries() ? kHurriedShrinkUs : kShrinkUs));
   parts_->segments.loaded().drop_old();
   parts_->segments.read_cache().drop_old();
-  parts_->mover.go_on_idle(parts_->holds_too_much());
-  parts_->mover.start_if_due(parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2);
+  parts_->mover.go_on_idle(parts_->holds_too_much() || parts_->is_emptying_wal());
+  parts_->move_if_due();
   if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->mover.start_if_due(0, 0);
 }
 
@@ -249,6 +260,7 @@ void StoreParts::lengthen_wal() {
 void Store::close() {
   parts_->closed = true;
   parts_->compactor.stop();
+  parts_->cleaner.stop();
   parts_->kept.upkeep(false);
   parts_->executor.cancel(std::exchange(parts_->lengthening, env::TimerId::kNone));
   // What the disk has no room for was not acknowledged.
@@ -335,7 +347,7 @@ void Store::sync_snapshot(LogId log_id) {
 }
 
 void Store::set_segment_bytes(LogId log_id, std::size_t bytes) {
-  parts_->find(log_id).segment_bytes = bytes;
+  parts_->find(log_id).segment_bytes = std::min(bytes, parts_->options.segment_bytes_max);
 }
 
 void Store::complete_segment(LogId log_id) {
@@ -347,7 +359,10 @@ CompactionShare Store::compaction_share(LogId log_id, const CompactionReach& rea
 }
 
 Offset Store::clean_below(LogId log_id) const {
-  return Compactor::clean_below(parts_->find(log_id));
+  Log& log = parts_->find(log_id);
+  for (const Segment& segment : log.held_below_start())
+    if (segment.may_have_aborts()) return segment.prev.next_offset;
+  return Compactor::clean_below(log);
 }
 
 void Store::compact(LogId log_id, const CompactionReach& reach, std::int64_t wall_ms,

@@ -17,6 +17,7 @@
 #include "env/executor.h"
 #include "model/entry.h"
 #include "model/ids.h"
+#include "storage/held_types.h"
 #include "storage/pins.h"
 #include "storage/store_types.h"
 
@@ -63,8 +64,9 @@ class Store {
   // and the first is at most last + 1. Committed entries are never cut (CHECK).
   void append(LogId log_id, std::span<const Entry> entries);
   void set_hard_state(LogId log_id, const HardState& state);
-  // A snapshot was installed: the whole log is dropped and starts anew after `start`.
-  void reset(LogId log_id, const LogStart& start);
+  // A snapshot was installed: the whole log is dropped and starts anew after `start`. With `keeps_held` the
+  // held segments stay, which requires has_fetched() up to there.
+  void reset(LogId log_id, const LogStart& start, bool keeps_held = false);
 
   // What is here of the log cannot be trusted: all of it is set aside (DIR/damaged/<group>) until the doubt
   // of `state`, which is open, is settled. Its log starts anew, empty. The tasks of snapshots on their way
@@ -155,7 +157,7 @@ class Store {
   bool is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t steady_ms);
   void complete_segment(LogId log_id);
   CompactionShare compaction_share(LogId log_id, const CompactionReach& reach) const;
-  // Up to here all segments are compacted.
+  // Below this offset no segment has aborted or replaced records.
   Offset clean_below(LogId log_id) const;
   // Rewrites the segments within reach in small steps beside everything else, one log at a time
   // (is_compacting()). Every entry stays, with its header; only payloads change. `done` says what could not
@@ -163,6 +165,37 @@ class Store {
   void compact(LogId log_id, const CompactionReach& reach, std::int64_t wall_ms,
                std::unique_ptr<Compaction> compaction, CompactionDone done);
   bool is_compacting() const;
+  // The log's retention was lowered: what it drops in the next seconds also leaves the files that logs share.
+  void give_back_soon(LogId log_id);
+
+  // ---- held segments: below the start, for the entries that the state machine still needs
+  bool has_held(LogId log_id) const;
+  LogStart held_start(LogId log_id) const;  // the place before the first entry that can be read
+  // The start that would let clean_held() give room back; the present one if that is not worth a snapshot. Also has
+  // entries moved to segments and these completed, so ask now and then.
+  Index holdable(LogId log_id, const HoldRule& rule);
+  // Moves the start past the complete segments up to there, which a durable snapshot must cover. They are held.
+  void hold(LogId log_id, Index up_to);
+  // Removes the held segments without a needed entry. Then begins to measure, rewrite or join others beside
+  // everything else, and `done` runs at the end of that step. True if a step has to wait for another one.
+  bool clean_held(LogId log_id, const HoldRule& rule, HeldDone done);
+  bool is_cleaning_held() const;
+  // On a nearly full disk, holdable() soon moves the start past these commands.
+  bool has_many_spent_commands(LogId log_id, std::uint64_t state_bytes) const;
+  // The committed entries from `first` on that this replica has, held or not; as read() otherwise.
+  Result<HeldPiece, Error> read_held(LogId log_id, Index first, Index last, std::size_t bytes_max,
+                                     Wait wait = Wait::kForDevice);
+  // As read_from_offset(), between held_start() and start(). It may pass a gap, and return no batch.
+  Result<HeldRecords, Error> read_held_records(LogId log_id, Offset from, std::size_t bytes_max,
+                                               Wait wait = Wait::kForDevice);
+  // A follower prepares for a snapshot whose log starts after `until`, and whose state is durable here. Its own
+  // segments are held, and add_fetched() brings the rest. Fetched files outlive a restart; an append drops them.
+  void begin_fetch(LogId log_id, Index until);
+  Index fetched_to(LogId log_id) const;  // the next piece follows this entry
+  bool has_fetched(LogId log_id, Index until) const;
+  // `done` runs once, perhaps before this returns, unless the fetch is dropped. kNotFound: the piece is out of turn.
+  void add_fetched(LogId log_id, const HeldPiece& piece, bool is_last, HeldDone done);
+
   // Called by the shard when it is idle and about once a second: seals the WAL's end, moves entries on.
   void upkeep();
   // For a clean stop: flushes, moves the committed entries of logs that hold many in memory to their

@@ -170,9 +170,11 @@ Result<void, Error> StoreParts::recover_log(LogId id, ReplayedLog& from, bool fo
   log->committed = log->durable.last.index;
   log->state_file = from.state_file;
   log->folder = folder;
+  log->expect_held(from.state.held);
+  for (const HeldFile& file : from.state.held) last_held_number = std::max(last_held_number, file.number);
   RecoveredLog found;
   if (folder) snapshots.remove_leftover(id);
-  if (folder || log->durable.last.index > log->start.index) {
+  if (folder || log->durable.last.index > log->start.index || !from.state.held.empty()) {
     if (auto done = segments.recover(*log, found.configurations); !done) return done;
   }
   if (auto done = adopt_tail(*log, from, dir + "/wal"); !done) return done;
@@ -231,6 +233,7 @@ void Store::discard(LogId log_id, const HardState& state) {
   }
   to.hard = state;
   to.begun_in = parts_->wal.staging_file();
+  to.held.reset();
   parts_->restart_log(to, {});
 }
 

@@ -7,6 +7,8 @@
 #include "storage/compactor.h"
 #include "storage/discarded.h"
 #include "storage/file_cache.h"
+#include "storage/held_cleaner.h"
+#include "storage/held_writer.h"
 #include "storage/kept_files.h"
 #include "storage/log.h"
 #include "storage/mover.h"
@@ -31,6 +33,7 @@ struct StoreParts {
   Result<void, Error> recover();
   Mover::Hooks mover_hooks();
   Compactor::Hooks compactor_hooks();
+  HeldCleaner::Hooks cleaner_hooks();
   void load(const Piece& piece, env::Task done);
 
   struct Collect {  // the entries of a read, up to its limits
@@ -67,6 +70,11 @@ struct StoreParts {
   bool holds_too_much() const;
   bool has_room_to_move() const;
   bool is_wal_wasteful() const;
+  // The files that the write-ahead log has now are emptied and removed soon.
+  void empty_wal() { wal_emptied_below = wal.staging_file() + 1; }
+  bool is_emptying_wal() const { return wal.files().begin()->first < wal_emptied_below; }
+  void count_dropped_from_wal(std::uint64_t bytes);
+  void move_if_due();
   void shrink_kept_files(std::int64_t until_us);  // one after the other
   void lengthen_wal();                            // piece by piece, with pauses
 
@@ -92,6 +100,22 @@ struct StoreParts {
   Index droppable(const Log& log, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
   Index droppable_as_counted(const Log& log, const Retention& retention, std::int64_t wall_ms,
                              Index up_to) const;
+  Offset expired_below(const Log& log, const Retention& retention, std::int64_t wall_ms) const;
+  std::size_t segment_bytes_of(const Log& log) const {
+    return log.segment_bytes != 0 ? log.segment_bytes : options.segment_bytes;
+  }
+  bool hurries(const Log& log) const { return clock.monotonic_us() / 1000 < log.hurries_until_ms; }
+  void seal_durable(Log& log);  // the open segment, unless entries are on their way into it
+  void move_start(Log& log, const LogStart& start);
+  // store_hold.cc
+  void prepare_holding(Log& log, const HoldRule& rule);
+  void hold(Log& log, Index up_to);
+  std::unique_ptr<HeldWriter> new_held_writer(LogId log_id);
+  // `made` is durable, and takes the place of the held segments within these entries. Null: nothing does.
+  void replace_held(Log& log, Index first, Index last, const Segment* made);
+  void held_changed(Log& log, std::vector<Segment> gone);
+  // store_held_fetch.cc
+  void drop_fetched(Log& log, Index after);
 
   env::Disk& disk;
   env::Executor& executor;
@@ -109,6 +133,7 @@ struct StoreParts {
   Snapshots snapshots{disk, executor, dir + "/groups", logs};
   Mover mover{executor, logs, wal, segments, kept, options, mover_hooks()};
   Compactor compactor{disk, executor, clock, options, logs, segments, kept, compactor_hooks()};
+  HeldCleaner cleaner{disk, executor, clock, logs, segments, cleaner_hooks()};
   std::vector<RecoveredLog> recovered{};
   std::optional<std::string> set_aside_reason{};
 
@@ -124,6 +149,11 @@ struct StoreParts {
   env::TimerId lengthening = env::TimerId::kNone;  // for the next piece
   bool closed = false;                             // no file is emptied any more
   std::uint64_t lives = 0;                         // logs created since the start; see Log::epoch
+  std::uint64_t last_held_number = 0;
+  std::uint64_t wal_emptied_below = 0;  // see empty_wal()
+  std::uint64_t dropped_from_wal = 0;   // bytes of deleted entries, since then
+  // The backlog at which the oldest file is emptied. It does not grow while the disk is nearly full.
+  std::uint64_t wal_bytes_max = options.wal_bytes_max;
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);
 };
 

@@ -276,7 +276,7 @@ Result<std::optional<TimestampOffset>, Error> Store::find_timestamp(LogId log_id
   Log& log = parts_->find(log_id);
   if (log.damage) return unexpected(broken(log));
   const StoreParts::Span span = span_of(from, std::min(last, log.last()), progress);
-  for (auto& segment : log.segments) {
+  for (Segment& segment : log.readable_segments()) {
     if (segment.first() > last) return std::nullopt;
     if (segment.max_timestamp < timestamp_ms || segment.next_offset <= span.from) continue;
     auto found = parts_->first_in_segment(log, segment, timestamp_ms, span, progress);
@@ -352,12 +352,12 @@ Result<std::optional<TimestampOffset>, Error> Store::find_max_timestamp(LogId lo
   // Segments come before the tail, and of equals the first counts.
   Segment* holder = nullptr;
   const auto is_better = [&](const Segment& segment, std::int64_t largest) {
-    const bool is_first = holder == nullptr || &segment < holder;
+    const bool is_first = holder == nullptr || segment.first() < holder->first();
     return largest > best || (largest == best && is_first && best != kNoTimestamp);
   };
   // Those that are cut by the span come last: they may have to be read, unless another one has a larger one.
   for (const bool whole : {true, false}) {
-    for (auto& segment : log.segments) {
+    for (Segment& segment : log.readable_segments()) {
       if (segment.first() > span.last) break;
       const bool is_whole = segment.last <= span.last && segment.prev.next_offset >= span.from;
       const bool has_data = segment.next_offset > std::max(segment.prev.next_offset, span.from);

@@ -5,9 +5,12 @@
 #include "storage/store_parts.h"
 
 #include <algorithm>
+#include <cstdint>
 
 namespace kontiki::storage {
 namespace {
+
+constexpr std::size_t kHurriedSurplusBytes = 1u << 20;
 
 // Of records that end before the offset `end`.
 bool has_expired(std::int64_t timestamp, Offset end, const Retention& retention, std::int64_t wall_ms) {
@@ -30,10 +33,6 @@ Index last_below(const Tail& tail, Index last, Offset offset) {
     }
   }
   return low - 1;
-}
-
-std::size_t segment_bytes_of(const Log& log, const Options& options) {
-  return log.segment_bytes != 0 ? log.segment_bytes : options.segment_bytes;
 }
 
 // Nothing in it is wanted any more, whatever the size of the log.
@@ -125,9 +124,48 @@ Index StoreParts::droppable_as_counted(const Log& log, const Retention& retentio
   const Index last =
       last_below(log.tail, std::min({log.rested, log.committed, log.last()}), retention.keep_from);
   if (last < log.tail.first()) return end;
-  const Index in_tail = std::max(expired_in(log.tail, last, retention, wall_ms),
-                                 surplus_in(log, last, retention, segment_bytes_of(log, options)));
+  const std::size_t surplus_min =
+      std::min(segment_bytes_of(log), hurries(log) ? kHurriedSurplusBytes : SIZE_MAX);
+  const Index in_tail =
+      std::max(expired_in(log.tail, last, retention, wall_ms), surplus_in(log, last, retention, surplus_min));
   return in_tail <= up_to ? std::max(end, in_tail) : end;
+}
+
+// As above, but with the held segments. Entries that were fetched ahead stand between them and the others.
+Offset StoreParts::expired_below(const Log& log, const Retention& retention, std::int64_t wall_ms) const {
+  std::uint64_t bytes = log.is_fetching() ? 0 : log.size_bytes(retention.counted);
+  for (const Segment& segment : log.held->segments) bytes += segment.size_bytes(retention.counted);
+  Offset below =
+      log.held->segments.empty() ? log.start.next_offset : log.held->segments.front().prev.next_offset;
+  bool has_undated = false;  // records above `below`
+  const auto passes = [&](const Segment& segment) {
+    bytes -= segment.size_bytes(retention.counted);
+    const bool is_surplus = retention.bytes >= 0 && bytes >= static_cast<std::uint64_t>(retention.bytes);
+    const bool expires = is_surplus || is_expired(segment, retention, wall_ms);
+    const bool has_records = segment.max_timestamp >= 0 || segment.has_undated_records();
+    if (expires || (!has_records && !has_undated)) below = segment.next_offset;
+    has_undated = below < segment.next_offset;
+    return expires || segment.max_timestamp < 0;
+  };
+  if (!std::ranges::all_of(log.held->segments, passes) || log.is_fetching()) return below;
+  for (const Segment& segment : log.segments)
+    if (!passes(segment)) break;
+  return below;
+}
+
+void StoreParts::seal_durable(Log& log) {
+  if (!log.is_open() || log.segments.back().last != log.durable.last.index) return;
+  Unsynced unsynced;  // only its index is written, which can be made anew
+  // Without room for that the next start would make it anew, if the segment is still there.
+  if (!segments.seal(log, unsynced)) log.segments.back().sealed = true;
+}
+
+void StoreParts::move_start(Log& log, const LogStart& start) {
+  log.start = start;
+  log.drop_terms(start.index);
+  log.hint = {};
+  if (log.segments.empty()) log.durable = {.last = start, .first = Index(0), .bytes = 0};
+  stage_state(log);
 }
 
 bool Store::is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t steady_ms) {
@@ -138,7 +176,7 @@ bool Store::is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t stead
   const bool has_more = log.next_offset() > complete_to && (log.is_open() || last > log.segments_end().index);
   if (log.damage || log.cleaning || !has_more) return false;
   const std::uint64_t in_segment = log.is_open() ? log.segments.back().bytes : 0;
-  if (in_segment + log.tail.bytes() >= segment_bytes_of(log, parts_->options)) return true;
+  if (in_segment + log.tail.bytes() >= parts_->segment_bytes_of(log)) return true;
   // Since when, is known from the first look on.
   if (log.incomplete_from != complete_to) {
     log.incomplete_from = complete_to;
@@ -155,23 +193,16 @@ Index Store::droppable(LogId log_id, const Retention& retention, std::int64_t wa
 
 bool Store::retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const {
   const Log& log = parts_->find(log_id);
-  if (log.damage) return false;
+  if (log.damage || log.is_fetching()) return false;
   return parts_->droppable(log, retention, wall_ms, log.last()) >
          parts_->droppable(log, retention, wall_ms, up_to);
 }
 
 LogStart Store::retain(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) {
   Log& log = parts_->find(log_id);
-  if (log.damage || log.cleaning) return log.start;
+  if (log.damage || log.cleaning || log.is_fetching()) return log.start;
   let_rest(log, parts_->options.retention_rest_ms, parts_->clock.monotonic_us() / 1000);
-  if (!log.segments.empty()) {
-    const Segment& newest = log.segments.back();
-    if (!newest.sealed && newest.last == log.durable.last.index && is_expired(newest, retention, wall_ms)) {
-      Unsynced unsynced;  // only its index is written, which can be made anew
-      // Without room for that the next start would make it anew, if the segment is still there.
-      if (!parts_->segments.seal(log, unsynced)) log.segments.back().sealed = true;
-    }
-  }
+  if (log.is_open() && is_expired(log.segments.back(), retention, wall_ms)) parts_->seal_durable(log);
   const Index end = parts_->droppable(log, retention, wall_ms, up_to);
   if (end == log.start.index) return log.start;
   LogStart start;
@@ -185,19 +216,18 @@ LogStart Store::retain(LogId log_id, const Retention& retention, std::int64_t wa
   if (log.tail.has(end)) {
     const EntryHeader& last = log.tail.at(end).entry.header;
     start = {last.index, last.term, last.next_offset()};
+    const std::uint64_t before = log.tail.bytes();
     log.tail.drop_to(end);
+    if (parts_->hurries(log)) parts_->count_dropped_from_wal(before - log.tail.bytes());
   }
-  log.start = start;
-  log.drop_terms(start.index);
-  log.hint = {};
-  if (log.segments.empty()) log.durable = {.last = start, .first = Index(0), .bytes = 0};
-  parts_->stage_state(log);
-  parts_->after_flush([this, log_id, firsts = std::move(firsts), to = start.index, epoch = log.epoch] {
-    const auto it = parts_->logs.find(log_id);
-    if (it == parts_->logs.end() || it->second->epoch != epoch) return;  // a later step removes them all
-    for (const Index first : firsts) parts_->segments.remove_files(log_id, first);
-    parts_->kept.release(log_id, to);
-  });
+  parts_->move_start(log, start);
+  parts_->after_flush(
+      [this, log_id, firsts = std::move(firsts), left = log.kept_ranges(), epoch = log.epoch] {
+        const auto it = parts_->logs.find(log_id);
+        if (it == parts_->logs.end() || it->second->epoch != epoch) return;  // a later step removes them all
+        for (const Index first : firsts) parts_->segments.remove_files(log_id, first);
+        parts_->kept.release(log_id, left, parts_->is_nearly_full || parts_->hurries(*it->second));
+      });
   return log.start;
 }
 

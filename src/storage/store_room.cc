@@ -1,10 +1,16 @@
 // Store: bounds the write-ahead log when memory or the disk is short.
 #include "storage/store_parts.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace kontiki::storage {
 namespace {
 
 constexpr std::uint64_t kWalBytesPerLog = 256;
+constexpr std::uint64_t kDroppedBytesMin = 1u << 20;
+constexpr std::uint64_t kSegmentFilesBytes = 8u << 10;  // of a log with a few entries
+constexpr std::int64_t kHurryMs = 45'000;  // every log has had its upkeep and its snapshot by then
 
 }  // namespace
 
@@ -37,8 +43,36 @@ bool StoreParts::has_room_to_move() const {
 }
 
 void Store::set_nearly_full(bool is_nearly_full) {
-  parts_->is_nearly_full = is_nearly_full;
-  parts_->wal.set_gives_back(is_nearly_full);
+  if (std::exchange(parts_->is_nearly_full, is_nearly_full) == is_nearly_full) return;
+  const Options& options = parts_->options;
+  const std::uint64_t present = std::max<std::uint64_t>(parts_->wal.backlog(), 2 * options.wal_file_bytes);
+  parts_->wal_bytes_max = options.wal_bytes_max;
+  if (is_nearly_full) parts_->wal_bytes_max = std::min(parts_->wal_bytes_max, present);
+  if (is_nearly_full) parts_->kept.hurry_all();
+  parts_->wal.set_gives_back(is_nearly_full || parts_->is_emptying_wal());
+}
+
+void Store::give_back_soon(LogId log_id) {
+  Log& log = parts_->find(log_id);
+  log.hurries_until_ms = parts_->clock.monotonic_us() / 1000 + kHurryMs;
+  log.rested = log.committed;
+  log.resting = log.committed;
+}
+
+// An emptied log costs files for the entries of all other logs, so it has to give back more than these take.
+void StoreParts::count_dropped_from_wal(std::uint64_t bytes) {
+  dropped_from_wal += bytes;
+  if (dropped_from_wal < std::max(kDroppedBytesMin, kSegmentFilesBytes * logs.size())) return;
+  dropped_from_wal = 0;
+  empty_wal();
+}
+
+void StoreParts::move_if_due() {
+  const bool is_emptying = is_emptying_wal();
+  wal.set_gives_back(is_nearly_full || is_emptying);
+  kept.set_gives_back(is_nearly_full || is_emptying);
+  if (is_emptying) return mover.start_if_due(0, 0);
+  mover.start_if_due(wal_bytes_max, options.wal_file_bytes / 2);
 }
 
 // Its files stay until the log is as long as it may be, whatever was deleted since. That gives back little

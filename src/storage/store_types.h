@@ -28,8 +28,9 @@ struct Options {
   // A payload of at least this size is not copied to its segment if half of its WAL file is such: the file is
   // kept. Below kept_alone_bytes_min(), a payload is kept only if its log fills much of the file.
   std::size_t kept_payload_bytes_min = 8u << 10;
-  std::size_t read_cache_bytes = 0;              // see read_cache.h
-  std::size_t segment_bytes = 1u << 30;          // default of logs
+  std::size_t read_cache_bytes = 0;                                         // see read_cache.h
+  std::size_t segment_bytes = 1u << 30;                                     // default of logs
+  std::size_t segment_bytes_max = std::numeric_limits<std::size_t>::max();  // whatever a log asks for
   std::size_t index_interval_bytes = 16u << 10;  // one sparse index entry per so many bytes of a segment
   std::uint64_t seed = 1;                        // of ids: should differ between nodes and starts
   std::size_t open_files_max = 256;         // segment descriptors kept open, least recently used closed first
@@ -115,6 +116,11 @@ struct Retention {            // of a log; < 0 = unlimited
 
   bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || below > Offset(0); }
 };
+
+// Of two limits of a Retention.
+inline bool is_lower_limit(std::int64_t limit, std::int64_t before) {
+  return limit >= 0 && (before < 0 || limit < before);
+}
 
 // What a compaction makes of the data of a log. Made for one compaction by whoever knows what payloads mean.
 class Compaction {

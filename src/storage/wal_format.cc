@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::uint64_t kFileMagic = 0x4C415749544E4F4Bull;  // "KONTIWAL"
 constexpr std::uint32_t kBatchMagic = 0x3142574Bu;           // "KWB1"
+constexpr int kStateIsInDoubt = 1;
+constexpr int kStateHasHeld = 2;  // their list follows
 
 std::uint32_t header_crc_of(Bytes header, const Uuid& store) {
   return crc32c(header.first(kWalBatchHeaderBytes - 4), crc32c(std::as_bytes(std::span(store.bytes))));
@@ -21,11 +23,17 @@ std::optional<LogState> decode_state(ByteReader& in) {
   state.hard.term = Term(in.fixed<std::uint64_t>());
   state.hard.voted_for = NodeId(in.fixed<std::int32_t>());
   state.hard.doubt.token = in.fixed<std::uint64_t>();
-  state.hard.doubt.open = in.fixed<std::uint8_t>() != 0;
+  const auto flags = in.fixed<std::uint8_t>();
+  state.hard.doubt.open = (flags & kStateIsInDoubt) != 0;
   state.start = decode_log_start(in);
   state.end.last = decode_log_start(in);
   state.end.first = Index(in.fixed<std::uint64_t>());
   state.end.bytes = in.fixed<std::uint64_t>();
+  if ((flags & kStateHasHeld) != 0) {
+    auto held = read_held_list(in);
+    if (!held) return std::nullopt;
+    state.held = std::move(*held);
+  }
   if (!in.ok() || !is_plausible(state.start) || !is_plausible(state.end.last)) return std::nullopt;
   return state;
 }
@@ -140,11 +148,13 @@ void BatchBuilder::state(RecordType type, LogId log_id, const LogState& state) {
   out.fixed(state.hard.term.value);
   out.fixed(state.hard.voted_for.value);
   out.fixed(state.hard.doubt.token);
-  out.fixed(static_cast<std::uint8_t>(state.hard.doubt.open));
+  out.fixed(static_cast<std::uint8_t>((state.hard.doubt.open ? kStateIsInDoubt : 0) |
+                                      (state.held.empty() ? 0 : kStateHasHeld)));
   encode_log_start(state.start, out);
   encode_log_start(state.end.last, out);
   out.fixed(state.end.first.value);
   out.fixed(state.end.bytes);
+  if (!state.held.empty()) write_held_list(out, state.held);
   body_.copy(out.bytes());
   ++records_;
 }

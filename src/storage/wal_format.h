@@ -7,6 +7,7 @@
 #include "base/uuid.h"
 #include "model/entry.h"
 #include "model/ids.h"
+#include "storage/held_list.h"
 
 #include <cstdint>
 #include <functional>
@@ -54,6 +55,7 @@ struct LogState {
   HardState hard;
   LogStart start;
   SegmentsEnd end;
+  std::vector<HeldFile> held = {};
   friend bool operator==(const LogState&, const LogState&) = default;
 };
 

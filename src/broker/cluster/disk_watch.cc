@@ -15,6 +15,7 @@ constexpr std::int64_t kLookUs = 1'000'000;
 constexpr std::int64_t kLookOftenUs = 100'000;                // while the floor is near
 constexpr std::uint64_t kNearBytes = std::uint64_t{4} << 30;  // more than a disk takes in a second
 constexpr std::size_t kLogBytesMin = 1 << 20;
+constexpr std::uint64_t kSegmentsOfDiskMin = 20;  // so the reserve has room for the copy of one
 constexpr std::int64_t kTellUs = 1'000'000;
 constexpr std::int64_t kToldUs = 4'000'000;
 constexpr std::int64_t kWarnUs = 3'600'000'000;
@@ -26,7 +27,8 @@ constexpr std::int64_t kWarnUs = 3'600'000'000;
 DiskFloors DiskFloors::of(std::uint64_t disk_bytes, std::size_t shards,
                           const multiraft::NodeOptions& options) {
   const std::uint64_t log_bytes = options.storage.wal_bytes_max * shards;
-  const std::uint64_t segment_bytes = std::min<std::uint64_t>(options.storage.segment_bytes, disk_bytes / 20);
+  const std::uint64_t segment_bytes =
+      std::min<std::uint64_t>(options.storage.segment_bytes, disk_bytes / kSegmentsOfDiskMin);
   const std::uint64_t reserve_bytes = std::min(log_bytes + segment_bytes, disk_bytes / 8);
   // Between the two is what was on its way when no more was taken.
   return {.little_bytes = reserve_bytes + std::min(log_bytes, reserve_bytes), .reserve_bytes = reserve_bytes};
@@ -44,6 +46,7 @@ DiskRoom DiskFloors::room(std::uint64_t free_bytes, DiskRoom before) const {
 }
 
 void fit_logs(multiraft::NodeOptions& options, std::size_t shards, std::uint64_t disk_bytes) {
+  options.storage.segment_bytes_max = std::max<std::size_t>(disk_bytes / kSegmentsOfDiskMin, kLogBytesMin);
   const std::size_t bytes_max = std::max<std::size_t>(disk_bytes / 4 / shards, kLogBytesMin);
   if (options.storage.wal_bytes_max <= bytes_max) return;
   options.storage.wal_bytes_max = bytes_max;

@@ -31,7 +31,7 @@ struct DiskFloors {
   multiraft::DiskRoom room(std::uint64_t free_bytes, multiraft::DiskRoom before) const;
 };
 
-// On a small disk the write-ahead logs of all shards have a quarter of it.
+// On a small disk the write-ahead logs of all shards have a quarter of it, and a segment a twentieth.
 void fit_logs(multiraft::NodeOptions& options, std::size_t shards, std::uint64_t disk_bytes);
 
 class DiskWatch {

@@ -34,6 +34,16 @@ Stretch Cursor::next(const ReadBudget& budget) {
   return stretch;
 }
 
+// `end` is of use only for held segments.
+Result<storage::HeldRecords, storage::Error> Cursor::read_entries(std::size_t bytes) const {
+  constexpr auto kWait = storage::Wait::kNo;
+  multiraft::Replica& replica = *log_.replica_;
+  if (position_ < replica.log_start().next_offset) return replica.read_held_records(position_, bytes, kWait);
+  auto entries = replica.read_from_offset(position_, bytes, kWait);
+  if (!entries) return unexpected(std::move(entries.error()));
+  return storage::HeldRecords{std::move(*entries), position_};
+}
+
 void Cursor::read(const ReadBudget& budget, Offset end, Stretch& stretch) {
   const ReadPlace place{.offset = position_};
   if (log_.is_loading(place)) {  // to look again costs as much as to read
@@ -41,7 +51,7 @@ void Cursor::read(const ReadBudget& budget, Offset end, Stretch& stretch) {
     return;
   }
   const std::size_t bytes = std::min(budget.step_bytes, budget.bytes_max);
-  auto entries = log_.replica_->read_from_offset(position_, bytes, storage::Wait::kNo);
+  auto entries = read_entries(bytes);
   if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
     Loads& loads = log_.notes_.edit().loads;
     loads.missed(place, std::move(*entries.error().piece));
@@ -54,13 +64,13 @@ void Cursor::read(const ReadBudget& budget, Offset end, Stretch& stretch) {
     stretch.error = log_.report(entries.error(), position_);
     return;
   }
-  stretch.batches = std::move(*entries);
-  take(budget, end, stretch);
+  stretch.batches = std::move(entries->entries);
+  take(budget, end, entries->end, stretch);
 }
 
 // Keeps the entries that the reader gets, and moves behind them. Clients never get a batch without records: some take
 // an answer that has only those for one that was cut short.
-void Cursor::take(const ReadBudget& budget, Offset end, Stretch& stretch) {
+void Cursor::take(const ReadBudget& budget, Offset end, Offset read_to, Stretch& stretch) {
   const Offset from = position_;
   std::size_t kept = 0;
   for (Entry& entry : stretch.batches) {
@@ -78,6 +88,7 @@ void Cursor::take(const ReadBudget& budget, Offset end, Stretch& stretch) {
     position_ = behind;
   }
   stretch.batches.resize(kept);
+  if (!stretch.too_large) position_ = std::max(position_, std::min(read_to, end));
   if (kept == 0 && position_ > from) log_.notes_.edit().gaps.add(from, position_);
   stretch.more = stretch.too_large || (position_ > from && position_ < end);
 }

@@ -1,6 +1,6 @@
 // Cursor: reads the committed batches of a partition in order, for Fetch and for every reader inside the broker. It
 // never waits for the device: a read of data that only the disk has is pending. It passes the batches that compaction
-// has emptied, and stops where its isolation ends. See docs/design/reading.md.
+// has emptied and the gaps of held segments, and stops where its isolation ends. See docs/design/reading.md.
 //
 // A Cursor lives as long as its PartitionLog, which is one task. A reader keeps an offset between tasks. Making a
 // Cursor costs nothing.
@@ -52,7 +52,8 @@ class Cursor {
 
  private:
   void read(const ReadBudget& budget, Offset end, Stretch& stretch);
-  void take(const ReadBudget& budget, Offset end, Stretch& stretch);
+  Result<storage::HeldRecords, storage::Error> read_entries(std::size_t bytes) const;
+  void take(const ReadBudget& budget, Offset end, Offset read_to, Stretch& stretch);
 
   const PartitionLog log_;
   Offset position_;

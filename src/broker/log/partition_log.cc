@@ -9,13 +9,32 @@
 namespace kontiki::broker {
 
 Offset PartitionLog::start() const {
-  const Offset of_log = replica_ == nullptr ? Offset(0) : replica_->log_start().next_offset;
+  const Offset of_log = replica_ == nullptr ? Offset(0) : replica_->first_offset();
   return std::max(of_log, partition_.log_start_offset());
 }
 
 // Retention may have taken the first records of an open transaction.
 Offset PartitionLog::last_stable_offset() const {
   return std::max(partition_.last_stable_offset(), std::min(start(), partition_.high_watermark()));
+}
+
+PartitionLog::FoundEntry PartitionLog::entry_at(Index index, WakeUp* wake_up) const {
+  if (!is_readable()) return {.error = kafka::ErrorCode::kNotLeaderOrFollower};
+  const ReadPlace place = ReadPlace::of_entry(index);
+  if (!is_loading(place)) {
+    auto piece = replica_->read_held(index, index, 1, storage::Wait::kNo);
+    if (piece || piece.error().code != storage::ErrorCode::kNotCached) {
+      was_read(place);
+      if (!piece) return {.error = report(piece.error(), start())};
+      if (piece->entries.empty()) return {};
+      return {.entry = std::move(piece->entries.front())};
+    }
+    Loads& loads = notes_.edit().loads;
+    loads.missed(place, std::move(*piece.error().piece));
+    loads.load_ahead(*replica_, place);
+  }
+  wake_later(place, wake_up);
+  return {.pending = place};
 }
 
 void PartitionLog::await(const ReadPlace& place, env::Task task) const {

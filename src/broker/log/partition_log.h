@@ -16,6 +16,7 @@
 #include "partition/partition.h"
 
 #include <cstdint>
+#include <optional>
 
 namespace kontiki::broker {
 
@@ -54,6 +55,14 @@ class PartitionLog {
     return isolation == Isolation::kReadCommitted ? partition_.has_committed_records(batch)
                                                   : !batch.is_control();
   }
+
+  struct FoundEntry {
+    kafka::ErrorCode error = kafka::ErrorCode::kNone;  // as of a Stretch
+    std::optional<ReadPlace> pending = {};             // call again after the wake-up
+    std::optional<Entry> entry = {};                   // none: this replica has dropped it
+  };
+  // An applied entry of any kind, also from a held segment. Like a Cursor, it never waits for the device.
+  FoundEntry entry_at(Index index, WakeUp* wake_up = nullptr) const;
 
   // Runs the task once, in a later turn, when the pending read should be repeated. It also runs if the partition is
   // gone by then. This is for readers that the task itself owns; others have a WakeUp.

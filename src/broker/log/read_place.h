@@ -13,6 +13,10 @@ namespace kontiki::broker {
 struct ReadPlace {
   Offset offset;
   std::int64_t time_ms = std::numeric_limits<std::int64_t>::min();  // that a TimeLookup wants
+  // Of a read by index.
+  static ReadPlace of_entry(Index index) {
+    return {Offset(static_cast<std::int64_t>(index.value)), std::numeric_limits<std::int64_t>::min() + 1};
+  }
   friend auto operator<=>(const ReadPlace&, const ReadPlace&) = default;
 };
 

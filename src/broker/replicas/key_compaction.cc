@@ -1,7 +1,7 @@
 #include "broker/replicas/key_compaction.h"
 
 #include "base/check.h"
-#include "kafka/compression.h"
+#include "broker/replicas/fewer_records.h"
 
 #include <xxhash.h>
 
@@ -60,12 +60,9 @@ void KeyTable::clear() {
 
 // None if they cannot be read: then the batch stays as it is, and so may what it replaces, or is replaced by.
 std::optional<Slice> KeyCompaction::records_of(const Slice& payload, const RecordBatchView& batch) {
-  if (batch.codec() == Codec::kNone)
-    return payload.sub(RecordBatchView::kHeaderBytes, batch.records().size());
-  auto records = kafka::decompress(batch.codec(), batch.records(), options_.decompressed_bytes_max);
-  if (records) return std::move(*records);
-  thorough_ = false;
-  return std::nullopt;
+  auto records = unpacked_records(payload, batch, options_.decompressed_bytes_max);
+  if (!records) thorough_ = false;
+  return records;
 }
 
 bool KeyCompaction::is_aborted(const Entry& entry, const RecordBatchView& batch) const {
@@ -109,13 +106,9 @@ std::optional<Slice> KeyCompaction::reduce(const Entry& entry, std::optional<std
   });
   if (!readable) thorough_ = false;
   if (!readable || left.size() == static_cast<std::size_t>(batch->record_count())) return std::nullopt;
-  if (left.empty()) return with_records(*batch, {}, 0, Codec::kNone);
-  std::vector<std::byte> joined;
-  for (const Bytes record : left) joined.insert(joined.end(), record.begin(), record.end());
-  const auto packed = kafka::compress(batch->codec(), joined);
-  if (!packed) thorough_ = false;
-  if (!packed) return std::nullopt;
-  return with_records(*batch, packed->bytes(), static_cast<std::int32_t>(left.size()), batch->codec());
+  auto reduced = with_only(*batch, left);
+  if (!reduced) thorough_ = false;
+  return reduced;
 }
 
 }  // namespace kontiki::broker

@@ -8,6 +8,7 @@
 #include "partition/command.h"
 
 #include <algorithm>
+#include <limits>
 
 namespace kontiki::broker {
 namespace {
@@ -121,9 +122,12 @@ std::optional<multiraft::CompactionRule> PartitionHost::compaction_rule() const 
 
 std::unique_ptr<storage::Compaction> PartitionHost::compaction(std::int64_t wall_ms) {
   const BrokerLimits& limits = shard_.options().limits;
+  // Held segments are not compacted, and may have the values that a deletion hides.
+  const std::int64_t deletions_stay_ms =
+      replica_->has_held() ? std::numeric_limits<std::int64_t>::max() : compacted_->delete_retention_ms;
   return std::make_unique<KeyCompaction>(
       KeyCompaction::Options{.now_ms = wall_ms,
-                             .delete_retention_ms = compacted_->delete_retention_ms,
+                             .delete_retention_ms = deletions_stay_ms,
                              .keys_max = limits.compaction_bytes_max / shard_.shard_count() / kBytesPerKey,
                              .decompressed_bytes_max = limits.decompressed_bytes_max,
                              .seed = shard_.prng().next(),

@@ -104,6 +104,8 @@ class PartitionHost final : public ReplicaHost {
   Offset plain_from() const { return rare_->plain_from; }
   // Below this offset all share groups of the topic have finished all records, by what is committed.
   Offset unfinished_from() const;
+  // The log's start passes the records that wait, so they need not be carried.
+  bool holds_segments() const;
   // Those who wait for this partition look at it again.
   void wake() { reader_.wake(); }
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
@@ -141,6 +143,7 @@ class PartitionHost final : public ReplicaHost {
   bool can_restore(const Slice& snapshot) const override;
   Offset deleted_below() const override { return partition_.deleted_below(); }
   void adjust(storage::Retention& retention) const override;
+  std::optional<storage::Holding> holding() const override;
   std::optional<multiraft::CompactionRule> compaction_rule() const override;
   std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms) override;
   void log_compacted(Offset below) override { partition_.log_compacted(below); }
@@ -242,6 +245,9 @@ class PartitionHost final : public ReplicaHost {
   void finish(Commanded command, kafka::ErrorCode error);
   void fail_all(kafka::ErrorCode error);
   void set_queue_settings(const metadata::QueueSettings& settings);
+  bool awaits_group() const;         // one that reads the topic has not begun here, so no record is finished
+  bool expires_jobs_itself() const;  // the leader finishes the jobs that are older than retention.ms
+  bool keeps_unfinished() const;
   Offset to_be_moved_from() const;  // no record below has yet to be moved
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;
   ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const;

@@ -1,17 +1,23 @@
 // PartitionHost: the parts for topics that are queues. It keeps the records that are not finished or not moved yet, and
 // takes the batches that other partitions move here.
 
+#include "broker/replicas/job_sieve.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
 
 #include <algorithm>
+#include <memory>
 
 namespace kontiki::broker {
 
 void PartitionHost::set_queue_settings(const metadata::QueueSettings& settings) {
   if (settings == rare_->queue) return;
+  const bool keeps_less =
+      rare_->queue != metadata::QueueSettings() &&
+      storage::is_lower_limit(settings.retention_finished_ms, rare_->queue.retention_finished_ms);
+  if (keeps_less && replica_ != nullptr) replica_->give_back_soon();
   rare_.edit().queue = settings;
   rare_.edit().plain_from = share::kOffsetMax;
   wake();  // the queue may have been paused
@@ -56,31 +62,68 @@ Offset PartitionHost::to_be_moved_from() const {
   return first;
 }
 
-Offset PartitionHost::unfinished_from() const {
-  // Nothing is finished before the first group begins.
-  Offset unfinished = partition_.share_groups().is_empty() ? Offset(0) : share::kOffsetMax;
-  for (const auto& [group, window] : partition_.share_groups().windows())
-    unfinished = std::min(unfinished, window.start());
+bool PartitionHost::awaits_group() const {
+  const share::Groups& groups = partition_.share_groups();
+  if (groups.is_empty()) return true;
   // A group that reads the topic has finished nothing before its window is committed.
   for (const auto& [group, hold] : holds())
-    if (partition_.share_groups().find(group) == nullptr) unfinished = Offset(0);
-  if (!rare_->queue.keeps_unfinished || rare_->queue.rules) return unfinished;
+    if (groups.find(group) == nullptr) return true;
+  if (!rare_->queue.keeps_unfinished || rare_->queue.rules) return false;
   // All letters are open until the first redrive or drop makes their group, whatever other groups have read.
   const auto ref = shard_.cluster().partition(id_);
-  if (ref && metadata::topic_config_value(ref->topic->configs, metadata::kTakesDeadLetters) == "true" &&
-      partition_.share_groups().find(kafka::redrive_group(ref->topic->name)) == nullptr)
-    unfinished = Offset(0);
+  return ref && metadata::topic_config_value(ref->topic->configs, metadata::kTakesDeadLetters) == "true" &&
+         groups.find(kafka::redrive_group(ref->topic->name)) == nullptr;
+}
+
+Offset PartitionHost::unfinished_from() const {
+  if (awaits_group()) return Offset(0);
+  Offset unfinished = share::kOffsetMax;
+  for (const auto& [group, window] : partition_.share_groups().windows())
+    unfinished = std::min(unfinished, window.start());
   return unfinished;
+}
+
+bool PartitionHost::holds_segments() const {
+  return compacted_ == nullptr && shard_.cluster().level() > metadata::kLevelOfHeldSegments;
+}
+
+bool PartitionHost::expires_jobs_itself() const {
+  return rare_->queue.delays_jobs() && !rare_->queue.keeps_unfinished &&
+         shard_.cluster().level() >= metadata::kLevelOfHeldSegments;
+}
+
+bool PartitionHost::keeps_unfinished() const {
+  return rare_->queue.keeps_unfinished || (expires_jobs_itself() && replica_->retention().bytes < 0);
 }
 
 void PartitionHost::adjust(storage::Retention& retention) const {
   const Offset unfinished = unfinished_from();
   Offset needed = to_be_moved_from();
-  if (rare_->queue.keeps_unfinished) needed = std::min(needed, unfinished);
+  if (keeps_unfinished()) needed = std::min(needed, unfinished);
   retention.keep_from = std::max(needed, partition_.deleted_below());
   retention.counted = storage::Counted::kWithoutCommands;
   retention.finished_below = unfinished;
   retention.finished_ms = rare_->queue.retention_finished_ms;
+  if (!expires_jobs_itself()) return;
+  if (storage::is_lower_limit(retention.time_ms, retention.finished_ms))
+    retention.finished_ms = retention.time_ms;
+  retention.time_ms = -1;
+}
+
+std::optional<storage::Holding> PartitionHost::holding() const {
+  const bool takes_more = (keeps_unfinished() || !rare_->queue.delivery_topic.empty()) && holds_segments();
+  if (!takes_more && !replica_->has_held()) return std::nullopt;
+  const auto rules = [this] {
+    return partition::NeededOffsets::Rules{.keeps_unfinished = keeps_unfinished(),
+                                           .awaits_group = awaits_group(),
+                                           .moves_all_away = !rare_->queue.delivery_topic.empty()};
+  };
+  // Every replica removes its aborted records long before the first one forgets that they were aborted.
+  return storage::Holding{
+      .sieve = std::make_shared<JobSieve>(partition_, rules, shard_.options().limits.decompressed_bytes_max),
+      .takes_more = takes_more,
+      .keeps_unfinished = keeps_unfinished(),
+      .wants_aborted_gone = partition_.transactions().fates_bytes() > limits::kFatesBytesMax / 4};
 }
 
 void PartitionHost::count(ShareMetrics& metrics) const {

@@ -1,0 +1,18 @@
+// Kafka consumers pass what held segments lack by means of transaction markers, which every client skips. A pure
+// function of a read and the partition's state.
+#pragma once
+
+#include "broker/log/cursor.h"
+#include "model/entry.h"
+#include "partition/partition.h"
+
+namespace kontiki::broker {
+
+// `stretch` was read from offset `from`, which lies below the raft log's `start`.
+// - The marker that ends an aborted transaction may be gone, and a consumer would then leave out the producer's later
+//   records. So with kReadCommitted an abort marker stands in place of each held batch of such a transaction.
+// - A consumer moves its position only by the batches that it gets. So a gap at the log's end gets a marker, too.
+void add_held_markers(Stretch& stretch, Offset from, Isolation isolation, const LogStart& start,
+                      const partition::Partition& partition);
+
+}  // namespace kontiki::broker

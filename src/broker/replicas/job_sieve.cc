@@ -1,0 +1,73 @@
+#include "broker/replicas/job_sieve.h"
+
+#include "broker/replicas/fewer_records.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+namespace kontiki::broker {
+namespace {
+
+storage::Sieve::Left left_whole(const Entry& entry) {
+  return {.payload = entry.payload, .record_bytes = {static_cast<std::uint32_t>(entry.payload.size())}};
+}
+
+}  // namespace
+
+JobSieve::Needed JobSieve::needed_in(const storage::EntrySpan& span) const {
+  const Offset kept = std::clamp(partition_.deleted_below(), span.from, span.to);
+  const auto records =
+      span.has_expired
+          ? partition::NeededOffsets(partition_, rules_()).count(span.from, span.to)
+          : partition::NeededOffsets::Count{.sum = span.to - kept, .is_whole = kept == span.from};
+  const std::int64_t pages = partition_.share_groups().live_pages_in(span.first, span.last);
+  return {.count = static_cast<std::uint64_t>(records.sum + pages), .is_whole = records.is_whole};
+}
+
+JobSieve::Left JobSieve::sift(const Entry& entry, bool has_expired) const {
+  const EntryHeader& header = entry.header;
+  if (header.kind != EntryKind::kData)
+    return partition_.share_groups().live_pages_in(header.index, header.index) > 0 ? left_whole(entry)
+                                                                                   : Left();
+  if (header.next_offset() <= partition_.deleted_below()) return {};
+  const auto batch = RecordBatchView::parse(entry.payload.bytes());
+  if (!batch) return left_whole(entry);
+  const bool is_undecided = header.base_offset >= partition_.last_stable_offset();
+  const bool may_be_aborted = batch->is_transactional() && !batch->is_control() &&
+                              (is_undecided || !partition_.has_committed_records(*batch));
+  Left left = has_expired || may_be_aborted ? needed_records(entry, *batch) : left_whole(entry);
+  left.may_be_aborted = may_be_aborted && left.payload;
+  return left;
+}
+
+// A batch that cannot be unpacked or packed again stays whole.
+JobSieve::Left JobSieve::needed_records(const Entry& entry, const RecordBatchView& batch) const {
+  const partition::NeededOffsets needed(partition_, rules_());
+  if (needed.count(entry.header.base_offset, entry.header.next_offset()).sum == 0) return {};
+  const auto records = unpacked_records(entry.payload, batch, unpacked_bytes_max_);
+  if (!records) return left_whole(entry);
+  const std::vector<bool> marks = needed.marks(entry.header.base_offset, entry.header.next_offset());
+  std::vector<Bytes> kept;
+  std::size_t kept_bytes = 0;
+  bool is_sound = true;
+  const bool is_readable = batch.for_each(records->bytes(), [&](const RecordBatchView::Record& record) {
+    is_sound = record.offset_delta >= 0 && static_cast<std::size_t>(record.offset_delta) < marks.size();
+    if (!is_sound || !marks[static_cast<std::size_t>(record.offset_delta)]) return is_sound;
+    kept.push_back(record.whole);
+    kept_bytes += record.whole.size();
+    return true;
+  });
+  if (!is_readable || !is_sound) return left_whole(entry);
+  if (kept.empty()) return {};
+  Left left{.payload = std::ssize(kept) == batch.record_count() ? entry.payload : with_only(batch, kept)};
+  if (!left.payload) return left_whole(entry);
+  // Compressed records share the packed bytes by their own sizes.
+  const std::size_t packed_bytes = left.payload->size() - RecordBatchView::kHeaderBytes;
+  left.record_bytes.reserve(kept.size());
+  for (const Bytes record : kept)
+    left.record_bytes.push_back(static_cast<std::uint32_t>(record.size() * packed_bytes / kept_bytes));
+  return left;
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,35 @@
+// JobSieve: the entries of a partition that its held segments keep. These are the records that the state needs, the
+// records that have not expired, and the live pages of waiting jobs. See docs/design/held-segments.md.
+//
+// It reads the partition at each call, and is used on its shard while the replica exists.
+#pragma once
+
+#include "model/record_batch.h"
+#include "multiraft/state_machine.h"
+#include "partition/needed_offsets.h"
+#include "partition/partition.h"
+
+#include <cstddef>
+#include <functional>
+#include <utility>
+
+namespace kontiki::broker {
+
+class JobSieve final : public storage::Sieve {
+ public:
+  using Rules = std::function<partition::NeededOffsets::Rules()>;
+  JobSieve(const partition::Partition& partition, Rules rules, std::size_t unpacked_bytes_max)
+      : partition_(partition), rules_(std::move(rules)), unpacked_bytes_max_(unpacked_bytes_max) {}
+
+  Needed needed_in(const storage::EntrySpan& span) const override;
+  Left sift(const Entry& entry, bool has_expired) const override;
+
+ private:
+  Left needed_records(const Entry& entry, const RecordBatchView& batch) const;
+
+  const partition::Partition& partition_;
+  const Rules rules_;
+  const std::size_t unpacked_bytes_max_;
+};
+
+}  // namespace kontiki::broker

@@ -1,0 +1,184 @@
+#include "storage/held_cleaner.h"
+
+#include "storage/codec.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::storage {
+namespace {
+
+constexpr std::size_t kSiftBytes = 128u << 10;
+constexpr std::int64_t kSiftUs = 2'000;
+constexpr std::int64_t kSiftRestUsMin = 500;
+constexpr std::int64_t kSiftRestPerWork = 4;  // it takes a fifth of the shard's time, or half on a full disk
+constexpr int kSiftLoadsMax = 3;              // then the system keeps nothing in memory, and the read waits
+constexpr std::int64_t kNoRoomPauseMs = 2'000;
+constexpr std::int64_t kFailedSiftPauseMs = 15'000;
+constexpr std::int64_t kAbortsStayMs = 300'000;
+
+}  // namespace
+
+void HeldCleaner::start(Log& log, const HeldStep& step, Offset expired_below,
+                        std::shared_ptr<const Sieve> sieve, HeldDone done) {
+  CHECK(!active(), "one step at a time");
+  run_ = std::make_shared<Run>(
+      Run{.log_id = log.id, .epoch = log.epoch, .sieve = std::move(sieve), .done = std::move(done)});
+  Run& run = *run_;
+  const auto sources = std::span(log.held->segments).subspan(step.first, step.count);
+  for (const Segment& segment : sources) {
+    const EntrySpan span = span_of(segment, expired_below);
+    run.sources.push_back({segment.file(), span, run.sieve->needed_in(span).count});
+  }
+  run.span = span_of(sources.back(), expired_below);
+  run.span.first = sources.front().first();
+  run.span.from = sources.front().prev.next_offset;
+  run.needed = run.sieve->needed_in(run.span).count;
+  run.next = {run.span.first, kSegmentHeaderBytes};
+  run.copy_bytes = step.copy_bytes;
+  if (step.copies) run.copy = hooks_.new_writer(log.id);
+  step_after(0);
+}
+
+Log* HeldCleaner::log_or_end() {
+  const auto it = logs_.find(run_->log_id);
+  if (it == logs_.end() || it->second->epoch != run_->epoch) {
+    if (run_->copy != nullptr) run_->copy->abandon();
+    stop();
+    return nullptr;
+  }
+  Log& log = *it->second;
+  if (std::ranges::all_of(run_->sources,
+                          [&](const Source& one) { return log.find_held(one.file) != nullptr; }))
+    return &log;
+  end({});
+  return nullptr;
+}
+
+void HeldCleaner::step_after(std::int64_t work_us) {
+  const std::int64_t rest_us = hooks_.is_nearly_full() ? work_us : kSiftRestPerWork * work_us;
+  executor_.schedule(std::max(rest_us, kSiftRestUsMin), [this, run = std::weak_ptr(run_)] {
+    if (!run.expired()) step();
+  });
+}
+
+HeldDone HeldCleaner::then(void (HeldCleaner::*next)()) {
+  return [this, next](Result<void, Error> result) {
+    if (!result) return end(std::move(result));
+    (this->*next)();
+  };
+}
+
+// The log must find room for its own writes meanwhile.
+bool HeldCleaner::has_room(const Run& run) const {
+  const auto space = disk_.space(segments_.folder_of(run.log_id));
+  return !space || space->usable_bytes >= 2 * run.copy_bytes;
+}
+
+void HeldCleaner::step() {
+  const std::int64_t began_us = clock_.monotonic_us();
+  Log* log = log_or_end();
+  if (log == nullptr) return;
+  Run& run = *run_;
+  if (run.source == run.sources.size()) return finish(run, *log);
+  if (run.copy != nullptr && run.next.index == run.span.first && !has_room(run))
+    return end(unexpected(io_error("write", segments_.folder_of(log->id), env::DiskError::kNoSpace)));
+  const Segment& segment = *log->find_held(run.sources[run.source].file);
+  const auto read = read_some(run, *log, segment);
+  if (!read && read.error().code != ErrorCode::kNotCached) return end(read);
+  if (const auto written = run.copy != nullptr ? run.copy->write() : Result<void, Error>(); !written)
+    return end(written);
+  if (!read) {
+    ++run.loads_in_a_row;
+    return hooks_.load(*read.error().piece, [this, active = std::weak_ptr(run_)] {
+      if (!active.expired()) step_after(0);
+    });
+  }
+  if (run.next.index > segment.last) {
+    if (++run.source < run.sources.size())
+      run.next = {run.sources[run.source].file.first, kSegmentHeaderBytes};
+  } else if (run.next.position >= segment.bytes) {
+    return end(unexpected(damaged(segments_.path_of(log->id, segment), segment.bytes,
+                                  "the segment ends before its last entry")));
+  }
+  if (run.copy != nullptr && run.copy->wants_sync()) return run.copy->sync(then(&HeldCleaner::step));
+  step_after(clock_.monotonic_us() - began_us);
+}
+
+Result<void, Error> HeldCleaner::read_some(Run& run, const Log& log, const Segment& segment) {
+  std::size_t bytes = 0;
+  const std::int64_t until_us = clock_.monotonic_us() + kSiftUs;
+  const auto is_enough = [&](const EntryHeader&, std::size_t) {
+    return bytes >= kSiftBytes || (bytes != 0 && clock_.monotonic_us() >= until_us);
+  };
+  const auto visit = [&](const EntryHeader& header, const Slice& payload) {
+    const Sieve::Left left = run.sieve->sift({header, payload}, run.sources[run.source].span.has_expired);
+    run.tally.add(left);
+    run.may_have_aborts |= left.may_be_aborted;
+    if (left.payload && run.copy != nullptr) run.copy->add(header, *left.payload);
+    bytes += kSegmentEntryBytes + payload.size();
+    run.loads_in_a_row = 0;
+    return true;
+  };
+  const Wait wait = run.loads_in_a_row < kSiftLoadsMax ? Wait::kNo : Wait::kForDevice;
+  return segments_.scan(log, segment, {.chunk_bytes = kSiftBytes, .wait = wait, .stops = is_enough}, run.next,
+                        visit);
+}
+
+HeldMeasure HeldCleaner::measure_of(const Run& run, std::uint64_t file_bytes) const {
+  return {.live_bytes = kSegmentHeaderBytes + run.tally.live_bytes(),
+          .is_wasteful = run.tally.is_wasteful(file_bytes),
+          .had_expired = run.span.has_expired,
+          .needed = run.needed,
+          .needed_min = run.needed - std::min(run.needed, run.tally.spare_records(file_bytes))};
+}
+
+void HeldCleaner::finish(Run& run, Log& log) {
+  if (run.copy == nullptr) {
+    log.held.edit().measures[run.span.first] =
+        measure_of(run, log.find_held(run.sources.front().file)->bytes);
+    return end({});
+  }
+  if (run.copy->is_empty()) return put_in_place();
+  run.copy->finish(!run.may_have_aborts, then(&HeldCleaner::put_in_place));
+}
+
+void HeldCleaner::put_in_place() {
+  Log* log = log_or_end();
+  if (log == nullptr) return;
+  Run& run = *run_;
+  // A group has begun or gone back meanwhile, and may have taken records that the copy lacks.
+  const auto needs_more = [&](const Source& one) {
+    return run.sieve->needed_in(one.span).count > one.needed;
+  };
+  if (std::ranges::any_of(run.sources, needs_more)) {
+    for (const Source& source : run.sources) log->held.edit().measures.erase(source.file.first);
+    return end({});
+  }
+  const auto copy = std::exchange(run.copy, nullptr);
+  const Segment& made = copy->segment();
+  hooks_.replace(*log, run.span.first, run.span.last, copy->is_empty() ? nullptr : &made);
+  if (!copy->is_empty()) {
+    HeldMeasure& measure = log->held.edit().measures[made.first()];
+    measure = measure_of(run, made.bytes);
+    measure.aborts_stay_until_ms = clock_.monotonic_us() / 1000 + kAbortsStayMs;
+  }
+  end({});
+}
+
+void HeldCleaner::end(Result<void, Error> result) {
+  const auto run = std::exchange(run_, nullptr);
+  if (run->copy != nullptr) run->copy->abandon();
+  const auto it = logs_.find(run->log_id);
+  if (it == logs_.end() || it->second->epoch != run->epoch) return;
+  // Only the segment that failed pauses, so its neighbours are cleaned without it.
+  const HeldFile& failed = run->sources[std::min(run->source, run->sources.size() - 1)].file;
+  if (!result && it->second->find_held(failed) != nullptr) {
+    const bool lacks_room = result.error().code == ErrorCode::kNoSpace;
+    it->second->held.edit().measures[failed.first].paused_until_ms =
+        clock_.monotonic_us() / 1000 + (lacks_room ? kNoRoomPauseMs : kFailedSiftPauseMs);
+  }
+  run->done(std::move(result));
+}
+
+}  // namespace kontiki::storage

@@ -1,0 +1,80 @@
+// The values of a Store's calls about held segments: segments below a log's start that stay because the state machine
+// still needs some of their entries. Design: docs/design/held-segments.md.
+#pragma once
+
+#include "base/slice.h"
+#include "model/entry.h"
+#include "model/ids.h"
+#include "storage/store_types.h"
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace kontiki::storage {
+
+// The entries from `first` to `last`. Their records have the offsets [from, to).
+struct EntrySpan {
+  Index first;
+  Index last;
+  Offset from{0};
+  Offset to{0};
+  bool has_expired = false;  // retention takes its records unless the state needs them
+};
+
+// Tells which entries must stay, by the applied state at the time of each call. Any committed state will do, because
+// every later leader has applied it. The Store uses a Sieve only while its log exists.
+class Sieve {
+ public:
+  struct Needed {
+    // 0 if nothing stays. It falls by one or more with each record or command that need not stay any more.
+    std::uint64_t count = 0;
+    bool is_whole = false;  // every record stays
+  };
+  struct Left {
+    std::optional<Slice> payload = {};             // none: the entry goes
+    std::vector<std::uint32_t> record_bytes = {};  // of each record that stays, or of the command
+    bool may_be_aborted = false;
+  };
+  virtual ~Sieve() = default;
+  virtual Needed needed_in(const EntrySpan& span) const = 0;
+  virtual Left sift(const Entry& entry, bool has_expired) const = 0;
+};
+
+// The state machine's part of a HoldRule.
+struct Holding {
+  std::shared_ptr<const Sieve> sieve;
+  bool takes_more = false;          // false: the segments that are held already are only cleaned
+  bool keeps_unfinished = false;    // the sieve keeps them, so Retention::finished_ms counts for all records
+  bool wants_aborted_gone = false;  // segments are rewritten for that alone
+};
+
+struct HoldRule {
+  Holding holding;
+  Retention retention = {};
+  std::int64_t wall_ms = 0;
+  Index applied = {};  // the sieve knows nothing of later entries
+  // Every follower that keeps up has the entries up to here.
+  Index replicated{std::numeric_limits<std::uint64_t>::max()};
+  std::uint64_t state_bytes = 0;  // of the snapshot that a move of the start costs
+};
+
+// All entries that a replica has in (after, reached], by rising index. The others are not needed.
+struct HeldPiece {
+  Index after;
+  Index reached;
+  std::vector<Entry> entries = {};
+};
+
+// Batches of held segments. The log has no other record from the offset of the read up to `end`.
+struct HeldRecords {
+  std::vector<Entry> entries = {};
+  Offset end{0};
+};
+
+using HeldDone = std::move_only_function<void(Result<void, Error>)>;
+
+}  // namespace kontiki::storage
