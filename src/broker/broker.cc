@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -60,11 +61,39 @@ Result<metadata::Seeds, Problem> apply_seeds(BrokerOptions& options) {
   if (!options.is_alone) node.listen = options.peer;
   node.seeds_hash = seeds->hash();
   node.peers.clear();
+  node.contacts = options.seeds;
+  std::erase(node.contacts, options.peer);
   for (const env::Address& seed : options.seeds) {
     const std::int32_t other = seeds->slot_of(seed.text());
     if (other != slot) node.peers.push_back({metadata::Seeds::member(other), seed});
   }
   return std::move(*seeds);
+}
+
+// The roster of the folder takes the place of the flags. The value is the role that claim_folder() has to check.
+Result<std::uint16_t, Problem> apply_roster(BrokerOptions& options, const multiraft::SharedRoster& roster) {
+  multiraft::NodeOptions& node = options.node;
+  const auto by_flags =
+      node.self_slot == node.self ? kJoined : static_cast<std::uint16_t>(options.seeds.size());
+  if (roster == nullptr) return by_flags;
+  node.roster = roster;
+  node.self_slot = roster->slot_for(node.self, options.peer);
+  node.seeds_hash = roster->seeds_hash;
+  node.peers.clear();
+  const bool is_first_broker = roster->seeds == 1 && node.self_slot != node.self;
+  const bool has_company =
+      std::ranges::any_of(roster->members, [&](const auto& one) { return one.broker != node.self; });
+  if (options.is_alone && has_company && !is_first_broker)
+    return unexpected(
+        Problem{Reason::kDataMismatch,
+                fmt::format("The data folder {} belongs to a cluster with other brokers. Start it with "
+                            "--peer, and with --join and the address of any of them.",
+                            options.data_dir)});
+  // Single brokers that are given each other's addresses would stay separate clusters, and nobody would notice.
+  const bool was_always_alone =
+      is_first_broker && !has_company &&
+      std::ranges::none_of(roster->retired, [](const auto& one) { return one.is_removed; });
+  return was_always_alone ? by_flags : kAnySeeds;
 }
 
 }  // namespace
@@ -111,9 +140,11 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
   auto seeds = apply_seeds(options_);
   if (!seeds) return unexpected(seeds.error());
   seeds_ = std::move(*seeds);
-  const Identity wanted{.node_id = options_.node_id,
-                        .shards = static_cast<std::uint16_t>(executors.size()),
-                        .seeds = joins() ? kJoined : static_cast<std::uint16_t>(options_.seeds.size())};
+  known_cluster_ = read_known_cluster(disk_, options_.data_dir);
+  const auto role = apply_roster(options_, known_cluster_.roster);
+  if (!role) return unexpected(role.error());
+  const Identity wanted{
+      .node_id = options_.node_id, .shards = static_cast<std::uint16_t>(executors.size()), .seeds = *role};
   const auto identity = claim_folder(disk_, options_.data_dir, wanted, Prng(options_.seed));
   if (!identity) return unexpected(Problem{identity.error().reason, identity.error().message});
   identity_ = *identity;
@@ -121,7 +152,6 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
   options_.node.known_time_ms = read_known_time(disk_, options_.data_dir, kSettledTimeName);
   clock_watch_.open();
   options_.node.incarnation = identity->incarnation;
-  known_cluster_ = read_known_cluster(disk_, options_.data_dir);
   options_.node.cluster_id = known_cluster_.id;
   options_.node.joined = known_cluster_.joined;
   options_.node.dir = options_.data_dir;
@@ -140,9 +170,10 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
 
 Result<void, Problem> Broker::create_metadata_replica() {
   using multiraft::Origin;
-  auto replica = node_->shard(0).create_replica(
-      kMetadataLog, options_.node.self_slot, seeds_.configuration(), *controller_,
-      options_.node.may_found && !joins() ? Origin::kFounding : Origin::kLost);
+  const bool may_found = options_.node.may_found && !joins() && known_cluster_.roster == nullptr;
+  auto replica = node_->shard(0).create_replica(kMetadataLog, options_.node.self_slot,
+                                                metadata::Seeds::configuration(founders()), *controller_,
+                                                may_found ? Origin::kFounding : Origin::kLost);
   if (!replica) {
     Problem problem = storage_problem(replica.error());
     problem.message = "The cluster's metadata on this broker cannot be used: " + problem.message;
@@ -151,8 +182,7 @@ Result<void, Problem> Broker::create_metadata_replica() {
   controller_->set_replica(*replica);
   (*replica)->set_segment_bytes(options_.state_log_bytes / 4);
   (*replica)->set_retention({.bytes = static_cast<std::int64_t>(options_.state_log_bytes), .time_ms = -1});
-  if (joins()) return {};
-  node_->founding().begin(kMetadataLog);
+  if (!joins() || options_.is_alone) node_->founding().begin(kMetadataLog);
   if (options_.is_alone) (*replica)->campaign();
   return {};
 }
@@ -191,6 +221,7 @@ void Broker::begin() {
   shards_[0]->executor().post([this] {
     disk_watch_.begin();
     status_board_.on_round([this] { silences_.look(); });
+    status_board_.on_round([this] { controller_->take_in(); });
     status_board_.begin();
   });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });

@@ -41,9 +41,10 @@ Readiness readiness_of(broker::Broker& broker) {
                     list_of(unheard))};
   auto& controller = broker.controller();
   if (controller.leader() == kNoNode)
-    return {false,
-            "Not ready: no leader of the cluster's metadata is known. A majority of the brokers named by "
-            "--seeds must run and reach each other."};
+    return {
+        false,
+        "Not ready: no leader of the cluster's metadata is known. A majority of the brokers that vote on it "
+        "must run and reach each other."};
   if (!controller.registered())
     return {false, fmt::format("Not ready: broker {} is not registered in the cluster yet.",
                                broker.options().node_id.value)};

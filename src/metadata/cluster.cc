@@ -72,6 +72,8 @@ const char* to_string(Error error) {
       return "partitions have replicas on the node";
     case Error::kInvalidAcl:
       return "the rule names no user, host or resource, or one that is too long";
+    case Error::kFolderRetired:
+      return "the data folder was removed or replaced";
     case Error::kNotAsExpected:
       return "a setting does not have the expected value";
     case Error::kOvertaken:
@@ -196,6 +198,7 @@ Error Cluster::check_command(const RegisterNode& command) const {
   if (node.external &&
       (node.external->host.empty() || node.external->port == 0 || !is_short(node.external->host)))
     return Error::kInvalidNode;
+  if (!seeds_.empty()) return check_among_kept_seeds(node);
   const std::vector<std::string>& seeds = command.seeds;
   if (!seeds.empty() && (node.seed_slot == kNoSlot || slot_among(seeds, node.peer_address) != node.seed_slot))
     return Error::kInvalidNode;
@@ -224,6 +227,9 @@ void Cluster::execute(const RegisterNode& command, ApplyResult& result) {
   Node node = command.node;
   const bool same_folder = !is_new && it->second.incarnation == node.incarnation;
   node.first_log_id = same_folder ? it->second.first_log_id : next_log_id_;
+  if (!seeds_.empty())
+    node.seed_slot = is_new ? take_vacant_slot(node.id, node.peer_address) : it->second.seed_slot;
+  if (!is_new && !same_folder) retire(it->second.incarnation, false);
   if (it->second == node) return;
   it->second = node;
   result.changes.push_back(NodeChanged{command.node.id});
@@ -235,6 +241,7 @@ Error Cluster::check_command(const RemoveNode& command) const {
 }
 
 void Cluster::execute(const RemoveNode& command, ApplyResult& result) {
+  retire(nodes_.at(command.node).incarnation, true);
   nodes_.erase(command.node);
   broker_configs_.erase(command.node);
   drained_.erase(command.node);

@@ -116,6 +116,12 @@ class Cluster {
   const std::map<NodeId, Node>& nodes() const { return nodes_; }
   const Node* node(NodeId id) const;
   const Node* node_at_slot(std::int32_t seed_slot) const;
+  // The list that founded the cluster, by slot. Empty before KeepSeeds.
+  const std::vector<KeptSeed>& seeds() const { return seeds_; }
+  bool is_vacant(std::int32_t seed_slot) const;  // no broker has ever registered for this one of seeds()
+  // The number of seeds(), or that of the brokers once they are fewer.
+  std::size_t founders() const;
+  const std::deque<RetiredFolder>& retired_folders() const { return retired_; }
   const std::map<std::string, Topic, std::less<>>& topics() const { return topics_; }  // by name
   const Topic* topic(std::string_view name) const;
   const Topic* topic(const TopicId& id) const;
@@ -173,6 +179,8 @@ class Cluster {
   Error check_command(const SetAccessKey& command) const;
   Error check_command(const SetQuotas& command) const;
   Error check_command(const RemoveNode& command) const;
+  Error check_command(const KeepSeeds& command) const;
+  Error check_among_kept_seeds(const Node& node) const;
   Error check_command(const ChangeAcls& command) const;
   Error check_command(const RaiseLevel& command) const;
   Error check_command(const SetGroupConfigs& command) const;
@@ -198,6 +206,7 @@ class Cluster {
   void execute(const SetAccessKey& command, ApplyResult& result);
   void execute(const SetQuotas& command, ApplyResult& result);
   void execute(const RemoveNode& command, ApplyResult& result);
+  void execute(const KeepSeeds& command, ApplyResult& result);
   void execute(const ChangeAcls& command, ApplyResult& result);
   void execute(const RaiseLevel& command, ApplyResult& result);
   void execute(const SetGroupConfigs& command, ApplyResult& result);
@@ -207,6 +216,8 @@ class Cluster {
   void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
   void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
   void forget_oldest_deleted_group();
+  std::int32_t take_vacant_slot(NodeId broker, std::string_view peer_address);  // or kNoSlot
+  void retire(const Uuid& folder, bool is_removed);
   PartitionInfo& reassign(const TopicId& id, std::int32_t partition, const Replicas& target,
                           ApplyResult& result);
   std::size_t racks_of(const Replicas& replicas) const;
@@ -233,6 +244,8 @@ class Cluster {
   bool read_broker_configs(ByteReader& in);
   void write_holds(ByteWriter& out) const;
   bool read_holds(ByteReader& in);
+  void write_seeds(ByteWriter& out) const;
+  bool read_seeds(ByteReader& in);
   bool has_healing_state() const;
   void write_healing(ByteWriter& out) const;
   bool read_healing(ByteReader& in);
@@ -240,6 +253,8 @@ class Cluster {
   Index applied_;
   Uuid cluster_id_;
   std::map<NodeId, Node> nodes_;
+  std::vector<KeptSeed> seeds_;        // Invariant: unless it is empty, a node's seed slot names that node.
+  std::deque<RetiredFolder> retired_;  // oldest first; bounded by kRetiredFoldersMax
   std::map<std::string, Topic, std::less<>> topics_;
   LogId next_log_id_{1};  // Invariant: above every group ever given.
   ProducerId next_producer_id_{0};

@@ -38,6 +38,7 @@ enum class Kind : std::uint8_t {
   kMoveReplicas = 52,
   kSpreadPartition = 53,
   kMarkBroker = 54,
+  kKeepSeeds = 55,
 };
 
 Kind kind_of(const SetClusterId&) {
@@ -82,6 +83,9 @@ Kind kind_of(const SetAccessKey&) {
 }
 Kind kind_of(const SetQuotas&) {
   return Kind::kSetQuotas;
+}
+Kind kind_of(const KeepSeeds&) {
+  return Kind::kKeepSeeds;
 }
 Kind kind_of(const RemoveNode&) {
   return Kind::kRemoveNode;
@@ -128,6 +132,9 @@ void write(ByteWriter& out, const RegisterNode& command) {
   write_node(out, command.node);
   if (command.node.external) write_endpoint(out, *command.node.external);
   if (command.node.external || !command.seeds.empty()) write_texts(out, command.seeds);
+}
+void write(ByteWriter& out, const KeepSeeds& command) {
+  write_texts(out, command.addresses);
 }
 void write(ByteWriter& out, const CreateTopic& command) {
   out.text(command.name);
@@ -434,6 +441,8 @@ std::optional<CommandBody> read_body(Kind kind, ByteReader& in) {
     }
     case Kind::kSetQuotas:
       return SetQuotas{read_quotas(in)};
+    case Kind::kKeepSeeds:
+      return KeepSeeds{read_texts(in)};
     case Kind::kRemoveNode:
       return RemoveNode{NodeId(in.fixed<std::int32_t>())};
     case Kind::kChangeAcls: {

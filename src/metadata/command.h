@@ -34,6 +34,13 @@ struct RegisterNode {
   friend bool operator==(const RegisterNode&, const RegisterNode&) = default;
 };
 
+// From now on the seeds are these, for good, and a registration's own list and slot do not count. A node may register
+// with any address and any folder that is not retired. That retires its folder before.
+struct KeepSeeds {
+  std::vector<std::string> addresses;  // by slot
+  friend bool operator==(const KeepSeeds&, const KeepSeeds&) = default;
+};
+
 // The node is gone for good. Refused while a partition has a replica on it.
 struct RemoveNode {
   NodeId node;
@@ -212,7 +219,7 @@ using CommandBody =
     std::variant<SetClusterId, RegisterNode, CreateTopic, DeleteTopic, CreatePartitions, SetTopicConfigs,
                  AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, SetAccessKey,
                  RemoveNode, ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic,
-                 ReleaseTopics, MakeQueue, MoveReplicas, MarkBroker, SetQuotas>;
+                 ReleaseTopics, MakeQueue, MoveReplicas, MarkBroker, KeepSeeds, SetQuotas>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

@@ -34,6 +34,7 @@ inline constexpr std::uint32_t kLevelOfSqsPolicies = 7;
 inline constexpr std::uint32_t kLevelOfWorkerOutput = 7;
 inline constexpr std::uint32_t kLevelOfQueuePartitioners = 7;
 inline constexpr std::uint32_t kLevelOfTopicLinks = 7;
+inline constexpr std::uint32_t kLevelOfKeptSeeds = 7;  // also of the roster, and of votes that move
 inline constexpr std::uint32_t kLevelOfConfirmations = 7;
 inline constexpr std::uint32_t kLevelOfClocks = 7;
 inline constexpr std::uint32_t kLevelOfStatus = 7;

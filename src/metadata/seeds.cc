@@ -7,6 +7,7 @@
 #include "metadata/types.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -88,14 +89,18 @@ Result<Seeds, std::string> Seeds::parse(std::string_view text) {
   return seeds;
 }
 
+Result<Seeds, std::string> Seeds::of(const std::vector<std::string>& addresses) {
+  return parse(fmt::format("{}", fmt::join(addresses, ",")));
+}
+
 const std::string& Seeds::address(std::int32_t slot) const {
   CHECK(slot >= 0 && static_cast<std::size_t>(slot) < size(), "no such seed slot");
   return addresses_[static_cast<std::size_t>(slot)];
 }
 
-Configuration Seeds::configuration() const {
+Configuration Seeds::configuration(std::size_t seeds) {
   Configuration configuration;
-  for (std::size_t slot = size(); slot > 0; --slot)
+  for (std::size_t slot = seeds; slot > 0; --slot)
     configuration.voters.push_back(member(static_cast<std::int32_t>(slot - 1)));
   return configuration;
 }

@@ -1,7 +1,7 @@
 // Seeds: the addresses given to every node by --seeds. The metadata log must vote before any node id is
 // registered, so its voters are not nodes but *seed slots*: the position of an address in the sorted list.
-// Slot k is the raft member NodeId -(k+2): -2, -3, ... (-1 is kNoNode). All nodes must be given the same
-// list; its hash is compared in the handshake of peers. An immutable value.
+// Slot k is the raft member NodeId -(k+2): -2, -3, ... (-1 is kNoNode). Until the metadata keeps the list (KeepSeeds),
+// all nodes must be given the same one: the handshake of peers compares its hash. An immutable value.
 #pragma once
 
 #include "base/result.h"
@@ -28,13 +28,16 @@ class Seeds {
   // the user.
   static Result<Seeds, std::string> parse(std::string_view text);
 
+  static Result<Seeds, std::string> of(const std::vector<std::string>& addresses);  // likewise
+
   std::size_t size() const { return addresses_.size(); }
   const std::vector<std::string>& addresses() const { return addresses_; }  // by slot
   const std::string& address(std::int32_t slot) const;
   // kNoSlot if the address is not among the seeds.
   std::int32_t slot_of(std::string_view peer_address) const { return slot_among(addresses_, peer_address); }
-  // The voters of the metadata log.
-  Configuration configuration() const;
+  // The first voters of the metadata log.
+  Configuration configuration() const { return configuration(size()); }
+  static Configuration configuration(std::size_t seeds);
   // The same for the same set of addresses, on every node and in every version.
   std::uint64_t hash() const;
 

@@ -22,7 +22,7 @@ constexpr std::uint16_t kVersionOfBrokerConfigs = 6;
 constexpr std::uint16_t kVersionOfHolds = 7;  // and of deleted groups
 constexpr std::uint16_t kVersionOfAccessKeys = 8;
 constexpr std::uint16_t kVersionOfQuotas = 9;
-constexpr std::uint16_t kVersionOfHealing = 10;
+constexpr std::uint16_t kVersionOfHealing = 10;  // and of kept seeds
 constexpr std::uint16_t kVersionMax = kVersionOfHealing;
 
 void write_partition(ByteWriter& out, const PartitionInfo& partition) {
@@ -115,7 +115,7 @@ Outcome read_outcome(ByteReader& in) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
-  if (has_healing_state()) return kVersionOfHealing;
+  if (!seeds_.empty() || has_healing_state()) return kVersionOfHealing;
   if (!quotas_.empty()) return kVersionOfQuotas;
   if (!access_keys_.empty()) return kVersionOfAccessKeys;
   if (!holds_.empty() || !deleted_groups_.empty()) return kVersionOfHolds;
@@ -176,6 +176,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfAccessKeys) write_access_keys(out);
   if (version >= kVersionOfQuotas) write_quotas(out, quotas_);
   if (version >= kVersionOfHealing) write_healing(out);
+  if (version >= kVersionOfHealing) write_seeds(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -202,7 +203,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfHolds || read_holds(in)) &&
          (version < kVersionOfAccessKeys || read_access_keys(in)) &&
          (version < kVersionOfQuotas || read_stored_quotas(in)) &&
-         (version < kVersionOfHealing || read_healing(in)) &&
+         (version < kVersionOfHealing || (read_healing(in) && read_seeds(in))) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

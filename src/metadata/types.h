@@ -33,7 +33,7 @@ struct Node {
   std::string host;                  // advertised to Kafka clients
   std::uint16_t port = 0;            // likewise
   std::string peer_address;          // "host:port" where other brokers reach it
-  std::int32_t seed_slot = kNoSlot;  // its slot among the seeds, if it votes in the metadata log
+  std::int32_t seed_slot = kNoSlot;  // its slot among the seeds, if it is one
   std::string rack;                  // empty: none
   // Groups below are older than the data folder: what this node once had of them it may have forgotten. Given
   // by the cluster when the folder is registered.
@@ -45,6 +45,20 @@ struct Node {
     return listener == Listener::kExternal && external ? *external : Endpoint{host, port};
   }
   friend bool operator==(const Node&, const Node&) = default;
+};
+
+// A slot of the list that founded the cluster.
+struct KeptSeed {
+  std::string address;      // as the list had it
+  NodeId broker = kNoNode;  // that has taken the slot, for good: also after its removal no other takes it
+  friend bool operator==(const KeptSeed&, const KeptSeed&) = default;
+};
+
+// A data folder that takes part no more.
+struct RetiredFolder {
+  Uuid folder;
+  bool is_removed = false;  // its broker was removed; else another folder has taken its place
+  friend bool operator==(const RetiredFolder&, const RetiredFolder&) = default;
 };
 
 using Replicas = std::vector<NodeId>;  // the first is the preferred leader
@@ -148,6 +162,7 @@ enum class Error : std::uint8_t {
   kInvalidAcl = 20,                // no name, no user, too long (42)
   kNotAsExpected = 21,             // another change of a setting came first (95)
   kOvertaken = 22,                 // the partition or a broker has changed since the move was planned (60)
+  kFolderRetired = 25,             // the data folder was removed or replaced (42)
 };
 const char* to_string(Error error);
 

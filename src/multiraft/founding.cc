@@ -21,6 +21,8 @@ constexpr std::uint32_t kTicksBetweenWarnings = 100;
 // back to it within this time, which is longer than they take between two attempts. But they may be down, or
 // look for its name in vain: who wants to be sure starts it with --join.
 constexpr std::uint32_t kTicksAlone = 30;
+// Several seeds may all have lost their data while their votes are on other brokers. Those connect again within this time.
+constexpr std::uint32_t kTicksInCompany = 10;
 constexpr std::uint32_t kTicksOfFormerCluster = 100;        // several attempts of its brokers to connect
 constexpr std::uint64_t kNameBit = std::uint64_t{1} << 63;  // not in the token of another doubt
 
@@ -121,11 +123,13 @@ void Founding::advance() {
   }
   Shard& shard = node_.shard(node_.shard_of(log_id_));
   Replica& replica = *this->replica();
+  if (node_.admission().roster() != nullptr) return;  // the cluster is there
   if (!node_.options().may_found || !is_founding(replica.core().hard_state().doubt)) return;
   // Who has heard of a term has met others.
   const bool had_time = !node_.options().listen || (ticks_ >= kTicksAlone && replica.term() == Term(0));
   if (seeds_.empty() && !had_time) return;
   if (replica.core().hard_state().doubt.token == kUnnamed) {
+    if (!seeds_.empty() && ticks_ < kTicksInCompany) return;
     std::vector<std::pair<NodeId, Uuid>> folders = {{node_.options().self_slot, node_.incarnation()}};
     for (const Seed& seed : seeds_) {
       if (!seed.incarnation) return;
@@ -170,7 +174,7 @@ void Founding::tick() {
   const std::size_t unheard = this->unheard().size();
   if (!lost_cluster_.is_zero()) {
     log(LogLevel::kWarning,
-        "This broker is a seed of cluster {}, and its data was lost. It cannot reach a majority "
+        "This broker belongs to cluster {}, and its data is new or was lost. It cannot reach a majority "
         "of the brokers that vote on the metadata, which would replace the data. Start them. To "
         "begin anew, empty the folders of all brokers.",
         lost_cluster_.text());

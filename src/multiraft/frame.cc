@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::size_t kOwnCrcBytesMin = 8u << 10;  // of a payload; a smaller one is read again faster
 
+constexpr std::uint8_t kGreetingHasRoster = 1;  // the first byte of its payload
+
 enum class Type : std::uint8_t {
   kHello = 1,
   kHelloReply,
@@ -29,8 +31,16 @@ enum class Type : std::uint8_t {
   kSnapshotWanted,
   kRelay,
   kHeldWanted,
-  kHeldEntries
+  kHeldEntries,
+  kNewRoster
 };
+
+// It stands in the payload, at which a version without rosters does not look.
+void add_roster(Pieces& payload, const SharedRoster& roster, ByteWriter before = {}) {
+  if (roster == nullptr) return;
+  write_roster(before, *roster);
+  payload.add(before.take());
+}
 
 // Writes a frame's meta section and collects the payload pieces that follow it.
 struct FrameWriter {
@@ -52,13 +62,23 @@ struct FrameWriter {
       meta.text(f.address.host);
       meta.fixed(f.address.port);
     }
+    ByteWriter address;
+    address.fixed(kGreetingHasRoster);
+    address.text(f.address.host);
+    address.fixed(f.address.port);
+    add_roster(payload, f.roster, std::move(address));
     return Type::kHello;
   }
   Type operator()(const HelloReply& f) const {
     put(meta, f.accepted);
     put(meta, f.node);
     meta.text(f.reason);
+    add_roster(payload, f.roster);
     return Type::kHelloReply;
+  }
+  Type operator()(const NewRoster& f) const {
+    add_roster(payload, f.roster);
+    return Type::kNewRoster;
   }
   Type operator()(const Heartbeat& f) const {
     meta.fixed(f.founding);
@@ -161,6 +181,23 @@ Hello take_hello(ByteReader& in) {
   return f;
 }
 
+// The frame with the roster that comes next in its payload. Bytes behind that are ignored.
+template <class WithRoster>
+Result<Frame, FrameError> take_roster(WithRoster frame, ByteReader rest) {
+  frame.roster = read_roster(rest);
+  if (frame.roster == nullptr) return unexpected(FrameError::kMalformed);
+  return frame;
+}
+
+Result<Frame, FrameError> take_greeting(ByteReader& in, const Slice& payload) {
+  Hello f = take_hello(in);
+  ByteReader rest(payload.bytes());
+  if (f.version != kPeerVersion || rest.fixed<std::uint8_t>() != kGreetingHasRoster) return f;
+  f.address.host = rest.text();
+  f.address.port = rest.fixed<std::uint16_t>();
+  return take_roster(std::move(f), rest);
+}
+
 // Entries' headers stand in the meta section, their bytes one after the other in `payload`.
 Leaderships take_leaderships(ByteReader& in) {
   Leaderships f;
@@ -203,14 +240,17 @@ Relay take_relay_frame(ByteReader& in) {
 Result<Frame, FrameError> take_frame(Type type, ByteReader& in, const Slice& payload) {
   switch (type) {
     case Type::kHello:
-      return take_hello(in);
+      return take_greeting(in, payload);
     case Type::kHelloReply: {
       HelloReply f;
       f.accepted = take_bool(in);
       f.node = take_node(in);
       f.reason = in.text();
-      return f;
+      if (payload.empty()) return f;
+      return take_roster(std::move(f), ByteReader(payload.bytes()));
     }
+    case Type::kNewRoster:
+      return take_roster(NewRoster{}, ByteReader(payload.bytes()));
     case Type::kHeartbeat:
       return Heartbeat{in.fixed<std::uint64_t>()};
     case Type::kRaftMessages: {

@@ -11,6 +11,7 @@
 #include "multiraft/held_frames.h"
 #include "multiraft/leader_table.h"
 #include "multiraft/raft_messages.h"
+#include "multiraft/roster.h"
 #include "raft/message.h"
 
 #include <cstdint>
@@ -40,14 +41,20 @@ struct Hello {
   std::uint64_t process = 0;  // differs for every start of the process
   std::uint64_t seeds_hash = 0;
   std::uint32_t shard = 0;  // of the sender: whose replicas' messages come on this link
-  // Where it is reached, if it is no seed.
+  // Where it is reached. A seed says so only with a roster.
   env::Address address = {};
+  SharedRoster roster = {};  // the sender's, if it has one
 };
 // The answer. A link carries nothing else in this direction.
 struct HelloReply {
   bool accepted = false;
   NodeId node;
-  std::string reason;  // why it was refused
+  std::string reason;        // why it was refused
+  SharedRoster roster = {};  // with a refusal, unless the two belong to different clusters
+};
+// The sender's roster has retired a folder. Sent on every link, before anything that follows from that.
+struct NewRoster {
+  SharedRoster roster;  // not null
 };
 struct Heartbeat {
   std::uint64_t founding = 0;  // what the sender calls the founding of the log of all seeds; 0 = nothing yet
@@ -104,8 +111,9 @@ struct Relay {
   std::vector<std::string> groups = {};  // of the user's token; only from feature level 5
 };
 
-using Frame = std::variant<Hello, HelloReply, Heartbeat, RaftMessages, Leaderships, SnapshotTransfer,
-                           SnapshotDone, Call, Answer, SnapshotWanted, Relay, HeldWanted, HeldEntries>;
+using Frame =
+    std::variant<Hello, HelloReply, Heartbeat, RaftMessages, Leaderships, SnapshotTransfer, SnapshotDone,
+                 Call, Answer, SnapshotWanted, Relay, HeldWanted, HeldEntries, NewRoster>;
 
 // The frame as pieces to send, header included.
 std::vector<Slice> encode_frame(const Frame& frame);

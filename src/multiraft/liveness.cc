@@ -58,6 +58,7 @@ void Liveness::look_who_is_silent() {
     }
   }
   forget_strangers();
+  node_.admission_->expire();
 }
 
 // A connection that stays open over a silence would deliver, after a long wait for its retransmissions, what
@@ -106,24 +107,37 @@ void Liveness::set_broker(NodeId slot, NodeId broker) {
   bind(*peer, broker);
 }
 
-Liveness::Peer* Liveness::add(NodeId broker, const env::Address& address) {
-  Peer* peer = find(broker);
+Liveness::Peer* Liveness::add(NodeId slot, const env::Address& address) {
+  Peer* peer = find(slot);
   if (peer != nullptr && peer->address == address) return peer;
   if (peer == nullptr) {
     if (peers_.size() >= limits::kNodesMax) {
       log(LogLevel::kWarning,
-          "node {} is refused: this broker already knows {} other nodes, which is the limit", broker.value,
+          "node {} is refused: this broker already knows {} other nodes, which is the limit", slot.value,
           peers_.size());
       return nullptr;
     }
-    peer = &peers_.emplace_back(Peer{.slot = broker, .broker = broker});
+    peer = &peers_.emplace_back(Peer{.slot = slot, .broker = std::max(slot, kNoNode)});
     peer->heard_us = node_.clock_.monotonic_us();
   }
   peer->address = address;
   for (auto& shard : node_.shards_)
     shard->executor().post(
-        [&shard = *shard, known = PeerAddress{broker, address}] { shard.parts().links.add(known); });
+        [&shard = *shard, known = PeerAddress{slot, address}] { shard.parts().links.add(known); });
   return peer;
+}
+
+void Liveness::set_peer(const Roster::Member& holder) {
+  if (const Peer* before = find(holder.slot);
+      before != nullptr && (before->folder.value_or(holder.folder) != holder.folder ||
+                            (before->broker != kNoNode && before->broker != holder.broker)))
+    remove(holder.slot);
+  Peer* peer = add(holder.slot, holder.address);
+  if (peer == nullptr) return;
+  peer->registered = true;
+  peer->folder = holder.folder;
+  peer->joined.reset();
+  if (peer->broker != holder.broker) bind(*peer, holder.broker);
 }
 
 void Liveness::set_joined(const std::vector<JoinedBroker>& brokers) {
@@ -151,14 +165,14 @@ void Liveness::set_joined(const JoinedBroker& broker) {
   node_.server_->set_joined(broker);
 }
 
-void Liveness::remove(NodeId broker) {
-  Peer* peer = find(broker);
+void Liveness::remove(NodeId slot) {
+  Peer* peer = find(slot);
   if (peer == nullptr) return;
   set_alive(*peer, false);
-  node_.server_->remove_joined(broker);
-  std::erase_if(peers_, [broker](const Peer& one) { return one.slot == broker; });
+  node_.server_->remove_joined(slot);
+  std::erase_if(peers_, [slot](const Peer& one) { return one.slot == slot; });
   for (auto& shard : node_.shards_)
-    shard->executor().post([&shard = *shard, broker] { shard.parts().links.remove(broker); });
+    shard->executor().post([&shard = *shard, slot] { shard.parts().links.remove(slot); });
 }
 
 void Liveness::is_foreign(NodeId broker) {
@@ -224,6 +238,23 @@ std::vector<NodeId> Liveness::alive_brokers() const {
     if (peer.alive && peer.broker != kNoNode) brokers.push_back(peer.broker);
   std::sort(brokers.begin(), brokers.end());
   return brokers;
+}
+
+std::vector<NodeId> Liveness::slots() const {
+  std::vector<NodeId> all;
+  all.reserve(peers_.size());
+  for (const Peer& peer : peers_) all.push_back(peer.slot);
+  return all;
+}
+
+bool Liveness::is_alive(NodeId slot) {
+  const Peer* peer = find(slot);
+  return peer != nullptr && peer->alive;
+}
+
+std::int64_t Liveness::silent_us(NodeId slot) {
+  const Peer* peer = find(slot);
+  return peer == nullptr ? 0 : node_.clock_.monotonic_us() - peer->heard_us;
 }
 
 NodeId Liveness::broker_of(NodeId member) const {

@@ -39,12 +39,18 @@ class Liveness {
   void heard(NodeId slot);
   void set_broker(NodeId slot, NodeId broker);  // see Node, as for the next one
   void set_joined(const std::vector<JoinedBroker>& brokers);
+  // For Admission: this broker has the slot from now on. Another folder that had it is gone.
+  void set_peer(const Roster::Member& holder);
+  void remove(NodeId slot);
   // It belongs to another cluster, unless the broker that is registered with its id is meant.
   void is_foreign(NodeId broker);
   // A connection from the peer broke.
   void lost(NodeId slot);
 
   std::vector<NodeId> alive_brokers() const;  // without this node; sorted
+  std::vector<NodeId> slots() const;
+  bool is_alive(NodeId slot);
+  std::int64_t silent_us(NodeId slot);  // at most since the peer became known
   NodeId broker_of(NodeId member) const;
   NodeId slot_of(NodeId member) const;
   // The data folder that a broker had when it was last met.
@@ -64,10 +70,9 @@ class Liveness {
     bool alive = false;
   };
   Peer* find(NodeId slot);
-  // A node that is no seed is reached there. None if there are too many.
-  Peer* add(NodeId broker, const env::Address& address);
+  // The node is reached there. None if there are too many.
+  Peer* add(NodeId slot, const env::Address& address);
   void set_joined(const JoinedBroker& broker);
-  void remove(NodeId broker);
   void forget_strangers();
   void bind(Peer& peer, NodeId broker);
   void set_alive(Peer& peer, bool alive);

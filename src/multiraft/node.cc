@@ -27,6 +27,7 @@ Node::Node(env::Clock& clock, env::Network& network, std::vector<env::Executor*>
   process_ = static_cast<std::uint64_t>(clock.wall_ms()) * 1'000'003u ^
              static_cast<std::uint64_t>(clock.monotonic_us());
   process_ |= 1;  // 0 means unknown
+  admission_ = std::make_unique<Admission>(*this);
   liveness_ = std::make_unique<Liveness>(*this);
   founding_ = std::make_unique<Founding>(*this);
   server_ = std::make_unique<PeerServer>(*this);
@@ -59,13 +60,18 @@ Result<std::unique_ptr<Node>, storage::Error> Node::open(env::Clock& clock, env:
 
 Introduction Node::introduction(std::size_t shard) const {
   return {.node = options_.self,
-          .slot = options_.self_slot,
-          .cluster_id = options_.cluster_id,
+          .slot = admission_->self_slot(),
+          .cluster_id = cluster_id_,
           .incarnation = incarnation_,
           .process = process_,
-          .seeds_hash = options_.seeds_hash,
+          .seeds_hash = seeds_hash(),
           .shard = static_cast<std::uint32_t>(shard),
-          .address = options_.listen.value_or(env::Address{})};
+          .address = options_.listen.value_or(env::Address{}),
+          .roster = admission_->roster()};
+}
+
+std::uint64_t Node::seeds_hash() const {
+  return admission_->roster() == nullptr ? options_.seeds_hash : admission_->roster()->seeds_hash;
 }
 
 Result<void, env::NetworkError> Node::start() {
@@ -73,7 +79,10 @@ Result<void, env::NetworkError> Node::start() {
     if (auto listening = server_->start(); !listening) return listening;
   }
   for (auto& shard : shards_) shard->executor().post([&shard = *shard] { shard.start(); });
-  executors_[0]->post([this] { liveness_->start(); });
+  executors_[0]->post([this] {
+    admission_->start();
+    liveness_->start();
+  });
   return {};
 }
 
@@ -139,7 +148,7 @@ std::vector<NodeId> Node::alive() const {
 }
 
 NodeId Node::broker_of(NodeId member) const {
-  if (member == options_.self || member == options_.self_slot) return options_.self;
+  if (member == options_.self || member == admission_->self_slot()) return options_.self;
   return liveness_->broker_of(member);
 }
 
@@ -152,7 +161,7 @@ void Node::call(NodeId node, const Slice& request, std::int64_t timeout_us, Call
 std::vector<Slice> Node::relay_frame(NodeId node, const std::string& user,
                                      const std::vector<std::string>& groups,
                                      const std::string& remote) const {
-  return encode_frame(Relay{cluster_id_, options_.seeds_hash, node, user, remote, groups});
+  return encode_frame(Relay{cluster_id_, seeds_hash(), node, user, remote, groups});
 }
 
 void Node::fail_calls(NodeId slot) {

@@ -9,6 +9,7 @@
 #include "env/clock.h"
 #include "env/disk.h"
 #include "env/network.h"
+#include "multiraft/admission.h"
 #include "multiraft/disk_room.h"
 #include "multiraft/founding.h"
 #include "multiraft/leader_relay.h"
@@ -39,6 +40,10 @@ class Node {
   const NodeOptions& options() const { return options_; }
   // Of this node's data: differs from any other node's, and from its own before any part of it was lost.
   const Uuid& incarnation() const { return incarnation_; }
+  // Before this node has registered. It counts from the next Admission::set_roster() on.
+  void set_incarnation(const Uuid& incarnation) { incarnation_ = incarnation; }
+  const Uuid& cluster_id() const { return cluster_id_; }  // zero until known
+  Admission& admission() { return *admission_; }
   // The log that all seeds begin together was created; see Origin::kFounding.
   Founding& founding() { return *founding_; }
   LeaderRelay& leader_relay() { return leader_relay_; }
@@ -91,6 +96,7 @@ class Node {
   std::optional<Uuid> folder_of(NodeId broker) const { return liveness_->folder_of(broker); }
 
  private:
+  friend class Admission;
   friend class PeerServer;
   friend class Liveness;
   friend class Shard;
@@ -99,6 +105,7 @@ class Node {
        const NodeOptions& options, NodeEvents& events);
 
   Introduction introduction(std::size_t shard) const;
+  std::uint64_t seeds_hash() const;
   void fail_calls(NodeId slot);
 
   env::Clock& clock_;
@@ -108,6 +115,7 @@ class Node {
   NodeEvents& events_;
   std::vector<std::unique_ptr<Shard>> shards_;
   LeaderRelay leader_relay_;
+  std::unique_ptr<Admission> admission_;
   std::unique_ptr<Liveness> liveness_;
   std::unique_ptr<Founding> founding_;
   std::unique_ptr<PeerServer> server_;

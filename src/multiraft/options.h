@@ -5,6 +5,7 @@
 #include "env/network.h"
 #include "model/ids.h"
 #include "multiraft/leader_table.h"
+#include "multiraft/roster.h"
 #include "storage/store.h"
 
 #include <cstdint>
@@ -42,6 +43,11 @@ struct NodeOptions {
   // Brokers that are no seeds, where they were when this node was last here. It looks for them there until
   // the metadata says more: their votes may be needed before any of that is known to be committed.
   std::vector<PeerAddress> joined;
+  // The roster of the data folder. With one, `peers` and `joined` are empty. Without one, they, `self_slot` and
+  // `seeds_hash` count until a roster comes.
+  SharedRoster roster;
+  // Addresses at which the node asks for a newer roster, until it has registered.
+  std::vector<env::Address> contacts;
   // A seed without any data may found a new cluster with the others. If not, it waits for those that have it.
   bool may_found = true;
   // Peer protocol; none: no other node will ever come.
@@ -86,6 +92,8 @@ class NodeEvents {
   virtual void leadership_shared(const Leadership& leadership) = 0;
   // On shard 0: a node came or went, or its broker id became known.
   virtual void nodes_changed() = 0;
+  // On shard 0: another node has sent its roster. Nothing that it sent later has been read yet.
+  virtual void roster_offered(const SharedRoster& /*roster*/, RosterSource /*source*/) {}
   // On `shard`: another node calls. `reply` may be used later, once, on that shard.
   using Reply = std::move_only_function<void(const Slice& answer)>;
   virtual void call(std::size_t shard, const Slice& request, Reply reply) = 0;

@@ -12,7 +12,7 @@ class PeerLinks {
  public:
   explicit PeerLinks(ShardParts& shard) : shard_(shard) {}
 
-  // Adds a broker that is no seed, or changes its address.
+  // Adds a broker, or changes its address.
   void add(const PeerAddress& peer);
   void remove(NodeId slot);
   void set_link(NodeId slot, bool up);

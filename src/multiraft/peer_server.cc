@@ -24,11 +24,15 @@ struct PeerServer::Incoming {
   env::TimerId greeting_timer = env::TimerId::kNone;
   std::int64_t reported_us = 0;  // when Liveness was last told
   std::uint64_t seen_bytes = 0;  // that had come with the last frame, or at the last look for signs
+  std::uint64_t pause = 0;       // number of the last pause in its reading
   bool closed = false;
 };
 
 PeerServer::PeerServer(Node& node) : node_(node), places_(node.executors_.size()) {
-  for (Place& place : places_) place.cluster_id = node.options_.cluster_id;
+  for (Place& place : places_) {
+    place.cluster_id = node.options_.cluster_id;
+    place.admitted = node.admission_->admitted();
+  }
 }
 
 PeerServer::~PeerServer() = default;
@@ -100,12 +104,22 @@ void PeerServer::remove_joined(NodeId broker) {
     });
 }
 
+void PeerServer::set_admitted(const std::shared_ptr<const Admitted>& admitted) {
+  for (std::size_t i = 0; i < places_.size(); ++i)
+    node_.executors_[i]->post([this, i, admitted] {
+      places_[i].admitted = admitted;
+      close_strangers(i);
+    });
+}
+
 // One that is no seed, and comes from another cluster or is not the broker that is registered with its id.
 // Seeds that lost their data found a new cluster, whose metadata must not take the place of what brokers that
 // joined the old one have of that.
 bool PeerServer::is_stranger(const Incoming& from) const {
-  if (from.slot < NodeId(0)) return false;
   const Place& place = places_[from.executor];
+  if (place.admitted != nullptr)
+    return from.slot != kNoNode && !place.admitted->has(from.slot, from.address, from.folder);
+  if (from.slot < NodeId(0)) return false;
   if (!from.cluster_id.is_zero() && from.cluster_id != place.cluster_id &&
       (place.is_whole || !place.cluster_id.is_zero()))
     return true;
@@ -117,8 +131,10 @@ bool PeerServer::is_stranger(const Incoming& from) const {
 void PeerServer::close_strangers(std::size_t executor) {
   for (auto& incoming : places_[executor].connections) {
     if (incoming->closed || !is_stranger(*incoming)) continue;
-    node_.executors_[0]->post([this, slot = incoming->slot] { node_.liveness_->is_foreign(slot); });
-    close(*incoming, "it belongs to another cluster, or has another broker's --node-id");
+    node_.executors_[0]->post([this, slot = incoming->slot] {
+      if (node_.admission_->roster() == nullptr) node_.liveness_->is_foreign(slot);
+    });
+    close(*incoming, "it is not the broker that this cluster has under its --node-id");
   }
 }
 
@@ -178,7 +194,22 @@ void PeerServer::forget(Incoming& from) {
   });
 }
 
+std::uint64_t PeerServer::seeds_hash(const Incoming& from) const {
+  const auto& admitted = places_[from.executor].admitted;
+  return admitted == nullptr ? node_.options_.seeds_hash : admitted->roster->seeds_hash;
+}
+
 std::string PeerServer::objection(const Incoming& from, const Hello& hello) const {
+  const Uuid& cluster = places_[from.executor].cluster_id;
+  if (hello.magic != kPeerMagic || hello.version != kPeerVersion) return "peer protocol of another version";
+  if (!cluster.is_zero() && !hello.cluster_id.is_zero() && cluster != hello.cluster_id)
+    return fmt::format("it belongs to cluster {}, I to {}: its data folder is another cluster's",
+                       hello.cluster_id.text(), cluster.text());
+  const auto& admitted = places_[from.executor].admitted;
+  return admitted == nullptr ? objection_by_seeds(from, hello) : admitted->objection(hello);
+}
+
+std::string PeerServer::objection_by_seeds(const Incoming& from, const Hello& hello) const {
   const NodeOptions& own = node_.options_;
   const Uuid& cluster = places_[from.executor].cluster_id;
   const bool is_seed = hello.slot != hello.node;
@@ -187,7 +218,6 @@ std::string PeerServer::objection(const Incoming& from, const Hello& hello) cons
   const auto registered = brokers.find(hello.slot);
   const auto joined = places_[from.executor].joined.find(hello.node);
   const auto is_other = [&](const auto& at) { return at.first != hello.slot && at.second == hello.node; };
-  if (hello.magic != kPeerMagic || hello.version != kPeerVersion) return "peer protocol of another version";
   if (hello.seeds_hash != own.seeds_hash)
     return "its --seeds differ from mine: give every node the same list";
   if (hello.to_slot != own.self_slot) return "it looked for another node at my address";
@@ -213,10 +243,39 @@ std::string PeerServer::objection(const Incoming& from, const Hello& hello) cons
         "it belongs to cluster {}, and mine is a new one. Have its seeds lost their data? Then start them "
         "with --join instead of --seeds, and an empty folder",
         hello.cluster_id.text());
-  if (!cluster.is_zero() && !hello.cluster_id.is_zero() && cluster != hello.cluster_id)
-    return fmt::format("it belongs to cluster {}, I to {}: its data folder is another cluster's",
-                       hello.cluster_id.text(), cluster.text());
   return "";
+}
+
+// Within one cluster a refusal is a step of the handshake: both sides get the newer roster, and Admission warns of a
+// broker that has to stay out.
+void PeerServer::refuse(Incoming& from, const Hello& hello, HelloReply reply) {
+  const Place& place = places_[from.executor];
+  const bool is_foreign = !hello.cluster_id.is_zero() && hello.cluster_id != place.cluster_id;
+  if (place.admitted != nullptr && !is_foreign && hello.magic == kPeerMagic && hello.version == kPeerVersion)
+    reply.roster = place.admitted->roster;
+  log(reply.roster == nullptr ? LogLevel::kWarning : LogLevel::kDebug, "peer {} (node {}) refused: {}",
+      from.connection->remote(), hello.node.value, reply.reason);
+  node_.executors_[0]->post([this, hello, is_former = is_foreign && hello.seeds_hash == seeds_hash(from)] {
+    if (is_former) node_.founding_->met_former_cluster(hello.cluster_id);
+    if (hello.roster != nullptr) node_.events_.roster_offered(hello.roster, RosterSource::kCaller);
+    node_.admission_->consider(hello);
+  });
+  from.connection->send(encode_frame(reply));
+  // The reply must reach it before the connection goes.
+  from.connection->when_unsent_at_most(0, [this, &from] { close(from, "refused"); });
+}
+
+// The rest of the connection may follow from the retirement of a folder. It is read once every shard here refuses that.
+void PeerServer::read_after(Incoming& from, const SharedRoster& roster) {
+  if (roster == nullptr) return read(from);
+  from.pause = ++places_[from.executor].pauses;
+  node_.executors_[0]->post([this, roster, executor = from.executor, pause = from.pause] {
+    node_.events_.roster_offered(roster, RosterSource::kCaller);
+    node_.executors_[executor]->post([this, executor, pause] {
+      for (auto& incoming : places_[executor].connections)
+        if (incoming->pause == pause && !incoming->closed) read(*incoming);
+    });
+  });
 }
 
 bool PeerServer::greet(Incoming& from, const Hello& hello) {
@@ -224,17 +283,11 @@ bool PeerServer::greet(Incoming& from, const Hello& hello) {
   reply.node = node_.options_.self;
   reply.reason = objection(from, hello);
   reply.accepted = reply.reason.empty();
-  from.connection->send(encode_frame(reply));
   if (!reply.accepted) {
-    log(LogLevel::kWarning, "peer {} (node {}) refused: {}", from.connection->remote(), hello.node.value,
-        reply.reason);
-    if (hello.seeds_hash == node_.options_.seeds_hash && !hello.cluster_id.is_zero() &&
-        hello.cluster_id != places_[from.executor].cluster_id)
-      node_.executors_[0]->post([this, id = hello.cluster_id] { node_.founding_->met_former_cluster(id); });
-    // The reply must reach it before the connection goes.
-    from.connection->when_unsent_at_most(0, [this, &from] { close(from, "refused"); });
+    refuse(from, hello, std::move(reply));
     return false;
   }
+  from.connection->send(encode_frame(reply));
   node_.executors_[from.executor]->cancel(from.greeting_timer);
   from.slot = hello.slot;
   from.address = hello.address;
@@ -244,21 +297,22 @@ bool PeerServer::greet(Incoming& from, const Hello& hello) {
     node_.founding_->met_cluster(
         hello.cluster_id);  // first: the seeds' founding may be complete with this one
     node_.founding_->met(hello.slot, hello.incarnation);
-    node_.liveness_->greeted(hello);
+    const auto& admitted = node_.admission_->admitted();  // it may have changed its mind since
+    if (admitted == nullptr || admitted->has(hello.slot, hello.address, hello.incarnation))
+      node_.liveness_->greeted(hello);
   });
   for (auto& shard : node_.shards_)
     shard->executor().post([&shard = *shard, slot = hello.slot] { shard.parts().links.reconnected(slot); });
   from.reported_us = node_.clock_.monotonic_us();
   const std::size_t home = hello.shard % places_.size();
-  if (home == from.executor) return true;
-  move(from, home);
+  home == from.executor ? read_after(from, hello.roster) : move(from, home, hello.roster);
   return false;
 }
 
 void PeerServer::take_relay(Incoming& from, Relay&& relay) {
   const NodeOptions& own = node_.options_;
   if (relay.cluster_id.is_zero() || relay.cluster_id != places_[from.executor].cluster_id ||
-      relay.seeds_hash != own.seeds_hash || relay.to != own.self)
+      relay.seeds_hash != seeds_hash(from) || relay.to != own.self)
     return close(from, "it relays a client to another cluster or broker");
   node_.executors_[from.executor]->cancel(from.greeting_timer);
   from.closed = true;
@@ -270,7 +324,7 @@ void PeerServer::take_relay(Incoming& from, Relay&& relay) {
 }
 
 // The executor that most of what comes is for: with as many shards on both sides nothing is handed over.
-void PeerServer::move(Incoming& from, std::size_t executor) {
+void PeerServer::move(Incoming& from, std::size_t executor, const SharedRoster& roster) {
   auto moved = std::make_unique<Incoming>();
   moved->executor = executor;
   moved->connection = from.connection->move_to(*node_.executors_[executor]);
@@ -281,9 +335,9 @@ void PeerServer::move(Incoming& from, std::size_t executor) {
   moved->reported_us = from.reported_us;
   from.closed = true;
   forget(from);
-  node_.executors_[executor]->post([this, executor, moved = std::move(moved)]() mutable {
+  node_.executors_[executor]->post([this, executor, roster, moved = std::move(moved)]() mutable {
     if (has_room(executor, *moved->connection) && !is_stranger(*moved)) {
-      read(*places_[executor].connections.emplace_back(std::move(moved)));
+      read_after(*places_[executor].connections.emplace_back(std::move(moved)), roster);
     } else {
       node_.executors_[0]->post([this, slot = moved->slot] { node_.liveness_->lost(slot); });
     }
@@ -337,6 +391,9 @@ bool PeerServer::handle(Incoming& from, Frame&& frame) {
   } else if (const auto* heartbeat = std::get_if<Heartbeat>(&frame)) {
     node_.executors_[0]->post(
         [this, slot = from.slot, token = heartbeat->founding] { node_.founding_->told(slot, token); });
+  } else if (const auto* news = std::get_if<NewRoster>(&frame)) {
+    read_after(from, news->roster);
+    return false;
   } else {
     close(from, "unexpected frame");
     return false;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "env/network.h"
+#include "multiraft/admission.h"
 #include "multiraft/frame.h"
 #include "multiraft/options.h"
 
@@ -34,15 +35,19 @@ class PeerServer {
   void set_broker(NodeId slot, NodeId broker);  // see Node, as for the next two
   void set_joined(const JoinedBroker& broker);
   void remove_joined(NodeId broker);  // and closes its connections
+  // It alone decides from now on, and the connections of all others are closed.
+  void set_admitted(const std::shared_ptr<const Admitted>& admitted);
 
  private:
   struct Incoming;
   struct Place {  // what belongs to one executor
     std::list<std::unique_ptr<Incoming>> connections;
     Uuid cluster_id;
+    std::shared_ptr<const Admitted> admitted;  // null without a roster; the next three count until then
     bool is_whole = false;
     std::map<NodeId, NodeId> brokers;       // by slot; the registered ones
     std::map<NodeId, JoinedBroker> joined;  // those of them that are no seeds
+    std::uint64_t pauses = 0;
   };
 
   bool is_stranger(const Incoming& from) const;
@@ -52,11 +57,15 @@ class PeerServer {
   void read(Incoming& from);
   void close(Incoming& from, std::string_view why);
   void forget(Incoming& from);
-  // False if the connection was closed, or lives on elsewhere.
+  // False if the caller must not read on: the connection is closed, pauses, or lives on elsewhere.
   bool greet(Incoming& from, const Hello& hello);
+  void refuse(Incoming& from, const Hello& hello, HelloReply reply);
+  void read_after(Incoming& from, const SharedRoster& roster);
   void take_relay(Incoming& from, Relay&& relay);
-  void move(Incoming& from, std::size_t executor);
+  void move(Incoming& from, std::size_t executor, const SharedRoster& roster);
   std::string objection(const Incoming& from, const Hello& hello) const;
+  std::string objection_by_seeds(const Incoming& from, const Hello& hello) const;
+  std::uint64_t seeds_hash(const Incoming& from) const;
   void heard(Incoming& from);
   bool handle(Incoming& from, Frame&& frame);
   void deliver(RaftMessages&& messages, std::size_t executor);

@@ -19,7 +19,7 @@ struct Peer {
 
 class PeerTable {
  public:
-  explicit PeerTable(const NodeOptions& options) : options_(options) {
+  explicit PeerTable(const NodeOptions& options) : options_(options), self_slot_(options.self_slot) {
     for (const PeerAddress& peer : options.peers) peers_.push_back({.slot = peer.slot});
   }
 
@@ -35,14 +35,15 @@ class PeerTable {
     return nullptr;
   }
   NodeId broker_of(NodeId member) {
-    if (member == options_.self || member == options_.self_slot) return options_.self;
+    if (member == options_.self || member == self_slot_) return options_.self;
     const Peer* peer = of(member);
     return peer == nullptr ? kNoNode : peer->broker;
   }
 
-  // Adds a broker that is no seed. Its slot is its broker id.
-  void add(NodeId broker) {
-    if (at(broker) == nullptr) peers_.push_back({.slot = broker, .broker = broker});
+  void set_self_slot(NodeId slot) { self_slot_ = slot; }
+  // The slot of a broker that is no seed is its broker id.
+  void add(NodeId slot) {
+    if (at(slot) == nullptr) peers_.push_back({.slot = slot, .broker = std::max(slot, kNoNode)});
   }
   void remove(NodeId slot) {
     std::erase_if(peers_, [slot](const Peer& peer) { return peer.slot == slot; });
@@ -50,6 +51,7 @@ class PeerTable {
 
  private:
   const NodeOptions& options_;
+  NodeId self_slot_;
   std::vector<Peer> peers_;
 };
 

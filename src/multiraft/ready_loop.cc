@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
+#include "multiraft/node.h"
 #include "multiraft/shard_parts.h"
 
 #include <algorithm>
@@ -112,6 +113,7 @@ void ReadyLoop::receive(std::vector<RaftMessage> messages) {
     if (from == nullptr || !from->up()) continue;
     if (Replica* replica = shard_.find(message.log_id)) {
       if (shard_.rooms.finds_no_room(*replica, message)) continue;
+      if (message.log_id == kMetadataLog && !shard_.node.admission().lets_in(message.message)) continue;
       // The leader goes on after a moment.
       if (std::holds_alternative<raft::TimeoutNow>(message.message.body) &&
           !shard_.leaders.can_serve(*replica))

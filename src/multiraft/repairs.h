@@ -22,6 +22,8 @@ class Repairs {
   bool may_fill_from(const Replica& replica, Index first) const;
   // The replica stops, and starts again empty and in doubt.
   void set_aside(Replica& replica, const storage::Error& error);
+  // Its second half, at once. Not from within a step of the replica.
+  void begin_doubt(Replica& replica);
   // Once in each upkeep.
   void release_needed();
   void forget(LogId id) { needed_.erase(id); }
@@ -46,7 +48,6 @@ class Repairs {
   bool is_lost(const storage::Piece& piece);
   bool can_be_missed(const Replica& replica) const;
   bool is_its_turn(const Replica& replica) const;
-  void begin_doubt(Replica& replica);
 
   ShardParts& shard_;
   std::unordered_map<LogId, Needed> needed_;  // Invariant: these replicas exist, and are not set aside

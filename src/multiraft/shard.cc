@@ -24,6 +24,9 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
     parts_->links.set_link(slot, true);
   };
   const auto link_down = [this](NodeId slot) { parts_->links.set_link(slot, false); };
+  const auto refused = [&node](const SharedRoster& roster) {
+    node.executors_[0]->post([&node, roster] { node.events_.roster_offered(roster, RosterSource::kCalled); });
+  };
   parts_.reset(
       new ShardParts{.node = node,
                      .number = number,
@@ -33,7 +36,7 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
                      .options = options,
                      .store = std::move(store),
                      .transport = Transport(node.network_, executor, options, node.introduction(number),
-                                            options.seed + number, {link_up, link_down}),
+                                            options.seed + number, {link_up, link_down, refused}),
                      .events = node.events_,
                      .process = node.process_});
   for (storage::RecoveredLog& found : parts_->store->take_recovered()) {

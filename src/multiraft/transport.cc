@@ -80,6 +80,22 @@ void Transport::add(const PeerAddress& peer) {
   if (started_) connect(*find(peer.slot));
 }
 
+void Transport::introduce(const Introduction& self) {
+  const Introduction before = std::exchange(self_, self);
+  const bool is_renamed = before.slot != self.slot || before.seeds_hash != self.seeds_hash ||
+                          before.incarnation != self.incarnation;
+  const bool retires = before.roster == nullptr ? !self.roster->retired.empty()
+                                                : before.roster->retired != self.roster->retired;
+  for (auto& link : links_) {
+    if (link->connection == nullptr) continue;
+    if (is_renamed) {
+      broke(*link, "this broker has learned of the cluster's brokers");
+    } else if (retires) {
+      link->connection->send(encode_frame(NewRoster{self.roster}));
+    }
+  }
+}
+
 void Transport::remove(NodeId slot) {
   if (const Link* link = find(slot)) executor_.cancel(link->timer);
   std::erase_if(links_, [slot](const auto& link) { return link->slot == slot; });
@@ -145,6 +161,7 @@ void Transport::connected(Link& link, std::unique_ptr<env::Connection> connectio
   hello.seeds_hash = self_.seeds_hash;
   hello.shard = self_.shard;
   hello.address = self_.address;
+  hello.roster = self_.roster;
   link.connection->send(encode_frame(hello));
   const std::uint64_t attempt = link.attempt;
   link.timer = executor_.schedule(kTransportGreetingTimeoutUs, [this, &link, attempt] {
@@ -183,7 +200,16 @@ void Transport::replied(Link& link, const FrameHeader& header, const Result<Slic
   const auto frame = decode_frame(header, *body);
   const auto* reply = frame ? std::get_if<HelloReply>(&*frame) : nullptr;
   if (reply == nullptr || link.state != Link::State::kGreeting) return broke(link, "unexpected frame");
-  if (!reply->accepted) return broke(link, "refused: " + reply->reason);
+  if (reply->roster != nullptr && events_.refused) events_.refused(reply->roster);
+  if (!reply->accepted) {
+    const std::string why = "refused: " + reply->reason;
+    // Within a cluster the first refusals are steps of the handshake, and get no line in the log.
+    const bool is_step = reply->roster != nullptr && link.retry_us < kRetryMaxUs;
+    if (is_step) link.last_trouble = why;
+    broke(link, why);
+    if (is_step) link.last_trouble.clear();
+    return;
+  }
   link.state = Link::State::kUp;
   link.retry_us = kRetryFirstUs;
   link.last_trouble.clear();

@@ -29,6 +29,7 @@ struct Introduction {
   std::uint64_t seeds_hash = 0;
   std::uint32_t shard = 0;
   env::Address address = {};
+  SharedRoster roster = {};
 };
 
 class Transport {
@@ -37,6 +38,8 @@ class Transport {
     // A link came up (the peer's broker id is known now) or broke.
     std::function<void(NodeId slot, NodeId broker)> link_up;
     std::function<void(NodeId slot)> link_down;
+    // A refusal has brought the peer's roster.
+    std::function<void(const SharedRoster& roster)> refused = {};
   };
 
   Transport(env::Network& network, env::Executor& executor, const NodeOptions& options,
@@ -47,7 +50,9 @@ class Transport {
   void start();
   void stop();
   void set_cluster_id(const Uuid& id) { self_.cluster_id = id; }
-  // A link to a node that is no seed; if there is one, it leads to this address from now on.
+  // Requires a roster. Links that stand begin anew if the node has another name now.
+  void introduce(const Introduction& self);
+  // A link to a further node; if there is one, it leads to this address from now on.
   void add(const PeerAddress& peer);
   void remove(NodeId slot);  // not from within one of the events
 

@@ -36,12 +36,12 @@ std::vector<ServerKey> cluster_keys() {
       text_key(
           {{"seeds"}}, "HOST:PORT,...", "this broker alone",
           "The peer addresses of the brokers that found the cluster, including this one. Give each the same list. "
-          "The number of seeds never changes.",
+          "After the founding they are only addresses to try.",
           [](ServerConfig& c, const std::string& text) { return set_seeds(c, text, false); }),
       text_key(
           {{"join"}}, "HOST:PORT,...", "none",
-          "The seeds of an existing cluster. Use it instead of --seeds for an added broker, or for a seed "
-          "that has lost its data folder.",
+          "The peer addresses of any brokers of an existing cluster. Use it instead of --seeds for every later broker: "
+          "it never founds a cluster.",
           [](ServerConfig& c, const std::string& text) { return set_seeds(c, text, true); }),
       text_key(
           {{"rack"}, {"broker.rack"}}, "NAME", "none",
@@ -56,6 +56,8 @@ std::vector<ServerKey> cluster_keys() {
       bool_key(
           {{"accept-old-copy"}}, KONTIKI_FIELD(accept_old_copy),
           "Starts with an old copy of the data folder. Messages acknowledged since the copy may be lost."),
+      bool_key({{"rejoin"}}, KONTIKI_FIELD(rejoin),
+               "Lets a broker that was removed from the cluster join it again with its old data folder."),
   };
 }
 

@@ -56,6 +56,8 @@ AdminError explain(metadata::Error error) {
               "Another request has changed the setting meanwhile. Read it, and try again."};
     case metadata::Error::kOvertaken:
       return {kReassignmentInProgress, "The partition or a broker has changed since the move was planned."};
+    case metadata::Error::kFolderRetired:
+      return {kInvalidRequest, "The broker's data folder was removed or replaced."};
     case metadata::Error::kNodeInUse:
       return {kInvalidRequest, "Partitions have replicas on the broker: move them to others first."};
   }

@@ -95,7 +95,8 @@ BrokerSetting default_of(const metadata::TopicConfig& config, const BrokerOption
 }
 
 // Numbers that have a default, and whether it was left.
-std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::size_t brokers) {
+std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::size_t brokers,
+                                           std::size_t founders) {
   using enum ConfigType;
   BrokerOptions built_in;
   built_in.seeds = options.seeds;
@@ -135,7 +136,7 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
           "The coordinators that consumer groups are spread over."),
       row(
           "offsets.topic.replication.factor", kInt,
-          [brokers](O o) { return o.replication_factor(o.coordinator_replication, brokers); },
+          [=](O o) { return o.replication_factor(o.coordinator_replication, brokers, founders); },
           "The replicas of each coordinator."),
       row(
           "producer.id.expiration.ms", kInt, [](O o) { return o.limits.producer_id_expiration_ms; },
@@ -153,7 +154,7 @@ std::vector<BrokerSetting> number_settings(const BrokerOptions& options, std::si
 }
 
 std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env::Address& kafka,
-                                        std::size_t brokers) {
+                                        std::size_t brokers, std::size_t founders) {
   using enum ConfigType;
   constexpr auto kSet = ConfigSource::kStaticBroker;
   constexpr auto kBuiltIn = ConfigSource::kDefault;
@@ -172,7 +173,7 @@ std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env:
        kSet, "The addresses that clients are told to connect to."},
       {"broker.id", kInt, id, kSet, "The id of this broker."},
       {"controller.quorum.bootstrap.servers", kList, seeds, kSet,
-       "The peer addresses of the brokers that vote on the metadata."},
+       "The peer addresses at which this broker looks for its cluster."},
       {"errors.deadletterqueue.topic.name.prefix", kString, prefix,
        prefix == metadata::GroupDefaults().dead_letter_prefix ? kBuiltIn : kSet,
        "The beginning of the name of every dead-letter topic."},
@@ -185,12 +186,14 @@ std::vector<BrokerSetting> own_settings(const BrokerOptions& options, const env:
        "The partitions in one page of DescribeTopicPartitions."},
       {"node.id", kInt, id, kSet, "The id of this broker."},
   };
-  for (BrokerSetting& setting : number_settings(options, brokers)) settings.push_back(std::move(setting));
+  for (BrokerSetting& setting : number_settings(options, brokers, founders))
+    settings.push_back(std::move(setting));
   for (const LiveSetting& live : live_settings()) {
     if (!live.topic_config.empty()) continue;
     BrokerSetting& setting = settings.emplace_back(shown_setting(live, options));
     if (setting.name == "default.replication.factor")
-      setting.value = std::to_string(options.replication_factor(options.default_replication_factor, brokers));
+      setting.value =
+          std::to_string(options.replication_factor(options.default_replication_factor, brokers, founders));
   }
   if (!options.rack.empty())
     settings.push_back({"broker.rack", kString, options.rack, kSet, "The rack of this broker."});
@@ -262,8 +265,8 @@ ConfigEntries group_config_entries(const metadata::Configs& configs, const Confi
 }
 
 ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,
-                                    std::size_t brokers, const ConfigQuery& query) {
-  auto settings = own_settings(options, kafka, brokers);
+                                    std::size_t brokers, const ConfigQuery& query, std::size_t founders) {
+  auto settings = own_settings(options, kafka, brokers, founders);
   for (const auto& config : metadata::topic_configs())
     if (!metadata::is_own_topic_config(config.name)) settings.push_back(default_of(config, options));
   return entries_of(std::move(settings), query);

@@ -40,9 +40,9 @@ ConfigEntries topic_config_entries(const metadata::Configs& configs, const Confi
 // Likewise of a share group.
 ConfigEntries group_config_entries(const metadata::Configs& configs, const ConfigQuery& query,
                                    const BrokerOptions& defaults);
-// `kafka`: the address as bound; `brokers`: so many the cluster has.
+// `kafka`: the address as bound; `brokers`: so many the cluster has; `founders`: Cluster::founders().
 ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Address& kafka,
-                                    std::size_t brokers, const ConfigQuery& query);
+                                    std::size_t brokers, const ConfigQuery& query, std::size_t founders = 0);
 // The settings that the cluster stores for all brokers.
 ConfigEntries cluster_config_entries(const metadata::Configs& stored, const ConfigQuery& query);
 

@@ -123,7 +123,7 @@ AdminResult<std::vector<metadata::NodeLoad>> TopicPlanner::usable_nodes(std::siz
     // A seed that is not in their list any more was replaced, and will hardly come back.
     std::ranges::partition(down_, [&](const metadata::NodeLoad& load) {
       const metadata::Node& node = *view_.cluster.node(load.node);
-      return node.seed_slot == metadata::kNoSlot ||
+      return !view_.cluster.seeds().empty() || node.seed_slot == metadata::kNoSlot ||
              std::ranges::any_of(options_.seeds,
                                  [&](const env::Address& seed) { return seed.text() == node.peer_address; });
     });
@@ -169,8 +169,8 @@ AdminResult<Placement> TopicPlanner::place(std::int32_t partitions, std::size_t 
 AdminResult<Placement> TopicPlanner::place_counts(std::int32_t partitions, std::int32_t replication_factor) {
   if (partitions == kDefault) partitions = options_.default_partitions;
   if (replication_factor == kDefault)
-    replication_factor =
-        options_.replication_factor(options_.default_replication_factor, brokers_to_count_on());
+    replication_factor = options_.replication_factor(options_.default_replication_factor,
+                                                     brokers_to_count_on(), view_.cluster.founders());
   if (partitions <= 0 || partitions > limits::kPartitionsPerTopicMax)
     return refused(ErrorCode::kInvalidPartitions,
                    fmt::format("A topic has 1 to {} partitions, or -1 for the default; not {}.",
@@ -197,8 +197,8 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create_coordinators(std::string
   kafka::CreateTopicsRequest::Topic wanted;
   wanted.name = name;
   wanted.num_partitions = options_.coordinators;
-  wanted.replication_factor = static_cast<std::int16_t>(
-      options_.replication_factor(options_.coordinator_replication, brokers_to_count_on()));
+  wanted.replication_factor = static_cast<std::int16_t>(options_.replication_factor(
+      options_.coordinator_replication, brokers_to_count_on(), view_.cluster.founders()));
   return plan(wanted);
 }
 

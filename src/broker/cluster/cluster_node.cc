@@ -8,7 +8,7 @@
 namespace kontiki::broker {
 namespace {
 
-constexpr std::int64_t kWriteAgainUs = 10'000'000;
+constexpr std::int64_t kWriteAgainUs = 1'000'000;  // the replica of the metadata may be waiting for it
 
 }  // namespace
 
@@ -17,16 +17,20 @@ ClusterNode::ClusterNode(env::Clock& clock, env::Disk& disk, BrokerOptions optio
 
 ClusterNode::~ClusterNode() = default;
 
+std::size_t ClusterNode::founders() const {
+  const multiraft::SharedRoster& roster = node_->admission().roster();
+  return roster == nullptr ? seeds_.size() : roster->seeds;
+}
+
 void ClusterNode::keep_number_of_seeds() {
-  if (joins()) return;  // it has said so from the start
-  const auto seeds = static_cast<std::uint16_t>(options_.seeds.size());
+  const auto seeds = joins() ? kJoined : static_cast<std::uint16_t>(founders());
   if (std::exchange(identity_.seeds, seeds) == seeds) return;
   if (const auto written = write_identity(disk_, options_.data_dir, identity_); !written)
     log(LogLevel::kWarning, "{} The next start tries again.", written.error().message);
 }
 
 void ClusterNode::keep_cluster_id(const Uuid& id) {
-  if (id.is_zero()) return;
+  if (id.is_zero() || known_cluster_.roster != nullptr) return;
   node_->set_cluster_id(id);
   keep_cluster({id, known_cluster_.joined});
 }
@@ -47,6 +51,8 @@ void ClusterNode::keep_cluster(KnownCluster cluster) {
 void ClusterNode::write_cluster() {
   write_known_cluster(disk_, options_.data_dir, known_cluster_, shards_[0]->executor(),
                       [this, written = known_cluster_](bool is_durable) {
+                        if (is_durable && written.roster != nullptr)
+                          node_->admission().set_durable(*written.roster);
                         is_writing_cluster_ = !is_durable || written != known_cluster_;
                         if (!is_writing_cluster_) return;
                         shards_[0]->deadlines().after(is_durable ? 0 : kWriteAgainUs,

@@ -16,6 +16,7 @@
 #include "multiraft/node.h"
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -47,9 +48,11 @@ class ClusterNode : public multiraft::NodeEvents {
   virtual DiskWatch& disk_watch() = 0;
   virtual StatusBoard& status_board() = 0;
   virtual LevelKeeper& level_keeper() = 0;
+  // As the flags name them. They say nothing of the cluster once the node has a roster.
   const metadata::Seeds& seeds() const { return seeds_; }
-  // It is none of the seeds: it learns of the metadata, and votes on it only where they are few.
-  bool joins() const { return options_.node.self_slot == options_.node_id; }
+  std::size_t founders() const;  // the number of seeds that founded the cluster
+  // It is none of those, so the metadata's group knows it by its broker id.
+  bool joins() const { return node_->admission().self_slot() == options_.node_id; }
 
   std::size_t shard_count() const { return shards_.size(); }
   // Callers on shard 0 may use only shard 0's; the others are reached by to_shard.
@@ -69,6 +72,10 @@ class ClusterNode : public multiraft::NodeEvents {
   // data folder says so to the next start.
   void keep_cluster_id(const Uuid& id);
   void keep_joined(const std::vector<multiraft::JoinedBroker>& brokers);
+  // Takes the roster of the metadata that shard 0 has applied, if that is newer.
+  enum class Metadata : std::uint8_t { kPerhapsOld, kCurrent };
+  void follow_roster(Metadata state);
+  void roster_offered(const multiraft::SharedRoster& roster, multiraft::RosterSource source) override;
 
   // Answers PeerCall::kReport; `done` runs on shard 0. Without a reporter the call is not understood.
   using Reporter = std::function<void(std::string question, std::move_only_function<void(std::string)> done)>;
@@ -94,6 +101,11 @@ class ClusterNode : public multiraft::NodeEvents {
  private:
   void keep_cluster(KnownCluster cluster);
   void write_cluster();
+  // cluster_node_roster.cc
+  bool belongs_to(const multiraft::Roster& roster, multiraft::RosterSource source);
+  void take_roster(const multiraft::SharedRoster& roster);
+  void renew_folder(const multiraft::Roster::Retired& retired);
+  [[noreturn]] void end_for_restart(const multiraft::SharedRoster& roster);
 
   Reporter reporter_;
   std::size_t shards_open_ = 0;

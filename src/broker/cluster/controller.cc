@@ -36,6 +36,15 @@ Status propose(multiraft::Replica& replica, const Slice& command) {
   return index.error() == multiraft::ProposeError::kBusy ? Status::kBusy : Status::kNotLeader;
 }
 
+bool changes_brokers(const metadata::PreparedEntry& entry) {
+  if (!entry.command) return false;
+  const metadata::CommandBody& body = entry.command->body;
+  return std::holds_alternative<metadata::RegisterNode>(body) ||
+         std::holds_alternative<metadata::RemoveNode>(body) ||
+         std::holds_alternative<metadata::KeepSeeds>(body) ||
+         std::holds_alternative<metadata::SetClusterId>(body);
+}
+
 // Null if the snapshot is damaged.
 std::shared_ptr<const metadata::Cluster> cluster_of(const Slice& snapshot) {
   auto cluster = std::make_shared<metadata::Cluster>();
@@ -58,6 +67,7 @@ NodeId Controller::leader() const {
 
 void Controller::begin(const metadata::Node& self) {
   registration_ = metadata::RegisterNode{self};
+  broker_.follow_roster(ClusterNode::Metadata::kPerhapsOld);
   nodes_changed();
   register_node();
 }
@@ -155,49 +165,20 @@ void Controller::apply(std::span<const Entry> entries) {
     });
   broker_.keep_cluster_id(own.cluster().cluster_id());
 
-  bool registers = false;
+  const bool registers = std::ranges::any_of(*prepared, changes_brokers);
+  if (registers) broker_.follow_roster(ClusterNode::Metadata::kPerhapsOld);
   for (std::size_t i = 0; i < entries.size(); ++i) {
     if (entries[i].header.kind == EntryKind::kConfiguration) publish_quorum();
     const auto& command = (*prepared)[i].command;
     if (!command) continue;
-    registers |= std::holds_alternative<metadata::RegisterNode>(command->body) ||
-                 std::holds_alternative<metadata::RemoveNode>(command->body);
     if (const auto outcome = own.cluster().outcome(command->token)) complete(command->token, *outcome);
   }
   confirmations_.metadata_applied();
   knows_brokers_ &= !registers;
   tell_node();
   if (registers) nodes_changed();
+  if (replica_->is_leader()) take_in();
   open_shards();
-}
-
-// It is registered as no seed, and is not about to become one: a new list may name it.
-bool Controller::is_joined(const metadata::Node& node) const {
-  return node.seed_slot == metadata::kNoSlot &&
-         broker_.seeds().slot_of(node.peer_address) == metadata::kNoSlot;
-}
-
-// Whom this node speaks to, and whom it refuses. By address: a slot is a position in the seeds of the
-// registration.
-void Controller::tell_node() {
-  // What was committed before this start may tell of other seeds, and of a broker at an address that another
-  // one has now. Who refused that one could wait for ever for the entry that says so. An entry of the
-  // leader's own term comes after all that.
-  const Index applied = broker_.shard(0).cluster().applied();
-  if (knows_brokers_ || replica_->leader() == kNoNode ||
-      replica_->core().term_at(applied) != replica_->term())
-    return;
-  knows_brokers_ = true;
-  std::vector<multiraft::JoinedBroker> joined;
-  for (const auto& [id, node] : broker_.shard(0).cluster().nodes()) {
-    for (const multiraft::PeerAddress& seed : broker_.node().options().peers)
-      if (node.peer_address == seed.address.text()) broker_.node().set_broker(seed.slot, id);
-    const auto address = env::parse_address(node.peer_address);
-    if (is_joined(node) && id != broker_.options().node_id && address)
-      joined.push_back({id, *address, node.incarnation});
-  }
-  broker_.node().set_joined(joined);
-  broker_.keep_joined(joined);
 }
 
 void Controller::role_changed(const raft::RoleChange& change) {
@@ -229,6 +210,7 @@ bool Controller::restore(const Slice& snapshot) {
   broker_.shard(0).restore_metadata(*restored);
   broker_.keep_cluster_id(broker_.shard(0).cluster().cluster_id());
   knows_brokers_ = false;
+  if (replica_ != nullptr) broker_.follow_roster(ClusterNode::Metadata::kPerhapsOld);
   nodes_changed();
   // Commands of ours may be among those that the snapshot stands for.
   std::vector<std::pair<Uuid, metadata::Outcome>> done;
@@ -261,56 +243,9 @@ void Controller::nodes_changed() {
   take_in();
 }
 
-bool Controller::keeps_up(NodeId member) const {
-  if (member == replica_->core().self()) return true;
-  const auto peers = replica_->core().peers();
-  const auto peer = std::ranges::find(peers, member, &raft::PeerStatus::peer);
-  return peer != peers.end() && peer->alive && !peer->in_doubt && peer->match >= replica_->core().commit();
-}
-
-// Who is no seed learns of the metadata: all that are registered, and those that answer and are not yet,
-// since they find their registration in the log. Where seeds are few, some of them vote.
-void Controller::take_in(std::int64_t delay_us) {
-  if (std::exchange(taking_in_, true)) return;
-  broker_.shard(0).deadlines().after(delay_us, [this] {
-    taking_in_ = false;
-    if (stopped_) return;
-    tell_node();  // in a quiet cluster no entry may come that gives occasion to it
-    if (!replica_->is_leader()) return;
-    std::vector<NodeId> joined, greeted;
-    for (const auto& [id, node] : broker_.shard(0).cluster().nodes())
-      if (is_joined(node)) joined.push_back(id);
-    for (const NodeId id : broker_.node().alive())
-      if (broker_.node().slot_of(id) == id) greeted.push_back(id);
-    const Configuration now = replica_->core().configuration();
-    auto [next, is_waiting] =
-        metadata_members(now, joined, greeted, [this](NodeId id) { return keeps_up(id); });
-    // With an old copy of its folder, who decides alone would overwrite what those have who joined since.
-    is_waiting |= std::erase_if(next.learners, [&](NodeId id) {
-                    return !now.is_member(id) && !broker_.folder_age().is_known_to(id);
-                  }) != 0;
-    // Not yet: it has to know of all that were registered before it led, and to have opened its term.
-    const bool knows_all = replica_->applied() == replica_->core().commit();
-    const bool is_changed = next == now || (knows_all && replica_->change_configuration(next));
-    if (!is_changed || is_waiting) take_in(kRetryUs);
-  });
-}
-
-void Controller::publish_quorum() {
-  if (replica_ == nullptr) return;  // it is being restored; begin() does it
-  MetadataQuorum now{.leader = leader(), .voters = {}};
-  // Until a change is complete, the old majority is needed as well.
-  const Configuration& members = replica_->core().configuration_at(replica_->core().commit());
-  for (const NodeId member : members.outgoing.empty() ? members.voters : members.outgoing)
-    now.voters.push_back(metadata::Seeds::is_slot(member) ? broker_.node().broker_of(member) : member);
-  if (now == published_) return;
-  published_ = now;
-  for (std::size_t i = 0; i < broker_.shard_count(); ++i)
-    broker_.shard(0).to_shard(i, [now](ShardContext& shard) { shard.set_quorum(now); });
-}
-
 void Controller::register_node() {
   if (stopped_) return;
+  registration_->node.incarnation = broker_.node().incarnation();
   submit({Uuid::random(prng_), *registration_}, kRegisterTimeoutUs,
          [this](const SubmitResult& result) { node_registered(result); });
 }
@@ -325,6 +260,7 @@ void Controller::node_registered(const SubmitResult& result) {
     return;
   }
   const metadata::Node& self = registration_->node;
+  if (self.incarnation != broker_.node().incarnation()) return register_node();  // the folder was renewed
   const bool is_taken =
       result->error == metadata::Error::kNodeIdInUse || result->error == metadata::Error::kPeerAddressInUse;
   if (is_taken && !broker_.joins() && registration_->seeds.empty()) {
@@ -344,6 +280,7 @@ void Controller::node_registered(const SubmitResult& result) {
   }
   registered_ = true;
   broker_.keep_number_of_seeds();
+  broker_.node().admission().forget_contacts();
   log(LogLevel::kDebug, "Registered as node {} at {}:{}.", self.id.value, self.host, self.port);
   // The registration was appended after everything committed before this process started. Partitions take
   // part only with a folder that has forgotten nothing, and with the majority's time.

@@ -23,6 +23,7 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace kontiki::broker {
 
@@ -57,6 +58,8 @@ class Controller final : public multiraft::StateMachine {
   RefusedTopics& refused_topics() { return refused_topics_; }
   // A node came or went, or a leader was announced: the leader may be reachable now.
   void nodes_changed();
+  // The leader looks after this delay whether the members of the group, or their votes, have to change.
+  void take_in(std::int64_t delay_us = 0);
 
   // The broker that leads the group; kNoNode while unknown.
   NodeId leader() const;
@@ -87,11 +90,15 @@ class Controller final : public multiraft::StateMachine {
   void register_node();
   void node_registered(const SubmitResult& result);
   void open_shards();
-  void take_in(std::int64_t delay_us = 0);
+  // controller_members.cc
+  bool change_members();
+  std::vector<VoteCandidate> candidates() const;
+  void keep_seeds();
+  NodeId member_of(NodeId broker) const;  // of one that answers
+  NodeId broker_of(NodeId member) const;
   bool is_joined(const metadata::Node& node) const;
   void tell_node();
   void publish_quorum();
-  bool keeps_up(NodeId member) const;  // it has what is committed
 
   ClusterNode& broker_;
   multiraft::Replica* replica_ = nullptr;
@@ -102,9 +109,10 @@ class Controller final : public multiraft::StateMachine {
   env::TimerId retry_timer_ = env::TimerId::kNone;
   std::optional<metadata::RegisterNode> registration_;
   bool registered_ = false;
-  bool may_open_ = false;       // the shards wait for nothing but the cluster's id
-  bool taking_in_ = false;      // a task will look who has joined
-  bool knows_brokers_ = false;  // this node: all that are registered
+  bool may_open_ = false;          // the shards wait for nothing but the cluster's id
+  bool taking_in_ = false;         // a task will look who has joined
+  bool knows_brokers_ = false;     // this node: all that are registered
+  bool is_keeping_seeds_ = false;  // the command is under way
   MetadataQuorum published_;
   bool stopped_ = false;
 };

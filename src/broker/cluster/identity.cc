@@ -22,6 +22,7 @@ constexpr std::size_t kBytes = 4 + 2 + 4 + 2 + 2 + 16 + 4;
 constexpr const char* kClusterName = "cluster";
 constexpr std::uint32_t kClusterMagic = 0x4c43544b;  // "KTCL"
 constexpr std::uint16_t kClusterVersion = 1;
+constexpr std::uint16_t kClusterVersionOfRoster = 2;
 constexpr std::size_t kPeerBytesMin = 4 + 4;
 constexpr std::size_t kClusterBytesMax = 1u << 20;  // of a thousand brokers with long names
 
@@ -36,6 +37,12 @@ unexpected<IdentityProblem> disk_problem(const std::string& path, std::string_vi
                                                            : Reason::kDiskFailed;
   return unexpected(
       IdentityProblem{reason, fmt::format("Cannot {} {}: {}.", what, path, env::to_string(error))});
+}
+
+// The next start may read it. Without it, the flags would decide who this broker is.
+void end_at_failed_read(const std::string& path, env::DiskError error) {
+  if (error == env::DiskError::kIo)
+    fatal(Reason::kDiskFailed, disk_problem(path, "read", error).error().message);
 }
 
 // What the folder itself tells when its identity does not.
@@ -100,14 +107,23 @@ Result<void, IdentityProblem> write_identity(env::Disk& disk, const std::string&
 KnownCluster read_known_cluster(env::Disk& disk, const std::string& dir) {
   // Without any data it says nothing: somebody has emptied the folder, but for this file.
   const auto names = disk.list(dir);
+  if (!names) end_at_failed_read(dir, names.error());
   if (!names || std::ranges::count(*names, "shard-0") == 0) return {};
   const auto read = read_small_file(disk, dir, kClusterName, kClusterBytesMax);
+  if (!read) end_at_failed_read(dir + "/" + kClusterName, read.error());
   if (!read || read->size() < sizeof(std::uint32_t)) return {};
   const Bytes content = read->bytes().first(read->size() - sizeof(std::uint32_t));
   ByteReader crc(read->bytes().subspan(content.size()));
   if (crc.fixed<std::uint32_t>() != crc32c(content)) return {};
   ByteReader in(content);
-  if (in.fixed<std::uint32_t>() != kClusterMagic || in.fixed<std::uint16_t>() != kClusterVersion) return {};
+  if (in.fixed<std::uint32_t>() != kClusterMagic) return {};
+  const auto version = in.fixed<std::uint16_t>();
+  if (version == kClusterVersionOfRoster) {
+    const multiraft::SharedRoster roster = multiraft::read_roster(in);
+    if (roster == nullptr || !in.at_end()) return {};
+    return {.id = roster->cluster_id, .joined = {}, .roster = roster};
+  }
+  if (version != kClusterVersion) return {};
   KnownCluster cluster{.id = in.uuid(), .joined = {}};
   for (std::size_t left = in.count(kPeerBytesMin); left > 0 && in.ok(); --left) {
     const NodeId node(in.fixed<std::int32_t>());
@@ -117,19 +133,36 @@ KnownCluster read_known_cluster(env::Disk& disk, const std::string& dir) {
   return in.at_end() ? cluster : KnownCluster{};
 }
 
-void write_known_cluster(env::Disk& disk, const std::string& dir, const KnownCluster& cluster,
-                         env::Executor& executor, std::move_only_function<void(bool)> done) {
+Slice encode_known_cluster(const KnownCluster& cluster) {
   ByteWriter out;
   out.fixed(kClusterMagic);
-  out.fixed(kClusterVersion);
-  out.uuid(cluster.id);
-  out.fixed(static_cast<std::uint32_t>(cluster.joined.size()));
-  for (const multiraft::PeerAddress& peer : cluster.joined) {
-    out.fixed(peer.slot.value);
-    out.text(peer.address.text());
+  out.fixed(cluster.roster == nullptr ? kClusterVersion : kClusterVersionOfRoster);
+  if (cluster.roster == nullptr) {
+    out.uuid(cluster.id);
+    out.fixed(static_cast<std::uint32_t>(cluster.joined.size()));
+    for (const multiraft::PeerAddress& peer : cluster.joined) {
+      out.fixed(peer.slot.value);
+      out.text(peer.address.text());
+    }
+  } else {
+    multiraft::Roster roster = *cluster.roster;
+    if (std::exchange(roster.cluster_id, cluster.id) != cluster.id) roster.index = Index(0);
+    multiraft::write_roster(out, roster);
   }
   out.fixed(crc32c(out.bytes()));
-  replace_small_file(disk, dir, kClusterName, out.take(), executor,
+  return out.take();
+}
+
+Result<void, IdentityProblem> write_known_cluster(env::Disk& disk, const std::string& dir,
+                                                  const KnownCluster& cluster) {
+  const auto written = replace_small_file(disk, dir, kClusterName, encode_known_cluster(cluster));
+  if (!written) return disk_problem(dir + "/" + kClusterName, "write", written.error());
+  return {};
+}
+
+void write_known_cluster(env::Disk& disk, const std::string& dir, const KnownCluster& cluster,
+                         env::Executor& executor, std::move_only_function<void(bool)> done) {
+  replace_small_file(disk, dir, kClusterName, encode_known_cluster(cluster), executor,
                      [dir, done = std::move(done)](const env::DiskResult<void>& written) mutable {
                        if (!written)
                          log(LogLevel::kWarning, "Cannot write {}/{}: {}. The broker tries again.", dir,
@@ -169,6 +202,7 @@ Result<Identity, IdentityProblem> claim_folder(env::Disk& disk, const std::strin
         "The data folder {} was made with {} shards, not with {}. Start this broker with --shards {}. "
         "Another number needs an empty folder: see \"Move to a larger machine\" in docs/operating.md.",
         dir, identity.shards, wanted.shards, identity.shards));
+  if (wanted.seeds == kAnySeeds) return identity;
   if (identity.seeds == 0 && wanted.seeds == kJoined) {
     identity.seeds = kJoined;
     if (const auto written = write_identity(disk, dir, identity); !written)
@@ -187,8 +221,7 @@ Result<Identity, IdentityProblem> claim_folder(env::Disk& disk, const std::strin
   if (identity.seeds != 0 && identity.seeds != wanted.seeds)
     return mismatch(
         fmt::format("The data folder {} belongs to a cluster whose number of seeds is {}, and --seeds names "
-                    "{}. That number "
-                    "stays as it is. More brokers come with --join.",
+                    "{}. Start it with the seeds that it had. More brokers come with --join.",
                     dir, identity.seeds, wanted.seeds));
   return identity;
 }

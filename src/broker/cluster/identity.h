@@ -1,7 +1,7 @@
 // Identity: the owner of a data folder. One small file, <dir>/identity, is written once when the folder is
 // new and checked at every start. So a folder is never served under another node id, with another number of
-// shards (a group's data lies in the shard that its id gives), or in a cluster with another number of seeds
-// (which is the number of votes on the metadata). Format: docs/format/identity.md.
+// shards (a group's data lies in the shard that its id gives), or, while it has no roster, with another number
+// of seeds (which is the number of votes on the metadata). Format: docs/format/identity.md.
 #pragma once
 
 #include "base/check.h"
@@ -23,6 +23,8 @@ namespace kontiki::broker {
 
 // In the place of the number of seeds: the broker is none of them.
 inline constexpr std::uint16_t kJoined = 0xFFFF;
+// For claim_folder(): the folder has a roster, so the flags do not matter.
+inline constexpr std::uint16_t kAnySeeds = 0;
 
 struct Identity {
   NodeId node_id = kNoNode;
@@ -50,11 +52,17 @@ struct KnownCluster {
   // The other brokers that are no seeds. They may be the only ones that vote on the metadata and can be
   // reached.
   std::vector<multiraft::PeerAddress> joined;
+  multiraft::SharedRoster roster = {};  // from feature level 7 on; it takes the place of `joined`
   friend bool operator==(const KnownCluster&, const KnownCluster&) = default;
 };
 // Of a folder; nothing is known if it cannot be read. In a file of its own (<dir>/cluster), which older
 // programs leave alone.
 KnownCluster read_known_cluster(env::Disk& disk, const std::string& dir);
+// The bytes of that file. A roster of another cluster id gets `cluster.id`, and counts as older than any other.
+Slice encode_known_cluster(const KnownCluster& cluster);
+// Durable when it returns.
+Result<void, IdentityProblem> write_known_cluster(env::Disk& disk, const std::string& dir,
+                                                  const KnownCluster& cluster);
 // `done` on the executor: is it durable?
 void write_known_cluster(env::Disk& disk, const std::string& dir, const KnownCluster& cluster,
                          env::Executor& executor, std::move_only_function<void(bool)> done);

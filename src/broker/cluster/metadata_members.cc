@@ -1,37 +1,94 @@
 #include "broker/cluster/metadata_members.h"
 
 #include <algorithm>
-#include <iterator>
+#include <cstdint>
+#include <set>
+#include <tuple>
 
 namespace kontiki::broker {
+namespace {
 
-MetadataMembers metadata_members(const Configuration& now, const std::vector<NodeId>& joined,
-                                 const std::vector<NodeId>& greeted,
-                                 const std::function<bool(NodeId)>& keeps_up) {
-  MetadataMembers members{.next = now};
-  std::vector<NodeId>& voters = members.next.voters;
-  const auto is_no_seed = [](NodeId member) { return !metadata::Seeds::is_slot(member); };
-  const auto seeds =
-      now.voters.size() - static_cast<std::size_t>(std::ranges::count_if(now.voters, is_no_seed));
-  if (seeds + joined.size() < kMetadataVoters) {
-    // Two votes are worse than one: without either of them nothing is decided.
-    std::erase_if(voters, is_no_seed);
-    members.is_waiting = !std::ranges::all_of(voters, keeps_up);
-  } else if (seeds < kMetadataVoters) {
-    std::erase_if(voters,
-                  [&](NodeId member) { return is_no_seed(member) && !Configuration::has(joined, member); });
-    for (const NodeId broker : joined)
-      if (voters.size() < kMetadataVoters && !Configuration::has(voters, broker) && keeps_up(broker))
-        voters.push_back(broker);
-    std::ranges::sort(voters);
-    members.is_waiting = voters.size() < kMetadataVoters;
+// The votes go to the brokers with the best claims.
+enum class VoteClaim : std::uint8_t {
+  kSeed,
+  kVoter,
+  kLearner,
+  kDrainedVoter,
+  kDrainedLearner,
+  kLostVoter,
+  kNone
+};
+
+VoteClaim claim_of(const VoteCandidate& broker, const Configuration& now) {
+  const bool votes = Configuration::has(now.voters, broker.member);
+  if (!votes && !broker.keeps_up) return VoteClaim::kNone;
+  if (broker.must_vote) return VoteClaim::kSeed;
+  if (broker.is_lost) return votes ? VoteClaim::kLostVoter : VoteClaim::kNone;
+  if (broker.is_drained) return votes ? VoteClaim::kDrainedVoter : VoteClaim::kDrainedLearner;
+  return votes ? VoteClaim::kVoter : VoteClaim::kLearner;
+}
+
+// An even number of votes outlives no more deaths than one less. Two are worse than one.
+std::size_t odd_at_most(std::size_t count) {
+  return count % 2 == 1 || count == 0 ? count : count - 1;
+}
+
+std::size_t votes_among(std::size_t brokers, std::size_t seeds) {
+  const std::size_t full = std::max(seeds, kMetadataVoters);
+  if (brokers >= full) return full;
+  return brokers == seeds ? seeds : odd_at_most(brokers);
+}
+
+// Drained brokers count unless the others could decide nothing without them.
+std::size_t votes_wanted(const std::vector<VoteCandidate>& brokers, std::size_t seeds) {
+  const std::size_t all = votes_among(brokers.size(), seeds);
+  const auto staying =
+      static_cast<std::size_t>(std::ranges::count(brokers, false, &VoteCandidate::is_drained));
+  return staying == 0 || 2 * staying > all ? all : odd_at_most(staying);
+}
+
+// The best first. Of equal claims, one that keeps up comes first, and then one in a rack with fewer votes.
+std::vector<const VoteCandidate*> best_claims(const std::vector<VoteCandidate>& brokers,
+                                              const Configuration& now, std::size_t count) {
+  std::vector<const VoteCandidate*> left, chosen;
+  for (const VoteCandidate& broker : brokers)
+    if (claim_of(broker, now) != VoteClaim::kNone) left.push_back(&broker);
+  const auto rank = [&](const VoteCandidate* broker) {
+    const auto in_rack = std::ranges::count(chosen, broker->rack, &VoteCandidate::rack);
+    return std::tuple(claim_of(*broker, now), !broker->keeps_up, in_rack, broker->member);
+  };
+  while (chosen.size() < count && !left.empty()) {
+    const auto best = std::ranges::min_element(left, {}, rank);
+    chosen.push_back(*best);
+    left.erase(best);
   }
-  if (members.is_waiting) voters = now.voters;
+  return chosen;
+}
 
-  std::vector<NodeId> all;
-  std::ranges::set_union(joined, greeted, std::back_inserter(all));
-  members.next.learners.clear();
-  std::ranges::set_difference(all, voters, std::back_inserter(members.next.learners));
+}  // namespace
+
+MetadataMembers metadata_members(const Configuration& now, std::size_t seeds,
+                                 const std::vector<VoteCandidate>& brokers,
+                                 const std::vector<NodeId>& greeted) {
+  MetadataMembers members{.next = now};
+  const std::size_t wanted = votes_wanted(brokers, seeds);
+  std::vector<const VoteCandidate*> chosen = best_claims(brokers, now, wanted);
+  const bool is_short = chosen.size() < wanted;
+  if (is_short) chosen.resize(odd_at_most(chosen.size()));
+  std::vector<NodeId> voters;
+  voters.reserve(chosen.size());
+  for (const VoteCandidate* broker : chosen) voters.push_back(broker->member);
+  std::ranges::sort(voters);
+  // From the joint configuration on, nothing is committed without a majority of the new voters.
+  const auto able = static_cast<std::size_t>(std::ranges::count(chosen, true, &VoteCandidate::keeps_up));
+  if (2 * able > voters.size() && (!is_short || voters.size() > now.voters.size()))
+    members.next.voters = voters;
+  members.is_waiting = is_short || members.next.voters != voters;
+
+  std::set<NodeId> learners(greeted.begin(), greeted.end());
+  for (const VoteCandidate& broker : brokers) learners.insert(broker.member);
+  for (const NodeId voter : members.next.voters) learners.erase(voter);
+  members.next.learners.assign(learners.begin(), learners.end());
   return members;
 }
 

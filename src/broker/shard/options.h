@@ -78,11 +78,10 @@ struct BrokerOptions {
   // there is no such network.
   std::optional<env::Address> external;
   std::optional<env::Address> external_advertised;  // none = `external` with the real port
-  // Where the other brokers come. If it is one of the seeds, this broker votes on the metadata; else it joins
-  // those that do.
-  env::Address peer;
-  std::vector<env::Address> seeds;  // peer addresses of the brokers that vote on the metadata; not empty
-  bool is_alone = false;            // no other broker will ever come: `peer` is not opened
+  env::Address peer;                                // where the other brokers come
+  // The peer addresses of the founders. Once the cluster has a roster, those of any of its brokers will do. Not empty.
+  std::vector<env::Address> seeds;
+  bool is_alone = false;  // no other broker will ever come: `peer` is not opened
   std::string rack;
 
   // If set, clients have to log in: as one of these, or of the users that the cluster knows. Later ones may take
@@ -95,6 +94,7 @@ struct BrokerOptions {
   AccessOptions access;
 
   bool accept_old_copy = false;  // go on with a data folder that has forgotten something: folder_age.h
+  bool rejoin = false;           // a folder that was removed from the cluster joins it again
 
   bool auto_create_topics = true;
   std::int32_t default_partitions = 1;
@@ -143,9 +143,10 @@ struct BrokerOptions {
   }
   // Of a partition, unless its topic says: what was `chosen`, else three if the cluster has so many brokers,
   // else as many as there are seeds. Two of one seed and another broker would stop when either of them does.
-  std::int32_t replication_factor(std::int32_t chosen, std::size_t brokers) const {
+  std::int32_t replication_factor(std::int32_t chosen, std::size_t brokers, std::size_t founders = 0) const {
     if (chosen > 0) return chosen;
-    return std::max(seeds.size(), brokers) < 3 ? static_cast<std::int32_t>(seeds.size()) : 3;
+    if (founders == 0) founders = seeds.size();  // the metadata does not know them yet
+    return std::max(founders, brokers) < 3 ? static_cast<std::int32_t>(founders) : 3;
   }
 };
 

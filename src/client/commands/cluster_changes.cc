@@ -230,8 +230,8 @@ void add_cluster_changes(Syntax cluster) {
   spread.boolean("--dry-run", spreading.dry_run, "show the moves and change nothing");
   spread.json(spreading.json);
 
-  const Syntax remove = cluster.command(
-      "remove", "Remove a stopped broker that has no replicas and is not a seed", "kontiki cluster remove 4");
+  const Syntax remove =
+      cluster.command("remove", "Remove a stopped broker that has no replicas", "kontiki cluster remove 4");
   remove
       .number("ID", runs_connected(remove, run_remove).id, 0, Syntax::kIntMax, "the --node-id of the broker")
       .required();

@@ -42,7 +42,8 @@ json::array problems_of(const ClusterSurvey& survey, std::vector<json::object>& 
     add(0, fmt::format("Broker {} reaches no majority of the brokers.", self),
         "Start the stopped brokers, or repair the network. This page may be out of date until then.");
   else if (survey.controller < 0)
-    add(0, "The cluster's metadata has no leader.", "Start a majority of the brokers that --seeds names.");
+    add(0, "The cluster's metadata has no leader.",
+        "Start the brokers that are down: a majority of the voters must run.");
   if (survey.offline > 0)
     add(0,
         fmt::format("{} no leader{}{}.", counted(survey.offline, "partition has", "partitions have"),

@@ -187,6 +187,16 @@ TEST_F(GrownCluster, IsNotOverwrittenByAFirstBrokerThatBeginsAnew) {
   EXPECT_THAT(read(world), ElementsAre("one", "two"));
 }
 
+TEST(JoinedBroker, FindsTheOtherVoterWithoutASeedOrARoster) {
+  World world({.nodes = 3, .seeds = 1, .old_brokers = 1, .old_level = kLevelOfListedSeeds});
+  ASSERT_TRUE(wait_for_votes(world, {kSeed, World::node_id(2), World::node_id(1)}));
+  world.sim().run_for(kSecond);
+  for (std::size_t i = 0; i < world.size(); ++i) world.crash(i);
+  world.start(1);
+  world.start(2);
+  EXPECT_TRUE(world.wait_ready());
+}
+
 TEST(JoinedBroker, ComesBackWithAnEmptyDisk) {
   World world({.nodes = 4, .seeds = 3, .shards = 2});
   ASSERT_TRUE(world.wait_ready());
@@ -206,7 +216,7 @@ TEST(JoinedBroker, ComesBackWithAnEmptyDisk) {
 }
 
 // Starts node 3 of the world at another address, with its own disk or another.
-class MovedJoiner : public testing::Test {
+class MovedJoiner : public testing::TestWithParam<std::uint32_t> {
  protected:
   MovedJoiner() {
     EXPECT_TRUE(world.wait_ready());
@@ -230,12 +240,14 @@ class MovedJoiner : public testing::Test {
   }
 
   const sim::FatalThrows fatal_throws;
-  World world{{.nodes = 4, .seeds = 3, .shards = 2}};
+  World world{{.nodes = 4, .seeds = 3, .shards = 2, .old_brokers = 4, .old_level = GetParam()}};
   sim::SimNode& elsewhere = world.sim().add_node("elsewhere", 2);
   std::unique_ptr<Broker> moved;
 };
 
-TEST_F(MovedJoiner, IsFoundWhereItIsNow) {
+INSTANTIATE_TEST_SUITE_P(Levels, MovedJoiner, testing::Values(kLevelOfListedSeeds, metadata::kLevelMax));
+
+TEST_P(MovedJoiner, IsFoundWhereItIsNow) {
   world.crash(3);
   start_elsewhere(world.node(3).disk());
   ASSERT_TRUE(world.wait([&] { return moved->ready(); }));
@@ -246,7 +258,7 @@ TEST_F(MovedJoiner, IsFoundWhereItIsNow) {
 }
 
 // With another disk at another address it may be anybody.
-TEST_F(MovedJoiner, IsNotReplacedByAStranger) {
+TEST_P(MovedJoiner, IsNotReplacedByAStranger) {
   static bool is_refused;
   is_refused = false;
   set_log_sink(
@@ -264,7 +276,7 @@ TEST_F(MovedJoiner, IsNotReplacedByAStranger) {
 }
 
 TEST(JoinedBroker, TakesTheSeatOfASeedThatIsGone) {
-  World world({.nodes = 4, .seeds = 3});
+  World world({.nodes = 4, .seeds = 3, .old_brokers = 4, .old_level = kLevelOfListedSeeds});
   ASSERT_TRUE(world.wait_ready());
   ASSERT_EQ(world.submit(3, topic_on({0, 1, 3}, world))->error, metadata::Error::kNone);
   for (std::size_t i = 0; i < world.size(); ++i) world.crash(i);
@@ -327,7 +339,7 @@ kafka::ErrorCode unregister(World& world, std::size_t broker) {
 }
 
 TEST(JoinedBroker, IsRemovedWhenItHasNothingAndMayComeAgain) {
-  World world({.nodes = 5, .seeds = 3});
+  World world({.nodes = 5, .seeds = 3, .old_brokers = 5, .old_level = kLevelOfListedSeeds});
   ASSERT_TRUE(world.wait_ready());
   ASSERT_EQ(world.submit(0, topic_on({3, 0, 1}, world))->error, metadata::Error::kNone);
   produce(world, "one");
@@ -352,7 +364,7 @@ TEST(JoinedBroker, IsRemovedWhenItHasNothingAndMayComeAgain) {
 }
 
 TEST(JoinedBroker, LeavesItsVoteToAnotherOneWhenItIsRemoved) {
-  World world({.nodes = 4, .seeds = 1});
+  World world({.nodes = 4, .seeds = 1, .old_brokers = 1, .old_level = kLevelOfListedSeeds});
   world.crash(3);
   const NodeId five = World::node_id(3), eleven = World::node_id(2), fortytwo = World::node_id(1);
   ASSERT_TRUE(wait_for_votes(world, {kSeed, eleven, fortytwo}));
@@ -412,7 +424,7 @@ TEST(JoinedBroker, IsAnObserverOfTheMetadata) {
 }
 
 TEST(JoinedBroker, AFolderStaysWithOrWithoutAVote) {
-  World world({.nodes = 4, .seeds = 3});
+  World world({.nodes = 4, .seeds = 3, .old_brokers = 4, .old_level = kLevelOfListedSeeds});
   ASSERT_TRUE(world.wait_ready());
   const auto error_of = [&](std::size_t folder, std::size_t seeds) {
     world.crash(folder);

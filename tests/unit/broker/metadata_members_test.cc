@@ -1,5 +1,7 @@
 #include "broker/cluster/metadata_members.h"
 
+#include "metadata/seeds.h"
+
 #include <gmock/gmock.h>
 
 namespace kontiki::broker {
@@ -10,55 +12,93 @@ using testing::IsEmpty;
 
 const NodeId kA = metadata::Seeds::member(0), kB = metadata::Seeds::member(1),
              kC = metadata::Seeds::member(2);
+const NodeId kFour(4), kFive(5), kSix(6);
 
-std::vector<NodeId> nodes(std::initializer_list<std::int32_t> ids) {
-  return {ids.begin(), ids.end()};
-}
 Configuration with(std::vector<NodeId> voters, std::vector<NodeId> learners = {}) {
   return {.voters = std::move(voters), .outgoing = {}, .learners = std::move(learners)};
 }
-bool all_keep_up(NodeId) {
-  return true;
+VoteCandidate is_up(NodeId member, std::string rack = "") {
+  return {.member = member, .keeps_up = true, .rack = std::move(rack)};
+}
+VoteCandidate is_down(NodeId member) {
+  return {.member = member};
+}
+VoteCandidate is_lost(NodeId member) {
+  return {.member = member, .is_lost = true};
+}
+VoteCandidate is_drained(NodeId member) {
+  return {.member = member, .keeps_up = true, .is_drained = true};
+}
+std::vector<NodeId> next_voters(const Configuration& now, std::size_t seeds,
+                                const std::vector<VoteCandidate>& brokers) {
+  return metadata_members(now, seeds, brokers, {}).next.voters;
 }
 
 TEST(MetadataMembers, ThreeSeedsAreEnough) {
   const auto [next, is_waiting] =
-      metadata_members(with({kC, kB, kA}), nodes({4, 5}), nodes({5, 6}), all_keep_up);
+      metadata_members(with({kC, kB, kA}), 3, {is_up(kA), is_up(kB), is_down(kC), is_up(kFour), is_up(kFive)},
+                       {kA, kFive, kSix});
   EXPECT_THAT(next.voters, ElementsAre(kC, kB, kA));
-  EXPECT_EQ(next.learners, nodes({4, 5, 6}));
+  EXPECT_THAT(next.learners, ElementsAre(kFour, kFive, kSix));
   EXPECT_FALSE(is_waiting);
 }
 
 TEST(MetadataMembers, OneSeedIsHelpedByTwoAndNotByOne) {
-  EXPECT_THAT(metadata_members(with({kA}), nodes({4}), {}, all_keep_up).next.voters, ElementsAre(kA));
-  const Configuration next = metadata_members(with({kA}), nodes({4, 5, 6}), {}, all_keep_up).next;
-  EXPECT_THAT(next.voters, ElementsAre(kA, NodeId(4), NodeId(5)));
-  EXPECT_EQ(next.learners, nodes({6}));
-  const Configuration two = metadata_members(with({kB, kA}), nodes({4, 5}), {}, all_keep_up).next;
-  EXPECT_THAT(two.voters, ElementsAre(kB, kA, NodeId(4)));
+  EXPECT_THAT(next_voters(with({kA}), 1, {is_up(kA), is_up(kFour)}), ElementsAre(kA));
+  EXPECT_THAT(next_voters(with({kA}), 1, {is_up(kA), is_up(kFour), is_up(kFive), is_up(kSix)}),
+              ElementsAre(kA, kFour, kFive));
+  EXPECT_THAT(next_voters(with({kB, kA}), 2, {is_up(kA), is_up(kB)}), ElementsAre(kB, kA));
+  EXPECT_THAT(next_voters(with({kB, kA}), 2, {is_up(kA), is_up(kB), is_up(kFour), is_up(kFive)}),
+              ElementsAre(kB, kA, kFour));
 }
 
-TEST(MetadataMembers, WhoDoesNotKeepUpIsWaitedFor) {
-  const auto only_four = [](NodeId id) { return id == NodeId(4); };
-  const auto [next, is_waiting] = metadata_members(with({kA}), nodes({4, 5}), {}, only_four);
+TEST(MetadataMembers, ABrokerThatDoesNotKeepUpIsWaitedFor) {
+  const auto [next, is_waiting] =
+      metadata_members(with({kA}), 1, {is_up(kA), is_up(kFour), is_down(kFive)}, {});
   EXPECT_TRUE(is_waiting);
   EXPECT_THAT(next.voters, ElementsAre(kA));
-  EXPECT_EQ(next.learners, nodes({4, 5}));
+  EXPECT_THAT(next.learners, ElementsAre(kFour, kFive));
 }
 
-// Who votes goes on, kept up or not: it may have been down for a moment.
 TEST(MetadataMembers, AVoterIsReplacedWhenItIsRemoved) {
-  const Configuration now = with({kA, NodeId(4), NodeId(5)}, nodes({3, 6}));
-  const auto nobody = [](NodeId) { return false; };
-  EXPECT_EQ(metadata_members(now, nodes({3, 4, 5, 6}), {}, nobody).next, now);
-  const auto waiting = metadata_members(now, nodes({4, 6}), {}, nobody);
+  const Configuration now = with({kA, kFour, kFive}, {kSix});
+  const auto waiting = metadata_members(now, 1, {is_up(kA), is_up(kFour), is_down(kSix)}, {});
   EXPECT_TRUE(waiting.is_waiting);
   EXPECT_EQ(waiting.next.voters, now.voters);
-  const Configuration next = metadata_members(now, nodes({4, 6}), {}, all_keep_up).next;
-  EXPECT_THAT(next.voters, ElementsAre(kA, NodeId(4), NodeId(6)));
+  const Configuration next = metadata_members(now, 1, {is_up(kA), is_up(kFour), is_up(kSix)}, {}).next;
+  EXPECT_THAT(next.voters, ElementsAre(kA, kFour, kSix));
   EXPECT_THAT(next.learners, IsEmpty());
-  EXPECT_THAT(metadata_members(now, nodes({4}), {}, all_keep_up).next.voters, ElementsAre(kA));
-  EXPECT_TRUE(metadata_members(now, nodes({4}), {}, nobody).is_waiting) << "not while the seed is down";
+  EXPECT_THAT(next_voters(now, 1, {is_up(kA), is_up(kFour)}), ElementsAre(kA));
+  EXPECT_THAT(next_voters(now, 1, {is_down(kA), is_up(kFour)}), ElementsAre(kFour));
+}
+
+// A released broker would take the seed's vote for granted.
+TEST(MetadataMembers, NoVotesGoToBrokersThatCouldNotDecide) {
+  const Configuration now = with({kA, kFour, kFive});
+  const auto members = metadata_members(now, 1, {{.member = kA, .must_vote = true}, is_up(kFour)}, {});
+  EXPECT_TRUE(members.is_waiting);
+  EXPECT_EQ(members.next.voters, now.voters);
+}
+
+TEST(MetadataMembers, ALostVoterIsReplacedFromAnotherRackAndBecomesALearner) {
+  const Configuration now = with({kC, kB, kA}, {kFour, kFive});
+  const Configuration next =
+      metadata_members(
+          now, 3, {is_lost(kA), is_up(kB, "b"), is_up(kC, "c"), is_up(kFour, "b"), is_up(kFive, "a")}, {})
+          .next;
+  EXPECT_THAT(next.voters, ElementsAre(kC, kB, kFive));
+  EXPECT_THAT(next.learners, ElementsAre(kA, kFour));
+  EXPECT_EQ(next_voters(now, 3, {is_lost(kA), is_up(kB), is_up(kC), is_down(kFour)}), now.voters);
+}
+
+TEST(MetadataMembers, DrainedBrokersCanAllBeStopped) {
+  const Configuration now = with({kC, kB, kA});
+  EXPECT_EQ(next_voters(now, 3, {is_drained(kA), is_up(kB), is_up(kC)}), now.voters);
+  EXPECT_THAT(next_voters(now, 3, {is_drained(kA), is_up(kB), is_up(kC), is_up(kFour)}),
+              ElementsAre(kC, kB, kFour));
+  EXPECT_THAT(next_voters(now, 3, {is_drained(kA), is_drained(kB), is_up(kC)}), ElementsAre(kC));
+  EXPECT_THAT(next_voters(with({kB, kA}), 2, {is_drained(kA), is_up(kB)}), ElementsAre(kB));
+  EXPECT_EQ(next_voters(now, 3, {is_drained(kA), is_drained(kB), is_drained(kC)}), now.voters);
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ using Hosts = std::array<std::string, 3>;  // of the brokers, by number
 
 constexpr std::int32_t kMovedPartitions = 6;
 
-class MovedBroker : public testing::Test {
+class MovedBroker : public testing::TestWithParam<std::uint32_t> {
  protected:
   MovedBroker() {
     world.create_topic("t", kMovedPartitions, 3);
@@ -91,7 +91,7 @@ class MovedBroker : public testing::Test {
     std::unique_ptr<Broker> broker;
   };
   const sim::FatalThrows fatal_throws;
-  World world{{.nodes = 3, .shards = 2, .seed = 1}};
+  World world{{.nodes = 3, .shards = 2, .seed = 1, .old_brokers = 3, .old_level = GetParam()}};
   std::vector<LogId> group_of;  // by partition
   std::map<std::string, sim::SimNode*> machines = {
       {"n0", &world.node(0)}, {"n1", &world.node(1)}, {"n2", &world.node(2)}};
@@ -99,7 +99,9 @@ class MovedBroker : public testing::Test {
   std::uint64_t starts = 0;
 };
 
-TEST_F(MovedBroker, IsWhoItWasWhereverItsAddressStandsAmongTheSeeds) {
+INSTANTIATE_TEST_SUITE_P(Levels, MovedBroker, testing::Values(kLevelOfListedSeeds, metadata::kLevelMax));
+
+TEST_P(MovedBroker, IsWhoItWasWhereverItsAddressStandsAmongTheSeeds) {
   for (const Hosts& hosts : {Hosts{"n0", "n1", "n3"}, Hosts{"n0", "n1", "m"}, Hosts{"p", "n1", "n2"}}) {
     SCOPED_TRACE(hosts[0] + hosts[1] + hosts[2]);
     start_at(hosts);
@@ -109,7 +111,7 @@ TEST_F(MovedBroker, IsWhoItWasWhereverItsAddressStandsAmongTheSeeds) {
 }
 
 // The log tells of the time when the other one was there.
-TEST_F(MovedBroker, MayTakeThePlaceThatAnotherHasLeft) {
+TEST_P(MovedBroker, MayTakeThePlaceThatAnotherHasLeft) {
   for (const Hosts& hosts : {Hosts{"n0", "n1", "n3"}, Hosts{"n0", "n2", "n3"}, Hosts{"n0", "n2", "n1"}}) {
     SCOPED_TRACE(hosts[0] + hosts[1] + hosts[2]);
     start_at(hosts);
@@ -118,7 +120,7 @@ TEST_F(MovedBroker, MayTakeThePlaceThatAnotherHasLeft) {
   }
 }
 
-TEST_F(MovedBroker, MayHaveAnotherDiskToo) {
+TEST_P(MovedBroker, MayHaveAnotherDiskToo) {
   world.node(2).disk().wipe();
   const Hosts hosts{"n0", "n1", "m"};
   start_at(hosts);

@@ -9,7 +9,7 @@ namespace kontiki::broker {
 namespace {
 
 // Node 0 gets an empty disk and the id of node 2.
-class AnothersId : public testing::Test {
+class AnothersId : public testing::TestWithParam<std::uint32_t> {
  protected:
   AnothersId() {
     world.create_topic("t", 6, 3);
@@ -53,11 +53,13 @@ class AnothersId : public testing::Test {
   }
 
   const sim::FatalThrows fatal_throws;
-  World world{{.nodes = 3, .shards = 2, .seed = 1}};
+  World world{{.nodes = 3, .shards = 2, .seed = 1, .old_brokers = 3, .old_level = GetParam()}};
   std::unique_ptr<Broker> wrong;
 };
 
-TEST_F(AnothersId, CutsNobodyOff) {
+INSTANTIATE_TEST_SUITE_P(Levels, AnothersId, testing::Values(kLevelOfListedSeeds, metadata::kLevelMax));
+
+TEST_P(AnothersId, CutsNobodyOff) {
   begin();
   run_for(5 * kSecond);
   expect_all_served();
@@ -66,7 +68,7 @@ TEST_F(AnothersId, CutsNobodyOff) {
   expect_all_served();
 }
 
-TEST_F(AnothersId, CutsNobodyOffWhoMeetsItFirst) {
+TEST_P(AnothersId, CutsNobodyOffWhoMeetsItFirst) {
   world.crash(1);
   world.crash(2);
   begin();
@@ -77,7 +79,7 @@ TEST_F(AnothersId, CutsNobodyOffWhoMeetsItFirst) {
   expect_all_served();
 }
 
-TEST_F(AnothersId, IsNoHindranceToTheRightOne) {
+TEST_P(AnothersId, IsNoHindranceToTheRightOne) {
   begin();
   run_for(5 * kSecond);
   end();

@@ -162,6 +162,9 @@ class World {
   sim::BrokerCluster cluster_;
 };
 
+// The highest level at which all brokers need the same list of seeds.
+inline constexpr std::uint32_t kLevelOfListedSeeds = metadata::kLevelOfKeptSeeds - 1;
+
 inline constexpr World::Options kThree{.nodes = 3, .shards = 2, .seed = 1};
 inline std::size_t other_than(std::size_t leader) {
   return (leader + 1) % 3;

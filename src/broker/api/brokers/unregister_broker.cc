@@ -1,6 +1,5 @@
 // UnregisterBroker (API key 64): takes a broker that is gone for good out of the cluster. Any broker takes
-// it. Not while the broker answers or has replicas, and never for a seed, whose vote on the metadata is
-// counted on.
+// it. Not while the broker answers or has replicas, nor for a seed below feature level 7.
 
 #include "kafka/messages/unregister_broker.h"
 
@@ -26,17 +25,17 @@ AdminError objection(const ShardContext& shard, NodeId id) {
   const metadata::Node* node = shard.cluster().node(id);
   if (node == nullptr) return explain(metadata::Error::kUnknownNode);
   const auto is_it = [node](const env::Address& seed) { return seed.text() == node->peer_address; };
-  if (std::ranges::any_of(shard.options().seeds, is_it))
+  if (shard.cluster().seeds().empty() && std::ranges::any_of(shard.options().seeds, is_it))
     return {ErrorCode::kInvalidRequest,
-            fmt::format("Broker {} is one of the seeds, which vote on the metadata: it can be replaced, not "
-                        "removed.",
-                        id.value)};
+            metadata::level_refusal(fmt::format("Broker {} is a seed. Its removal needs", id.value),
+                                    metadata::kLevelOfKeptSeeds) +
+                "."};
   if (std::ranges::binary_search(shard.alive(), id))
     return {ErrorCode::kInvalidRequest, fmt::format("Broker {} answers: stop it first.", id.value)};
   return explain(shard.cluster().check(metadata::RemoveNode{id}));
 }
 
-// Who removes several brokers stops the next one when this one is gone. If its vote still counted then, the
+// An operator who removes several brokers stops the next one when this one is gone. If its vote still counted then, the
 // others could be no majority.
 void when_it_has_no_vote(ShardContext& shard, NodeId id, std::int64_t deadline_us,
                          std::move_only_function<void(AdminError)> done) {

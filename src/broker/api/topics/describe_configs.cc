@@ -44,7 +44,7 @@ AdminResult<ConfigEntries> describe_broker(ShardContext& shard, const std::strin
         ErrorCode::kInvalidRequest,
         fmt::format("This is broker {}; ask broker {} for its own settings.", shard.self().value, id->value));
   return broker_config_entries(shard.options(), shard.broker().kafka_address(),
-                               shard.cluster().nodes().size(), query);
+                               shard.cluster().nodes().size(), query, shard.cluster().founders());
 }
 
 AdminResult<ConfigEntries> describe(ShardContext& shard,

@@ -1,0 +1,94 @@
+// Cluster: the seeds once they are kept for good, and the data folders that take part no more. See "After the founding"
+// in docs/design/membership-and-doubt.md.
+#include "base/limits.h"
+#include "metadata/cluster.h"
+#include "metadata/seeds.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::metadata {
+
+bool Cluster::is_vacant(std::int32_t seed_slot) const {
+  return seed_slot >= 0 && static_cast<std::size_t>(seed_slot) < seeds_.size() &&
+         seeds_[static_cast<std::size_t>(seed_slot)].broker == kNoNode;
+}
+
+std::size_t Cluster::founders() const {
+  const auto vacant = static_cast<std::size_t>(std::ranges::count(seeds_, kNoNode, &KeptSeed::broker));
+  return std::min(seeds_.size(), nodes_.size() + vacant);
+}
+
+Error Cluster::check_command(const KeepSeeds& command) const {
+  if (level_ < kLevelOfKeptSeeds || !seeds_.empty()) return Error::kInvalidRequest;
+  const auto seeds = Seeds::of(command.addresses);
+  return seeds && seeds->addresses() == command.addresses ? Error::kNone : Error::kInvalidRequest;
+}
+
+// A registration names its slot in the list of its own time, which may have been another.
+void Cluster::execute(const KeepSeeds& command, ApplyResult& result) {
+  for (const std::string& address : command.addresses) seeds_.push_back({address, kNoNode});
+  for (auto& [id, node] : nodes_) {
+    const std::int32_t slot = node.seed_slot == kNoSlot ? kNoSlot : take_vacant_slot(id, node.peer_address);
+    if (std::exchange(node.seed_slot, slot) != slot) result.changes.emplace_back(NodeChanged{id});
+  }
+}
+
+std::int32_t Cluster::take_vacant_slot(NodeId broker, std::string_view peer_address) {
+  const auto normal = normal_address(peer_address);
+  for (std::size_t slot = 0; normal && slot < seeds_.size(); ++slot) {
+    if (seeds_[slot].broker != kNoNode || seeds_[slot].address != *normal) continue;
+    seeds_[slot].broker = broker;
+    return static_cast<std::int32_t>(slot);
+  }
+  return kNoSlot;
+}
+
+// The leader takes a registration only from the folder that it has admitted (multiraft/admission.h).
+Error Cluster::check_among_kept_seeds(const Node& node) const {
+  if (std::ranges::count(retired_, node.incarnation, &RetiredFolder::folder) != 0)
+    return Error::kFolderRetired;
+  for (const auto& [id, other] : nodes_)
+    if (id != node.id && other.incarnation == node.incarnation) return Error::kPeerAddressInUse;
+  return nodes_.contains(node.id) || nodes_.size() < limits::kNodesMax ? Error::kNone : Error::kLimit;
+}
+
+void Cluster::retire(const Uuid& folder, bool is_removed) {
+  if (seeds_.empty()) return;
+  if (retired_.size() >= limits::kRetiredFoldersMax) retired_.pop_front();
+  retired_.push_back({folder, is_removed});
+}
+
+void Cluster::write_seeds(ByteWriter& out) const {
+  out.fixed(static_cast<std::uint32_t>(seeds_.size()));
+  for (const KeptSeed& seed : seeds_) {
+    out.text(seed.address);
+    out.fixed(seed.broker.value);
+  }
+  out.fixed(static_cast<std::uint32_t>(retired_.size()));
+  for (const RetiredFolder& one : retired_) {
+    out.uuid(one.folder);
+    out.fixed(static_cast<std::uint8_t>(one.is_removed));
+  }
+}
+
+bool Cluster::read_seeds(ByteReader& in) {
+  std::vector<std::string> addresses;
+  for (std::size_t left = in.count(4 + 4); left > 0; --left) {
+    addresses.push_back(in.text());
+    seeds_.push_back({addresses.back(), NodeId(in.fixed<std::int32_t>())});
+  }
+  for (std::size_t left = in.count(16 + 1); left > 0; --left) {
+    const Uuid folder = in.uuid();
+    retired_.push_back({folder, in.fixed<std::uint8_t>() != 0});
+  }
+  if (!in.ok() || seeds_.empty()) return in.ok() && retired_.empty();
+  const auto seeds = Seeds::of(addresses);
+  if (!seeds || seeds->addresses() != addresses || retired_.size() > limits::kRetiredFoldersMax) return false;
+  return std::ranges::all_of(nodes_, [&](const auto& one) {
+    const auto slot = static_cast<std::size_t>(one.second.seed_slot);
+    return one.second.seed_slot == kNoSlot || (slot < seeds_.size() && seeds_[slot].broker == one.first);
+  });
+}
+
+}  // namespace kontiki::metadata
