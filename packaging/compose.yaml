@@ -9,6 +9,7 @@ x-broker: &broker
   stop_grace_period: 1m
 
 x-settings: &settings
+  # They found the cluster. A further service needs only its own id and names, and KONTIKI_JOIN with any running broker.
   KONTIKI_SEEDS: kontiki-1:9093,kontiki-2:9093,kontiki-3:9093
   KONTIKI_EXTERNAL: 0.0.0.0:19092
   # The host reaches the console through the network's gateway. Keep its port published on 127.0.0.1 only.

@@ -4,7 +4,7 @@
 data: /var/lib/kontiki
 
 # As it is, this broker is alone and serves this machine only. For a cluster, give each broker its own number and name, and
-# all of them the same seeds, before any of them is started for the first time.
+# all of them the same seeds, before any of them is started for the first time. Later changes of the cluster need no edit here.
 #node-id: 1
 #kafka: node1:9092
 #peer: node1:9093
@@ -12,7 +12,7 @@ data: /var/lib/kontiki
 #rack: zone-a
 #seeds: [node1:9093, node2:9093, node3:9093]
 
-# One more broker for a cluster that is there already: instead of the seeds.
+# For every later broker, also one that replaces a seed: any running brokers of the cluster, instead of the seeds.
 #join: [node1:9093, node2:9093, node3:9093]
 
 # Topics that do not say it themselves.

@@ -19,7 +19,11 @@ while :; do
     case $cluster in *'"reassignments":[]'*) kontiki cluster spread --without "$leaving" -b "$address" ;; esac
     sleep 2
 done
-[ "$step" = remove ] || exit 0
+if [ "$step" = empty ]; then
+    # Also brokers that had no replicas must hand over their votes before they stop.
+    [ -z "$leaving" ] || kontiki cluster spread --without "$leaving" -b "$address"
+    exit 0
+fi
 
 not_found=4
 id=$wanted

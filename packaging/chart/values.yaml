@@ -1,6 +1,6 @@
 # Brokers. Change the number with `helm upgrade`: a job then empties the brokers that go. `kubectl scale` does not.
 replicas: 3
-# The first so many brokers found the cluster. The number never changes, and `replicas` cannot go below it.
+# The first so many brokers found the cluster. The number stays as it is. After the first start, `replicas` may go below it.
 seeds: 3
 
 # An upgrade is refused if it would stop a pod while another one is not ready. The upgrade to this revision is not.
@@ -20,7 +20,7 @@ storage:
 settings: {}
 
 # An existing Secret with certificates or users. Its files appear in /etc/kontiki-secret. If clients need TLS or a login,
-# add client.conf for the jobs that scale down, and for an only seed that looks for its cluster.
+# add client.conf for the jobs that scale down, and for a seed with a new volume, which looks for its cluster.
 secretName: ""
 
 resources:

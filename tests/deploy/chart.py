@@ -58,7 +58,8 @@ class Chart(KubernetesTest, ContainerTest):
                         stdin="\n".join(MESSAGES[partition::10]))
         self.expect_cluster(5)
 
-        self.assertRaisesRegex(AssertionError, "A seed cannot leave", self.upgrade, "replicas=2")
+        self.assertRaisesRegex(AssertionError, "needs all its seeds", self.tool, "helm", "template", "other", CHART,
+                               "--set", "replicas=2")
         self.assertRaisesRegex(AssertionError, "founded with seeds=3", self.upgrade, "seeds=5")
         with self.background(lambda: self.upgrade("replicas=3")):
             self.run_job("kontiki-empty", replicas=5)

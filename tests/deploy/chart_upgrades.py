@@ -47,8 +47,8 @@ class ChartUpgrades(KubernetesTest):
         self.assertRaisesRegex(AssertionError, "log.retention.ms has two values", self.upgrade,
                                "settings.log.retention.ms=1000")
 
-    def test_an_only_seed_with_a_new_volume_joins_the_cluster_behind_the_service(self):
-        self.tool("helm", "install", "kontiki", CHART, "--set", "seeds=1")
+    def test_a_seed_with_a_new_volume_joins_the_cluster_behind_the_service(self):
+        self.tool("helm", "install", "kontiki", CHART)
         container, = self.get("statefulset", "kontiki")["spec"]["template"]["spec"]["containers"]
         service, = self.make_brokers(1)
         script = container["command"][-1].replace("exec kontiki server", "echo").replace("kontiki:9092", service.kafka)

@@ -4,10 +4,14 @@
 {{- if lt $count 1 }}
 {{- fail "seeds must be a whole number, at least 1" }}
 {{- end }}
-{{- if lt (int .Values.replicas) $count }}
-{{- fail (printf "replicas=%v is below seeds=%d. A seed cannot leave the cluster." .Values.replicas $count) }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and (lt (int .Values.replicas) $count) (not $installed) }}
+{{- fail (printf "replicas=%v is below seeds=%d. A new cluster needs all its seeds." .Values.replicas $count) }}
 {{- end }}
-{{- $founded := dig "metadata" "annotations" "kontiki/seeds" $count (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- if lt (int .Values.replicas) 1 }}
+{{- fail "replicas must be a whole number, at least 1" }}
+{{- end }}
+{{- $founded := dig "metadata" "annotations" "kontiki/seeds" $count $installed }}
 {{- if ne (int $founded) $count }}
 {{- fail (printf "The cluster was founded with seeds=%v. That number cannot change." $founded) }}
 {{- end }}
@@ -58,14 +62,13 @@ spec:
             - |
               number=${POD##*-} role=join
               [ "$number" -ge {{ $count }} ] || role=seeds
-              {{- if eq $count 1 }}
-              # An only seed with a new volume would found a second cluster. It joins if the Service has one.
+              # Seeds with new volumes could found a second cluster. They join if the Service has one.
               if [ "$role" = seeds ] && [ ! -e /var/lib/kontiki/identity ] && (
                 [ ! -r /etc/kontiki-secret/client.conf ] || export KONTIKI_CLIENT_CONFIG=/etc/kontiki-secret/client.conf
                 kontiki cluster --brokers {{ $name }}:9092 >/dev/null 2>&1
               ); then role=join; fi
-              {{- end }}
-              exec kontiki server --config /etc/kontiki/kontiki.yaml --node-id "$number" "--$role" "$SEEDS" \
+              # --rejoin: Kubernetes keeps the volume of a broker that was scaled away, and gives it to the next pod.
+              exec kontiki server --config /etc/kontiki/kontiki.yaml --node-id "$number" "--$role" "$SEEDS" --rejoin true \
                 --kafka 0.0.0.0:9092 --advertised "$POD.$DOMAIN:9092" --peer "$POD.$DOMAIN:9093" --http 0.0.0.0:9094
           ports:
             - {name: kafka, containerPort: 9092}
