@@ -18,6 +18,7 @@ BrokerCluster::BrokerCluster(Simulation& sim, Options options)
 }
 
 BrokerCluster::~BrokerCluster() {
+  end_twin();
   for (std::size_t i = 0; i < size(); ++i)
     if (runs(i)) crash(i);
 }
@@ -68,9 +69,14 @@ Result<void, broker::Problem> BrokerCluster::try_start(std::size_t i) {
   if (!at.running()) at.start();
   ++starts_;
   ++lives_[i];
+  broker::BrokerOptions options = options_of(i);
+  if (auto flags = next_flags_.extract(i)) {
+    options.seeds = std::move(flags.mapped().seeds);
+    options.node.may_found = flags.mapped().may_found;
+  }
   broker::Problem problem{};
   try {
-    auto started = broker::Broker::start(at.clock(), at.disk(), at.network(), at.executors(), options_of(i));
+    auto started = broker::Broker::start(at.clock(), at.disk(), at.network(), at.executors(), options);
     if (started) {
       brokers_[i] = std::move(*started);
       return {};
@@ -108,7 +114,9 @@ bool BrokerCluster::step(std::int64_t limit_us, const std::function<void(const E
       exited({i, exit.reason, exit.message, false});
       return true;
     }
-    CHECK(false, "fatal() outside of every broker's tasks");
+    CHECK(twin_ != nullptr && twin_node_->owns_stream(scheduler.current_stream()),
+          "fatal() outside of every broker's tasks");
+    end_twin();
   }
   return true;
 }

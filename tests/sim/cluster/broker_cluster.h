@@ -10,9 +10,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace kontiki::broker {
@@ -40,6 +42,10 @@ class BrokerCluster {
     std::size_t old_brokers = 0;       // the first so many answer as an older release until they start again
     std::uint32_t old_level = 0;       // that they offer
     multiraft::NodeOptions node = {};  // sizes and timing
+  };
+  struct Flags {
+    std::vector<env::Address> seeds;
+    bool may_found = false;
   };
   // A process that ended itself, or could not start.
   struct Exit {
@@ -72,6 +78,13 @@ class BrokerCluster {
   void power_off(std::size_t i);             // what was not synced may be lost
   void stop(std::size_t i, env::Task done);  // cleanly; crash() it when done
 
+  void start_once_with(std::size_t i, Flags flags) { next_flags_.insert_or_assign(i, std::move(flags)); }
+  // Node i crashes and has an empty disk. Its old disk runs on kTwinHost, until it ends itself or end_twin() is called.
+  static constexpr const char* kTwinHost = "twin";
+  void split_off_twin(std::size_t i);
+  void end_twin();
+  broker::Broker* twin() { return twin_.get(); }  // null while there is none
+
   // Runs the next event up to `limit_us`; false if there is none. `exited` is told of a process that ended.
   bool step(std::int64_t limit_us, const std::function<void(const Exit&)>& exited);
 
@@ -95,6 +108,9 @@ class BrokerCluster {
   std::uint64_t starts_ = 0;
   bool accept_old_copies_ = false;
   bool is_founded_ = false;
+  std::map<std::size_t, Flags> next_flags_;
+  SimNode* twin_node_ = nullptr;
+  std::unique_ptr<broker::Broker> twin_;
 };
 
 }  // namespace kontiki::sim

@@ -114,6 +114,10 @@ bool Faults::strike(FaultKind kind) {
       return strike_data(kind);
     case FaultKind::kClockAtStart:
       return strike_start();
+    case FaultKind::kOtherFlags:
+      return strike_flags();
+    case FaultKind::kTwin:
+      return strike_twin();
     case FaultKind::kOldCopy:
     case FaultKind::kDiskStaysFull:
       return false;  // the run brings these about after heal()
@@ -464,6 +468,7 @@ void Faults::put_copy_back() {
 void Faults::heal() {
   healed_ = true;
   note("healed");
+  cluster_.end_twin();
   sim_.network().heal_all();
   sim_.network().set_all_links({});
   for (std::size_t i = 0; i < nodes_.size(); ++i) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/prng.h"
+#include "sim/check/one_folder.h"
 #include "sim/check/watch.h"
 #include "sim/cluster/broker_cluster.h"
 #include "sim/disk_copy.h"
@@ -11,6 +12,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -62,6 +64,11 @@ class Faults {
   bool strike_clock(FaultKind kind);
   bool strike_start();
   bool strike_data(FaultKind kind);
+  // faults_seeds.cc
+  bool strike_flags();
+  bool strike_twin();
+  void watch_twin(std::uint64_t twin, const std::shared_ptr<OneFolder>& checker);
+
   static std::uint64_t detectable(SimDisk& disk, const std::vector<std::string>& files,
                                   const std::string& path);
   void damage_file(SimDisk& disk);
@@ -96,6 +103,7 @@ class Faults {
   // The one node whose data is damaged or lost, as often as it may be: a minority of every group's replicas.
   const std::size_t victim_;
   DiskCopy copy_;  // of the victim's disk
+  std::uint64_t twins_ = 0;
   bool healed_ = false;
 };
 

@@ -171,6 +171,9 @@ void draw_racks(Plan& plan) {
 void draw_seeds(Plan& plan) {
   Prng prng(plan.seed ^ 0x7365656473ull);
   plan.seeds = prng.chance(1, 3) ? 1 + prng.below(plan.nodes) : plan.nodes;
+  if (prng.chance(1, 3)) plan.every_us[static_cast<std::size_t>(FaultKind::kOtherFlags)] = 8'000'000;
+  if (plan.has(FaultKind::kReplaceDisk) && prng.chance(2, 3))
+    plan.every_us[static_cast<std::size_t>(FaultKind::kTwin)] = 8'000'000;
 }
 
 // The read cache has dice of its own, too.
@@ -228,6 +231,9 @@ bool Plan::set_fault(std::string_view name, std::int64_t every_s) {
 }
 
 void Plan::settle() {
+  // A twin takes the data of a node, as a replaced disk does.
+  if (has(FaultKind::kTwin) && !has(FaultKind::kReplaceDisk))
+    every_us[static_cast<std::size_t>(FaultKind::kReplaceDisk)] = safety_us;
   if (has(FaultKind::kDiskStaysFull)) {  // it may have been turned on by hand
     share_groups = std::max<std::size_t>(share_groups, 1);
     share_members = std::max<std::size_t>(share_members, 1);

@@ -44,6 +44,8 @@ namespace kontiki::sim {
   F(kReplaceDisk, "replace-disk", true)    \
   F(kLostName, "lost-name", true)          \
   F(kClockAtStart, "clock-at-start", true) \
+  F(kOtherFlags, "other-flags", true)      \
+  F(kTwin, "twin", true)                   \
   F(kOldCopy, "old-copy", true)            \
   F(kDiskStaysFull, "disk-stays-full", true)
 
