@@ -1,6 +1,6 @@
 #include "posix/direct_writes.h"
 
-#include "posix/posix_disk.h"
+#include "posix/disk_error.h"
 
 #include <algorithm>
 #include <cerrno>

@@ -28,27 +28,6 @@ using env::DiskError;
 using env::DiskResult;
 using env::OpenMode;
 
-DiskError disk_error_of(int error_number) {
-  switch (error_number) {
-    case ENOENT:
-    case ENOTDIR:
-      return DiskError::kNotFound;
-    case EEXIST:
-    case ENOTEMPTY:
-      return DiskError::kExists;
-    case EACCES:
-    case EPERM:
-    case EROFS:
-    case EBADF:
-      return DiskError::kDenied;  // EBADF: written to, but opened for reading
-    case ENOSPC:
-    case EDQUOT:
-      return DiskError::kNoSpace;
-    default:
-      return DiskError::kIo;
-  }
-}
-
 namespace {
 
 constexpr std::size_t kWritePiecesPerCall = 64;  // of one pwritev

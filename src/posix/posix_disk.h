@@ -4,6 +4,7 @@
 #pragma once
 
 #include "env/disk.h"
+#include "posix/disk_error.h"
 #include "posix/load_pacer.h"
 #include "posix/slow_removal.h"
 #include "posix/workers.h"
@@ -14,9 +15,6 @@
 #include <vector>
 
 namespace kontiki::posix {
-
-// The kind of an errno value that a file operation left.
-env::DiskError disk_error_of(int error_number);
 
 class PosixDisk : public env::Disk {
  public:
