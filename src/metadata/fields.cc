@@ -38,6 +38,18 @@ Endpoint read_endpoint(ByteReader& in) {
   return {std::move(host), in.fixed<std::uint16_t>()};
 }
 
+void write_texts(ByteWriter& out, const std::vector<std::string>& texts) {
+  out.fixed(static_cast<std::uint32_t>(texts.size()));
+  for (const std::string& text : texts) out.text(text);
+}
+
+std::vector<std::string> read_texts(ByteReader& in) {
+  std::vector<std::string> texts;
+  const std::size_t count = in.count(4);
+  for (std::size_t i = 0; i < count && in.ok(); ++i) texts.push_back(in.text());
+  return texts;
+}
+
 void write_configs(ByteWriter& out, const Configs& configs) {
   out.fixed(static_cast<std::uint32_t>(configs.size()));
   for (const auto& [name, value] : configs) {

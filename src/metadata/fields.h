@@ -20,6 +20,9 @@ Node read_node(ByteReader& in);
 void write_endpoint(ByteWriter& out, const Endpoint& endpoint);
 Endpoint read_endpoint(ByteReader& in);
 
+void write_texts(ByteWriter& out, const std::vector<std::string>& texts);
+std::vector<std::string> read_texts(ByteReader& in);
+
 void write_configs(ByteWriter& out, const Configs& configs);
 Configs read_configs(ByteReader& in);
 
