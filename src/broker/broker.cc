@@ -116,6 +116,11 @@ Result<std::unique_ptr<Broker>, Problem> Broker::start(env::Clock& clock, env::D
                                                        BrokerOptions options, ClientNetworks clients) {
   CHECK(!executors.empty());
   std::unique_ptr<Broker> broker(new Broker(clock, disk, std::move(options)));
+  broker->new_peer_network_ = std::move(clients.new_for_peers);
+  if (!broker->new_peer_network_)
+    broker->new_peer_network_ = [&network] {
+      return std::shared_ptr<env::Network>(&network, [](env::Network*) {});
+    };
   if (auto opened = broker->open(network, executors); !opened) return unexpected(opened.error());
   if (auto created = broker->create_metadata_replica(); !created) return unexpected(created.error());
   if (auto started = broker->node_->start(); !started)

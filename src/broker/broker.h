@@ -44,6 +44,8 @@ struct Problem {
 struct ClientNetworks {
   env::Network* main = nullptr;
   env::Network* external = nullptr;
+  // See ClusterNode::new_peer_network(). Empty: it is the network of the brokers itself.
+  std::function<std::shared_ptr<env::Network>()> new_for_peers = {};
 };
 
 class Broker final : public ClusterNode {
@@ -75,6 +77,7 @@ class Broker final : public ClusterNode {
 
   // ClusterNode
   ClockWatch& clock_watch() override { return clock_watch_; }
+  std::shared_ptr<env::Network> new_peer_network() override { return new_peer_network_(); }
   Controller& controller() override { return *controller_; }
   RollCall& roll_call() override { return roll_call_; }
   Silences& silences() override { return silences_; }
@@ -116,6 +119,7 @@ class Broker final : public ClusterNode {
   StatusBoard status_board_{*this};
   LevelKeeper level_keeper_{*this};
   ConnectionQuota quota_;
+  std::function<std::shared_ptr<env::Network>()> new_peer_network_;
   std::vector<std::unique_ptr<ShardBroker>> owned_shards_;
   std::unique_ptr<env::Listener> listener_;
   std::unique_ptr<env::Listener> external_listener_;  // null if there is none

@@ -9,6 +9,7 @@
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/follower_calls.h"
 #include "broker/cluster/hand_over_call.h"
+#include "broker/cluster/health.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/quorum_call.h"
@@ -56,6 +57,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<HasBegunCall>,         &answer_if_it_is<AppliedCall>,
       &answer_if_it_is<BarTopicsCall>,        &answer_if_it_is<ClockCall>,
       &answer_if_it_is<StatusCall>,           &answer_if_it_is<ReplicaSizesCall>,
+      &answer_if_it_is<TellStallCall>,        &answer_if_it_is<HealthCall>,
   };
   for (const auto answer : kCalls)
     if (answer(at, request, reply)) return;

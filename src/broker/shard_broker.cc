@@ -91,6 +91,7 @@ void ShardBroker::set_alive(std::vector<NodeId> alive) {
 }
 
 void ShardBroker::begin() {
+  finding_reporter_.begin();
   upkeep();
   preferred_leaders_.begin();
 }

@@ -11,6 +11,7 @@
 #include "broker/api/records/produce_runs.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/catch_up.h"
+#include "broker/cluster/finding_reporter.h"
 #include "broker/cluster/gone_topics.h"
 #include "broker/cluster/metadata_members.h"
 #include "broker/cluster/preferred_leaders.h"
@@ -149,6 +150,7 @@ class ShardBroker final : public ShardContext {
   std::unordered_set<LogId> retries_;    // groups that could not be started, each with a deadline
   ReplicaWork replica_work_;
 
+  FindingReporter finding_reporter_{*this};
   CatchUp catch_up_{*this};
   Reassigner reassigner_{*this};
   PreferredLeaders preferred_leaders_{*this};

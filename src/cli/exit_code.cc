@@ -32,8 +32,8 @@ constexpr std::array kClientRows{
     Row{number(ExitCode::kNotDelivered), "some messages were not acknowledged"},
     Row{number(ExitCode::kInputOutput), "a local file or pipe failed"},
     Row{number(ExitCode::kDegraded),
-        "a broker is down or a replica is behind (cluster health, cluster drain)"},
-    Row{number(ExitCode::kUnavailable), "a partition or the metadata has no leader (cluster health)"},
+        "the cluster serves, but not at full strength (cluster health, cluster drain)"},
+    Row{number(ExitCode::kUnavailable), "a partition or the metadata does not serve (cluster health)"},
     Row{number(ExitCode::kDamaged), "a file of the log or of a backup is damaged"},
 };
 

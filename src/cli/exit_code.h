@@ -17,8 +17,8 @@ enum class ExitCode : int {
   kRefused = 5,       // the cluster answered with an error
   kNotDelivered = 6,  // some messages were not acknowledged
   kInputOutput = 7,   // a local file or pipe failed
-  kDegraded = 8,      // the cluster serves, but a broker is down or a replica is behind
-  kUnavailable = 9,   // a partition or the metadata has no leader
+  kDegraded = 8,      // the cluster serves, but not at full strength
+  kUnavailable = 9,   // a partition or the metadata does not serve
   kDamaged = 14,      // a file of the log is damaged; the same as Reason::kDataDamaged
 };
 

@@ -102,7 +102,7 @@ function problems(cluster, areGroupsWell) {
   if (cluster.problems.length === 0) {
     return (
       areGroupsWell &&
-      notice("good", h("strong", {}, "The cluster is healthy."), " All brokers run, and all replicas are in sync.")
+      notice("good", h("strong", {}, "The cluster is healthy."), " Every partition serves at full strength.")
     );
   }
   return cluster.problems.map(({ level, what, advice }) =>
@@ -124,6 +124,12 @@ function disk({ disk_total_bytes: total, disk_free_bytes: free }) {
   ];
 }
 
+/** @param {Broker} broker */
+function state({ is_up, is_gone }) {
+  if (is_gone) return muted("gone");
+  return is_up ? badge("good", "up") : badge("bad", "down");
+}
+
 /** @param {Cluster} cluster */
 function brokerTable(cluster) {
   return table(
@@ -136,7 +142,7 @@ function brokerTable(cluster) {
           id === cluster.controller && h("span", { class: "muted wide" }, " controller"),
         ],
       },
-      { title: "State", cell: ({ is_up }) => (is_up ? badge("good", "up") : badge("bad", "down")) },
+      { title: "State", cell: state },
       {
         title: "Address",
         kind: "wide",

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/printable.h"
+#include "base/rate_limit.h"
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
 #include "gateway/calls/access.h"
@@ -200,9 +201,19 @@ class Gateway::Parts {
     co_await concluding;
   }
 
+  // The gateway's own bounds have no error of Kafka's behind them.
+  void log_if_turned_away(const Call& call, const Problem& problem) {
+    const bool is_bound = problem.code == Code::kTooMany ||
+                          (problem.code == Code::kUnavailable && problem.error == kafka::ErrorCode::kNone);
+    if (is_bound && refusals_.allows(services_.loop.now_us()))
+      log(LogLevel::kWarning, "This broker has turned the HTTP client {} away: {}", call.request.remote,
+          problem.message);
+  }
+
   Task<> conclude(Running& running, Outcome<Answer> outcome) {
     running.is_handled = true;
     Call& call = running.call;
+    if (!outcome) log_if_turned_away(call, outcome.error());
     if (call.client != nullptr && running.route->effect == Effect::kChanges && !call.is_dry_run) {
       log_change(call, outcome);
       co_await services_.logins.refresh();  // the change may have ended some
@@ -227,6 +238,7 @@ class Gateway::Parts {
   sqs::Front sqs_{services_, access_};
   StopConsumers stop_consumers_;
   Task<> stopping_;
+  RateLimit refusals_{10'000'000, 5};  // lines of the log
   std::uint64_t next_call_ = 1;
   std::unordered_map<std::uint64_t, Running> running_;
 };

@@ -1,11 +1,14 @@
 // The operator's pages of a real broker.
 #include "broker/broker.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/health.h"
 #include "broker/usage_report.h"
 #include "http/pages.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +30,8 @@ Readiness readiness_of(broker::Broker& broker) {
                                "have it as their seed. If it has lost its data, start it with --join and an "
                                "empty folder. Otherwise stop those brokers.",
                                former.text())};
+  if (broker.shard(0).raft().hangs())
+    return {false, "Not ready: the disk of this broker hangs. A flush or a shard has been stuck for 10 s."};
   if (broker.ready() && broker.has_caught_up()) return {true, "Ready: this broker serves clients."};
   if (broker.ready())
     return {
@@ -54,6 +59,39 @@ Readiness readiness_of(broker::Broker& broker) {
   return {false, "Not ready: this broker is stopping."};
 }
 
+std::vector<broker::FindingCount> counts_of(const std::vector<broker::ReportedFinding>& findings) {
+  std::vector<broker::FindingCount> counts;
+  for (const broker::ReportedFinding& finding : findings) {
+    auto same = std::ranges::find_if(
+        counts, [&](const auto& one) { return one.kind == finding.kind && one.broker == finding.broker; });
+    if (same == counts.end()) same = counts.insert(same, {finding.kind, finding.severity, finding.broker, 0});
+    same->count += 1 + finding.more;
+  }
+  return counts;
+}
+
+// Both parts wait for other brokers, so they run side by side.
+void add_usage_and_health(broker::ShardContext& first, broker::Metrics metrics,
+                          std::move_only_function<void(broker::Metrics)> done) {
+  struct Collection {
+    broker::Metrics metrics;
+    std::move_only_function<void(broker::Metrics)> done;
+    int open = 2;
+    void one_ended() {
+      if (--open == 0) done(std::move(metrics));
+    }
+  };
+  const auto all = std::make_shared<Collection>(Collection{std::move(metrics), std::move(done)});
+  broker::ask_health(first, [all](const std::vector<broker::ReportedFinding>& findings) {
+    all->metrics.findings = counts_of(findings);
+    all->one_ended();
+  });
+  broker::report_usage(first, [all](broker::Usage usage) {
+    all->metrics.usage = std::move(usage);
+    all->one_ended();
+  });
+}
+
 }  // namespace
 
 Views views_of(broker::Broker& broker) {
@@ -61,11 +99,7 @@ Views views_of(broker::Broker& broker) {
   views.readiness = [&broker] { return readiness_of(broker); };
   views.collect = [&broker](std::move_only_function<void(broker::Metrics)> done) {
     broker.collect([&broker, done = std::move(done)](broker::Metrics metrics) mutable {
-      broker::report_usage(broker.shard(0), [metrics = std::move(metrics),
-                                             done = std::move(done)](broker::Usage usage) mutable {
-        metrics.usage = std::move(usage);
-        done(std::move(metrics));
-      });
+      add_usage_and_health(broker.shard(0), std::move(metrics), std::move(done));
     });
   };
   return views;

@@ -7,6 +7,7 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 #include <vector>
@@ -184,7 +185,8 @@ void show_vitals(Page& page, const Vitals& vitals) {
   page.gauge("kontiki_disk_free_bytes", "Free space on the file system that has the data.",
              vitals.process->disk_free_bytes);
   if (vitals.process->certificate_days)
-    page.gauge("kontiki_certificate_days", "Until the first of this broker's certificates expires.",
+    page.gauge("kontiki_certificate_days",
+               "Until the first of this broker's certificates, their chains and their authorities expires.",
                static_cast<double>(*vitals.process->certificate_days));
   show_providers(page, vitals.process->providers);
   auto& build = page.family("kontiki_build_info", "Always 1. The label has the version of this broker.",
@@ -208,6 +210,21 @@ void show_clock(Page& page, const broker::Metrics& metrics) {
       "kontiki_clock_offset_seconds",
       "How far this machine's clock is ahead of the majority's time; 0 while they agree within a second.",
       static_cast<double>(metrics.clock_offset_ms) / 1000);
+}
+
+void show_health(Page& page, const std::vector<broker::FindingCount>& findings) {
+  Severity worst = Severity::kWarning;
+  for (const broker::FindingCount& one : findings) worst = std::min(worst, one.severity);
+  page.gauge("kontiki_health",
+             "The result of `kontiki cluster health`: 0 healthy, 1 degraded, 2 unavailable.",
+             static_cast<double>(std::to_underlying(Severity::kWarning) - std::to_underlying(worst)));
+  page.family("kontiki_findings", "Findings of `kontiki cluster health`, by the broker that has the fault.",
+              MetricType::Gauge);
+  for (const broker::FindingCount& one : findings)
+    page.series({{"kind", one.kind},
+                 {"severity", std::string(name_of(one.severity))},
+                 {"broker", one.broker == kNoNode ? "" : std::to_string(one.broker.value)}},
+                static_cast<double>(one.count));
 }
 
 void show_level(Page& page, const broker::Metrics& metrics) {
@@ -389,6 +406,7 @@ void show_storage(Page& page, const broker::Metrics& metrics) {
 std::string metrics_text(const broker::Metrics& metrics, const Vitals& vitals) {
   Page page;
   show_vitals(page, vitals);
+  show_health(page, metrics.findings);
   show_disk(page, metrics);
   show_clock(page, metrics);
   show_cluster(page, metrics);

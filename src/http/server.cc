@@ -1,5 +1,7 @@
 #include "http/server.h"
 
+#include "base/log.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -42,7 +44,14 @@ bool Server::make_room() {
 }
 
 void Server::accept(std::unique_ptr<env::Connection> connection) {
-  if (sessions_->size() >= options_.connections_max && !make_room()) return;
+  if (sessions_->size() >= options_.connections_max && !make_room()) {
+    if (options_.session.clock != nullptr && refusals_.allows(options_.session.clock->monotonic_us()))
+      log(LogLevel::kWarning,
+          "This broker has turned the HTTP client {} away: all its {} HTTP connections are busy. Spread the clients "
+          "over more brokers, or raise the limit of open files.",
+          connection->remote(), options_.connections_max);
+    return;
+  }
   const std::uint64_t number = next_session_++;
   auto ended = [sessions = std::weak_ptr(sessions_), number] {
     if (const auto table = sessions.lock()) table->erase(number);

@@ -5,6 +5,7 @@
 // does not run.
 #pragma once
 
+#include "base/rate_limit.h"
 #include "base/result.h"
 #include "env/executor.h"
 #include "env/network.h"
@@ -47,6 +48,7 @@ class Server {
   const ServerOptions options_;
   const Serve serve_;
   std::uint64_t next_session_ = 1;
+  RateLimit refusals_;  // lines of the log
   // Shared with nobody; tasks that come after the server is gone see that by a weak reference.
   std::shared_ptr<Sessions> sessions_;
   std::unique_ptr<env::Listener> listener_;

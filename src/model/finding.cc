@@ -33,10 +33,11 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"sick_leader", Severity::kDegraded},
     {"wrong_clock", Severity::kDegraded},
     {"certificate_expires", Severity::kWarning},
-    {"cannot_reconnect", Severity::kDegraded},
+    {"cannot_reconnect", Severity::kWarning},
     {"no_provider_keys", Severity::kDegraded},
     {"clients_refused", Severity::kWarning},
-    {"name_fails", Severity::kWarning},
+    {"certificate_expired", Severity::kDegraded},
+    {"no_room", Severity::kUnavailable},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 
@@ -55,15 +56,31 @@ Severity severity_of(FindingKind kind) {
   return kFindingRows.at(std::to_underlying(kind)).severity;
 }
 
+Finding hanging_disk(NodeId broker) {
+  return {
+      FindingKind::kDiskHangs,
+      broker,
+      {},
+      "the disk of broker " + std::to_string(broker.value) +
+          " hangs: a flush or a shard has been stuck for 5 s",
+      "After 10 s, other brokers lead its partitions. Check the disk and the kernel's log. The broker goes on when "
+      "the disk does."};
+}
+
 void Findings::raise(Finding finding) {
   const auto [at, is_new] = all_.try_emplace({finding.kind, finding.broker, finding.log});
   if (!is_new && at->second == finding) return;
   at->second = std::move(finding);
-  changed_();
+  changed_(at->second, true);
 }
 
 void Findings::clear(FindingKind kind, NodeId broker, std::optional<LogId> log) {
-  if (all_.erase({kind, broker, log}) > 0) changed_();
+  if (const auto ended = all_.extract({kind, broker, log}); !ended.empty()) changed_(ended.mapped(), false);
+}
+
+void Findings::clear_replica(NodeId broker, LogId log) {
+  for (std::size_t kind = 0; kind < kFindingKinds && !all_.empty(); ++kind)
+    for (const NodeId named : {broker, kNoNode}) clear(static_cast<FindingKind>(kind), named, log);
 }
 
 void Findings::replace(FindingKind kind, std::vector<Finding> findings) {
@@ -73,8 +90,10 @@ void Findings::replace(FindingKind kind, std::vector<Finding> findings) {
     kept.insert({kind, finding.broker, finding.log});
     raise(std::move(finding));
   }
-  const auto is_over = [&](const auto& one) { return one.second.kind == kind && !kept.contains(one.first); };
-  if (std::erase_if(all_, is_over) > 0) changed_();
+  std::vector<Key> ended;
+  for (const auto& [key, finding] : all_)
+    if (finding.kind == kind && !kept.contains(key)) ended.push_back(key);
+  for (const auto& [its_kind, broker, log] : ended) clear(its_kind, broker, log);
 }
 
 }  // namespace kontiki

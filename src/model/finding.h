@@ -14,11 +14,12 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 namespace kontiki {
 
-// Brokers send these numbers to each other: never renumber. Each has a row in finding.cc.
+// Each has a row in finding.cc, with the name by which brokers, metrics and JSON call it.
 enum class FindingKind : std::uint8_t {
   kBrokerDown = 0,
   kBrokerGone = 1,  // a dead broker that holds no replica and no vote; it no longer counts as down
@@ -40,9 +41,10 @@ enum class FindingKind : std::uint8_t {
   kCannotReconnect = 17,
   kNoProviderKeys = 18,
   kClientsRefused = 19,
-  kNameFails = 20,
+  kCertificateExpired = 20,
+  kNoRoom = 21,  // a partition takes no messages
 };
-inline constexpr std::size_t kFindingKinds = 21;
+inline constexpr std::size_t kFindingKinds = 22;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };
@@ -63,6 +65,8 @@ struct Finding {
   friend bool operator==(const Finding&, const Finding&) = default;
 };
 
+Finding hanging_disk(NodeId broker);
+
 class Findings {
  public:
   using Key = std::tuple<FindingKind, NodeId, std::optional<LogId>>;
@@ -70,16 +74,19 @@ class Findings {
   // Replaces the finding with the same kind, broker and log. A repeat costs a lookup.
   void raise(Finding finding);
   void clear(FindingKind kind, NodeId broker, std::optional<LogId> log = {});
+  // The broker has no replica of the log any more.
+  void clear_replica(NodeId broker, LogId log);
   // For a part that works out all findings of a kind in each round. Requires that all have this kind.
   void replace(FindingKind kind, std::vector<Finding> findings);
 
   const std::map<Key, Finding>& all() const { return all_; }
-  // `changed` runs inside each call that changes something.
-  void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
+  // `changed` runs inside each call that changes something. It must not change the findings.
+  using Changed = std::function<void(const Finding& finding, bool is_raised)>;
+  void on_change(Changed changed) { changed_ = std::move(changed); }
 
  private:
   std::map<Key, Finding> all_;  // bounded by the kinds, brokers and logs
-  std::function<void()> changed_ = [] {};
+  Changed changed_ = [](const Finding&, bool) {};
 };
 
 }  // namespace kontiki

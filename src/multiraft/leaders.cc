@@ -124,7 +124,7 @@ void Leaders::hand_over_stalled() {
 
 // Whether a lead would be of use to this replica.
 bool Leaders::can_serve(const Replica& replica) const {
-  return !replica.state.apply_paused && !shard_.loop.is_disk_stalled();
+  return !replica.state.apply_paused && !shard_.loop.is_disk_stalled() && !shard_.stalls.hangs();
 }
 
 }  // namespace kontiki::multiraft

@@ -39,6 +39,8 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
                                             options.seed + number, {link_up, link_down, refused}),
                      .events = node.events_,
                      .process = node.process_});
+  for (std::size_t other = 0; other < parts_->shard_count; ++other)
+    if ((number == 0) != (other == 0)) parts_->stalls.watch(other);
   for (storage::RecoveredLog& found : parts_->store->take_recovered()) {
     const LogId id = found.log_id;
     parts_->recovered.emplace(id, std::move(found));
@@ -163,6 +165,7 @@ void Shard::remove_replica(LogId id) {
   }
   parts_->replicas.erase(id);
   parts_->repairs.forget(id);
+  parts_->findings.clear_replica(parts_->options.self, id);
   parts_->recovered.erase(id);
   if (parts_->store->has(id)) {
     parts_->leaving.insert(id);
@@ -174,6 +177,7 @@ void Shard::remove_replica(LogId id) {
 
 void Shard::upkeep() {
   const std::int64_t now = parts_->clock.monotonic_us();
+  watch_stalls(now);
   parts_->upkeep.read_clock(now);
   parts_->early.expire(now);
   parts_->transfers.expire(now);
@@ -186,6 +190,43 @@ void Shard::upkeep() {
     parts_->leaders.hand_over_stalled();
   }
   upkeep_timer_ = parts_->executor.schedule(parts_->options.upkeep_us, [this] { upkeep(); });
+}
+
+// Shard 0 sends its pulse to each shard that has answered the last one.
+void Shard::watch_stalls(std::int64_t now_us) {
+  StallWatch& stalls = parts_->stalls;
+  std::vector<Shard*> answered;
+  for (std::size_t i = 1; i < parts_->shard_count && parts_->number == 0; ++i)
+    if (stalls.has_pulse(i)) answered.push_back(&parts_->node.shard(i));
+  // A flush that waits for room is a full disk, which still serves consumers.
+  stalls.look(now_us, parts_->options.upkeep_us,
+              parts_->store->waits_for_room() ? 0 : parts_->loop.flush_us());
+  for (Shard* other : answered)
+    other->executor().post([&first = *this, other, pulse = stalls.of_broker()] {
+      other->parts_->stalls.heard(0, pulse);
+      first.executor().post([&first, from = other->number(), answer = other->parts_->stalls.own()] {
+        first.parts_->stalls.heard(from, answer);
+      });
+    });
+  leave_if_stalled();
+}
+
+void Shard::leave_if_stalled() {
+  const StallWatch& stalls = parts_->stalls;
+  Transport& transport = parts_->transport;
+  // A blocked shard cannot hand over, and its followers wait for it while any frame of this broker comes. Fewer than two
+  // other brokers could elect nobody.
+  const bool may_leave = transport.is_silent() || std::ranges::count_if(parts_->peers.all(), &Peer::up) >= 2;
+  transport.set_silent(stalls.of_broker().blocked_us >= StallWatch::kHangsUs && may_leave);
+  if (stalls.hangs() && !transport.is_silent())
+    for (const auto& [id, replica] : parts_->replicas)
+      if (replica->is_leader()) parts_->leaders.hand_over(*replica);
+
+  // Last, since the broker's log may be on the same disk.
+  if (stalls.stalled_us() > 0 && (parts_->number == 0 || stalls.is_blocked(0)))
+    parts_->findings.raise(hanging_disk(parts_->options.self));
+  else
+    parts_->findings.clear(FindingKind::kDiskHangs, parts_->options.self);
 }
 
 std::size_t Shard::number() const {
@@ -202,6 +243,14 @@ const LeaderTable& Shard::leaders() const {
 
 Findings& Shard::findings() {
   return parts_->findings;
+}
+
+std::int64_t Shard::stalled_us() const {
+  return parts_->stalls.stalled_us();
+}
+
+bool Shard::hangs() const {
+  return parts_->stalls.hangs();
 }
 
 void Shard::replicas_complete() {

@@ -73,6 +73,9 @@ class Shard {
   storage::Stats storage_stats() const;
   std::size_t replica_count() const;
   std::size_t replicas_in_doubt() const;
+  // A flush or a shard of this broker has been stuck for so long; 0 below five seconds.
+  std::int64_t stalled_us() const;
+  bool hangs() const;  // for ten seconds
   // For the operator: duration of the WAL's flushes, and from proposal to applied.
   const Histogram& flush_times() const;
   const Histogram& commit_times() const;
@@ -89,6 +92,8 @@ class Shard {
 
  private:
   void upkeep();
+  void watch_stalls(std::int64_t now_us);
+  void leave_if_stalled();
 
   std::unique_ptr<ShardParts> parts_;
   env::TimerId upkeep_timer_ = env::TimerId::kNone;

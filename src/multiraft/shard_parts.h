@@ -20,6 +20,7 @@
 #include "multiraft/repairs.h"
 #include "multiraft/sender.h"
 #include "multiraft/snapshot_transfers.h"
+#include "multiraft/stall_watch.h"
 #include "multiraft/ticker.h"
 #include "multiraft/transport.h"
 
@@ -60,6 +61,7 @@ struct ShardParts {
   PeerLinks links{*this};
   Calls calls{*this};
   Leaders leaders{*this};
+  StallWatch stalls{};
   EarlyMessages early{};
   LearnerBudget learners{clock, options.learner_bytes_per_second,
                          [this](bool is_filling) { announce_filling(is_filling); }};

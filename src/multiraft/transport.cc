@@ -135,7 +135,7 @@ bool Transport::has_room(NodeId slot) const {
 // ---- the life of a link ---------------------------------------------------------------------------------
 
 void Transport::connect(Link& link) {
-  if (stopped_) return;
+  if (stopped_ || is_silent_) return;
   link.state = Link::State::kConnecting;
   link.timer = env::TimerId::kNone;
   const std::uint64_t attempt = link.attempt = ++attempts_;
@@ -174,6 +174,16 @@ void Transport::connected(Link& link, std::unique_ptr<env::Connection> connectio
 void Transport::abandon(NodeId slot, std::string_view why) {
   Link* link = find(slot);
   if (!stopped_ && link != nullptr && link->connection != nullptr) broke(*link, why);
+}
+
+void Transport::set_silent(bool is_silent) {
+  if (std::exchange(is_silent_, is_silent) == is_silent) return;
+  for (const auto& link : links_) {
+    const bool was_up = link->state == Link::State::kUp;
+    let_go(*link);
+    if (was_up) events_.link_down(link->slot);
+    connect(*link);
+  }
 }
 
 // The peer says one thing on this link, its reply; after that the read only waits for the link to break.

@@ -63,6 +63,9 @@ class Transport {
   bool send_frame(NodeId slot, const Frame& frame);
   // Breaks the link, if it stands, and connects anew.
   void abandon(NodeId slot, std::string_view why);
+  // A silent transport has no links, so the peers take this node for down.
+  void set_silent(bool is_silent);
+  bool is_silent() const { return is_silent_; }
   // All that was queued, in one frame per peer, or more if it is much.
   void flush();
 
@@ -90,6 +93,7 @@ class Transport {
   Events events_;
   bool started_ = false;
   bool stopped_ = false;
+  bool is_silent_ = false;
   std::uint64_t attempts_ = 0;  // of all links
   std::vector<std::unique_ptr<Link>> links_;
 };

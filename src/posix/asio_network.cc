@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/rate_limit.h"
 #include "posix/asio_connect.h"
 #include "posix/asio_connection.h"
 #include "posix/asio_executor_impl.h"
@@ -19,6 +20,7 @@
 #include <mutex>
 #include <string_view>
 #include <sys/socket.h>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -111,10 +113,19 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
       } else if (errno == EAGAIN) {
         return true;
       } else if (errno != EINTR && errno != ECONNABORTED) {
+        warn_of(errno);
         return false;
       }
     }
     return true;
+  }
+
+  void warn_of(int error) {
+    const auto now = std::chrono::steady_clock::now().time_since_epoch();
+    if (warnings_.allows(std::chrono::duration_cast<std::chrono::microseconds>(now).count()))
+      log(LogLevel::kWarning,
+          "Port {} accepts no connections: {}. Check the limit of open files (ulimit -n) and the free memory.",
+          port(), std::generic_category().message(error));
   }
 
   void hand_over(std::size_t number, Accepted accepted) {
@@ -143,10 +154,11 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   const env::Network::Accept accept_;
   tcp protocol_ = tcp::v4();
   std::atomic<bool> open_{true};
-  std::mutex mutex_;  // guards the three below: the Listener may be destroyed on any thread
+  std::mutex mutex_;  // guards the four below: the Listener may be destroyed on any thread
   tcp::acceptor socket_;
   asio::steady_timer pause_;
   std::size_t next_ = 0;
+  RateLimit warnings_;
 };
 
 class AsioListener : public env::Listener {

@@ -8,7 +8,6 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
-#include <array>
 #include <fstream>
 #include <iterator>
 #include <utility>
@@ -44,11 +43,6 @@ bool set_groups(SSL_CTX* ctx) {
   return false;
 }
 
-std::string name_of(const X509* certificate) {
-  std::array<char, 256> name{};
-  return X509_NAME_oneline(X509_get_subject_name(certificate), name.data(), name.size());
-}
-
 // The obvious answer to an error in a chain is to add the root, which lets in all that it has signed.
 void warn_of_roots(const std::string& path, X509_STORE* trusted) {
   const STACK_OF(X509_OBJECT)* all = X509_STORE_get0_objects(trusted);
@@ -62,7 +56,7 @@ void warn_of_roots(const std::string& path, X509_STORE* trusted) {
       log(LogLevel::kWarning,
           "{} trusts all certificates signed by {}, and not only those signed by {}. To trust only "
           "those, remove {} from the file",
-          path, name_of(upper), name_of(lower), name_of(upper));
+          path, subject_of(upper), subject_of(lower), subject_of(upper));
     }
 }
 
@@ -98,13 +92,6 @@ Result<Context, std::string> load(const TlsFiles& files) {
   return context;
 }
 
-std::int64_t days_left_of(const SSL_CTX* context) {
-  int days = 0;
-  int seconds = 0;
-  ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(SSL_CTX_get0_certificate(context)));
-  return seconds < 0 ? days - 1 : days;
-}
-
 }  // namespace
 
 void TlsContext::Free::operator()(ssl_st* ssl) const {
@@ -137,9 +124,9 @@ Result<bool, std::string> TlsContext::refresh() {
   return true;
 }
 
-std::int64_t TlsContext::days_left() const {
+CertificateExpiry TlsContext::expiry() const {
   const std::lock_guard lock(mutex_);
-  return days_left_of(context_.get());
+  return first_expiry_of(*context_);
 }
 
 TlsContext::Ssl TlsContext::new_ssl(Side side) {

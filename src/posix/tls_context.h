@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "posix/certificate_expiry.h"
 
 #include <cstdint>
 #include <memory>
@@ -31,7 +32,9 @@ class TlsContext {
   // Connections from now on use the files as they are now, if they have changed (true). If they are not
   // usable, everything stays as it is. On one thread only.
   Result<bool, std::string> refresh();
-  std::int64_t days_left() const;  // until our certificate expires; negative afterwards
+  CertificateExpiry expiry() const;
+  std::int64_t days_left() const { return expiry().days; }
+  const TlsFiles& files() const { return files_; }
 
   enum class Side : std::uint8_t { kServer, kClient };
   struct Free {

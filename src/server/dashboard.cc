@@ -20,6 +20,8 @@ constexpr const char* kByTopic = "{{topic}}";
 constexpr const char* kByQueue = "{{queue}}";
 constexpr const char* kByGroup = "{{group}} in {{topic}}";
 constexpr Panel kPanels[] = {
+    {"Health: 0 healthy, 1 degraded, 2 unavailable", "none", kByBroker, "kontiki_health{0}"},
+    {"Findings", "none", "{{kind}} {{broker}}", "max by (kind, broker) (kontiki_findings{0})"},
     {"Brokers ready", "none", "ready", "sum(kontiki_ready{0})"},
     {"Partitions without a leader", "none", kByBroker, "kontiki_partitions_offline{0}"},
     {"Under-replicated partitions", "none", "partitions", "sum(kontiki_partitions_under_replicated{0})"},

@@ -11,7 +11,7 @@ namespace kontiki::server {
 void Reload::begin() {
   log(LogLevel::kInfo, "SIGHUP: reading settings, certificates and users again");
   read_settings();
-  networks_.look_after_certificates(broker_.clock().monotonic_us());
+  networks_.look_after_certificates(config_.node_id, broker_.shard(0).findings());
   if (config_.users_file.empty()) return;
   if (is_reading_) {
     is_due_again_ = true;

@@ -220,8 +220,9 @@ class Server {
     for (auto& executor : executors_) executors.push_back(executor.get());
     broker::BrokerOptions options = broker_options(config_, executors.size());
     options.access = access_;
-    auto broker = broker::Broker::start(clock_, disk_, networks_.peers(), executors, std::move(options),
-                                        {&networks_.clients(), &networks_.external_clients()});
+    auto broker = broker::Broker::start(
+        clock_, disk_, networks_.peers(), executors, std::move(options),
+        {&networks_.clients(), &networks_.external_clients(), [this] { return networks_.new_for_peers(); }});
     if (!broker) fatal(broker.error().reason, broker.error().message);
     broker_ = std::move(*broker);
     broker_time_.follow(broker_->clock());
@@ -352,7 +353,7 @@ class Server {
   }
 
   void look_after_certificates() {
-    networks_.look_after_certificates(clock_.monotonic_us());
+    networks_.look_after_certificates(config_.node_id, broker_->shard(0).findings());
     executors_[0]->schedule(kCertificatesUs, [this] { look_after_certificates(); });
   }
 

@@ -8,14 +8,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <sstream>
 #include <utility>
+#include <vector>
 
 namespace kontiki::server {
 namespace {
 
-constexpr std::int64_t kDayUs = 86'400'000'000;
 constexpr std::int64_t kDaysToRenew = 14;
+
+// A broker has two contexts, and one finding of each kind.
+void add_certificate_fault(std::vector<Finding>& of_kind, Finding finding) {
+  if (of_kind.empty()) return of_kind.push_back(std::move(finding));
+  of_kind.front().text += "; " + finding.text;
+}
 
 }  // namespace
 
@@ -42,24 +49,53 @@ std::optional<std::int64_t> ServerNetworks::certificate_days() const {
   return days;
 }
 
-void ServerNetworks::look_after_certificates(std::int64_t now_us) {
-  for (Encrypted* which : {&clients_, &peers_}) {
+// A broker with --peer-tls-optional needs several tries for a link, so one failure says nothing.
+std::shared_ptr<env::Network> ServerNetworks::new_for_peers() {
+  if (optional_peers_) return nullptr;
+  struct Fresh {
+    posix::AsioNetwork plain;
+    std::optional<posix::TlsNetwork> encrypted;
+  };
+  const auto fresh = std::make_shared<Fresh>();
+  if (peers_.context == nullptr) return {fresh, &fresh->plain};
+  return {fresh, &fresh->encrypted.emplace(fresh->plain, *peers_.context)};
+}
+
+void ServerNetworks::look_after_certificates(NodeId self, Findings& findings) {
+  using enum FindingKind;
+  std::map<FindingKind, std::vector<Finding>> found{
+      {kCertificateExpires, {}}, {kCertificateExpired, {}}, {kCannotReconnect, {}}};
+  const auto add = [&](FindingKind kind, const std::string& text) {
+    add_certificate_fault(found[kind],
+                          {kind, self, {}, text, "Replace the file. The broker needs no restart for that."});
+  };
+  for (const Encrypted* which : {&clients_, &peers_}) {
     if (which->context == nullptr) continue;
     const auto refreshed = which->context->refresh();
-    const std::string error = refreshed ? "" : refreshed.error();
-    if (std::exchange(which->last_error, error) != error && !error.empty())
-      log(LogLevel::kWarning, "the new certificate for {} is not used, and the old one stays in use: {}",
-          which->whose, error);
-    const std::int64_t days = which->context->days_left();
-    if (refreshed && *refreshed) {
-      log(LogLevel::kInfo, "new certificate for {}, valid for {} days", which->whose, days);
-      which->warned_us = 0;
+    if (!refreshed)
+      add(kCannotReconnect,
+          fmt::format("broker {} keeps its old certificate for {}, and could not start with the new one: {}",
+                      self.value, which->whose, refreshed.error()));
+    const posix::CertificateExpiry expiry = which->context->expiry();
+    if (refreshed && *refreshed)
+      log(LogLevel::kInfo, "new certificate for {}, valid for {} days", which->whose, expiry.days);
+    if (expiry.days >= kDaysToRenew) continue;
+    const posix::TlsFiles& files = which->context->files();
+    const std::string what =
+        fmt::format("the {} {} in {}, which broker {} uses for {},",
+                    expiry.is_authority ? "authority" : "certificate", expiry.subject,
+                    expiry.is_authority ? files.authorities : files.certificate, self.value, which->whose);
+    if (expiry.days >= 0) {
+      add(kCertificateExpires, fmt::format("{} expires in {} days", what, expiry.days));
+      continue;
     }
-    if (days >= kDaysToRenew || (which->warned_us != 0 && now_us - which->warned_us < kDayUs)) continue;
-    which->warned_us = now_us;
-    log(LogLevel::kWarning, "the certificate for {} {}: replace its file, a restart is not needed",
-        which->whose, days < 0 ? std::string("has expired") : fmt::format("expires in {} days", days));
+    add(kCertificateExpired, what + " has expired");
+    if (which == &peers_ && !optional_peers_)
+      add(kCannotReconnect,
+          fmt::format("broker {} could not connect to the other brokers again: {} has expired", self.value,
+                      expiry.subject));
   }
+  for (auto& [kind, of_kind] : found) findings.replace(kind, std::move(of_kind));
 }
 
 namespace {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "env/network.h"
+#include "model/finding.h"
 #include "posix/asio_network.h"
 #include "posix/optional_tls.h"
 #include "posix/tls_context.h"
@@ -28,18 +29,19 @@ class ServerNetworks {
     return optional_peers_ ? static_cast<env::Network&>(*optional_peers_) : of(peers_);
   }
 
+  // See broker::ClusterNode::new_peer_network().
+  std::shared_ptr<env::Network> new_for_peers();
+
   // Until the first of them expires; none: there are none.
   std::optional<std::int64_t> certificate_days() const;
-  // Takes up certificates that were replaced, and warns before one expires. To be called every few seconds.
-  void look_after_certificates(std::int64_t now_us);
+  // Takes up certificates that were replaced, and raises findings for those that expire or are not usable. To be called every few seconds.
+  void look_after_certificates(NodeId self, Findings& findings);
 
  private:
   struct Encrypted {
     std::string whose;
     std::unique_ptr<posix::TlsContext> context;
     std::optional<posix::TlsNetwork> network;  // none: there is no certificate
-    std::string last_error;                    // each is told once
-    std::int64_t warned_us = 0;                // that it expires
   };
   void encrypt(Encrypted& which, const posix::TlsFiles& files);
   env::Network& of(Encrypted& which) {
@@ -48,10 +50,10 @@ class ServerNetworks {
 
   const bool is_open_inside_;
   posix::AsioNetwork plain_;
-  Encrypted clients_{.whose = "clients", .context = {}, .network = {}, .last_error = {}};
+  Encrypted clients_{.whose = "clients", .context = {}, .network = {}};
   std::optional<posix::OptionalTlsNetwork> optional_clients_;  // set if clients have TLS
   std::optional<posix::OptionalTlsNetwork> optional_peers_;
-  Encrypted peers_{.whose = "other brokers", .context = {}, .network = {}, .last_error = {}};
+  Encrypted peers_{.whose = "other brokers", .context = {}, .network = {}};
 };
 
 // The users of the file, each with a line "NAME:PASSWORD"; blank lines and those that begin with # are not

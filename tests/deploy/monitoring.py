@@ -130,13 +130,16 @@ class Monitoring(DeployTest):
         self.expect_firing("JobsLost")
         made.make("peer", "ca", days=5)
         self.expect_firing("ConsumerBehind", "MessagesRefused", "CertificateExpires")
+        os.rename(made.key("peer"), made.key("away"))
+        self.expect_firing("Finding")
+        os.rename(made.key("away"), made.key("peer"))
         self.neglect_queue(everyone)
         for broker in brokers:
             self.assertNotIn("error while linting", attempt("promtool", "check", "metrics",
                                                             input=broker.get("/metrics")[1]).stderr)
 
         third.kill()
-        outage = {"Unreachable", "BrokerDown", "UnderReplicated", "PartitionsOffline"}
+        outage = {"Unreachable", "BrokerDown", "UnderReplicated", "PartitionsOffline", "Unavailable"}
         self.expect_firing(*outage)
         self.expect_traffic(7_500)
         third.start()

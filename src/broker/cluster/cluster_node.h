@@ -81,6 +81,8 @@ class ClusterNode : public multiraft::NodeEvents {
   using Reporter = std::function<void(std::string question, std::move_only_function<void(std::string)> done)>;
   Reporter& reporter() { return reporter_; }
 
+  // The way to the other brokers as a new process would have it, without cached names. Null if it cannot be tried.
+  virtual std::shared_ptr<env::Network> new_peer_network() = 0;
   virtual env::Address kafka_address() const = 0;  // as bound
   // Adds up all shards' counters; `done` on shard 0.
   virtual void collect(std::move_only_function<void(Metrics)> done) = 0;

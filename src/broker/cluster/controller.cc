@@ -83,7 +83,10 @@ void Controller::stop() {
 
 void Controller::submit(const metadata::Command& command, std::int64_t timeout_us, SubmitDone done) {
   if (stopped_) return done(unexpected(SubmitError::kStopping));
-  if (waiting_.size() + confirmations_.held() >= kCommandsMax) return done(unexpected(SubmitError::kBusy));
+  if (waiting_.size() + confirmations_.held() >= kCommandsMax) {
+    broker_.shard(0).refusals().note(Bound::kMetadataChanges);
+    return done(unexpected(SubmitError::kBusy));
+  }
   const std::int64_t deadline_us = broker_.clock().monotonic_us() + timeout_us;
   Waiting& waiting = waiting_[command.token];
   CHECK(!waiting.done, "every command has a token of its own");

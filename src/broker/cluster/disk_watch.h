@@ -44,6 +44,11 @@ class DiskWatch {
   void told(NodeId node, multiraft::DiskRoom room);
 
   multiraft::DiskRoom room() const { return room_; }
+  // Of another broker, as it has told it.
+  multiraft::DiskRoom room_of(NodeId node) const {
+    const auto at = others_.find(node);
+    return at == others_.end() ? multiraft::DiskRoom::kEnough : at->second.room;
+  }
   const DiskFloors& floors() const { return floors_; }
   const env::DiskSpace& space() const { return space_; }  // at the last look
 

@@ -52,6 +52,8 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kStatus = 32,
   kReplicaSizes = 33,
   kClock = 48,
+  kTellStall = 34,
+  kHealth = 53,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -2,51 +2,31 @@
 #pragma once
 
 #include "broker/cluster/peer_call.h"
-#include "model/finding.h"
+#include "broker/cluster/reported_finding.h"
 #include "multiraft/disk_room.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <string>
 #include <vector>
 
 namespace kontiki::broker {
-
-// A Finding as brokers exchange it. A reader shows a kind that it does not know by its severity and its text.
-struct ReportedFinding {
-  std::string kind = {};  // name_of(FindingKind)
-  Severity severity = Severity::kDegraded;
-  NodeId broker = kNoNode;
-  std::string topic = {};  // empty: it concerns no partition
-  std::int32_t partition = -1;
-  std::string text = {};
-  std::string advice = {};
-  std::uint32_t count =
-      1;  // it also stands for further findings of its kind, which the report has no room for
-
-  static void fields(auto& io, auto& self) {
-    io(self.kind, self.severity, self.broker, self.topic, self.partition, self.text, self.advice, self.count);
-  }
-  bool is_valid() const { return severity <= Severity::kNote; }
-  friend bool operator==(const ReportedFinding&, const ReportedFinding&) = default;
-};
 
 struct BrokerStatus {
   std::uint64_t disk_bytes = 0;   // of the data folder's file system; 0: unknown
   std::uint64_t free_bytes = 0;   // that the broker may use
   std::uint64_t floor_bytes = 0;  // with less that is free, it takes no messages
   multiraft::DiskRoom room = multiraft::DiskRoom::kEnough;
-  std::int64_t stalled_ms = 0;  // a shard or a flush has been stuck for so long; 0 below a second
-  std::int64_t running_ms = 0;  // since the start of the process
-  std::int64_t wall_ms = 0;
-  std::vector<NodeId> hears = {};  // sorted, with itself
+  std::int64_t stalled_ms = 0;       // a shard or a flush has been stuck for so long; 0 below five seconds
+  std::int64_t running_ms = 0;       // since the start of the process
+  std::vector<NodeId> hears = {};    // sorted, with itself
+  std::vector<NodeId> reaches = {};  // of these: its own link to them stands, too
   std::vector<ReportedFinding> findings = {};
 
   static void fields(auto& io, auto& self) {
     io(self.disk_bytes, self.free_bytes, self.floor_bytes, self.room, self.stalled_ms, self.running_ms,
-       self.wall_ms, self.hears, self.findings);
+       self.hears, self.reaches, self.findings);
   }
   bool is_valid() const { return room <= multiraft::DiskRoom::kNone; }
   friend bool operator==(const BrokerStatus&, const BrokerStatus&) = default;
@@ -57,6 +37,16 @@ struct StatusCall : NoFields {
   using Answer = BrokerStatus;
 };
 void serve(ShardContext& at, StatusCall call, CallDone<StatusCall> done);
+
+// A flush or a shard of broker `node` is stuck.
+struct TellStallCall {
+  static constexpr PeerCall kKind = PeerCall::kTellStall;
+  static constexpr bool kIsForAnyShard = true;
+  using Answer = NoFields;
+  NodeId node = {};
+  static void fields(auto& io, auto& self) { io(self.node); }
+};
+void serve(ShardContext& at, TellStallCall call, CallDone<TellStallCall> done);
 
 struct ReplicaSizesCall {
   static constexpr PeerCall kKind = PeerCall::kReplicaSizes;

@@ -100,7 +100,8 @@ void Connection::close(std::string_view why) {
   if (connection_ == nullptr) return;
   if (!why.empty()) {
     ++shard_.metrics().connections_broken;
-    log(LogLevel::kWarning, "Closed the connection of {}: {}.", remote_, why);
+    if (shard_.refusals().may_name_client())
+      log(LogLevel::kWarning, "Closed the connection of {}: {}.", remote_, why);
   }
   shard_.deadlines().cancel(idle_);
   shard_.share_sessions().connection_closed(id_, ShareSessions::ClosedBy::kBroker);
@@ -233,7 +234,8 @@ void Connection::refuse_too_large() {
       incoming_->bytes, shard_.options().limits.request_memory_max / memory_per_byte(incoming_->key));
   const auto outline = std::move(outline_);
   if (outline->request().acks == 0) return close(why);
-  log(LogLevel::kWarning, "Refused the records of {} with MESSAGE_TOO_LARGE: {}.", remote_, why);
+  if (shard_.refusals().may_name_client())
+    log(LogLevel::kWarning, "Refused the records of {} with MESSAGE_TOO_LARGE: {}.", remote_, why);
   const auto response = refusal_of(shard_, outline->request(), kafka::ErrorCode::kMessageTooLarge, why);
   const Incoming incoming = *std::exchange(incoming_, std::nullopt);
   active_us_ = shard_.clock().monotonic_us();

@@ -24,6 +24,7 @@ class ConnectionQuota {
   // False if there are as many as there may be. Everybody who came in leaves once.
   bool enter(const std::string& host);
   void leave(const std::string& host);
+  bool is_full() const { return total_ >= total_max_; }
   std::size_t size() const { return total_; }
 
  private:

@@ -6,6 +6,7 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/connections/connection.h"
 #include "broker/connections/connection_quota.h"
+#include "broker/connections/turned_away.h"
 #include "broker/shard/remote_host.h"
 #include "broker/shard/shard_context.h"
 
@@ -26,6 +27,12 @@ constexpr std::size_t kBehindLooksMax = 100;  // at a time, since each of them m
 
 bool is_small(std::size_t bytes) {
   return bytes <= kSmallRequestBytes;
+}
+
+Bound bound_of_connections(ShardContext& first) {
+  if (!first.quota().is_full()) return Bound::kConnectionsOfHost;
+  return first.quota().size() >= first.options().connections_possible ? Bound::kOpenFiles
+                                                                      : Bound::kConnections;
 }
 
 }  // namespace
@@ -50,6 +57,7 @@ void Connections::accept(std::unique_ptr<env::Connection> connection, ClientIden
   awaiting_quota_.emplace(id, Newcomer{std::move(connection), std::move(client)});
   shard_.to_shard(0, [home = shard_.number(), id, host = std::move(host)](ShardContext& at) {
     const bool may_enter = at.quota().enter(host);
+    if (!may_enter) at.refusals().note(bound_of_connections(at));
     at.to_shard(
         home, [id, host, may_enter](ShardContext& back) { back.connections().let_in(id, host, may_enter); });
   });
@@ -59,6 +67,8 @@ void Connections::let_in(std::uint64_t id, const std::string& host, bool may_ent
   auto waiting = awaiting_quota_.extract(id);
   if (!may_enter) {
     ++shard_.metrics().connections_refused;
+    if (!waiting.empty() && explanations_.allows(shard_.clock().monotonic_us()))
+      tell_turned_away(shard_.deadlines(), std::move(waiting.mapped().stream));
     return;  // and that closes it
   }
   if (waiting.empty()) return release_quota(host);

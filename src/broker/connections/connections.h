@@ -6,6 +6,7 @@
 // for answers lasts. A client that blocks others by not reading its answers is disconnected.
 #pragma once
 
+#include "base/rate_limit.h"
 #include "broker/api/records/answer_budget.h"
 #include "broker/connections/client_identity.h"
 #include "broker/connections/request_queue.h"
@@ -34,7 +35,7 @@ class Connections final : public AnswerBudget {
   explicit Connections(ShardContext& shard);
   ~Connections();
 
-  // A new one, from the listener. It is closed at once if there are too many.
+  // A new one, from the listener. It is closed if there are too many.
   void accept(std::unique_ptr<env::Connection> connection, ClientIdentity client);
   // From now on requests are read; before, clients would be told that the topics they ask for do not exist.
   void open();
@@ -104,6 +105,7 @@ class Connections final : public AnswerBudget {
   const std::size_t answer_bytes_max_;
   bool open_ = false;
   bool closed_ = false;
+  RateLimit explanations_{100'000, 4};  // each holds a descriptor for a moment, and may cost a TLS handshake
   std::uint64_t next_id_ = 1;
   struct Newcomer {
     std::unique_ptr<env::Connection> stream;

@@ -35,6 +35,7 @@ void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {
   if (!serves()) return done(false);
   switch (partition_.judge(event)) {
     case Participation::Verdict::kNotYet:
+      if (partition_.transactions().known().is_full()) shard_.refusals().note(Bound::kOpenTransactions);
       // A transaction begins when all have heard of the end of the one before. So what is still open here was
       // opened by an event of that one that came very late.
       if (const auto left = partition_.transactions().known().left_open_before(event))

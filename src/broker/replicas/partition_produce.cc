@@ -201,6 +201,7 @@ bool PartitionHost::has_queue_room(const Slice& batch) const {
 
 void PartitionHost::enqueue(Queued next) {
   if (!has_queue_room(next.batch)) {
+    shard_.refusals().note(Bound::kProduceQueue);
     note_refused(sequence_of(next.batch));
     next.done(
         failure(kafka::ErrorCode::kRequestTimedOut, "the partition commits slower than it is written to"));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/histogram.h"
+#include "model/finding.h"
 #include "model/ids.h"
 
 #include <array>
@@ -103,6 +104,14 @@ struct Usage {
   std::int64_t oldest_transaction_ms = 0;
 };
 
+// The findings of one kind at one broker.
+struct FindingCount {
+  std::string kind;
+  Severity severity = Severity::kNote;
+  NodeId broker = kNoNode;
+  std::uint64_t count = 0;
+};
+
 struct Metrics {
   // Counted by the Kafka side.
   std::map<std::int16_t, ApiMetrics> apis;       // by API key; bounded by the number of APIs
@@ -153,6 +162,7 @@ struct Metrics {
   std::uint64_t feature_level = 0;
   std::uint64_t feature_level_offered = 0;  // by this broker
   std::vector<NodeId> level_holders;
+  std::vector<FindingCount> findings;  // as `kontiki cluster health` has them; only for /metrics
 
   // Of this broker's disk.
   bool is_disk_full = false;           // it takes no more messages

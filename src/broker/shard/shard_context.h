@@ -15,6 +15,7 @@
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
 #include "broker/shard/rack_consumers.h"
+#include "broker/shard/refusals.h"
 #include "broker/shard/submit.h"
 #include "env/clock.h"
 #include "env/executor.h"
@@ -91,8 +92,11 @@ class ShardContext {
     if (topic != nullptr) topic_metrics_[topic->id].fetched_bytes += bytes;
   }
   void count_error(kafka::ErrorCode error) {
-    if (error != kafka::ErrorCode::kNone) ++metrics_.errors[static_cast<std::int16_t>(error)];
+    if (error == kafka::ErrorCode::kNone) return;
+    ++metrics_.errors[static_cast<std::int16_t>(error)];
+    refusals_.note_error(error);
   }
+  Refusals& refusals() { return refusals_; }
   // Bytes that lookups by timestamp may decompress.
   Allowance& decompression() { return decompression_; }
   // Bytes of producers' batches that the shard may decompress to see that consumers can read them.
@@ -221,6 +225,7 @@ class ShardContext {
   Allowance decompression_;
   Allowance unpacking_;
   RackConsumers rack_consumers_;
+  Refusals refusals_{options_.node_id, clock_, deadlines_, raft_.findings()};
   std::uint64_t next_run_id_ = 1;
 };
 

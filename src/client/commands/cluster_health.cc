@@ -1,4 +1,5 @@
 // `kontiki cluster health`, `drain` and `restart`: checks whose result is the exit code, and a restart between them.
+#include "base/printable.h"
 #include "cli/colour.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/cluster_command.h"
@@ -10,6 +11,7 @@
 #include "client/terminal/shell_command.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "model/finding.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -36,14 +38,14 @@ constexpr std::chrono::milliseconds kLookPause{300};
 constexpr std::chrono::seconds kLevelWait{5};
 constexpr std::chrono::minutes kLockWait{15};  // for the restarts of all other brokers
 
-using Judge = std::function<Finding(const Survey&)>;
+using Judge = std::function<Finding(Session&, Survey&)>;
 
 // A new client each time, because the cluster may not have started yet.
 Finding look_once(const Judge& judge) {
   const auto session = Session::connect("");
   if (!session) return {session.error().code, {session.error().message}};
-  const auto survey = survey_cluster(**session);
-  return survey ? judge(*survey) : Finding{survey.error().code, {survey.error().message}};
+  auto survey = survey_cluster(**session);
+  return survey ? judge(**session, *survey) : Finding{survey.error().code, {survey.error().message}};
 }
 
 Finding look_until_ok(Io& io, std::int64_t timeout_ms, const Judge& judge, RestartLock* lock = nullptr) {
@@ -68,6 +70,27 @@ json::array holders_json(const std::vector<metadata::LevelHolder>& holders) {
   return all;
 }
 
+json::array findings_json(const std::vector<HealthFinding>& findings) {
+  const auto number = [](std::int32_t value) { return value < 0 ? json::value() : json::value(value); };
+  json::array all;
+  for (const HealthFinding& one : findings)
+    all.push_back(json::object{{"level", one.severity},
+                               {"what", one.what},
+                               {"advice", one.advice},
+                               {"kind", one.kind},
+                               {"broker", number(one.broker_id)},
+                               {"topic", one.topic.empty() ? json::value() : json::value(one.topic)},
+                               {"partition", number(one.partition)}});
+  return all;
+}
+
+void print_finding(Io& io, const HealthFinding& finding) {
+  const bool is_harmless =
+      finding.severity == name_of(Severity::kWarning) || finding.severity == name_of(Severity::kNote);
+  fmt::print(io.out, "  {}{}\n", is_harmless ? finding.severity + ": " : "", printable(finding.what));
+  if (!finding.advice.empty()) fmt::print(io.out, "    {}\n", printable(finding.advice));
+}
+
 // The brokers ask each other for their levels once a second. So a broker that has just returned may still count as silent.
 std::vector<metadata::LevelHolder> present_holders(const Survey& survey) {
   std::vector<metadata::LevelHolder> holders = survey.level_holders;
@@ -81,7 +104,9 @@ int run_health(Io& io, const HealthOptions& options) {
   std::string size;
   std::optional<std::uint32_t> level;
   std::vector<metadata::LevelHolder> holders;
-  const Judge judge = [&](const Survey& survey) {
+  const Judge judge = [&](Session& session, Survey& survey) {
+    if (const auto asked = ask_verdict(session, survey); !asked)
+      return Finding{asked.error().code, {asked.error().message}};
     const ClusterSummary summary = summarize(survey.cluster);
     size = fmt::format("{} running, {}", count_of(running_brokers(survey), "broker"),
                        count_of(summary.partitions, "partition"));
@@ -98,7 +123,7 @@ int run_health(Io& io, const HealthOptions& options) {
     std::this_thread::sleep_for(kLookPause);
     finding = look_until_ok(io, options.timeout_ms, judge);
   }
-  const auto& [code, problems] = finding;
+  const auto& [code, problems, details] = finding;
   const auto [status, colour] =
       code == ExitCode::kOk ? std::pair("healthy", cli::Colour::kGreen)
       : code == ExitCode::kDegraded
@@ -108,13 +133,14 @@ int run_health(Io& io, const HealthOptions& options) {
   if (options.json) {
     print_json(io.out, json::object{{"status", status},
                                     {"problems", json::array(problems.begin(), problems.end())},
+                                    {"findings", findings_json(details)},
                                     {"feature_level", level ? json::value(*level) : json::value()},
                                     {"level_held_back_by", holders_json(holders)}});
   } else if (std::string_view(status) == "unknown") {
     return fail(io, {code, problems.front()});
   } else {
     fmt::print(io.out, "{}: {}\n", cli::coloured(io.out, colour, status), size);
-    for (const std::string& problem : problems) fmt::print(io.out, "  {}\n", problem);
+    for (const HealthFinding& one : details) print_finding(io, one);
     if (!holders.empty())
       fmt::print(io.out, "  the feature level cannot rise: {}\n", metadata::describe_holders(holders));
   }
@@ -127,9 +153,17 @@ unexpected<Failure> must_not_stop(const HealthOptions& options, const Finding& f
 }
 
 Outcome<void> wait_until_spared(Io& io, const HealthOptions& options, RestartLock* lock = nullptr) {
-  const Finding finding = look_until_ok(
-      io, options.timeout_ms, [&](const Survey& survey) { return judge_drain(survey, options.broker); },
-      lock);
+  const Judge judge = [&](Session& session, const Survey& survey) {
+    Finding spared = judge_drain(survey, options.broker);
+    if (spared.code != ExitCode::kOk) return spared;
+    const auto failures = ask_redial(session, survey, options.broker);
+    if (!failures) return Finding{failures.error().code, {failures.error().message}};
+    if (failures->empty()) return spared;
+    return Finding{ExitCode::kDegraded,
+                   {fmt::format("it could not connect again: {}. {}", failures->front().what,
+                                failures->front().advice)}};
+  };
+  const Finding finding = look_until_ok(io, options.timeout_ms, judge, lock);
   if (finding.code != ExitCode::kOk) return must_not_stop(options, finding);
   return {};
 }
@@ -175,8 +209,8 @@ Outcome<void> restart_under_lock(Io& io, const HealthOptions& options, RestartLo
   if (*code != 0)
     return failed(ExitCode::kRefused, fmt::format("`{}` ended with exit code {}", options.command, *code));
   const Finding back = look_until_ok(
-      io, options.timeout_ms, [&](const Survey& survey) { return judge_return(survey, options.broker); },
-      &lock);
+      io, options.timeout_ms,
+      [&](Session&, const Survey& survey) { return judge_return(survey, options.broker); }, &lock);
   if (back.code != ExitCode::kOk)
     return failed(back.code, fmt::format("broker {} is not back after its restart: {}; see its log",
                                          options.broker, fmt::join(back.problems, "; ")));
@@ -186,7 +220,7 @@ Outcome<void> restart_under_lock(Io& io, const HealthOptions& options, RestartLo
 
 int run_restart(Io& io, const HealthOptions& options) {
   // The lock needs a working cluster. A broker that is down may be the one whose restart holds the lock.
-  const Finding first = look_until_ok(io, options.timeout_ms, [&](const Survey& survey) {
+  const Finding first = look_until_ok(io, options.timeout_ms, [&](Session&, const Survey& survey) {
     const Finding finding = judge_drain(survey, options.broker);
     return finding.code == ExitCode::kDegraded && survey.metadata.leader >= 0 ? Finding{} : finding;
   });
@@ -206,7 +240,7 @@ int run_restart(Io& io, const HealthOptions& options) {
 void add_health_commands(Syntax cluster) {
   constexpr std::string_view kTimeoutHelp = "stop waiting after this time, such as 30s (default 5m)";
   const Syntax health = cluster.command(
-      "health", "Check that all brokers run and all replicas are in step; the exit code is the result",
+      "health", "Say what is wrong with the cluster, and what to do; the exit code is the result",
       "kontiki cluster health\nkontiki cluster health --wait --timeout 2m");
   auto& checking = runs_on_cluster(health, run_health);
   const auto wait = health.boolean("--wait", checking.waits, "wait until the cluster is healthy");

@@ -29,6 +29,10 @@ Trouble trouble_of(const tasks::Problem& problem, const remote::Link& link, cons
   if (!tls_failure.empty()) return {kHandshake, "SSL handshake failed: " + tls_failure};
   if (problem.code == tasks::Code::kNotLoggedIn)
     return {kLogin, "SASL authentication error: " + problem.message};
+  if (problem.error == kafka::ErrorCode::kThrottlingQuotaExceeded)
+    return {kFull,
+            "the broker takes no more connections: it has reached max.connections, max.connections.per.ip or "
+            "its limit of open files; its log says which"};
   if (!remote::is_unanswered(problem)) return {kHandshake, problem.message};
   return link.has_timed_out() ? Trouble{kSilent, "Timed out"} : Trouble{kCloses, "Connection closed"};
 }
@@ -107,7 +111,10 @@ tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial_address(env::Addr
   const tasks::Task<> greeting = greet(*link);
   const tasks::Outcome<> greeted = co_await attempt(greeting);
   if (!greeted) {
-    troubles_[address] = trouble_of(greeted.error(), *link, encrypted == nullptr ? "" : encrypted->failure());
+    Trouble now = trouble_of(greeted.error(), *link, encrypted == nullptr ? "" : encrypted->failure());
+    // A full broker gives its reason to a few clients in a second, and closes the other connections.
+    if (troubles_[address].kind != Trouble::Kind::kFull || now.kind != Trouble::Kind::kCloses)
+      troubles_[address] = std::move(now);
     co_await unanswered_for(troubles_[address], node);
   }
   troubles_.erase(address);
@@ -158,11 +165,19 @@ std::optional<Trouble> NetworkDialer::trouble() const {
   return worst;
 }
 
+std::optional<Trouble> NetworkDialer::trouble_with(std::int32_t node) const {
+  const auto address = addresses_.find(node);
+  const auto found = address == addresses_.end() ? troubles_.end() : troubles_.find(address->second);
+  return found == troubles_.end() ? std::nullopt : std::optional(found->second);
+}
+
 bool NetworkDialer::is_hopeless() const {
   return std::ranges::all_of(first_, [&](const env::Address& address) {
     const auto found = troubles_.find(address);
-    return found != troubles_.end() && found->second.kind != Trouble::Kind::kSilent &&
-           found->second.kind < Trouble::Kind::kNoMajority && found->second.kind != Trouble::Kind::kCloses;
+    if (found == troubles_.end()) return false;
+    using enum Trouble::Kind;
+    return found->second.kind == kNobodyListens || found->second.kind == kHandshake ||
+           found->second.kind == kLogin;
   });
 }
 
@@ -191,7 +206,7 @@ tasks::Task<> NetworkDialer::probe() {
   const std::int64_t deadline_us = loop_.now_us() + kProbeUs;
   tasks::Signal ended(loop_);
   std::vector<tasks::Task<>> probes;
-  troubles_.clear();
+  std::erase_if(troubles_, [](const auto& one) { return one.second.kind != Trouble::Kind::kFull; });
   for (const env::Address& address : first_) {
     probes.push_back(probe_address(address));
     probes.back().when_done([&ended] { ended.notify(); });

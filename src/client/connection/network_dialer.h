@@ -19,7 +19,7 @@ namespace kontiki::client {
 // The reason why an address does not serve.
 struct Trouble {
   // A later kind says more to the user.
-  enum class Kind : std::uint8_t { kSilent, kNobodyListens, kHandshake, kCloses, kLogin, kNoMajority };
+  enum class Kind : std::uint8_t { kSilent, kNobodyListens, kHandshake, kCloses, kFull, kLogin, kNoMajority };
   Kind kind = Kind::kSilent;
   std::string text = {};
 };
@@ -38,6 +38,7 @@ class NetworkDialer : public remote::Dialer {
   std::vector<BrokerInfo> brokers() const;  // that answers have named
   // The most telling failure of the latest connection to each address.
   std::optional<Trouble> trouble() const;
+  std::optional<Trouble> trouble_with(std::int32_t node) const;
   // Whether each of the first addresses has failed in a way that waiting seldom mends.
   bool is_hopeless() const;
   // Connects to the first addresses, and asks a question that a broker without a majority answers too. It takes two seconds

@@ -178,6 +178,7 @@ Failure Session::unreachable(std::string_view what, const std::string& cause,
   if (!before || before->kind != Trouble::Kind::kLogin) static_cast<void>(wait(dialer_->probe()));
   const Trouble trouble = dialer_->trouble().value_or(Trouble{Trouble::Kind::kSilent, cause});
   if (trouble.kind == Trouble::Kind::kNoMajority) return cannot(trouble.text);
+  if (trouble.kind == Trouble::Kind::kFull) return cannot(fmt::format("{}: {}", brokers_, trouble.text));
   if (trouble.kind == Trouble::Kind::kLogin)
     return cannot(trouble.text + " (see --client-config)", ExitCode::kRefused);
   if (trouble.kind == Trouble::Kind::kCloses && !client_config().settings.empty())
@@ -188,7 +189,7 @@ Failure Session::unreachable(std::string_view what, const std::string& cause,
   if (trouble.kind == Trouble::Kind::kCloses)
     return cannot(
         fmt::format("{} closes the connection at once; if it requires TLS or a login, "
-                    "give those settings with --client-config FILE",
+                    "give those settings with --client-config FILE; otherwise see the broker's log",
                     brokers_));
   if (trouble.kind == Trouble::Kind::kHandshake && trouble.text.contains("certificate verify failed"))
     return cannot(fmt::format(

@@ -1,15 +1,12 @@
 // The cluster as a whole: its brokers, its problems, its last hour, and partitions that move.
-#include "cli/units.h"
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
 #include "gateway/admin/survey.h"
 #include "kafka/messages/list_partition_reassignments.h"
 #include "remote/offsets.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <cctype>
 
 namespace kontiki::gateway {
 namespace {
@@ -28,72 +25,65 @@ Task<std::vector<json::object>> reports_of(History& history, const ClusterSurvey
   co_return reports;
 }
 
-std::string counted(std::size_t count, std::string_view one, std::string_view many) {
-  return fmt::format("{} {}", count, count == 1 ? one : many);
+std::vector<broker::ReportedFinding> findings_in(const ClusterSurvey& survey,
+                                                 std::vector<json::object>& reports) {
+  std::vector<broker::ReportedFinding> found;
+  for (std::size_t i = 0; i < survey.brokers.size(); ++i) {
+    const NodeId id(survey.brokers[i].id);
+    const auto bytes = [&](const char* name) {
+      const json::value& value = reports[i][name];
+      return value.is_number() ? static_cast<std::uint64_t>(value.to_number<double>()) : 0;
+    };
+    const broker::DiskState disk{.total_bytes = bytes("disk_total_bytes"),
+                                 .free_bytes = bytes("disk_free_bytes")};
+    if (reports[i]["lacks_keys"] == true) found.push_back(broker::keys_finding(id, ""));
+    if (reports[i]["is_disk_full"] == true) continue;  // brokers tell that at every level
+    if (auto low = broker::disk_finding(id, disk)) found.push_back(std::move(*low));
+  }
+  return found;
 }
 
-json::array problems_of(const ClusterSurvey& survey, std::vector<json::object>& reports, std::int32_t self) {
-  std::vector<std::pair<int, json::object>> found;
-  const auto add = [&](int rank, const std::string& what, std::string_view advice) {
-    constexpr std::array kLevels{"unavailable", "degraded", "warning"};
-    found.emplace_back(rank, json::object{{"level", kLevels[rank]}, {"what", what}, {"advice", advice}});
-  };
-  if (survey.is_cut_off)
-    add(0, fmt::format("Broker {} reaches no majority of the brokers.", self),
-        "Start the stopped brokers, or repair the network. This page may be out of date until then.");
-  else if (survey.controller < 0)
-    add(0, "The cluster's metadata has no leader.",
-        "Start the brokers that are down: a majority of the voters must run.");
-  if (survey.offline > 0)
-    add(0,
-        fmt::format("{} no leader{}{}.", counted(survey.offline, "partition has", "partitions have"),
-                    survey.offline_topics.empty() ? "" : ", in topics such as ",
-                    fmt::join(survey.offline_topics, ", ")),
-        "A partition needs a majority of its replicas. Start the stopped brokers.");
-  for (std::size_t i = 0; i < survey.brokers.size(); ++i) {
-    const auto& broker = survey.brokers[i];
-    // Copies, since a lookup of a missing name adds it and may move the other values.
-    const json::value total = reports[i]["disk_total_bytes"];
-    const json::value free = reports[i]["disk_free_bytes"];
-    constexpr std::string_view kDiskAdvice = "Delete topics, lower their retention, or enlarge the disk.";
-    if (!broker.is_up)
-      add(1, fmt::format("Broker {} is down.", broker.id),
-          "Start it again, and stop no other broker meanwhile.");
-    else if (broker.behind > 0)
-      add(1,
-          fmt::format("Broker {} has {} behind.", broker.id,
-                      counted(broker.behind, "replica that is", "replicas that are")),
-          "Replicas catch up by themselves. If the number does not fall, read that broker's log.");
-    if (reports[i]["lacks_keys"] == true)
-      add(1, fmt::format("Broker {} has no keys of an identity provider.", broker.id),
-          "The provider's tokens cannot log in there. That broker's log says why.");
-    if (reports[i]["is_disk_full"] == true)
-      add(0, fmt::format("The disk of broker {} is full, and takes no messages.", broker.id), kDiskAdvice);
-    else if (survey.may_describe && total.is_number() && free.is_number() &&
-             free.to_number<double>() < total.to_number<double>() / 10)
-      add(2,
-          fmt::format("The disk of broker {} has only {} free.", broker.id,
-                      cli::size_text(static_cast<std::int64_t>(free.to_number<double>()))),
-          kDiskAdvice);
-  }
+bool has_finding(const ShownFindings& findings, FindingKind kind, std::int32_t broker) {
+  return std::ranges::any_of(
+      findings, [&](const auto& one) { return one.kind == name_of(kind) && one.broker_id == broker; });
+}
+
+json::array problems_of(const ShownFindings& findings) {
   json::array problems;
-  for (int rank = 0; rank < 3; ++rank)
-    for (auto& [its_rank, problem] : found)
-      if (its_rank == rank) problems.push_back(std::move(problem));
+  for (const auto& one : findings) {
+    if (one.severity == name_of(Severity::kNote)) continue;
+    std::string what = one.what + ".";
+    what.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(what.front())));
+    problems.push_back(json::object{{"level", one.severity},
+                                    {"what", what},
+                                    {"advice", one.advice},
+                                    {"kind", one.kind},
+                                    {"broker", number_json(one.broker_id)},
+                                    {"topic", one.topic.empty() ? json::value() : json::value(one.topic)},
+                                    {"partition", number_json(one.partition)}});
+  }
   return problems;
 }
 
 Task<Answer> show_cluster(Call& call, History& history) {
   const ClusterSurvey survey = co_await survey_cluster(call);
   auto reports = co_await reports_of(history, survey, INT64_MAX);
+  const auto judging = survey_health(call, findings_in(survey, reports));
+  const ShownFindings findings = co_await judging;
+  const bool sees_majority = !has_finding(findings, FindingKind::kNoMajority, call.client->home());
   json::array brokers;
   for (std::size_t i = 0; i < survey.brokers.size(); ++i) {
     const auto& one = survey.brokers[i];
+    const bool is_gone = one.is_gone && !one.is_up;
+    // A broker that only this one cannot hear is up.
+    const bool is_up =
+        one.is_up || (sees_majority && !is_gone && !has_finding(findings, FindingKind::kBrokerDown, one.id));
     json::object shown{{"id", one.id},
                        {"address", one.address},
                        {"external_address", nullptr},
                        {"rack", nullptr},
-                       {"is_up", one.is_up},
+                       {"is_up", is_up},
+                       {"is_gone", is_gone},
                        {"leads", one.leads},
                        {"replicas", one.replicas},
                        {"behind", one.behind},
@@ -112,7 +102,7 @@ Task<Answer> show_cluster(Call& call, History& history) {
       {"partitions", survey.partitions},
       {"internal_topics", survey.internal_topics},
       {"internal_partitions", survey.internal_partitions},
-      {"problems", problems_of(survey, reports, call.client->home())},
+      {"problems", problems_of(findings)},
       {"brokers", std::move(brokers)},
       {"clients", json::object{{"tls", options.clients_have_tls}, {"login", options.clients_log_in}}}});
 }

@@ -2,8 +2,10 @@
 
 #include "broker/api/hidden_topics.h"
 #include "broker/api/permissions.h"
+#include "broker/api/shown_findings.h"
 #include "broker/broker.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/health.h"
 #include "kafka/dead_letter.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
@@ -18,7 +20,6 @@ namespace {
 
 using metadata::AclOperation;
 
-constexpr std::size_t kNamedTopicsMax = 3;
 constexpr std::size_t kLagPartitionsMax = 1'000'000;  // of one request
 
 bool may_on_topic(const broker::CallerRef& caller, AclOperation operation, const std::string& name) {
@@ -31,20 +32,18 @@ ClusterSurvey cluster_survey(broker::ShardBroker& shard, const Identity& identit
   ClusterSurvey survey;
   survey.id = view.cluster_id().value_or("");
   survey.controller = view.is_alive(view.metadata_leader) ? view.metadata_leader.value : -1;
-  survey.is_cut_off = view.is_cut_off();
   survey.may_describe = caller == nullptr || caller->may_cluster(AclOperation::kDescribe);
   survey.has_rules = shard.options().acls;
   std::map<std::int32_t, ClusterSurvey::Broker> brokers;
   for (const auto& [id, node] : view.cluster.nodes()) {
     auto& one = brokers[id.value] = {
         id.value, env::Address{node.host, node.port}.text(), {}, node.rack, view.is_alive(id)};
+    one.is_gone = view.cluster.is_gone(id);
     if (node.external) one.external_address = env::Address{node.external->host, node.external->port}.text();
   }
   for (const auto& [name, topic] : view.cluster.topics()) {
-    std::size_t offline = 0;
     for (const metadata::PartitionInfo& info : topic.partitions) {
       const auto partition = view.describe(0, info);
-      if (partition.leader_id < 0) ++offline;
       for (const std::int32_t id : partition.replica_nodes) {
         const auto broker = brokers.find(id);
         if (broker == brokers.end()) continue;
@@ -54,8 +53,6 @@ ClusterSurvey cluster_survey(broker::ShardBroker& shard, const Identity& identit
       }
     }
     if (!may_on_topic(caller, AclOperation::kDescribe, name)) continue;
-    survey.offline += offline;
-    if (offline > 0 && survey.offline_topics.size() < kNamedTopicsMax) survey.offline_topics.push_back(name);
     ++survey.topics;
     survey.partitions += topic.partitions.size();
     if (!metadata::is_internal_topic(name)) continue;
@@ -139,6 +136,21 @@ Task<ClusterSurvey> survey_cluster(Call& call) {
   return call.services.broker.ask<ClusterSurvey>(
       [identity = call.client->identity()](broker::Broker& broker, const Setter<ClusterSurvey>& set) {
         set(cluster_survey(broker.shard(0), identity));
+      });
+}
+
+Task<ShownFindings> survey_health(Call& call, std::vector<broker::ReportedFinding> known) {
+  return call.services.broker.ask<ShownFindings>(
+      [identity = call.client->identity(), known = std::move(known)](broker::Broker& broker,
+                                                                     const Setter<ShownFindings>& set) {
+        broker::ShardBroker& shard = broker.shard(0);
+        broker::ask_health(shard, [&shard, identity, known, set](std::vector<broker::ReportedFinding> found) {
+          if (shard.cluster().level() < metadata::kLevelOfStatus)
+            for (const broker::ReportedFinding& one : known) broker::add_finding(found, one);
+          set(broker::shown_findings(
+              broker::worst_first(found),
+              broker::caller_of(shard, identity.user, identity.groups, identity.remote)));
+        });
       });
 }
 

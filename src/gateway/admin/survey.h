@@ -3,7 +3,9 @@
 #pragma once
 
 #include "broker/cluster/group_lags.h"
+#include "broker/cluster/reported_finding.h"
 #include "gateway/calls/call.h"
+#include "kafka/messages/describe_cluster.h"
 #include "remote/groups.h"
 
 #include <cstddef>
@@ -20,10 +22,11 @@ struct ClusterSurvey {
     std::string address;
     std::optional<std::string> external_address;
     std::string rack;
-    bool is_up = false;
+    bool is_up = false;  // it answers this broker
     std::size_t leads = 0;
     std::size_t replicas = 0;
     std::size_t behind = 0;
+    bool is_gone = false;
   };
   std::string id;
   std::int32_t controller = -1;
@@ -32,14 +35,16 @@ struct ClusterSurvey {
   std::size_t partitions = 0;
   std::size_t internal_topics = 0;  // among them
   std::size_t internal_partitions = 0;
-  std::size_t offline = 0;                  // partitions without a leader
-  std::vector<std::string> offline_topics;  // the first few
-  bool is_cut_off = false;
   bool may_describe = false;  // the user may know disks and load
   bool has_rules = false;
   std::vector<Broker> brokers;
 };
 Task<ClusterSurvey> survey_cluster(Call& call);
+
+// The findings of `kontiki cluster health`. Brokers exchange them only from metadata::kLevelOfStatus on; below it, `known` has
+// what the gateways tell each other.
+using ShownFindings = std::vector<kafka::DescribeClusterResponse::Finding>;
+Task<ShownFindings> survey_health(Call& call, std::vector<broker::ReportedFinding> known);
 
 enum class TopicKind : std::uint8_t { kAny, kDeadLetters, kWaiting };
 struct TopicSurvey {

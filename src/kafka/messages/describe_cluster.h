@@ -17,7 +17,11 @@ struct DescribeClusterRequest {
   bool include_cluster_authorized_operations = false;
   std::int8_t endpoint_type = 1;  // 1: brokers, 2: controllers
   bool include_fenced_brokers = false;
-  bool include_feature_level = false;  // Kontiki's own
+  bool include_feature_level =
+      false;  // Kontiki's own, as the next two, which need the right to describe the cluster
+  enum Scope : std::int8_t { kNoFindings = 0, kOwnFindings = 1, kAllFindings = 2 };
+  std::int8_t findings = kNoFindings;  // those of the answering broker, or the health of the cluster
+  std::int32_t redialled_broker = -1;  // in their place: whether new connections with this broker fail
 
   friend bool operator==(const DescribeClusterRequest&, const DescribeClusterRequest&) = default;
   template <class V>
@@ -26,6 +30,8 @@ struct DescribeClusterRequest {
     v("endpoint_type", endpoint_type, since(1));
     v("include_fenced_brokers", include_fenced_brokers, since(2));
     v.tagged("include_feature_level", include_feature_level, 32000, since(0));
+    v.tagged("findings", findings, 32020, since(0));
+    v.tagged("redialled_broker", redialled_broker, 32021, since(0), std::int32_t{-1});
   }
 };
 
@@ -61,6 +67,29 @@ struct DescribeClusterResponse {
     }
   };
 
+  // Kontiki's own: something that is wrong. See model/finding.h.
+  struct Finding {
+    std::string kind;
+    std::string severity;  // "unavailable", "degraded", "warning" or "note"
+    std::int32_t broker_id = -1;
+    std::string topic;  // empty: none
+    std::int32_t partition = -1;
+    std::string what;  // without a capital and a full stop
+    std::string advice;
+
+    friend bool operator==(const Finding&, const Finding&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("kind", kind);
+      v("severity", severity);
+      v("broker_id", broker_id);
+      v("topic", topic);
+      v("partition", partition);
+      v("what", what);
+      v("advice", advice);
+    }
+  };
+
   std::int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::kNone;
   std::optional<std::string> error_message;
@@ -74,6 +103,9 @@ struct DescribeClusterResponse {
   std::vector<LevelHolder> level_holders = {};
   // Kontiki's own, with the feature level: the identity providers of which the answering broker has no keys.
   std::vector<std::string> keyless_issuers = {};
+  // Kontiki's own, with the findings: the brokers with which the answering one has links, and itself. -1: no findings.
+  std::int32_t reached_brokers = -1;
+  std::vector<Finding> findings = {};
 
   friend bool operator==(const DescribeClusterResponse&, const DescribeClusterResponse&) = default;
   template <class V>
@@ -89,6 +121,8 @@ struct DescribeClusterResponse {
     v.tagged("feature_level", feature_level, 32000, since(0), std::int32_t{-1});
     v.tagged("level_holders", level_holders, 32001, since(0));
     v.tagged("keyless_issuers", keyless_issuers, 32010, since(0));
+    v.tagged("reached_brokers", reached_brokers, 32020, since(0), std::int32_t{-1});
+    v.tagged("findings", findings, 32021, since(0));
   }
 };
 

@@ -8,12 +8,14 @@
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/follower_calls.h"
 #include "broker/cluster/hand_over_call.h"
+#include "broker/cluster/health.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/quorum_call.h"
 #include "broker/cluster/refused_topics.h"
 #include "broker/cluster/report_call.h"
 #include "broker/cluster/roll_call.h"
+#include "broker/cluster/status_call.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/queue/moved_batches.h"
 #include "broker/queue/remote_record.h"
@@ -81,6 +83,15 @@ TEST(PeerCallBytes, OfTheCluster) {
       "01000100");
   expect_peer_bytes(TellRoomCall{NodeId(1), multiraft::DiskRoom::kReserve}, "01080100000002", {}, "0100");
   expect_peer_bytes(LevelCall{}, "0109", 3u, "010003000000");
+  expect_peer_bytes(StatusCall{}, "0120", {1, 2, 3, multiraft::DiskRoom::kLittle, 4, 5, {NodeId(6)}, {}, {}},
+                    "0100010000000000000002000000000000000300000000000000010400000000000000"
+                    "050000000000000001000000060000000000000000000000");
+  expect_peer_bytes(ReplicaSizesCall{{LogId(7)}}, "0121010000000700000000000000", {9},
+                    "0100010000000900000000000000");
+  expect_peer_bytes(TellStallCall{NodeId(1)}, "012201000000", {}, "0100");
+  expect_peer_bytes(HealthCall{}, "0135", {{"k", Severity::kWarning, NodeId(1), {"t", 2}, "x", "a", {}, 3}},
+                    "010001000000010000006b020100000001000000740200000001000000780100000061"
+                    "0000000003000000");
   expect_peer_bytes(BacklogsCall{{{4, LogId(7), Offset(8)}}},
                     "0110010000000400000007000000000000000800000000000000ffffffffffffffffffffffffffffffff",
                     {{4, LogId(7), Offset(8), 5, 6}},

@@ -3,10 +3,17 @@
 #include "kafka/messages/describe_cluster.h"
 
 #include "broker/api/handlers.h"
+#include "broker/api/shown_findings.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/level_keeper.h"
+#include "broker/cluster/redial.h"
+#include "broker/cluster/status_board.h"
 #include "broker/shard/shard_context.h"
+
+#include <memory>
+#include <utility>
+#include <vector>
 
 namespace kontiki::broker {
 namespace {
@@ -27,17 +34,51 @@ void show_node(const metadata::Node& node, metadata::Listener listener, bool is_
   broker.is_fenced = is_fenced;
 }
 
-// Shard 0 knows the brokers' offers.
-void respond_with_level(ShardContext& home, kafka::DescribeClusterResponse response,
+void add_feature_level(ShardContext& first, kafka::DescribeClusterResponse& response) {
+  response.feature_level = static_cast<std::int32_t>(first.cluster().level());
+  for (const auto& [broker, offered] : first.broker().level_keeper().holders())
+    response.level_holders.push_back({broker.value, offered ? static_cast<std::int32_t>(*offered) : -1});
+}
+
+bool wants_findings(const kafka::DescribeClusterRequest& request) {
+  return request.findings != kafka::DescribeClusterRequest::kNoFindings || request.redialled_broker >= 0;
+}
+
+void ask_findings(ShardContext& first, const kafka::DescribeClusterRequest& request, HealthDone done) {
+  if (!wants_findings(request)) return done({});
+  if (request.redialled_broker >= 0) return redial(first, NodeId(request.redialled_broker), std::move(done));
+  if (request.findings == kafka::DescribeClusterRequest::kOwnFindings)
+    return done(first.broker().status_board().own_status().findings);
+  ask_health(first, std::move(done));
+}
+
+// Shard 0 knows the brokers' offers and their status. The caller is used only at home.
+void respond_with_state(ShardContext& home, const kafka::DescribeClusterRequest& request, CallerRef caller,
+                        kafka::DescribeClusterResponse response,
                         Respond<kafka::DescribeClusterResponse> respond) {
-  home.to_shard(0, [from = home.number(), response = std::move(response),
-                    respond = std::move(respond)](ShardContext& first) mutable {
-    response.feature_level = static_cast<std::int32_t>(first.cluster().level());
-    for (const auto& [broker, offered] : first.broker().level_keeper().holders())
-      response.level_holders.push_back({broker.value, offered ? static_cast<std::int32_t>(*offered) : -1});
-    first.to_shard(from, [response = std::move(response),
-                          respond = std::move(respond)](ShardContext&) mutable { respond(response); });
-  });
+  struct Answering {
+    CallerRef caller;
+    kafka::DescribeClusterResponse response;
+    Respond<kafka::DescribeClusterResponse> respond;
+  };
+  auto answering =
+      std::make_unique<Answering>(Answering{std::move(caller), std::move(response), std::move(respond)});
+  home.to_shard(
+      0, [from = home.number(), request, answering = std::move(answering)](ShardContext& first) mutable {
+        if (request.include_feature_level) add_feature_level(first, answering->response);
+        if (wants_findings(request))
+          answering->response.reached_brokers =
+              static_cast<std::int32_t>(first.broker().status_board().reached().size());
+        ask_findings(
+            first, request,
+            [&first, from, answering = std::move(answering)](std::vector<ReportedFinding> found) mutable {
+              first.to_shard(
+                  from, [answering = std::move(answering), found = std::move(found)](ShardContext&) mutable {
+                    answering->response.findings = shown_findings(std::move(found), answering->caller);
+                    answering->respond(answering->response);
+                  });
+            });
+      });
 }
 
 }  // namespace
@@ -67,8 +108,14 @@ void handle(const RequestContext& context, kafka::DescribeClusterRequest request
       report && request.include_feature_level)
     for (const sasl::KeysReport& provider : report())
       if (provider.keys == 0) response.keyless_issuers.push_back(provider.issuer);
-  if (request.include_feature_level)
-    return respond_with_level(context.shard, std::move(response), std::move(respond));
+  if (wants_findings(request) && context.caller != nullptr &&
+      !context.caller->may_cluster(metadata::AclOperation::kDescribe)) {
+    request.findings = kafka::DescribeClusterRequest::kNoFindings;
+    request.redialled_broker = -1;
+  }
+  if (request.include_feature_level || wants_findings(request))
+    return respond_with_state(context.shard, request, context.caller, std::move(response),
+                              std::move(respond));
   respond(response);
 }
 

@@ -1,0 +1,277 @@
+#include "broker/cluster/health.h"
+
+#include "broker/cluster/cluster_node.h"
+#include "broker/cluster/cluster_view.h"
+#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/status_board.h"
+#include "metadata/names.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kHealthExamplesMax = 3;
+
+// The statuses that have come since a refresh began. Older ones may tell of links that have broken since.
+using CurrentStatuses = std::map<NodeId, const BrokerStatus*>;
+
+CurrentStatuses statuses_since(const StatusBoard& board, std::int64_t since_us) {
+  CurrentStatuses current;
+  for (const auto& [id, report] : board.reports())
+    if (report.received_us >= since_us) current[id] = &report.status;
+  return current;
+}
+
+bool is_among(std::span<const NodeId> ids, NodeId id) {
+  return std::ranges::find(ids, id) != ids.end();
+}
+
+std::string brokers_text(const std::set<NodeId>& ids) {
+  std::vector<std::int32_t> numbers;
+  for (const NodeId id : ids) numbers.push_back(id.value);
+  return fmt::format("broker{} {}", ids.size() == 1 ? "" : "s", fmt::join(numbers, ", "));
+}
+
+// A move that Kontiki makes only for balance takes no strength from a partition.
+bool is_whole_while_balanced(const metadata::PartitionInfo& info, const multiraft::Leadership& known) {
+  using enum metadata::Mover;
+  return info.reassignment &&
+         (info.reassignment->mover == kBalancing || info.reassignment->mover == kRacks) &&
+         known.in_sync.size() >= info.target().size();
+}
+
+// The partitions that have one problem.
+struct AffectedPartitions {
+  std::size_t count = 0;
+  std::vector<TopicPartition> examples;
+
+  void add(std::string_view topic, std::int32_t partition) {
+    if (++count <= kHealthExamplesMax) examples.push_back({std::string(topic), partition});
+  }
+  std::string counted(std::string_view one, std::string_view many) const {
+    return fmt::format("{} {}", count, count == 1 ? one : many);
+  }
+};
+
+class HealthJudge {
+ public:
+  HealthJudge(ShardContext& first, std::int64_t since_us)
+      : view_(view_of(first)),
+        board_(first.broker().status_board()),
+        disks_(first.broker().disk_watch()),
+        own_(board_.own_status()),
+        current_(statuses_since(board_, since_us)) {
+    current_[view_.self] = &own_;
+    for (const auto& [id, status] : current_) heard_.insert(status->hears.begin(), status->hears.end());
+  }
+
+  std::vector<ReportedFinding> judge() {
+    ClusterView reached = view_;
+    reached.alive = own_.reaches;
+    if (reached.is_cut_off()) {
+      judge_minority();
+    } else {
+      judge_brokers();
+      judge_links();
+      judge_metadata();
+    }
+    add_reports();
+    judge_partitions(!reached.is_cut_off());
+    return worst_first(found_);
+  }
+
+ private:
+  void add(FindingKind kind, NodeId broker, std::string text, std::string advice,
+           std::vector<TopicPartition> examples = {}) {
+    ReportedFinding finding = reported(kind, broker, std::move(text), std::move(advice));
+    finding.examples = std::move(examples);
+    add_finding(found_, std::move(finding));
+  }
+
+  // It cannot tell a broker that is down from one that it does not reach.
+  void judge_minority() {
+    std::set<NodeId> missing;
+    for (const auto& [id, node] : view_.cluster.nodes())
+      if (!is_among(own_.reaches, id) && !view_.cluster.is_gone(id)) missing.insert(id);
+    add(FindingKind::kNoMajority, view_.self,
+        fmt::format("broker {} reaches no majority of the brokers{}", view_.self.value,
+                    missing.empty() ? "" : ": it has no link to " + brokers_text(missing)),
+        "Start the stopped brokers, or repair the network. Until then, this broker's view may be out of date.");
+  }
+
+  void judge_brokers() {
+    for (const auto& [id, node] : view_.cluster.nodes()) {
+      if (heard_.contains(id)) continue;
+      if (view_.cluster.is_gone(id))
+        add(FindingKind::kBrokerGone, id,
+            fmt::format("broker {} is gone, and holds no replica and no vote", id.value),
+            fmt::format("Start it again, or run `kontiki cluster remove {}`.", id.value));
+      else
+        add(FindingKind::kBrokerDown, id, fmt::format("broker {} is down", id.value),
+            "Start it again, and stop no other broker meanwhile. If it runs, check its disk and its network.");
+    }
+  }
+
+  // The broker with most cut links is named first, and each link only once.
+  void judge_links() {
+    const auto has_links = [&](NodeId id) {
+      return heard_.contains(id) && view_.cluster.node(id) != nullptr && !board_.was_stalled(id);
+    };
+    std::map<NodeId, std::set<NodeId>> cuts;
+    for (const auto& [id, status] : current_)
+      for (const NodeId other : heard_)
+        if (has_links(id) && has_links(other) && !is_among(status->reaches, other)) {
+          cuts[id].insert(other);
+          cuts[other].insert(id);
+        }
+    while (!cuts.empty()) {
+      const auto worst =
+          cuts.extract(std::ranges::max_element(cuts, {}, [](const auto& one) { return one.second.size(); }));
+      if (worst.mapped().empty()) break;
+      for (const NodeId other : worst.mapped()) cuts[other].erase(worst.key());
+      add(FindingKind::kCutLink, worst.key(),
+          fmt::format("the link between broker {} and {} is cut", worst.key().value,
+                      brokers_text(worst.mapped())),
+          "Check the network, the firewall of the --peer port and the certificates, in both directions. The logs of "
+          "these brokers say how connections fail.");
+    }
+  }
+
+  void judge_metadata() {
+    if (!heard_.contains(view_.metadata_leader)) {
+      ReportedFinding finding = reported(FindingKind::kNoLeader, kNoNode, "it has no leader",
+                                         "Start a majority of the brokers that vote on the metadata.");
+      finding.partition = {std::string(metadata::kMetadataTopic), 0};
+      return add_finding(found_, std::move(finding));
+    }
+    if (const multiraft::Leadership* known = view_.leaders.find(kMetadataLog);
+        known != nullptr && known->leader != kNoNode)
+      count_behind(*known, view_.voters, metadata::kMetadataTopic, 0);
+  }
+
+  void add_reports() {
+    for (const auto& [id, node] : view_.cluster.nodes()) {
+      const StatusReport* report = board_.fresh_report(id);
+      const BrokerStatus* status = id == view_.self ? &own_ : report != nullptr ? &report->status : nullptr;
+      if (board_.was_stalled(id) && !view_.cluster.is_gone(id))
+        add_finding(found_, reported(hanging_disk(id), view_.cluster));
+      if (!heard_.contains(id)) continue;
+      const multiraft::DiskRoom room = status != nullptr ? status->room : disks_.room_of(id);
+      if (room != multiraft::DiskRoom::kEnough) full_.insert(id);
+      if (status != nullptr) {
+        for (const ReportedFinding& finding : status->findings) add_finding(found_, finding);
+        continue;
+      }
+      if (auto finding = disk_finding(id, {.room = room})) add_finding(found_, std::move(*finding));
+      if (view_.cluster.level() >= metadata::kLevelOfStatus && is_among(own_.reaches, id) &&
+          !board_.was_stalled(id))
+        add(FindingKind::kSlowLink, id, fmt::format("broker {} does not report its state in time", id.value),
+            "Check its network and its load.");
+    }
+  }
+
+  void count_behind(const multiraft::Leadership& known, std::span<const NodeId> replicas,
+                    std::string_view topic, std::int32_t partition) {
+    for (const NodeId replica : replicas)
+      if (!is_among(known.in_sync, replica) && heard_.contains(replica))
+        behind_[replica].add(topic, partition);
+  }
+
+  bool lacks_room(const metadata::PartitionInfo& info) const {
+    const auto is_full = [&](NodeId id) { return full_.contains(id); };
+    const auto takes = [&](NodeId id) { return heard_.contains(id) && !is_full(id); };
+    const metadata::Replicas& replicas = info.target();
+    return std::ranges::any_of(replicas, is_full) &&
+           2 * std::ranges::count_if(replicas, takes) <= std::ssize(replicas);
+  }
+
+  void judge_partitions(bool has_majority) {
+    AffectedPartitions leaderless, refusing;
+    for (const auto& [name, topic] : view_.cluster.topics()) {
+      const bool holds_messages = !full_.empty() && !metadata::is_internal_topic(name);
+      std::int32_t number = -1;
+      for (const metadata::PartitionInfo& info : topic.partitions) {
+        ++number;
+        const multiraft::Leadership* known = view_.leaders.find(info.log_id);
+        if (known == nullptr || !heard_.contains(known->leader)) {
+          leaderless.add(name, number);
+          continue;
+        }
+        if (!is_whole_while_balanced(info, *known)) count_behind(*known, info.replicas, name, number);
+        if (holds_messages && lacks_room(info)) refusing.add(name, number);
+      }
+    }
+    // A minority must not advise a recovery: the majority may serve elsewhere.
+    if (leaderless.count > 0)
+      add(FindingKind::kNoLeader, kNoNode,
+          leaderless.counted("partition has", "partitions have") + " no leader",
+          fmt::format("A partition needs a majority of its replicas. Start the stopped brokers.{}",
+                      has_majority ? " If they are lost for good, see `kontiki recover --help`." : ""),
+          leaderless.examples);
+    if (refusing.count > 0)
+      add(FindingKind::kNoRoom, kNoNode,
+          refusing.counted("partition refuses", "partitions refuse") + " messages for lack of room",
+          "A majority of a partition's disks must have room. Consumers go on.", refusing.examples);
+    for (const auto& [id, affected] : behind_)
+      add(FindingKind::kReplicaBehind, id,
+          fmt::format("broker {} has {} behind", id.value,
+                      affected.counted("replica that is", "replicas that are")),
+          "Replicas catch up by themselves. If the number does not fall, read that broker's log.",
+          affected.examples);
+  }
+
+  const ClusterView view_;
+  const StatusBoard& board_;
+  const DiskWatch& disks_;
+  const BrokerStatus own_;
+  CurrentStatuses current_;
+  std::set<NodeId> heard_;  // by any broker that has answered
+  std::set<NodeId> full_;
+  std::map<NodeId, AffectedPartitions> behind_;
+  std::vector<ReportedFinding> found_;
+};
+
+// Leaders announce themselves over their links, so the broker with most links knows most of them.
+NodeId best_witness(ShardContext& first, std::int64_t since_us) {
+  const StatusBoard& board = first.broker().status_board();
+  NodeId best = first.self();
+  std::size_t most = board.reached().size();
+  for (const auto& [id, status] : statuses_since(board, since_us)) {
+    if (status->reaches.size() <= most) continue;
+    best = id;
+    most = status->reaches.size();
+  }
+  return best;
+}
+
+}  // namespace
+
+void ask_health(ShardContext& first, HealthDone done) {
+  const std::int64_t since_us = first.clock().monotonic_us();
+  first.broker().status_board().refresh([&first, since_us, done = std::move(done)]() mutable {
+    const NodeId witness = best_witness(first, since_us);
+    if (witness == first.self()) return done(HealthJudge(first, since_us).judge());
+    ask_broker(first, witness, HealthCall{},
+               [&first, since_us, done = std::move(done)](CallResult<HealthCall> judged) mutable {
+                 done(judged ? std::move(*judged) : HealthJudge(first, since_us).judge());
+               });
+  });
+}
+
+void serve(ShardContext& at, HealthCall, CallDone<HealthCall> done) {
+  at.broker().status_board().refresh(
+      [&at, since_us = at.clock().monotonic_us(), done = std::move(done)]() mutable {
+        done(HealthJudge(at, since_us).judge());
+      });
+}
+
+}  // namespace kontiki::broker

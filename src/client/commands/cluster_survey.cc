@@ -1,0 +1,195 @@
+#include "client/commands/cluster_survey.h"
+
+#include "kafka/messages/describe_quorum.h"
+#include "kafka/messages/list_partition_reassignments.h"
+#include "kafka/messages/metadata.h"
+#include "metadata/names.h"
+#include "model/finding.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace kontiki::client {
+namespace {
+
+using kafka::ErrorCode;
+using Descriptions =
+    std::map<std::int32_t, kafka::DescribeClusterResponse>;  // by the broker that has answered
+using FindingScope = kafka::DescribeClusterRequest::Scope;
+
+// A broker without a majority closes the connection of a request for Metadata, but it still describes the cluster. A broker
+// that any other one hears is asked, too.
+Descriptions describe_all(Session& session, Survey& survey) {
+  const kafka::DescribeClusterRequest request{
+      .include_fenced_brokers = true, .include_feature_level = true, .findings = FindingScope::kOwnFindings};
+  Descriptions all;
+  std::set<std::int32_t> asked;
+  for (const BrokerInfo& broker : survey.cluster.brokers) asked.insert(broker.id);
+  for (std::set<std::int32_t> next = asked; !next.empty();) {
+    std::map<std::int32_t, tasks::Task<kafka::DescribeClusterResponse>> asking;
+    for (const std::int32_t id : std::exchange(next, {})) asking[id] = session.client().call(id, request);
+    for (const auto& [id, task] : asking) {
+      auto answer = session.wait(task);
+      if (!answer && remote::is_unanswered(answer.error())) {
+        survey.down.insert(id);
+        survey.silences[id] = session.dialer().trouble_with(id).value_or(Trouble{.text = "Timed out"}).text;
+        continue;
+      }
+      all[id] =
+          std::move(answer).value_or(kafka::DescribeClusterResponse());  // an old Kafka lacks the request
+      for (const auto& broker : all[id].brokers) {
+        if (broker.is_fenced || !asked.insert(broker.broker_id).second) continue;
+        session.dialer().learn(broker.broker_id, {broker.host, static_cast<std::uint16_t>(broker.port)});
+        next.insert(broker.broker_id);
+      }
+    }
+  }
+  return all;
+}
+
+std::int64_t reach_of(const kafka::DescribeClusterResponse& described) {
+  if (described.reached_brokers >= 0) return described.reached_brokers;
+  return std::ranges::count(described.brokers, false, &kafka::DescribeClusterResponse::Broker::is_fenced);
+}
+
+ClusterInfo sorted_info_of(const kafka::MetadataResponse& view) {
+  ClusterInfo info = info_of(view);
+  std::ranges::sort(info.brokers, {}, &BrokerInfo::id);
+  std::ranges::sort(info.topics, {}, &TopicInfo::name);
+  for (TopicInfo& topic : info.topics) std::ranges::sort(topic.partitions, {}, &PartitionInfo::id);
+  return info;
+}
+
+// A leader notices a follower that is behind before the other brokers learn of it.
+void narrow_in_sync(const kafka::MetadataResponse& view, ClusterInfo& cluster) {
+  for (const auto& seen : view.topics) {
+    const auto topic = std::ranges::lower_bound(cluster.topics, seen.name.value_or(""), {}, &TopicInfo::name);
+    if (topic == cluster.topics.end() || topic->name != seen.name) continue;
+    for (const auto& partition : seen.partitions)
+      if (const auto number = static_cast<std::size_t>(partition.partition_index);
+          number < topic->partitions.size())
+        std::erase_if(topic->partitions[number].in_sync,
+                      [&](std::int32_t id) { return std::ranges::count(partition.isr_nodes, id) == 0; });
+  }
+}
+
+// They are asked after the wait for silent brokers, which takes seconds. The others have elected new leaders meanwhile.
+void add_views(Session& session, const Descriptions& all, Survey& survey) {
+  const kafka::MetadataRequest request{std::nullopt};
+  std::map<std::int32_t, tasks::Task<kafka::MetadataResponse>> views;
+  for (const auto& [id, described] : all)
+    if (reach_of(described) == reach_of(all.at(survey.witness)))
+      views[id] = session.client().call(id, request);
+  if (const auto view = session.wait(views.extract(survey.witness).mapped()))
+    survey.cluster = sorted_info_of(*view);
+  for (const auto& [id, task] : views)
+    if (const auto view = session.wait(task)) narrow_in_sync(*view, survey.cluster);
+}
+
+void add_down(const Descriptions& all, Survey& survey) {
+  const auto add_if_silent = [&](std::int32_t id) {
+    if (!all.contains(id)) survey.down.insert(id);
+  };
+  for (const BrokerInfo& broker : survey.cluster.brokers) add_if_silent(broker.id);
+  for (const TopicInfo& topic : survey.cluster.topics)
+    for (const PartitionInfo& partition : topic.partitions)
+      std::ranges::for_each(partition.replicas, add_if_silent);
+  // Only this answer shows a stopped broker that has no replicas. Kafka 3 shows none.
+  for (const auto& broker : all.at(survey.witness).brokers)
+    if (broker.is_fenced) survey.down.insert(broker.broker_id);
+}
+
+Outcome<void> add_quorum(Session& session, Survey& survey) {
+  const std::string what = "read the state of the metadata";
+  const kafka::DescribeQuorumRequest request{{{std::string(metadata::kMetadataTopic), {{0}}}}};
+  const auto answer = session.run(session.client().call(survey.witness, request), what);
+  if (!answer) return unexpected(answer.error());
+  if (answer->error_code != ErrorCode::kNone) return unexpected(refused(what, answer->error_code));
+  for (const auto& topic : answer->topics)
+    for (const auto& log : topic.partitions) {
+      if (log.error_code != ErrorCode::kNone) continue;  // it has no leader
+      survey.metadata.leader = log.leader_id;
+      for (const auto& voter : log.current_voters) {
+        survey.metadata.replicas.push_back(voter.replica_id);
+        if (voter.log_end_offset >= log.high_watermark) survey.metadata.in_sync.push_back(voter.replica_id);
+      }
+    }
+  return {};
+}
+
+void add_level(const kafka::DescribeClusterResponse& described, Survey& survey) {
+  const auto known = [](std::int32_t level) {
+    return level < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(level));
+  };
+  survey.level = known(described.feature_level);
+  for (const auto& holder : described.level_holders)
+    survey.level_holders.push_back({NodeId(holder.broker_id), known(holder.offered_level)});
+}
+
+void add_own_findings(std::int32_t id, const kafka::DescribeClusterResponse& described, Survey& survey) {
+  for (const HealthFinding& finding : described.findings)
+    if (finding.broker_id == id) survey.own_findings.push_back(finding);
+  if (described.reached_brokers >= 0) return;
+  for (const std::string& issuer : described.keyless_issuers)  // the only finding of an older release
+    survey.own_findings.push_back(
+        {std::string(name_of(FindingKind::kNoProviderKeys)), std::string(name_of(Severity::kDegraded)), id,
+         "", -1, fmt::format("broker {} has no keys of the identity provider {}", id, issuer),
+         "That broker's log says why."});
+}
+
+}  // namespace
+
+Outcome<Survey> survey_cluster(Session& session) {
+  auto cluster = session.cluster();
+  if (!cluster) return unexpected(cluster.error());
+  Survey survey{std::move(*cluster), {}, {0, -1, {}, {}}, {}};
+  const Descriptions all = describe_all(session, survey);
+  if (all.empty()) return unexpected(session.failure(remote::unanswered(-1).error()));
+  survey.witness = std::ranges::max_element(all, {}, [](const auto& one) {
+                     return std::tuple(reach_of(one.second), one.second.reached_brokers >= 0);
+                   })->first;
+  add_views(session, all, survey);
+  add_down(all, survey);
+  if (const auto added = add_quorum(session, survey); !added) return unexpected(added.error());
+  const kafka::ListPartitionReassignmentsRequest listing;
+  const auto moves = session.run(session.client().call(survey.witness, listing), "list the reassignments");
+  if (!moves) return unexpected(moves.error());
+  for (const auto& topic : moves->topics)
+    for (const auto& partition : topic.partitions)
+      survey.moving.insert({topic.name, partition.partition_index});
+  add_level(all.at(survey.witness), survey);
+  for (const auto& [id, described] : all) {
+    if (!survey.level) add_level(described, survey);  // during an upgrade only the new brokers name it
+    add_own_findings(id, described, survey);
+  }
+  return survey;
+}
+
+Outcome<void> ask_verdict(Session& session, Survey& survey) {
+  if (!survey.level) return {};
+  const kafka::DescribeClusterRequest request{.findings = FindingScope::kAllFindings};
+  auto answer = session.run(session.client().call(survey.witness, request), "ask for the cluster's health");
+  if (!answer) return unexpected(answer.error());
+  if (answer->reached_brokers >= 0) survey.verdict = std::move(answer->findings);
+  return {};
+}
+
+Outcome<std::vector<HealthFinding>> ask_redial(Session& session, const Survey& survey, std::int32_t broker) {
+  std::vector<HealthFinding> failures;
+  if (!survey.level || survey.down.contains(broker)) return failures;
+  const kafka::DescribeClusterRequest request{.redialled_broker = broker};
+  std::vector<tasks::Task<kafka::DescribeClusterResponse>> asking;
+  for (const BrokerInfo& one : survey.cluster.brokers)
+    if (!survey.down.contains(one.id)) asking.push_back(session.client().call(one.id, request));
+  for (const auto& task : asking) {
+    const auto answer = session.run(task, "try new connections between the brokers");
+    if (!answer) return unexpected(answer.error());
+    failures.insert(failures.end(), answer->findings.begin(), answer->findings.end());
+  }
+  return failures;
+}
+
+}  // namespace kontiki::client
