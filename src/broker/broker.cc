@@ -230,6 +230,7 @@ void Broker::begin() {
     status_board_.begin();
   });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });
+  shards_[0]->executor().post([this] { link_watch_.begin(); });
 }
 
 void Broker::on_all_shards(const std::function<void(ShardBroker&)>& task) {
@@ -343,6 +344,7 @@ void Broker::leadership_shared(const multiraft::Leadership& leadership) {
 void Broker::nodes_changed() {
   clock_watch_.nodes_changed();
   folder_age_.nodes_changed();
+  link_watch_.nodes_changed();
   controller_->nodes_changed();
   silences_.nodes_changed();
 }

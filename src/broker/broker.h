@@ -14,6 +14,7 @@
 #include "broker/cluster/elections.h"
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/level_keeper.h"
+#include "broker/cluster/link_watch.h"
 #include "broker/cluster/roll_call.h"
 #include "broker/cluster/silences.h"
 #include "broker/cluster/status_board.h"
@@ -86,6 +87,8 @@ class Broker final : public ClusterNode {
   DiskWatch& disk_watch() override { return disk_watch_; }
   StatusBoard& status_board() override { return status_board_; }
   LevelKeeper& level_keeper() override { return level_keeper_; }
+  LinkWatch& link_watch() override { return link_watch_; }
+  std::size_t client_count() const override { return quota_.size(); }
 
   // multiraft::NodeEvents
   void leadership_changed(std::size_t shard, const multiraft::Leadership& leadership) override;
@@ -118,6 +121,7 @@ class Broker final : public ClusterNode {
   DiskWatch disk_watch_{*this};
   StatusBoard status_board_{*this};
   LevelKeeper level_keeper_{*this};
+  LinkWatch link_watch_{*this};
   ConnectionQuota quota_;
   std::function<std::shared_ptr<env::Network>()> new_peer_network_;
   std::vector<std::unique_ptr<ShardBroker>> owned_shards_;

@@ -11,6 +11,8 @@
 #include "broker/cluster/hand_over_call.h"
 #include "broker/cluster/health.h"
 #include "broker/cluster/level_keeper.h"
+#include "broker/cluster/link_probe.h"
+#include "broker/cluster/link_watch.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/quorum_call.h"
 #include "broker/cluster/refused_topics.h"
@@ -45,19 +47,34 @@ bool answer_if_it_is(ShardContext& at, const Slice& request, PeerReply& reply) {
 
 void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
   static constexpr std::array kCalls{
-      &answer_if_it_is<ProposeCall>,          &answer_if_it_is<HandOverCall>,
-      &answer_if_it_is<QuorumCall>,           &answer_if_it_is<PresenceCall>,
-      &answer_if_it_is<AskAgeCall>,           &answer_if_it_is<TellAgeCall>,
-      &answer_if_it_is<TellParticipantsCall>, &answer_if_it_is<JoinTransactionCall>,
-      &answer_if_it_is<TellRoomCall>,         &answer_if_it_is<LevelCall>,
-      &answer_if_it_is<FollowerOfferCall>,    &answer_if_it_is<SendCommitsCall>,
-      &answer_if_it_is<BacklogsCall>,         &answer_if_it_is<ReportCall>,
-      &answer_if_it_is<ShareOffsetsCall>,     &answer_if_it_is<LateAcknowledgement>,
-      &answer_if_it_is<MovedBatchCall>,       &answer_if_it_is<ReadRecordsCall>,
-      &answer_if_it_is<HasBegunCall>,         &answer_if_it_is<AppliedCall>,
-      &answer_if_it_is<BarTopicsCall>,        &answer_if_it_is<ClockCall>,
-      &answer_if_it_is<StatusCall>,           &answer_if_it_is<ReplicaSizesCall>,
-      &answer_if_it_is<TellStallCall>,        &answer_if_it_is<HealthCall>,
+      &answer_if_it_is<ProposeCall>,
+      &answer_if_it_is<HandOverCall>,
+      &answer_if_it_is<QuorumCall>,
+      &answer_if_it_is<PresenceCall>,
+      &answer_if_it_is<AskAgeCall>,
+      &answer_if_it_is<TellAgeCall>,
+      &answer_if_it_is<TellParticipantsCall>,
+      &answer_if_it_is<JoinTransactionCall>,
+      &answer_if_it_is<TellRoomCall>,
+      &answer_if_it_is<LevelCall>,
+      &answer_if_it_is<FollowerOfferCall>,
+      &answer_if_it_is<SendCommitsCall>,
+      &answer_if_it_is<BacklogsCall>,
+      &answer_if_it_is<ReportCall>,
+      &answer_if_it_is<ShareOffsetsCall>,
+      &answer_if_it_is<LateAcknowledgement>,
+      &answer_if_it_is<MovedBatchCall>,
+      &answer_if_it_is<ReadRecordsCall>,
+      &answer_if_it_is<HasBegunCall>,
+      &answer_if_it_is<AppliedCall>,
+      &answer_if_it_is<BarTopicsCall>,
+      &answer_if_it_is<ClockCall>,
+      &answer_if_it_is<StatusCall>,
+      &answer_if_it_is<ReplicaSizesCall>,
+      &answer_if_it_is<TellStallCall>,
+      &answer_if_it_is<HealthCall>,
+      &answer_if_it_is<ProbeCall>,
+      &answer_if_it_is<LinksCall>,
   };
   for (const auto answer : kCalls)
     if (answer(at, request, reply)) return;

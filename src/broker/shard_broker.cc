@@ -6,6 +6,7 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/elections.h"
+#include "broker/cluster/link_watch.h"
 #include "broker/cluster/participants.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
@@ -88,6 +89,14 @@ void ShardBroker::set_alive(std::vector<NodeId> alive) {
   if (!came_or_went.empty()) preferred_leaders_.brokers_changed(came_or_went);
   alive_ = std::move(alive);
   if (is_loss && number_ == 0) broker_.elections().begin();
+}
+
+void ShardBroker::follow_links(const LinkNews& news) {
+  if (stopped_) return;
+  knows_less_ = news.knows_less;
+  raft_.follow_links(news.advice);
+  preferred_leaders_.brokers_changed(news.recovered);
+  if (news.reset != LinkNews::Reset::kNone) connections_.abort(news.reset == LinkNews::Reset::kAll);
 }
 
 void ShardBroker::begin() {

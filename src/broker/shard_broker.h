@@ -94,6 +94,7 @@ class ShardBroker final : public ShardContext {
   void metadata_caught_up() override;
   void set_alive(std::vector<NodeId> alive) override;
   void set_quorum(MetadataQuorum quorum) override { quorum_ = std::move(quorum); }
+  void follow_links(const LinkNews& news) override;
 
  private:
   // Answers the fetches that wait for records. The next ones meet the access rules as they are then.

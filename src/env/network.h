@@ -77,6 +77,8 @@ class Connection {
   virtual void prefetch_for_reads(Bytes /*reader*/) {}
   // The pending read gets kClosed; nothing further is sent.
   virtual void close() = 0;
+  // The same, but the other side is told at once, and not behind the bytes that the network has yet to deliver.
+  virtual void abort() { close(); }
   // That have come so far, also of a read that is not done yet: a sign of life.
   virtual std::uint64_t received_bytes() const = 0;
   virtual std::string remote() const = 0;  // "host:port" for log lines

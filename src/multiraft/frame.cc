@@ -67,6 +67,7 @@ struct FrameWriter {
     address.text(f.address.host);
     address.fixed(f.address.port);
     add_roster(payload, f.roster, std::move(address));
+    payload.add(f.padding);
     return Type::kHello;
   }
   Type operator()(const HelloReply& f) const {

@@ -44,6 +44,7 @@ struct Hello {
   // Where it is reached. A seed says so only with a roster.
   env::Address address = {};
   SharedRoster roster = {};  // the sender's, if it has one
+  Slice padding = {};        // zeros, which the receiver ignores
 };
 // The answer. A link carries nothing else in this direction.
 struct HelloReply {

@@ -1,6 +1,7 @@
 #include "multiraft/leaders.h"
 
 #include "base/log.h"
+#include "multiraft/lead_moves.h"
 #include "multiraft/node.h"
 #include "multiraft/shard_parts.h"
 
@@ -97,14 +98,28 @@ void Leaders::learn(const Leadership& leadership) {
   if (shard_.shard_count == 1) shard_.events.leadership_shared(leadership);
 }
 
+bool Leaders::offer(Replica& replica, NodeId to) {
+  const bool has_less_room = replica.state.machine.holds_messages() &&
+                             shard_.rooms.room_of(to) > shard_.rooms.room_of(replica.core().self());
+  return replica.is_leader() && replica.is_in_step(to) && !has_less_room &&
+         shard_.loop.step(replica, raft::TransferLeader{to});
+}
+
+bool Leaders::hand_over(Replica& replica) {
+  return hand_over_to(replica, [this](NodeId peer) { return !shard_.moves->is_hindered(peer); }) ||
+         hand_over_to(replica, [this](NodeId peer) { return shard_.moves->is_hindered(peer); });
+}
+
 // Whom it asks first differs by replica, so that not all leads go to one peer, and from time to time, since one
 // may not take it.
-bool Leaders::hand_over(Replica& replica) {
+bool Leaders::hand_over_to(Replica& replica, const std::function<bool(NodeId)>& may_take) {
   const auto peers = replica.core().peers();
   const std::size_t first = replica.id().value / shard_.node.shard_count() +
                             static_cast<std::size_t>(shard_.clock.monotonic_us() / kNextPeerUs);
-  for (std::size_t i = 0; i < peers.size(); ++i)
-    if (replica.transfer_leader(peers[(first + i) % peers.size()].peer)) return true;
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    const NodeId peer = peers[(first + i) % peers.size()].peer;
+    if (may_take(peer) && offer(replica, peer)) return true;
+  }
   return false;
 }
 

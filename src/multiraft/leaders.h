@@ -8,6 +8,7 @@
 #include "multiraft/replica.h"
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -35,6 +36,9 @@ class Leaders {
 
   // Returns false if no peer keeps up.
   bool hand_over(Replica& replica);
+  bool hand_over_to(Replica& replica, const std::function<bool(NodeId)>& may_take);
+  // As Replica::transfer_leader(), whatever the links of `to` are.
+  bool offer(Replica& replica, NodeId to);
   void hand_over_stalled();
   bool can_serve(const Replica& replica) const;
 

@@ -158,6 +158,14 @@ void Node::call(NodeId node, const Slice& request, std::int64_t timeout_us, Call
   shards_[0]->parts().calls.call(liveness_->slot_of(node), request, timeout_us, std::move(done));
 }
 
+void Node::reconnect(NodeId broker) {
+  const NodeId slot = slot_of(broker);
+  if (slot == kNoNode) return;
+  server_->abandon(slot, "too slow");
+  for (auto& shard : shards_)
+    shard->executor().post([&parts = shard->parts(), slot] { parts.transport.abandon(slot, "too slow"); });
+}
+
 std::vector<Slice> Node::relay_frame(NodeId node, const std::string& user,
                                      const std::vector<std::string>& groups,
                                      const std::string& remote) const {

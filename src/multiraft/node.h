@@ -78,6 +78,9 @@ class Node {
   // node cannot be reached, its connection breaks, or it does not answer within `timeout_us`.
   void call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done);
 
+  // Ends all connections with the broker, and drops what they hold. Both sides then connect anew.
+  void reconnect(NodeId broker);
+
   // The first bytes of a connection to the peer address of `node` that goes on in the Kafka protocol.
   std::vector<Slice> relay_frame(NodeId node, const std::string& user, const std::vector<std::string>& groups,
                                  const std::string& remote) const;

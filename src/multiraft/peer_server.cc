@@ -46,11 +46,18 @@ Result<void, env::NetworkError> PeerServer::start() {
   return {};
 }
 
-void PeerServer::abandon(NodeId slot) {
+std::uint64_t PeerServer::received_bytes(std::size_t executor, NodeId slot) const {
+  std::uint64_t bytes = 0;
+  for (const auto& incoming : places_[executor].connections)
+    if (incoming->slot == slot && !incoming->closed) bytes += incoming->connection->received_bytes();
+  return bytes;
+}
+
+void PeerServer::abandon(NodeId slot, const char* why) {
   for (std::size_t i = 0; i < places_.size(); ++i)
-    node_.executors_[i]->post([this, i, slot] {
+    node_.executors_[i]->post([this, i, slot, why] {
       for (auto& incoming : places_[i].connections)
-        if (incoming->slot == slot) close(*incoming, "silent for too long");
+        if (incoming->slot == slot) close(*incoming, why);
     });
 }
 

@@ -25,8 +25,10 @@ class PeerServer {
 
   Result<void, env::NetworkError> start();
   void stop_listening() { listener_.reset(); }
+  // On `executor`: the bytes that the peer's present connections have brought there.
+  std::uint64_t received_bytes(std::size_t executor, NodeId slot) const;
   // All are carried out on every executor, later.
-  void abandon(NodeId slot);  // closes the peer's connections
+  void abandon(NodeId slot, const char* why = "silent for too long");  // closes the peer's connections
   // Tells Liveness that the peer was heard if a part of a frame has come: a large one may take seconds.
   void look_for_signs(NodeId slot);
   void set_cluster_id(const Uuid& id);

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
+#include "multiraft/lead_moves.h"
 #include "multiraft/node.h"
 #include "multiraft/shard_parts.h"
 
@@ -114,6 +115,7 @@ void ReadyLoop::receive(std::vector<RaftMessage> messages) {
     if (Replica* replica = shard_.find(message.log_id)) {
       if (shard_.rooms.finds_no_room(*replica, message)) continue;
       if (message.log_id == kMetadataLog && !shard_.node.admission().lets_in(message.message)) continue;
+      if (shard_.moves->withholds_vote(*replica, message.message)) continue;
       // The leader goes on after a moment.
       if (std::holds_alternative<raft::TimeoutNow>(message.message.body) &&
           !shard_.leaders.can_serve(*replica))

@@ -1,5 +1,6 @@
 #include "multiraft/replica.h"
 
+#include "multiraft/lead_moves.h"
 #include "multiraft/shard_parts.h"
 
 #include <algorithm>
@@ -188,9 +189,7 @@ bool Replica::follows_whole() const {
 }
 
 bool Replica::transfer_leader(NodeId to) {
-  const bool has_less_room =
-      state.machine.holds_messages() && shard_.rooms.room_of(to) > shard_.rooms.room_of(state.core.self());
-  return is_leader() && is_in_step(to) && !has_less_room && shard_.loop.step(*this, raft::TransferLeader{to});
+  return !shard_.moves->is_hindered(to) && shard_.leaders.offer(*this, to);
 }
 
 bool Replica::finds_room(DiskRoom least) {

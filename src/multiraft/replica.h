@@ -128,7 +128,7 @@ class Replica {
   // This follower has a leader, applies its commits, and holds all applied entries in its log.
   bool follows_whole() const;
   // Asks the leader (this node) to hand its lead to `to`; best effort. False if this node does not lead, or
-  // if `to` is seconds behind: nothing can be written while it catches up.
+  // if `to` is seconds behind: nothing can be written while it catches up. False also if a link of `to` is cut or slow.
   bool transfer_leader(NodeId to);
   // Starts an election now instead of after a timeout; for the preferred leader of a new log.
   void campaign();

@@ -1,6 +1,7 @@
 #include "multiraft/shard.h"
 
 #include "base/log.h"
+#include "multiraft/lead_moves.h"
 #include "multiraft/node.h"
 #include "multiraft/saved_members.h"
 #include "multiraft/shard_parts.h"
@@ -41,6 +42,8 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
                      .process = node.process_});
   for (std::size_t other = 0; other < parts_->shard_count; ++other)
     if ((number == 0) != (other == 0)) parts_->stalls.watch(other);
+  moves_ = std::make_unique<LeadMoves>(*parts_);
+  parts_->moves = moves_.get();
   for (storage::RecoveredLog& found : parts_->store->take_recovered()) {
     const LogId id = found.log_id;
     parts_->recovered.emplace(id, std::move(found));
@@ -57,6 +60,7 @@ void Shard::start() {
 void Shard::close() {
   if (std::exchange(parts_->closed, true)) return;
   parts_->ticker.stop();
+  moves_->stop();
   parts_->executor.cancel(std::exchange(upkeep_timer_, env::TimerId::kNone));
   parts_->transport.stop();
   parts_->store->close();
@@ -69,6 +73,22 @@ Replica* Shard::find(LogId id) {
 bool Shard::reaches(NodeId node) const {
   const Peer* peer = parts_->peers.of(node);
   return peer != nullptr && peer->up();
+}
+
+bool Shard::is_half_open(NodeId node) const {
+  const Peer* peer = parts_->peers.of(node);
+  return peer != nullptr && (peer->alive != peer->link_up || parts_->transport.awaits_greeting(peer->slot));
+}
+
+std::uint64_t Shard::carried_bytes(NodeId node) const {
+  const Peer* peer = parts_->peers.of(node);
+  if (peer == nullptr) return 0;
+  return parts_->transport.sent_bytes(peer->slot) +
+         parts_->node.server_->received_bytes(parts_->number, peer->slot);
+}
+
+void Shard::follow_links(LinkAdvice advice) {
+  moves_->follow(std::move(advice));
 }
 
 void Shard::call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done) {

@@ -10,6 +10,7 @@
 #include "env/executor.h"
 #include "model/finding.h"
 #include "multiraft/leader_table.h"
+#include "multiraft/link_advice.h"
 #include "multiraft/options.h"
 #include "multiraft/replica.h"
 #include "storage/store.h"
@@ -20,6 +21,7 @@
 
 namespace kontiki::multiraft {
 
+class LeadMoves;
 class Node;
 
 // What it means that nothing is found of a replica that is created.
@@ -65,6 +67,11 @@ class Shard {
 
   // This shard's own link to the node stands.
   bool reaches(NodeId node) const;
+  // Connections with the node are made, but the link does not stand in both directions.
+  bool is_half_open(NodeId node) const;
+  // The bytes that this shard's present connections with the node have carried, in both directions.
+  std::uint64_t carried_bytes(NodeId node) const;
+  void follow_links(LinkAdvice advice);
   // As Node::call(), over that link. `done` runs on this shard.
   void call(NodeId node, const Slice& request, std::int64_t timeout_us, CallDone done);
 
@@ -96,6 +103,7 @@ class Shard {
   void leave_if_stalled();
 
   std::unique_ptr<ShardParts> parts_;
+  std::unique_ptr<LeadMoves> moves_;
   env::TimerId upkeep_timer_ = env::TimerId::kNone;
 };
 

@@ -31,6 +31,7 @@
 
 namespace kontiki::multiraft {
 
+class LeadMoves;
 class Node;
 
 struct ShardParts {
@@ -62,6 +63,7 @@ struct ShardParts {
   Calls calls{*this};
   Leaders leaders{*this};
   StallWatch stalls{};
+  LeadMoves* moves = nullptr;  // the Shard owns it
   EarlyMessages early{};
   LearnerBudget learners{clock, options.learner_bytes_per_second,
                          [this](bool is_filling) { announce_filling(is_filling); }};

@@ -12,6 +12,9 @@ namespace {
 
 constexpr std::int64_t kConnectTimeoutUs = 1'000'000;
 constexpr std::int64_t kTransportGreetingTimeoutUs = 2'000'000;
+constexpr std::string_view kNoGreeting = "no answer to the greeting";
+// As large as the largest packets. A path that loses those carries no entries either, so its link must not come up.
+constexpr std::size_t kHelloPaddingBytes = 9216;
 constexpr std::int64_t kRetryFirstUs = 20'000;
 constexpr std::int64_t kRetryMaxUs = 500'000;
 // A frame is closed at about this size: who receives it hears of the sender when it is complete, and looks at
@@ -33,7 +36,8 @@ struct Transport::Link {
   std::unique_ptr<env::Connection> connection;
   env::TimerId timer = env::TimerId::kNone;
   std::int64_t retry_us = kRetryFirstUs;
-  std::uint64_t attempt = 0;  // to connect; callbacks of an earlier one are void
+  std::uint64_t attempt = 0;      // to connect; callbacks of an earlier one are void
+  std::uint64_t given_bytes = 0;  // to the connection
   RaftMessages queued;
   std::size_t queued_bytes = 0;  // of entries in it
   std::string last_trouble;      // the same trouble is logged once
@@ -132,6 +136,17 @@ bool Transport::has_room(NodeId slot) const {
          link->connection->unsent_bytes() + link->queued_bytes <= options_.link_bytes_max;
 }
 
+bool Transport::awaits_greeting(NodeId slot) const {
+  const Link* link = find(slot);
+  return link != nullptr && (link->state == Link::State::kGreeting || link->last_trouble == kNoGreeting);
+}
+
+std::uint64_t Transport::sent_bytes(NodeId slot) const {
+  const Link* link = find(slot);
+  if (link == nullptr || link->state != Link::State::kUp) return 0;
+  return link->given_bytes - std::min<std::uint64_t>(link->given_bytes, link->connection->unsent_bytes());
+}
+
 // ---- the life of a link ---------------------------------------------------------------------------------
 
 void Transport::connect(Link& link) {
@@ -162,11 +177,12 @@ void Transport::connected(Link& link, std::unique_ptr<env::Connection> connectio
   hello.shard = self_.shard;
   hello.address = self_.address;
   hello.roster = self_.roster;
+  hello.padding = Slice::copy_of(std::string(kHelloPaddingBytes, '\0'));
+  link.given_bytes = 0;
   link.connection->send(encode_frame(hello));
   const std::uint64_t attempt = link.attempt;
   link.timer = executor_.schedule(kTransportGreetingTimeoutUs, [this, &link, attempt] {
-    if (link.attempt == attempt && link.state == Link::State::kGreeting)
-      broke(link, "no answer to the greeting");
+    if (link.attempt == attempt && link.state == Link::State::kGreeting) broke(link, kNoGreeting);
   });
   read_reply(link);
 }
@@ -252,6 +268,12 @@ void Transport::let_go(Link& link) {
 
 // ---- sending --------------------------------------------------------------------------------------------
 
+void Transport::transmit(Link& link, const Frame& frame) {
+  std::vector<Slice> pieces = encode_frame(frame);
+  for (const Slice& piece : pieces) link.given_bytes += piece.size();
+  link.connection->send(std::move(pieces));
+}
+
 void Transport::send(NodeId slot, RaftMessage message) {
   Link* link = find(slot);
   if (link == nullptr || link->state != Link::State::kUp) return;
@@ -262,7 +284,7 @@ void Transport::send(NodeId slot, RaftMessage message) {
 bool Transport::send_frame(NodeId slot, const Frame& frame) {
   Link* link = find(slot);
   if (link == nullptr || link->state != Link::State::kUp) return false;
-  link->connection->send(encode_frame(frame));
+  transmit(*link, frame);
   return true;
 }
 
@@ -277,7 +299,7 @@ void Transport::flush() {
       const bool is_full =
           bytes + more > kFrameBytesSoft || frame.messages.size() >= options_.replicas_at_once;
       if (is_full && !frame.messages.empty()) {
-        link->connection->send(encode_frame(std::exchange(frame, {})));
+        transmit(*link, std::exchange(frame, {}));
         bytes = 0;
       }
       bytes += more;
@@ -285,7 +307,7 @@ void Transport::flush() {
     }
     messages.clear();
     link->queued_bytes = 0;
-    link->connection->send(encode_frame(frame));
+    transmit(*link, std::move(frame));
   }
 }
 

@@ -72,6 +72,10 @@ class Transport {
   bool up(NodeId slot) const;
   // False while more than link_bytes_max are unsent: entries must wait. Small messages are never held back.
   bool has_room(NodeId slot) const;
+  // The peer accepts connections, and its answer to the greeting has not come.
+  bool awaits_greeting(NodeId slot) const;
+  // The bytes that the present connection has passed to the network.
+  std::uint64_t sent_bytes(NodeId slot) const;
 
  private:
   struct Link;
@@ -84,6 +88,7 @@ class Transport {
   void replied(Link& link, const FrameHeader& header, const Result<Slice, env::NetworkError>& body);
   void broke(Link& link, std::string_view why);
   void let_go(Link& link);
+  static void transmit(Link& link, const Frame& frame);
 
   env::Network& network_;
   env::Executor& executor_;

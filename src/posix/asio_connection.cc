@@ -6,6 +6,7 @@
 #include "posix/asio_executor_impl.h"
 #include "posix/descriptor.h"
 #include "posix/read_buffer.h"
+#include "posix/socket_options.h"
 
 #include <algorithm>
 #include <array>
@@ -85,17 +86,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   Stream(const Stream&) = delete;
   Stream& operator=(const Stream&) = delete;
 
-  void set_options() const {
-    const int on = 1;
-    ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    ::setsockopt(socket_, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    // The system's own times are hours: until then a firewall has forgotten a quiet connection, and who
-    // writes to it next waits until that is found out.
-    const std::pair<int, int> keep_alive[] = {
-        {TCP_KEEPIDLE, 30}, {TCP_KEEPINTVL, 5}, {TCP_KEEPCNT, 4}};  // s, s, times
-    for (const auto& [option, value] : keep_alive)
-      ::setsockopt(socket_, IPPROTO_TCP, option, &value, sizeof value);
-  }
+  void set_options() const { set_stream_options(socket_); }
 
   void read(std::size_t size, bool exact, env::Connection::ReadDone done, Buffer into = {},
             std::size_t have = 0) {
@@ -145,6 +136,11 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     buffer_.release();
     wake_waiters();
     if (read_) post([this] { read_on(); });
+  }
+
+  void reset() {
+    if (socket_ >= 0) reset_at_close(socket_);
+    end();
   }
 
   // The connection is gone: no callback from here on.
@@ -472,6 +468,9 @@ void AsioConnection::prefetch_for_reads(Bytes reader) {
 }
 void AsioConnection::close() {
   stream_->end();
+}
+void AsioConnection::abort() {
+  stream_->reset();
 }
 std::uint64_t AsioConnection::received_bytes() const {
   return stream_->received_bytes();

@@ -31,6 +31,7 @@ class AsioConnection : public env::Connection {
   void prefetch() const override;
   void prefetch_for_reads(Bytes reader) override;
   void close() override;
+  void abort() override;
   std::uint64_t received_bytes() const override;
   std::string remote() const override;
   bool may_still_receive() const override;

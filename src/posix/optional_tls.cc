@@ -49,6 +49,7 @@ class Resumed : public env::Connection {
   }
   void acknowledge_at_once() override { rest_->acknowledge_at_once(); }
   void close() override { rest_->close(); }
+  void abort() override { rest_->abort(); }
   std::uint64_t received_bytes() const override { return rest_->received_bytes(); }
   std::string remote() const override { return rest_->remote(); }
   bool may_still_receive() const override { return rest_->may_still_receive(); }

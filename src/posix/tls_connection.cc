@@ -211,6 +211,11 @@ void TlsConnection::end() {
   if (read_) post(&TlsConnection::read_on);
 }
 
+void TlsConnection::abort() {
+  plain_->abort();
+  if (!over_) end();
+}
+
 void TlsConnection::close() {
   if (over_) return;
   if (SSL_is_init_finished(ssl_.get()) == 1 && unsent_bytes() == 0) {

@@ -32,6 +32,7 @@ class TlsConnection : public env::Connection {
   void when_unsent_at_most(std::size_t bytes, env::Task done) override;
   void acknowledge_at_once() override { plain_->acknowledge_at_once(); }
   void close() override;
+  void abort() override;
   std::uint64_t received_bytes() const override { return plain_->received_bytes(); }
   std::string remote() const override { return plain_->remote(); }
   bool is_encrypted() const override { return true; }

@@ -13,6 +13,17 @@ namespace {
 constexpr std::int64_t kRetransmitMaxUs =
     20'000;  // how long after a cut heals the waiting bytes set out again
 
+constexpr std::size_t kPacketBytes = 1400;
+
+std::int64_t card_rate(const Endpoint& end) {
+  return end.local == end.remote ? 0 : end.local->card.bytes_per_second;
+}
+
+bool is_too_large(const Endpoint& end) {
+  const bool loses = end.local->card.loses_large_out || end.remote->card.loses_large_in;
+  return loses && end.local != end.remote && end.on_the_way.front().size > kPacketBytes;
+}
+
 bool readable(const Endpoint& end) {
   if (end.closed || end.broken || end.peer_ended) return true;
   return end.received_bytes >= (end.read->exact ? end.read->size : 1);
@@ -176,6 +187,17 @@ void NetworkWorld::close(const EndpointRef& end) {
   wake_waiters(end);
 }
 
+void NetworkWorld::abort(const EndpointRef& end) {
+  if (end->closed) return;
+  drop_unsent(*end);
+  close(end);
+  const EndpointRef peer = end->peer.lock();
+  if (!peer || !passes(*end->local, *end->remote)) return;
+  scheduler_.after(latency_us(*end->local, *end->remote), [world = weak_from_this(), peer] {
+    if (const auto self = world.lock()) self->fail(peer);
+  });
+}
+
 std::size_t NetworkWorld::room(const Endpoint& from, const Endpoint& to) const {
   std::size_t window = link(*from.local, *from.remote).window_bytes;
   if (to.read) window = std::max(window, to.read->size);
@@ -204,7 +226,9 @@ void NetworkWorld::transmit(const EndpointRef& end) {
   const EndpointRef peer = end->peer.lock();
   while (!end->queued.empty()) {
     // To a peer that is gone everything is sent: it is there that it is found out.
-    const std::size_t size_max = peer && !peer->closed ? room(*end, *peer) : end->queued_bytes;
+    std::size_t size_max = peer && !peer->closed ? room(*end, *peer) : end->queued_bytes;
+    // The streams of a slow card take turns.
+    if (card_rate(*end) != 0) size_max = end->on_the_way.empty() ? std::min(size_max, kPacketBytes) : 0;
     if (size_max == 0) return;
     launch(end, next_fragment(*end, size_max));
   }
@@ -215,7 +239,13 @@ void NetworkWorld::transmit(const EndpointRef& end) {
 }
 
 void NetworkWorld::launch(const EndpointRef& end, Endpoint::Fragment fragment) {
-  const std::int64_t arrival = scheduler_.now_us() + latency_us(*end->local, *end->remote);
+  std::int64_t sent_us = scheduler_.now_us();
+  if (const std::int64_t card = card_rate(*end); card != 0) {
+    sent_us = std::max(sent_us, end->local->card_free_us) +
+              static_cast<std::int64_t>(fragment.size) * kSecond / card;
+    end->local->card_free_us = sent_us;
+  }
+  const std::int64_t arrival = sent_us + latency_us(*end->local, *end->remote);
   const std::int64_t rate = link(*end->local, *end->remote).bytes_per_second;
   const std::int64_t transfer_us =
       rate == 0 ? 0 : static_cast<std::int64_t>(fragment.size) * 1'000'000 / rate;
@@ -229,7 +259,7 @@ void NetworkWorld::launch(const EndpointRef& end, Endpoint::Fragment fragment) {
 }
 
 void NetworkWorld::arrive(const EndpointRef& end) {
-  if (!passes(*end->local, *end->remote)) return stall(*end);
+  if (!passes(*end->local, *end->remote) || is_too_large(*end)) return stall(*end);
   Endpoint::Fragment fragment = std::move(end->on_the_way.front());
   end->on_the_way.pop_front();
   end->on_the_way_bytes -= fragment.size;
@@ -293,6 +323,7 @@ void NetworkWorld::heal(const std::string& from, const std::string& to) {
 
 void NetworkWorld::heal_all() {
   cuts_.clear();
+  for (const auto& [name, one] : hosts_) one->card = {};
   resume_stalled();
 }
 

@@ -34,6 +34,8 @@ struct SimHost {
   bool up = true;
   std::uint64_t life = 0;  // counts crashes; what belongs to an earlier life is dead
   std::map<std::uint16_t, std::shared_ptr<ListenerState>> listeners;
+  CardOptions card;
+  std::int64_t card_free_us = 0;  // when it has sent what it was given
   std::uint16_t next_port = 40000;
   std::unique_ptr<env::Network> view;
 };
@@ -103,6 +105,7 @@ class NetworkWorld : public std::enable_shared_from_this<NetworkWorld> {
   void send(const EndpointRef& end, std::vector<Slice> pieces);
   void wait_unsent(const EndpointRef& end, std::size_t bytes, env::Task done);
   void close(const EndpointRef& end);
+  void abort(const EndpointRef& end);
 
   // Used by the hosts.
   std::pair<EndpointRef, EndpointRef> make_stream(SimHost& a, env::Executor& on_a, SimHost& b,

@@ -42,6 +42,7 @@ class SimConnection : public env::Connection {
   }
   void acknowledge_at_once() override {}  // nobody here waits for that
   void close() override { world_->close(end_); }
+  void abort() override { world_->abort(end_); }
   std::uint64_t received_bytes() const override { return end_->arrived_bytes; }
   std::string remote() const override { return end_->remote_text; }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override {
@@ -202,6 +203,11 @@ void SimNetwork::set_link(const std::string& from, const std::string& to, LinkOp
 void SimNetwork::set_all_links(LinkOptions options) {
   world_->links.clear();
   world_->default_link = options;
+}
+
+void SimNetwork::set_card(const std::string& host, CardOptions options) {
+  world_->host(host).card = options;
+  world_->resume_stalled();
 }
 
 void SimNetwork::cut_one_way(const std::string& from, const std::string& to) {

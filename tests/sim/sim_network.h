@@ -28,6 +28,14 @@ struct LinkOptions {
   std::size_t window_bytes = 1u << 20;
 };
 
+// The network card of a host, which all its connections to other hosts share.
+struct CardOptions {
+  std::int64_t bytes_per_second = 0;  // that it sends; 0: no limit
+  // A stream stops at its first fragment that is larger than a packet, as behind a wrong MTU.
+  bool loses_large_in = false;
+  bool loses_large_out = false;
+};
+
 class SimNetwork {
  public:
   SimNetwork(Scheduler& scheduler, std::uint64_t seed);
@@ -39,6 +47,7 @@ class SimNetwork {
 
   void set_link(const std::string& from, const std::string& to, LinkOptions options);
   void set_all_links(LinkOptions options);
+  void set_card(const std::string& host, CardOptions options);  // until heal_all()
 
   // Nothing that `from` sends reaches `to`. Nobody is told.
   void cut_one_way(const std::string& from, const std::string& to);

@@ -29,6 +29,7 @@ class DiskWatch;
 class Elections;
 class FolderAge;
 class LevelKeeper;
+class LinkWatch;
 class RollCall;
 class Silences;
 class StatusBoard;
@@ -48,6 +49,8 @@ class ClusterNode : public multiraft::NodeEvents {
   virtual DiskWatch& disk_watch() = 0;
   virtual StatusBoard& status_board() = 0;
   virtual LevelKeeper& level_keeper() = 0;
+  virtual LinkWatch& link_watch() = 0;
+  virtual std::size_t client_count() const = 0;  // connections, also those of the gateway
   // As the flags name them. They say nothing of the cluster once the node has a roster.
   const metadata::Seeds& seeds() const { return seeds_; }
   std::size_t founders() const;  // the number of seeds that founded the cluster

@@ -51,6 +51,8 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kRestartLock = 35,
   kStatus = 32,
   kReplicaSizes = 33,
+  kProbe = 45,
+  kLinks = 46,
   kClock = 48,
   kTellStall = 34,
   kHealth = 53,

@@ -96,6 +96,17 @@ void Connection::start() {
   read_next();
 }
 
+bool Connection::may_be_stuck() const {
+  constexpr std::int64_t kStuckUs = 1'000'000;
+  return !client_.is_relayed() && replies_.size() == 0 &&
+         shard_.clock().monotonic_us() - active_us_ >= kStuckUs;
+}
+
+void Connection::abort() {
+  if (connection_ != nullptr) connection_->abort();
+  close({});
+}
+
 void Connection::close(std::string_view why) {
   if (connection_ == nullptr) return;
   if (!why.empty()) {

@@ -64,6 +64,10 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   bool is_stalled() const;
   // Whether memory has been taken for a request that the client has begun and does not send.
   bool is_slow() const;
+  // Nothing has passed for a second, and the broker owes no answer. A request or an answer may be lost on its way.
+  bool may_be_stuck() const;
+  // Closes it, and drops what the network has not delivered.
+  void abort();
   const std::string& remote() const { return remote_; }
   // Closes the connection if its user no longer exists.
   void users_changed();

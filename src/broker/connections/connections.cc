@@ -95,6 +95,12 @@ void Connections::close_all() {
   for (const auto& [id, connection] : all) connection->close({});
 }
 
+void Connections::abort(bool ends_all) {
+  const auto all = connections_;
+  for (const auto& [id, connection] : all)
+    if (ends_all || connection->may_be_stuck()) connection->abort();
+}
+
 void Connections::users_changed() {
   const auto all = connections_;
   for (const auto& [id, connection] : all) connection->users_changed();

@@ -40,6 +40,8 @@ class Connections final : public AnswerBudget {
   // From now on requests are read; before, clients would be told that the topics they ask for do not exist.
   void open();
   void close_all();
+  // Ends connections at once, also if their answers are stuck in the network: all, or those that seem to be stuck.
+  void abort(bool ends_all);
   // Closes the connections of users that no longer exist.
   void users_changed();
   // The connection has closed.

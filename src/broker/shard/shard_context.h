@@ -57,6 +57,7 @@ class ShareIndex;
 class ShareRun;
 class ShareSessions;
 struct ConnectedClient;
+struct LinkNews;
 struct MetadataQuorum;
 struct ParticipantNotice;
 struct ParticipantQuestion;
@@ -112,6 +113,8 @@ class ShardContext {
   void set_given_users(GivenUsers users) { given_users_ = std::move(users); }
   // Brokers that answer at the moment, this one included; sorted.
   const std::vector<NodeId>& alive() const { return alive_; }
+  // Because of its links, this broker misses leaders that other brokers can name.
+  bool knows_less() const { return knows_less_; }
   struct Leader {
     NodeId node = kNoNode;
     Term term;
@@ -182,6 +185,7 @@ class ShardContext {
   virtual void metadata_caught_up() = 0;
   virtual void set_alive(std::vector<NodeId> alive) = 0;
   virtual void set_quorum(MetadataQuorum quorum) = 0;
+  virtual void follow_links(const LinkNews& news) = 0;  // from the LinkWatch
 
   std::size_t shard_count() const { return node_.shard_count(); }
   std::size_t shard_of(LogId log_id) const { return node_.shard_of(log_id); }
@@ -217,6 +221,7 @@ class ShardContext {
   std::unordered_map<TopicId, TopicMetrics> topic_metrics_;
   metadata::Cluster cluster_;
   std::vector<NodeId> alive_;
+  bool knows_less_ = false;
   bool stopped_ = false;
 
  private:

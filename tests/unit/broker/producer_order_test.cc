@@ -133,7 +133,9 @@ TEST(ProducerOrder, ALeaderCallsNoBatchOutOfOrderForOneThatItRefused) {
   world.sim().network().cut(World::name(leader), World::name(other));
   ASSERT_TRUE(transfer(world, leader, other));
   EXPECT_EQ(send(world, leader, 1), ErrorCode::kNotLeaderOrFollower);
-  world.sim().run_for(5 * kSecond);
+  world.sim().run_for(kSecond);
+  world.sim().network().heal_all();  // a link that stays cut would move the lead
+  world.sim().run_for(4 * kSecond);
   ASSERT_EQ(world.leader("t", 0), leader);
   EXPECT_TRUE(waits_for_earlier(world, leader, 2)) << "1 has not come yet";
   EXPECT_EQ(send(world, leader, 0), ErrorCode::kNone) << "what is there need not wait";

@@ -82,7 +82,7 @@ void answer(ShardContext& shard, std::int16_t version, const kafka::FindCoordina
   };
   const bool misses = response.error_code == ErrorCode::kCoordinatorNotAvailable ||
                       std::ranges::any_of(response.coordinators, is_missing);
-  if (misses && view.is_cut_off()) return respond.close({});
+  if (misses && (view.is_cut_off() || shard.knows_less())) return respond.close({});
   shard.count_error(response.error_code);
   for (const Found& found : response.coordinators) shard.count_error(found.error_code);
   respond(response);

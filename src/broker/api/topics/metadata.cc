@@ -75,20 +75,19 @@ const metadata::Topic* find_topic(const ClusterView& view, const AskedMetadata& 
   return is_by_id(asked) ? view.cluster.topic(asked.topic_id) : view.cluster.topic(asked.name.value_or(""));
 }
 
-bool knows(const ClusterView& view, const AskedMetadata& asked) {
-  const auto* topic = find_topic(view, asked);
-  return topic != nullptr && view.is_led(*topic);
-}
-
-// Whether others may know what this broker cannot say.
+// Whether others may know what this broker cannot say. Only a broker that is cut off may also lack topics.
 bool should_ask_others(const MetadataRun& run, const ClusterView& view) {
-  if (!view.is_cut_off()) return false;
+  const bool is_cut_off = view.is_cut_off();
+  if (!is_cut_off && !run.shard.knows_less()) return false;
   const auto is_led = [&](const auto& topic) { return view.is_led(topic.second); };
-  const auto is_known = [&](const AskedMetadata& asked) { return knows(view, asked); };
+  const auto is_known = [&](const AskedMetadata& asked) {
+    const auto* topic = find_topic(view, asked);
+    return topic == nullptr ? !is_cut_off : view.is_led(*topic);
+  };
   const auto& topics = view.cluster.topics();
-  if (wants_all(run)) return topics.empty() || !std::ranges::all_of(topics, is_led);
+  if (wants_all(run)) return (is_cut_off && topics.empty()) || !std::ranges::all_of(topics, is_led);
   const auto& asked = *run.request.topics;
-  return asked.empty() || !std::ranges::all_of(asked, is_known);
+  return (is_cut_off && asked.empty()) || !std::ranges::all_of(asked, is_known);
 }
 
 ShownTopic failed(const AskedMetadata& asked, ErrorCode error) {
