@@ -74,10 +74,14 @@ Task<Slice> Link::read_answer(kafka::ApiKey key, std::int16_t version, Wait wait
   // These are locals, so that a cancelled call leaves nothing that would resume it.
   const Task<Read> size_read = std::move(next_size_);
   Task<bool> late = loop_.pause(kAnswerUs + wait.ms * kMillisecondUs);
-  late.when_done([this] {
+  const auto give_up = [this] {
     has_timed_out_ = true;
     connection_->close();
-  });
+  };
+  late.when_done(give_up);
+  std::optional<GoneWatch::Waiting> watched;
+  const std::int64_t expected_us = key == kafka::ApiKey::kProduce ? 0 : wait.ms * kMillisecondUs;
+  if (gone_watch_ != nullptr) watched.emplace(*gone_watch_, destination_, expected_us, give_up);
 
   const Read size_field = co_await size_read;
   if (!size_field) co_await unanswered(node_);

@@ -4,6 +4,7 @@
 
 #include "env/network.h"
 #include "kafka/codec.h"
+#include "remote/gone_watch.h"
 #include "remote/imports.h"
 #include "remote/outgoing_batch.h"
 #include "remote/versions.h"
@@ -49,6 +50,12 @@ class Link {
   bool is_closed() const { return next_size_.is_done(); }  // between two calls
   bool has_timed_out() const { return has_timed_out_; }
 
+  // From now on a call fails as soon as the watch finds its broker gone.
+  void watch_by(GoneWatch& watch, Destination to) {
+    gone_watch_ = &watch;
+    destination_ = std::move(to);
+  }
+
   // Asks the broker for the versions that it serves. Until then the link sends the newest of remote/versions.h.
   Task<> negotiate();
   // Fails with kUnsupportedVersion if the broker serves none that this client sends.
@@ -90,6 +97,8 @@ class Link {
   std::function<Task<>(Link&)> renewal_;  // null: the login does not end
   std::int64_t renewal_us_ = 0;
   bool has_timed_out_ = false;
+  GoneWatch* gone_watch_ = nullptr;
+  Destination destination_;
   const Counted counted_;
   const std::unique_ptr<env::Connection> connection_;
   Task<Read> next_size_;  // always under way, so that the end of an idle connection shows

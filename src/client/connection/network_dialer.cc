@@ -1,6 +1,7 @@
 #include "client/connection/network_dialer.h"
 
 #include "kafka/messages/describe_cluster.h"
+#include "kafka/messages/metadata.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -17,6 +18,8 @@ constexpr std::int64_t kHeadStartUs =
     250 * tasks::kMillisecondUs;  // of each broker, before the next is dialled
 constexpr std::int64_t kProbeUs = 2 * tasks::kSecondUs;
 constexpr std::size_t kBrokersTried = 10;
+constexpr remote::GoneWatch::Pace kGonePace{.every_us = 400 * tasks::kMillisecondUs,
+                                            .overdue_us = tasks::kSecondUs};
 
 std::string network_error_text(env::NetworkError error) {
   std::string text = env::to_string(error);
@@ -53,7 +56,9 @@ NetworkDialer::NetworkDialer(const tasks::Loop& loop, env::Network& network, std
       network_(network),
       first_(std::move(first)),
       tls_(std::move(tls)),
-      login_(std::move(login)) {}
+      login_(std::move(login)),
+      gone_watch_(loop, kGonePace,
+                  [this](remote::Destinations overdue) { return find_gone(std::move(overdue)); }) {}
 
 void NetworkDialer::learn(std::int32_t node, const env::Address& address) {
   addresses_[node] = address;
@@ -86,6 +91,46 @@ tasks::Task<NetworkDialer::Connected> NetworkDialer::connect(const env::Address&
   return wait_for(std::move(made));
 }
 
+tasks::Task<NetworkDialer::Connected> NetworkDialer::connect_unless_gone(const remote::Destination& to) {
+  tasks::Future<Connected> made(loop_.executor);
+  network_.connect(to.address, loop_.executor, kConnectUs, made.setter());
+  const remote::GoneWatch::Waiting watched(
+      gone_watch_, to, 0, [set = made.setter()] { set(unexpected(env::NetworkError::kTimedOut)); });
+  const tasks::Task<Connected> connecting = wait_for(std::move(made));
+  co_return co_await connecting;
+}
+
+// A broker is gone when two answers in a row leave it out. A busy one may be missing in one.
+tasks::Task<remote::Destinations> NetworkDialer::find_gone(remote::Destinations overdue) {
+  const auto is_overdue = [&overdue](const env::Address& address) {
+    return std::ranges::count(overdue, address, &remote::Destination::address) > 0;
+  };
+  std::unique_ptr<remote::Link> link = std::move(informant_);
+  if (link == nullptr || link->is_closed() || is_overdue(addresses_[link->node()])) {
+    std::vector<std::int32_t> others;
+    for (const auto& [id, address] : addresses_)
+      if (!is_overdue(address)) others.push_back(id);
+    if (others.empty() || addresses_.size() < 2) co_return remote::Destinations();
+    const auto dialling = dial(others[informants_++ % others.size()]);
+    link = co_await dialling;
+  }
+  const kafka::MetadataRequest request;
+  const auto response = co_await link->call(request);
+  informant_ = std::move(link);
+  const remote::Destinations before = std::exchange(unlisted_, {});
+  remote::Destinations gone;
+  for (const remote::Destination& one : overdue) {
+    const auto is_it = [&one](const auto& known) { return known.second == one.address; };
+    const auto named = std::ranges::find_if(addresses_, is_it);
+    if (named == addresses_.end() ||
+        std::ranges::count(response.brokers, named->first, &kafka::MetadataResponse::Broker::node_id) > 0)
+      continue;
+    unlisted_.insert(one);
+    if (before.contains(one)) gone.insert(one);
+  }
+  co_return gone;
+}
+
 tasks::Task<> NetworkDialer::greet(remote::Link& link) {
   co_await link.negotiate();
   if (login_) co_await remote::log_in(link, *login_);
@@ -93,7 +138,8 @@ tasks::Task<> NetworkDialer::greet(remote::Link& link) {
 
 tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial_address(env::Address address,
                                                                        std::int32_t node) {
-  Connected connected = co_await connect(address, kConnectUs);
+  const remote::Destination to{node, address};
+  Connected connected = co_await connect_unless_gone(to);
   if (!connected) {
     const bool is_refused = connected.error() == env::NetworkError::kRefused;
     troubles_[address] = {is_refused ? Trouble::Kind::kNobodyListens : Trouble::Kind::kSilent,
@@ -108,6 +154,7 @@ tasks::Task<std::unique_ptr<remote::Link>> NetworkDialer::dial_address(env::Addr
     connection = std::move(made);
   }
   auto link = std::make_unique<remote::Link>(loop_, node, std::move(connection), "kontiki", links_);
+  link->watch_by(gone_watch_, to);
   const tasks::Task<> greeting = greet(*link);
   const tasks::Outcome<> greeted = co_await attempt(greeting);
   if (!greeted) {

@@ -51,6 +51,8 @@ class NetworkDialer : public remote::Dialer {
  private:
   using Connected = Result<std::unique_ptr<env::Connection>, env::NetworkError>;
   tasks::Task<Connected> connect(const env::Address& address, std::int64_t timeout_us);
+  tasks::Task<Connected> connect_unless_gone(const remote::Destination& to);
+  tasks::Task<remote::Destinations> find_gone(remote::Destinations overdue);
   tasks::Task<std::unique_ptr<remote::Link>> dial_address(env::Address address, std::int32_t node);
   tasks::Task<std::unique_ptr<remote::Link>> dial_any();
   tasks::Task<> greet(remote::Link& link);
@@ -67,6 +69,12 @@ class NetworkDialer : public remote::Dialer {
   std::map<env::Address, Trouble> troubles_;
   std::size_t home_ = 0;  // in homes()
   std::size_t links_ = 0;
+
+  std::unique_ptr<remote::Link>
+      informant_;                  // to a broker that says which brokers run; null until one is needed
+  std::size_t informants_ = 0;     // dialled so far; the brokers take turns
+  remote::Destinations unlisted_;  // by its last answer
+  remote::GoneWatch gone_watch_;
 };
 
 }  // namespace kontiki::client

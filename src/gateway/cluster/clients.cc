@@ -28,8 +28,10 @@ class Clients::LocalDialer : public Dialer {
                       "HTTP requests use all their connections to the brokers. Try again.");
     auto connection = co_await clients_.broker_.connect(node, identity_);
     if (connection == nullptr) co_await unanswered(node);
-    co_return std::make_unique<Link>(clients_.loop_, node, std::move(connection), "kontiki-http",
-                                     clients_.links_);
+    auto link =
+        std::make_unique<Link>(clients_.loop_, node, std::move(connection), "kontiki-http", clients_.links_);
+    if (node != home()) link->watch_by(clients_.broker_.gone_watch(), {node});
+    co_return link;
   }
 
   Task<Problem> explain(Problem problem) override {

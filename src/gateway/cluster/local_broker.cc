@@ -9,6 +9,12 @@
 
 namespace kontiki::gateway {
 
+LocalBroker::LocalBroker(const Loop& loop, env::Network& peers)
+    : loop_(loop),
+      peers_(peers),
+      gone_watch_(loop, {.every_us = 100 * kMillisecondUs},
+                  [this](const remote::Destinations&) { return find_gone(); }) {}
+
 std::int32_t LocalBroker::id() const {
   return broker_->options().node_id.value;
 }
@@ -59,21 +65,32 @@ Task<LocalBroker::Route> LocalBroker::route_to(std::int32_t node, const Identity
   });
 }
 
-Task<std::unique_ptr<env::Connection>> LocalBroker::dial(const env::Address& address) {
+Task<std::unique_ptr<env::Connection>> LocalBroker::dial(std::int32_t node, const env::Address& address) {
   Future<std::unique_ptr<env::Connection>> made(loop_.executor);
   peers_.connect(
       address, loop_.executor, 2 * kSecondUs,
       [set = made.setter()](Result<std::unique_ptr<env::Connection>, env::NetworkError> connection) {
         set(connection ? std::move(*connection) : nullptr);
       });
-  return wait_for(std::move(made));
+  const remote::Destination to{node};
+  const remote::GoneWatch::Waiting watched(gone_watch_, to, 0, [set = made.setter()] { set(nullptr); });
+  const Task<std::unique_ptr<env::Connection>> connecting = wait_for(std::move(made));
+  co_return co_await connecting;
+}
+
+Task<remote::Destinations> LocalBroker::find_gone() {
+  return ask<remote::Destinations>([](broker::Broker& broker, const Setter<remote::Destinations>& set) {
+    remote::Destinations gone;
+    for (const NodeId other : broker.link_watch().gone()) gone.insert({other.value});
+    set(std::move(gone));
+  });
 }
 
 Task<std::unique_ptr<env::Connection>> LocalBroker::connect(std::int32_t node, const Identity& client) {
   if (node == id()) co_return connect_here(client);
   Route route = co_await route_to(node, client);
   if (!route.address) co_return nullptr;
-  auto connection = co_await dial(*route.address);
+  auto connection = co_await dial(node, *route.address);
   if (connection != nullptr) connection->send(std::move(route.first_bytes));
   co_return connection;
 }

@@ -4,6 +4,7 @@
 #include "env/network.h"
 #include "gateway/cluster/imports.h"
 #include "model/scram_credential.h"
+#include "remote/gone_watch.h"
 #include "tasks/loop.h"
 
 #include <cstdint>
@@ -31,7 +32,7 @@ struct Identity {
 class LocalBroker {
  public:
   // `peers`: the network of the brokers.
-  LocalBroker(const Loop& loop, env::Network& peers) : loop_(loop), peers_(peers) {}
+  LocalBroker(const Loop& loop, env::Network& peers);
 
   // The other functions need this first. The broker outlives the gateway.
   void open(broker::Broker& broker) { broker_ = &broker; }
@@ -56,6 +57,7 @@ class LocalBroker {
   Task<ScramCredentials> credentials_of(const std::string& user);
   // A Kafka connection to any broker, on which `client` is logged in. Null if the broker cannot be reached.
   Task<std::unique_ptr<env::Connection>> connect(std::int32_t node, const Identity& client);
+  remote::GoneWatch& gone_watch() { return gone_watch_; }  // for the connections to other brokers
 
  private:
   struct Route {
@@ -64,12 +66,14 @@ class LocalBroker {
   };
   std::unique_ptr<env::Connection> connect_here(const Identity& client);
   Task<Route> route_to(std::int32_t node, const Identity& client);
-  Task<std::unique_ptr<env::Connection>> dial(const env::Address& address);
+  Task<std::unique_ptr<env::Connection>> dial(std::int32_t node, const env::Address& address);
+  Task<remote::Destinations> find_gone();
 
   const Loop& loop_;
   env::Network& peers_;
   broker::Broker* broker_ = nullptr;
   std::size_t next_shard_ = 0;
+  remote::GoneWatch gone_watch_;
 };
 
 }  // namespace kontiki::gateway
