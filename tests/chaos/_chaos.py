@@ -43,6 +43,7 @@ def main():
 class ChaosTest(ProcessTest):
     tmpfs_bytes = 0  # of the first broker's data; 0: it lies where the others' do
     verifier_options = ()
+    broker_options = ()
 
     def setUp(self):
         super().setUp()
@@ -52,7 +53,7 @@ class ChaosTest(ProcessTest):
         self.random = random.Random(SEED)
         self.network = Network(len(IDS))
         self.addCleanup(self.network.remove)
-        self.brokers = [Broker(self.folder, id, PORTS, host=self.network.host(id), run_in=self.network.run_in(id))
+        self.brokers = [Broker(self.folder, id, PORTS, self.broker_options, host=self.network.host(id), run_in=self.network.run_in(id))
                         for id in IDS]
         for broker in self.brokers:
             broker.seeds = ",".join(other.peer for other in self.brokers)

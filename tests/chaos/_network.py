@@ -99,6 +99,13 @@ class Network:
             self.aim(sender, receiver, self.hardware(receiver))
         self.cut_links.difference_update(links)
 
+    def shape(self, end, bucket, both_ways):
+        """Puts a token bucket with these words before what a broker sends, or also before what it gets. None: removes it."""
+        places = [(self.run_in(end), "eth0"), ([], f"cable{end}")]
+        for run_in, device in places if both_ways else places[:1]:
+            change = ["add", "dev", device, "root", "tbf", *bucket] if bucket else ["del", "dev", device, "root"]
+            subprocess.run([*run_in, "tc", "qdisc", *change], check=True)
+
     def plug(self, end, is_in):
         """The cable of a broker, pulled or not: unlike at a cut, its own side sees it."""
         ip("link", "set", f"cable{end}", "up" if is_in else "down")

@@ -91,6 +91,11 @@ bool Faults::strike(FaultKind kind) {
     case FaultKind::kBreak:
     case FaultKind::kSlowLink:
       return strike_network(kind);
+    case FaultKind::kBandwidth:
+    case FaultKind::kLargePackets:
+      return strike_card(kind);
+    case FaultKind::kLasting:
+      return false;  // the run brings it about before begin()
     case FaultKind::kSplit:
       return split();
     case FaultKind::kLostName:
@@ -103,6 +108,7 @@ bool Faults::strike(FaultKind kind) {
     case FaultKind::kDiskFull:
       return strike_disk(kind);
     case FaultKind::kClockJump:
+    case FaultKind::kClockStep:
     case FaultKind::kClockDrift:
       return strike_clock(kind);
     case FaultKind::kTransfer:
@@ -425,7 +431,8 @@ bool Faults::strike_clock(FaultKind kind) {
     note(fmt::format("fault: the clock of n{} drifts by {} ppm", i, ppm));
     return true;
   }
-  const auto to_ms = static_cast<std::int64_t>(prng_.below(2 * kWallJumpMaxMs)) - kWallJumpMaxMs;
+  const std::int64_t far_ms = kind == FaultKind::kClockStep ? 5'000 : kWallJumpMaxMs;
+  const auto to_ms = static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(2 * far_ms))) - far_ms;
   note(fmt::format("fault: the clock of n{} jumps to {} ms", i, to_ms));
   jump(i, to_ms - nodes_[i].wall_jumped_ms);
   return true;

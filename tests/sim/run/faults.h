@@ -77,6 +77,7 @@ class Faults {
   bool reassign();
   bool split();
   bool lose_name();
+  bool strike_card(FaultKind kind);
   bool stop(std::size_t node);
   std::int64_t stall_before_the_end(std::size_t node);
   void lose_power(std::size_t node);

@@ -47,6 +47,21 @@ bool Faults::strike_network(FaultKind kind) {
   return true;
 }
 
+bool Faults::strike_card(FaultKind kind) {
+  const std::string name = BrokerCluster::name(any_node());
+  CardOptions card;
+  if (kind == FaultKind::kBandwidth) {
+    card.bytes_per_second = prng_.chance(1, 2) ? 125'000 : 20'000;
+  } else {
+    card.loses_large_in = prng_.chance(2, 3);
+    card.loses_large_out = !card.loses_large_in || prng_.chance(1, 2);
+  }
+  note(fmt::format("fault: {} of {}", name_of(kind), name));
+  sim_.network().set_card(name, card);
+  after(span_us(20 * kSecond), [this, name] { sim_.network().set_card(name, {}); });
+  return true;
+}
+
 void Faults::flap(const std::string& a, const std::string& b, std::uint64_t times) {
   if (times == 0 || healed_) return sim_.network().heal(a, b);
   if (times % 2 == 0) {

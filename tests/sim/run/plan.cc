@@ -176,6 +176,19 @@ void draw_seeds(Plan& plan) {
     plan.every_us[static_cast<std::size_t>(FaultKind::kTwin)] = 8'000'000;
 }
 
+// The faults of brokers that are half alive have dice of their own.
+void draw_half_alive(Plan& plan) {
+  Prng prng(plan.seed ^ 0x68616c66ULL);
+  const auto draw = [&](FaultKind kind, std::uint64_t one_in) {
+    const auto every_us = one_of<std::int64_t>(prng, {8'000'000, 20'000'000});
+    if (prng.chance(1, one_in)) plan.every_us[static_cast<std::size_t>(kind)] = every_us;
+  };
+  draw(FaultKind::kBandwidth, 4);
+  draw(FaultKind::kLargePackets, 4);
+  draw(FaultKind::kClockStep, 8);
+  draw(FaultKind::kLasting, 3);
+}
+
 // The read cache has dice of its own, too.
 void draw_read_cache(Plan& plan) {
   Prng prng(plan.seed ^ 0x6361636865ULL);
@@ -217,6 +230,7 @@ Plan draw_plan(std::uint64_t seed) {
   draw_shares(plan);
   draw_queues(plan);
   draw_read_cache(plan);
+  draw_half_alive(plan);
   plan.settle();
   return plan;
 }

@@ -47,6 +47,10 @@ namespace kontiki::sim {
   F(kOtherFlags, "other-flags", true)      \
   F(kTwin, "twin", true)                   \
   F(kOldCopy, "old-copy", true)            \
+  F(kBandwidth, "bandwidth", true)         \
+  F(kLargePackets, "large-packets", true)  \
+  F(kClockStep, "clock-step", true)        \
+  F(kLasting, "lasting-fault", true)       \
   F(kDiskStaysFull, "disk-stays-full", true)
 
 enum class FaultKind : std::uint8_t {
@@ -123,7 +127,9 @@ struct Plan {
   void settle();
   // Brokers that vote on the metadata, once the cluster stands.
   std::size_t votes() const { return nodes < 3 ? seeds : std::max<std::size_t>(seeds, 3); }
-  bool are_clocks_right() const { return !has(FaultKind::kClockJump) && !has(FaultKind::kClockDrift); }
+  bool are_clocks_right() const {
+    return !has(FaultKind::kClockJump) && !has(FaultKind::kClockDrift) && !has(FaultKind::kClockStep);
+  }
   std::size_t share_clients() const { return share_groups * share_members; }
   std::size_t plain_topics() const { return topics.size() - (topics.back().compacted ? 1 : 0); }
 };

@@ -119,6 +119,7 @@ bool Run::run_for(std::int64_t duration_us) {
 
 bool Run::execute() {
   if (!set_up()) return false;
+  if (plan_.has(FaultKind::kLasting) && plan_.nodes >= 3 && !serve_through_a_lasting_fault()) return false;
   begin_clients();
   faults_.begin();
   if (!run_for(plan_.safety_us)) return false;

@@ -2,6 +2,7 @@
 // Plan; the same plan gives the same run, event for event.
 //
 //   set up      brokers start, the plan's topics are created
+//   promise     in some runs one broker or link is sick for a while, and the partitions must serve
 //   safety      clients work, faults strike, onlookers check
 //   heal        every fault ends, clients finish what they began: within kLivenessUs everything must work
 //   audit       every replica's log is read and compared with all that was seen and acknowledged
@@ -22,6 +23,7 @@
 #include "sim/cluster/broker_cluster.h"
 #include "sim/cluster/process_exit.h"
 #include "sim/run/faults.h"
+#include "sim/run/lasting_fault.h"
 #include "sim/run/observer.h"
 #include "sim/run/plan.h"
 #include "sim/run/trace.h"
@@ -103,6 +105,8 @@ class Run {
   // run_unique.cc
   bool set_up_unique_queue(const std::string& letters_topic);
   void begin_unique_senders(Prng& prng, SimNode& host);
+  // lasting_fault.cc
+  bool serve_through_a_lasting_fault();
   // run_full_disks.cc
   bool fill_disks_and_work_them_off();
   void leave_free(std::size_t node, std::uint64_t bytes);
@@ -143,6 +147,7 @@ class Run {
   BrokerCluster cluster_;
   Observer observer_;
   Faults faults_;
+  std::unique_ptr<LastingFault> lasting_;  // null in most runs
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<Admin>> admins_;
