@@ -7,6 +7,7 @@
 #include "light.h"
 #include "limits.h"
 #include "load.h"
+#include "planning.h"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -165,6 +166,10 @@ int main(int argc, char** argv) {
   }
   CLI::App* tls = app.add_subcommand("tls", "measure the CPU time that OpenSSL adds to a bare stream");
   tls->add_option("--seconds", limits.seconds, "with TLS, and as many without");
+  kontiki::bench::PlanningOptions plan;
+  CLI::App* planning = app.add_subcommand("planning", "measure one round of the planning of healing");
+  planning->add_option("--partitions", plan.partitions);
+  planning->add_flag("--balance", plan.balances, "for a new broker instead of a lost one");
   CLI::App* listing = app.add_subcommand("drivers", "list the queues that it can drive");
   CLI11_PARSE(app, argc, argv);
   // As the client commands do, for brokers that want TLS or a login.
@@ -178,6 +183,10 @@ int main(int argc, char** argv) {
   if (creating->parsed()) return load.create_topic();
   if (tls->parsed()) {
     fmt::print("{}\n", report(measure_tls_overhead(limits)));
+    return 0;
+  }
+  if (planning->parsed()) {
+    fmt::print("{}\n", measure_planning(plan));
     return 0;
   }
   if (listing->parsed()) {

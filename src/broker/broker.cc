@@ -227,6 +227,7 @@ void Broker::begin() {
     disk_watch_.begin();
     status_board_.on_round([this] { silences_.look(); });
     status_board_.on_round([this] { controller_->take_in(); });
+    status_board_.on_round([this] { healer_.look(); });
     status_board_.begin();
   });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });
@@ -318,6 +319,7 @@ void Broker::collect(std::move_only_function<void(Metrics)> done) {
   sum->metrics.partitions = cluster.partition_count();
   sum->metrics.feature_level = cluster.level();
   sum->metrics.feature_level_offered = options_.known_level;
+  sum->metrics.healing = healer_.metrics();
   for (const auto& holder : level_keeper_.holders()) sum->metrics.level_holders.push_back(holder.broker);
   sum->metrics.is_disk_full = disk_watch_.room() != multiraft::DiskRoom::kEnough;
   sum->metrics.disk_floor_bytes = disk_watch_.floors().little_bytes;

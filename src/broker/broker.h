@@ -13,6 +13,7 @@
 #include "broker/cluster/disk_watch.h"
 #include "broker/cluster/elections.h"
 #include "broker/cluster/folder_age.h"
+#include "broker/cluster/healer.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/link_watch.h"
 #include "broker/cluster/roll_call.h"
@@ -115,6 +116,7 @@ class Broker final : public ClusterNode {
   std::unique_ptr<Controller> controller_;
   RollCall roll_call_{*this};
   Silences silences_{*this};
+  Healer healer_{*this};
   Elections elections_{*this};
   ClockWatch clock_watch_{*this};
   FolderAge folder_age_{*this};

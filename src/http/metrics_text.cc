@@ -237,9 +237,28 @@ void show_level(Page& page, const broker::Metrics& metrics) {
     page.series({{"broker", std::to_string(holder.value)}}, 1);
 }
 
+void show_healing(Page& page, const broker::HealingMetrics& healing) {
+  page.gauge("kontiki_nodes_gone", "Registered brokers that are dead, and hold no replica and no vote.",
+             healing.gone_brokers);
+  page.gauge(
+      "kontiki_healing_pending_replicas",
+      "Replicas on brokers that have been silent for heal.after.ms. Only the metadata's leader counts them.",
+      healing.pending_replicas);
+  page.gauge("kontiki_healing_stuck_partitions",
+             "Partitions that healing cannot bring back to full strength now.", healing.stuck_partitions);
+  page.gauge("kontiki_automatic_moves", "Running moves of healing and balancing.", healing.running_moves);
+  page.family("kontiki_automatic_decisions_total",
+              "Moves that this broker has started or withdrawn as the metadata's leader.",
+              MetricType::Counter);
+  page.series({{"decision", "heal"}}, static_cast<double>(healing.healing_moves));
+  page.series({{"decision", "balance"}}, static_cast<double>(healing.balancing_moves));
+  page.series({{"decision", "withdraw"}}, static_cast<double>(healing.withdrawn));
+}
+
 void show_cluster(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_nodes", "Brokers that are registered in the cluster.", metrics.nodes_known);
   page.gauge("kontiki_nodes_alive", "Brokers that answer this one, itself included.", metrics.nodes_alive);
+  show_healing(page, metrics.healing);
   page.gauge("kontiki_topics", "Topics of the cluster.", metrics.topics);
   page.gauge("kontiki_partitions", "Partitions of the cluster.", metrics.partitions);
   page.gauge("kontiki_groups", "Raft groups that this broker is a member of.", metrics.groups);

@@ -20,8 +20,6 @@ inline constexpr std::string_view kGroupsTopic = "__consumer_offsets";
 inline constexpr std::string_view kTransactionsTopic = "__transaction_state";
 // Under which name tools are told of the metadata's own group; there is no such topic.
 inline constexpr std::string_view kMetadataTopic = "__cluster_metadata";
-// The consumer group whose only member holds the lock for restarts.
-inline constexpr const char* kRestartGroup = "kontiki-restart";
 inline bool is_internal_topic(std::string_view name) {
   return name == kGroupsTopic || name == kTransactionsTopic;
 }

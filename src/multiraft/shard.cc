@@ -317,6 +317,10 @@ void ShardParts::announce_filling(bool is_filling) {
   }
 }
 
+bool Shard::is_disk_full(NodeId broker) const {
+  return parts_->rooms.room_of(broker) != DiskRoom::kEnough;
+}
+
 void Shard::set_learner_bytes_per_second(std::size_t rate) {
   parts_->learners.set_rate(rate);
 }

@@ -36,6 +36,16 @@ AdminResult<metadata::Configs> plan_configs(const std::vector<kafka::CreateTopic
   return configs;
 }
 
+// For a new replica, the best first.
+enum class Fitness : std::uint8_t { kHasRoom, kFull, kDown, kDrained, kGone };
+
+Fitness fitness_of(const ClusterView& view, NodeId node) {
+  const bool is_drained = view.cluster.is_drained(node);
+  if (!view.is_alive(node)) return is_drained || view.cluster.is_gone(node) ? Fitness::kGone : Fitness::kDown;
+  if (is_drained) return Fitness::kDrained;
+  return view.is_disk_full(node) ? Fitness::kFull : Fitness::kHasRoom;
+}
+
 // One list of replicas that a client chose.
 AdminResult<metadata::Replicas> plan_replicas(const ClusterView& view, const std::vector<std::int32_t>& ids) {
   if (ids.empty())
@@ -110,12 +120,15 @@ AdminResult<void> TopicPlanner::reserve(std::size_t partitions) {
 
 // While all others are down, nothing can be made that needs them.
 std::size_t TopicPlanner::brokers_to_count_on() const {
-  return view_.alive.size() < 2 ? view_.alive.size() : view_.cluster.nodes().size();
+  if (view_.alive.size() < 2) return view_.alive.size();
+  return static_cast<std::size_t>(std::ranges::count_if(view_.cluster.nodes(), [&](const auto& one) {
+    return !view_.cluster.is_gone(one.first) && !view_.cluster.is_drained(one.first);
+  }));
 }
 
-// The nodes on which to place partitions of so many replicas. While a node is down, topics can be created all
-// the same, as long as a majority of every partition's replicas runs: then all nodes given are needed for
-// each.
+// The nodes on which to place partitions of so many replicas: those that run and have room. If they are too few,
+// others make up the number, as long as a majority of every partition's replicas runs. Even full disks take a
+// topic, since a dead letter or a commit may be what frees them.
 AdminResult<std::vector<metadata::NodeLoad>> TopicPlanner::usable_nodes(std::size_t replication_factor) {
   if (!counted_) {
     running_ = metadata::node_loads(view_.cluster, [&](NodeId node) { return view_.is_alive(node); });
@@ -129,14 +142,25 @@ AdminResult<std::vector<metadata::NodeLoad>> TopicPlanner::usable_nodes(std::siz
     });
     counted_ = true;
   }
-  if (running_.size() >= replication_factor) return running_;
-  const std::size_t missing = replication_factor - running_.size();
-  if (down_.size() < missing || running_.size() <= replication_factor / 2)
+  std::vector<metadata::NodeLoad> all = running_;
+  std::ranges::sort(all, {},
+                    [](const metadata::NodeLoad& load) { return std::pair(load.replicas, load.node); });
+  all.insert(all.end(), down_.begin(), down_.end());
+  std::multimap<Fitness, const metadata::NodeLoad*> known;
+  for (const metadata::NodeLoad& load : all) known.emplace(fitness_of(view_, load.node), &load);
+  std::vector<metadata::NodeLoad> nodes;
+  std::size_t down = 0;
+  for (const auto& [fitness, load] : known) {
+    const bool runs = view_.is_alive(load->node);
+    const bool is_among_best = runs && fitness == known.begin()->first;
+    if (!is_among_best && nodes.size() >= replication_factor) break;
+    if (runs || 2 * ++down < replication_factor) nodes.push_back(*load);
+  }
+  if (nodes.size() < replication_factor)
     return refused(ErrorCode::kInvalidReplicationFactor,
                    fmt::format("{} replicas need as many brokers: {} are registered, {} of them answer.",
                                replication_factor, running_.size() + down_.size(), running_.size()));
-  auto nodes = running_;
-  nodes.insert(nodes.end(), down_.begin(), down_.begin() + static_cast<std::ptrdiff_t>(missing));
+  std::ranges::sort(nodes, {}, &metadata::NodeLoad::node);
   return nodes;
 }
 
@@ -236,10 +260,12 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (!placement) return unexpected(placement.error());
   if (auto message = metadata::check_replica_configs(*configs, placement->front().size()))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
-  metadata::CreateTopic command{.name = wanted.name,
-                                .id = Uuid::random(prng_),
-                                .configs = std::move(*configs),
-                                .partitions = std::move(*placement)};
+  metadata::CreateTopic command{
+      .name = wanted.name,
+      .id = Uuid::random(prng_),
+      .configs = std::move(*configs),
+      .partitions = std::move(*placement),
+      .is_by_hand = !wanted.assignments.empty() && view_.cluster.level() >= metadata::kLevelOfHealing};
   if (const auto error = view_.cluster.check(command); error != metadata::Error::kNone)
     return unexpected(explain(error));
   return command;
@@ -276,7 +302,11 @@ AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
                                     static_cast<std::size_t>(wanted.count - existing), replication_factor)
                        : place(wanted.count - existing, replication_factor);
   if (!placement) return unexpected(placement.error());
-  metadata::CreatePartitions command{.id = topic->id, .existing = existing, .added = std::move(*placement)};
+  metadata::CreatePartitions command{
+      .id = topic->id,
+      .existing = existing,
+      .added = std::move(*placement),
+      .is_by_hand = wanted.assignments && view_.cluster.level() >= metadata::kLevelOfHealing};
   if (const auto error = view_.cluster.check(command); error != metadata::Error::kNone)
     return unexpected(explain(error));
   return command;

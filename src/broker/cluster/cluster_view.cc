@@ -90,8 +90,13 @@ kafka::MetadataResponse::Partition ClusterView::describe(std::int32_t number,
 }
 
 ClusterView view_of(const ShardContext& shard) {
-  return {shard.cluster(), shard.leaders(),       shard.alive(),
-          shard.self(),    shard.quorum().leader, shard.quorum().voters};
+  return {shard.cluster(),
+          shard.leaders(),
+          shard.alive(),
+          shard.self(),
+          shard.quorum().leader,
+          shard.quorum().voters,
+          [&shard](NodeId node) { return shard.is_disk_full(node); }};
 }
 
 }  // namespace kontiki::broker

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -27,6 +28,7 @@ struct ClusterView {
   NodeId self;
   NodeId metadata_leader = kNoNode;
   std::span<const NodeId> voters = {};  // on the metadata, whether they answer or not
+  std::function<bool(NodeId)> is_disk_full = [](NodeId) { return false; };
 
   bool is_alive(NodeId node) const;
   // Neither a majority of those that vote on the metadata answers nor one of all brokers: this one does not

@@ -64,6 +64,7 @@ class Controller final : public multiraft::StateMachine {
   // The broker that leads the group; kNoNode while unknown.
   NodeId leader() const;
   bool registered() const { return registered_; }
+  bool has_commands_under_way() const { return !waiting_.empty(); }
 
   // multiraft::StateMachine
   void apply(std::span<const Entry> entries) override;

@@ -4,9 +4,11 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/metadata_members.h"
+#include "broker/cluster/silences.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -41,14 +43,16 @@ void LevelKeeper::look() {
 
 void LevelKeeper::ask_all(bool may_raise) {
   ShardContext& shard = broker_.shard(0);
-  const auto& nodes = shard.cluster().nodes();
+  std::set<NodeId> nodes;
+  for (const auto& [id, node] : shard.cluster().nodes())
+    if (id == shard.self() || !broker_.silences().is_gone(id)) nodes.insert(id);
   std::erase_if(offers_, [&](const auto& offer) { return !nodes.contains(offer.first); });
   may_raise_ = may_raise;
   lowest_ = broker_.options().known_level;
   is_one_silent_ = false;
   open_ = nodes.size();
   // Also those that do not answer: they come back with whatever version they have.
-  for (const auto& [id, node] : nodes)
+  for (const NodeId id : nodes)
     ask_broker(shard, id, LevelCall{}, [this, asked = id](const CallResult<LevelCall>& level) {
       if (!level && level.error() == CallStatus::kNoAnswer) return answered(asked, std::nullopt);
       answered(asked, level.value_or(0));

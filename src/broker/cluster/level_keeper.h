@@ -1,6 +1,6 @@
 // LevelKeeper: asks the registered brokers which feature level they offer, for as long as the cluster is below this
 // program's highest. While this broker leads the metadata, it raises the cluster's level to the lowest answer
-// (metadata::RaiseLevel). Owned by the Broker, used on shard 0.
+// (metadata::RaiseLevel). A broker that is gone does not count. Owned by the Broker, used on shard 0.
 //
 // It also gives a new cluster its id, after the founders have registered and the level is raised. No broker
 // serves a client before the id, so the first answer has all brokers and all features.

@@ -48,7 +48,6 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kHasBegun = 29,
   kApplied = 30,
   kBarTopics = 31,
-  kRestartLock = 35,
   kStatus = 32,
   kReplicaSizes = 33,
   kProbe = 45,

@@ -9,15 +9,17 @@
 namespace kontiki::broker {
 namespace {
 
-struct ReplicaSize {
+struct SizesOfShard {
   std::size_t shard = 0;
-  LogId log_id;
-  std::int64_t bytes = -1;
+  std::vector<LogId> logs = {};
+  std::vector<std::int64_t> bytes = {};
 };
 
-void read_replica_size(ShardContext& at, ReplicaSize& size) {
-  if (const multiraft::Replica* replica = at.is_stopped() ? nullptr : at.raft().find(size.log_id))
-    size.bytes = static_cast<std::int64_t>(replica->size_bytes());
+void read_replica_sizes(ShardContext& at, SizesOfShard& sizes) {
+  for (const LogId log_id : sizes.logs) {
+    const multiraft::Replica* replica = at.is_stopped() ? nullptr : at.raft().find(log_id);
+    sizes.bytes.push_back(replica == nullptr ? -1 : static_cast<std::int64_t>(replica->size_bytes()));
+  }
 }
 
 void ask_further_sizes(ShardContext& home, NodeId broker, std::vector<LogId> logs,
@@ -38,15 +40,22 @@ void ask_further_sizes(ShardContext& home, NodeId broker, std::vector<LogId> log
 }  // namespace
 
 void serve(ShardContext& at, ReplicaSizesCall call, CallDone<ReplicaSizesCall> done) {
-  std::vector<ReplicaSize> wanted;
-  wanted.reserve(call.logs.size());
-  for (const LogId log_id : call.logs) wanted.push_back({at.shard_of(log_id), log_id});
-  gather<ReplicaSize>(at, std::move(wanted), read_replica_size,
-                      [done = std::move(done)](const std::vector<ReplicaSize>& found) mutable {
-                        ReplicaSizesCall::Answer sizes;
-                        for (const ReplicaSize& one : found) sizes.push_back(one.bytes);
-                        done(std::move(sizes));
-                      });
+  std::vector<SizesOfShard> wanted;
+  for (std::size_t shard = 0; shard < at.shard_count(); ++shard) wanted.push_back({shard});
+  for (const LogId log_id : call.logs) wanted[at.shard_of(log_id)].logs.push_back(log_id);
+  auto join = [&at, logs = std::move(call.logs),
+               done = std::move(done)](const std::vector<SizesOfShard>& found) mutable {
+    std::vector<std::size_t> next(found.size());
+    ReplicaSizesCall::Answer sizes;
+    for (const LogId log_id : logs) {
+      const std::size_t shard = at.shard_of(log_id);
+      sizes.push_back(found[shard].bytes[next[shard]++]);
+    }
+    // In a task of its own, or a broker that asks itself would go through all its pages at once.
+    at.executor().post(
+        [answer = std::move(done), all = std::move(sizes)]() mutable { answer(std::move(all)); });
+  };
+  gather<SizesOfShard>(at, std::move(wanted), read_replica_sizes, std::move(join));
 }
 
 void ask_replica_sizes(ShardContext& home, NodeId broker, std::vector<LogId> logs, ReplicaSizesDone done) {

@@ -73,6 +73,17 @@ struct TopicMetrics {
   void add(const TopicMetrics& other);
 };
 
+// All but the first are those of the metadata's leader.
+struct HealingMetrics {
+  std::uint64_t gone_brokers = 0;
+  std::uint64_t pending_replicas = 0;  // on lost brokers
+  std::uint64_t stuck_partitions = 0;
+  std::uint64_t running_moves = 0;
+  std::uint64_t healing_moves = 0;  // started; this and the next two are counters
+  std::uint64_t balancing_moves = 0;
+  std::uint64_t withdrawn = 0;
+};
+
 // The jobs of a queue in the partitions that this broker leads.
 struct QueueMetrics {
   std::int64_t ready = 0;
@@ -163,6 +174,7 @@ struct Metrics {
   std::uint64_t feature_level_offered = 0;  // by this broker
   std::vector<NodeId> level_holders;
   std::vector<FindingCount> findings;  // as `kontiki cluster health` has them; only for /metrics
+  HealingMetrics healing;
 
   // Of this broker's disk.
   bool is_disk_full = false;           // it takes no more messages

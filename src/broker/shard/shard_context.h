@@ -115,6 +115,7 @@ class ShardContext {
   const std::vector<NodeId>& alive() const { return alive_; }
   // Because of its links, this broker misses leaders that other brokers can name.
   bool knows_less() const { return knows_less_; }
+  bool is_disk_full(NodeId broker) const { return raft_.is_disk_full(broker); }
   struct Leader {
     NodeId node = kNoNode;
     Term term;

@@ -6,6 +6,7 @@
 #include "client/commands/reassignments.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "kafka/messages/describe_cluster.h"
 
 #include <fmt/format.h>
 
@@ -48,6 +49,32 @@ void print_text(Io& io, const ClusterInfo& cluster, const ClusterSummary& summar
     fmt::print(io.out, "  and {} more (--json lists them all)\n",
                summary.under_replicated.size() - kLinesMax);
   }
+}
+
+struct MarkedBrokers {
+  std::vector<std::int32_t> gone;
+  std::vector<std::int32_t> drained;
+};
+
+Outcome<MarkedBrokers> marked_brokers(Session& session) {
+  const kafka::DescribeClusterRequest request{.include_fenced_brokers = true, .include_feature_level = true};
+  const auto answer = session.run(session.client().ask_any(request), "list the registered brokers");
+  if (!answer) return unexpected(answer.error());
+  MarkedBrokers marked;
+  for (const auto& broker : answer->brokers) {
+    if (broker.is_gone) marked.gone.push_back(broker.broker_id);
+    if (broker.is_drained) marked.drained.push_back(broker.broker_id);
+  }
+  return marked;
+}
+
+void print_marked(Io& io, const MarkedBrokers& marked) {
+  if (!marked.gone.empty())
+    fmt::print(io.out, "brokers that are gone: {}; `kontiki cluster remove` forgets one\n",
+               join(marked.gone));
+  if (!marked.drained.empty())
+    fmt::print(io.out, "brokers that stay empty: {}; `kontiki cluster spread` ends that\n",
+               join(marked.drained));
 }
 
 // A new replica is filled until it is in step with the leader; then it votes, and the old ones go.
@@ -153,10 +180,16 @@ Outcome<void> show_cluster(Io& io, Session& session, const bool& as_json) {
   const ClusterSummary summary = summarize(*cluster);
   const auto listed = list_reassignments(session);
   const auto moves = listed ? std::optional(*listed) : std::nullopt;  // the user may lack the right
+  const MarkedBrokers marked =
+      marked_brokers(session).value_or(MarkedBrokers{});  // an old Kafka lacks the request
   if (as_json) {
-    print_json(io.out, to_json(*cluster, summary, moves));
+    json::value all = to_json(*cluster, summary, moves);
+    all.as_object()["gone_brokers"] = json::array(marked.gone.begin(), marked.gone.end());
+    all.as_object()["drained_brokers"] = json::array(marked.drained.begin(), marked.drained.end());
+    print_json(io.out, all);
   } else {
     print_text(io, *cluster, summary);
+    print_marked(io, marked);
     print_moves(io, *cluster, moves);
   }
   return {};

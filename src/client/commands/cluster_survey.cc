@@ -140,6 +140,27 @@ void add_own_findings(std::int32_t id, const kafka::DescribeClusterResponse& des
          "That broker's log says why."});
 }
 
+// Balancing would hold up a restart for as long as it finds moves. Its move swaps one replica once the new one is in
+// step, so the partition counts with its old replicas until then, and with the new ones afterwards.
+void add_move(const std::string& name, const kafka::ListPartitionReassignmentsResponse::Partition& move,
+              Survey& survey) {
+  const auto topic = std::ranges::lower_bound(survey.cluster.topics, name, {}, &TopicInfo::name);
+  const auto number = static_cast<std::size_t>(move.partition_index);
+  const bool is_known =
+      topic != survey.cluster.topics.end() && topic->name == name && number < topic->partitions.size();
+  if (!is_known || !move.is_automatic || move.adding_replicas.size() != 1 ||
+      move.removing_replicas.size() != 1) {
+    survey.moving.insert({name, move.partition_index});
+    return;
+  }
+  PartitionInfo& partition = topic->partitions[number];
+  const bool is_swapped = std::ranges::count(partition.in_sync, move.adding_replicas.front()) > 0;
+  const std::int32_t surplus = is_swapped ? move.removing_replicas.front() : move.adding_replicas.front();
+  partition.replicas = move.replicas;
+  std::erase(partition.replicas, surplus);
+  std::erase(partition.in_sync, surplus);
+}
+
 }  // namespace
 
 Outcome<Survey> survey_cluster(Session& session) {
@@ -158,8 +179,7 @@ Outcome<Survey> survey_cluster(Session& session) {
   const auto moves = session.run(session.client().call(survey.witness, listing), "list the reassignments");
   if (!moves) return unexpected(moves.error());
   for (const auto& topic : moves->topics)
-    for (const auto& partition : topic.partitions)
-      survey.moving.insert({topic.name, partition.partition_index});
+    for (const auto& move : topic.partitions) add_move(topic.name, move, survey);
   add_level(all.at(survey.witness), survey);
   for (const auto& [id, described] : all) {
     if (!survey.level) add_level(described, survey);  // during an upgrade only the new brokers name it

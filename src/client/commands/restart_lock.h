@@ -9,7 +9,6 @@
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
 #include "client/terminal/times.h"
-#include "metadata/names.h"
 
 #include <cstdint>
 #include <string>
@@ -18,7 +17,7 @@ namespace kontiki::client {
 
 class RestartLock {
  public:
-  static constexpr const char* kGroup = metadata::kRestartGroup;
+  static constexpr const char* kGroup = "kontiki-restart";
   enum class Attempt { kTaken, kBusy, kForbidden };
 
   RestartLock(Session& session, std::int32_t broker);

@@ -40,6 +40,10 @@ struct AlterPartitionReassignmentsRequest {
   std::int32_t timeout_ms = 60'000;
   std::vector<Topic> topics;
   bool allow_replication_factor_change = true;
+  // Kontiki's own, for `kontiki cluster spread`. Its moves pin no partition, and the brokers that it empties stay empty.
+  bool is_spread = false;
+  std::vector<std::int32_t> drained_brokers = {};
+  std::vector<std::int32_t> undrained_brokers = {};
 
   friend bool operator==(const AlterPartitionReassignmentsRequest&,
                          const AlterPartitionReassignmentsRequest&) = default;
@@ -48,6 +52,9 @@ struct AlterPartitionReassignmentsRequest {
     v("timeout_ms", timeout_ms);
     v("allow_replication_factor_change", allow_replication_factor_change, since(1));
     v("topics", topics);
+    v.tagged("is_spread", is_spread, 32000, since(0));
+    v.tagged("drained_brokers", drained_brokers, 32001, since(0));
+    v.tagged("undrained_brokers", undrained_brokers, 32002, since(0));
   }
 };
 

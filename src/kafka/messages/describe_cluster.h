@@ -42,6 +42,9 @@ struct DescribeClusterResponse {
     std::int32_t port = 0;
     std::optional<std::string> rack;
     bool is_fenced = false;
+    // Kontiki's own, with the feature level.
+    bool is_gone = false;
+    bool is_drained = false;
 
     friend bool operator==(const Broker&, const Broker&) = default;
     template <class V>
@@ -51,6 +54,8 @@ struct DescribeClusterResponse {
       v("port", port);
       v("rack", rack);
       v("is_fenced", is_fenced, since(2));
+      v.tagged("is_gone", is_gone, 32000, since(0));
+      v.tagged("is_drained", is_drained, 32001, since(0));
     }
   };
 

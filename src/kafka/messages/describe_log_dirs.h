@@ -26,11 +26,13 @@ struct DescribeLogDirsRequest {
   };
 
   std::optional<std::vector<Topic>> topics = std::vector<Topic>();  // null: all
+  bool include_floor = false;                                       // Kontiki's own
 
   friend bool operator==(const DescribeLogDirsRequest&, const DescribeLogDirsRequest&) = default;
   template <class V>
   void fields(V& v) {
     v("topics", topics);
+    v.tagged("include_floor", include_floor, 32000, since(2));
   }
 };
 
@@ -69,6 +71,7 @@ struct DescribeLogDirsResponse {
     std::vector<Topic> topics;
     std::int64_t total_bytes = -1;   // -1: not known
     std::int64_t usable_bytes = -1;  // -1: not known
+    std::int64_t floor_bytes = 0;    // Kontiki's own: the broker takes messages only while more are usable
 
     friend bool operator==(const Result&, const Result&) = default;
     template <class V>
@@ -78,6 +81,7 @@ struct DescribeLogDirsResponse {
       v("topics", topics);
       v("total_bytes", total_bytes, since(4));
       v("usable_bytes", usable_bytes, since(4));
+      v.tagged("floor_bytes", floor_bytes, 32000, since(4));
     }
   };
 

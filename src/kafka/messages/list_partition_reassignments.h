@@ -43,6 +43,7 @@ struct ListPartitionReassignmentsResponse {
     std::vector<std::int32_t> replicas;
     std::vector<std::int32_t> adding_replicas;
     std::vector<std::int32_t> removing_replicas;
+    bool is_automatic = false;  // Kontiki's own: healing or balancing has started it
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -51,6 +52,7 @@ struct ListPartitionReassignmentsResponse {
       v("replicas", replicas);
       v("adding_replicas", adding_replicas);
       v("removing_replicas", removing_replicas);
+      v.tagged("is_automatic", is_automatic, 32000, since(0));
     }
   };
 

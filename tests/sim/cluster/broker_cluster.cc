@@ -27,6 +27,20 @@ NodeId BrokerCluster::node_id(std::size_t i) {
   return NodeId(kIds[i]);
 }
 
+NodeId BrokerCluster::id(std::size_t i) const {
+  return NodeId(kIds[i] + 1000 * replacements_.at(i));
+}
+
+env::Address BrokerCluster::peer_of(std::size_t i) const {
+  return {name(i), static_cast<std::uint16_t>(9093 + 10 * replacements_.at(i))};
+}
+
+std::optional<std::size_t> BrokerCluster::node_of(NodeId broker) const {
+  for (std::size_t i = 0; i < size(); ++i)
+    if (id(i) == broker) return i;
+  return std::nullopt;
+}
+
 std::optional<std::size_t> BrokerCluster::number_of(NodeId id) {
   for (std::size_t i = 0; i < kNodesMax; ++i)
     if (kIds[i] == id.value) return i;
@@ -35,11 +49,16 @@ std::optional<std::size_t> BrokerCluster::number_of(NodeId id) {
 
 broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   broker::BrokerOptions options;
-  options.node_id = node_id(i);
+  options.node_id = id(i);
   options.data_dir = "/data";
   options.kafka = {name(i), 9092};
-  options.peer = {name(i), 9093};
+  options.peer = peer_of(i);
   for (std::size_t seed = 0; seed < seeds(); ++seed) options.seeds.push_back({name(seed), 9093});
+  if (replacements_.at(i) > 0) {  // it joins through the brokers that are there
+    options.seeds.clear();
+    for (std::size_t other = 0; other < size(); ++other)
+      if (other != i) options.seeds.push_back(peer_of(other));
+  }
   options.seed = options_.seed * 1000 + starts_;
   if (options_.racks != 0) options.rack = rack(i % options_.racks);
   options.limits = options_.limits;
@@ -55,6 +74,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.node = options_.node;
   options.node.may_found = !is_founded_;
   options.coordinators = 3;
+  options.coordinator_replication = options.default_replication_factor = options_.replication;
   options.state_log_bytes = 16u << 10;
   options.groups.session_timeout_min_ms = 1'000;
   options.groups.initial_rebalance_delay_ms = 500;
@@ -92,6 +112,12 @@ Result<void, broker::Problem> BrokerCluster::try_start(std::size_t i) {
 void BrokerCluster::crash(std::size_t i) {
   node(i).crash();
   brokers_[i].reset();
+}
+
+void BrokerCluster::replace(std::size_t i) {
+  crash(i);
+  node(i).disk().wipe();
+  ++replacements_.at(i);
 }
 
 void BrokerCluster::power_off(std::size_t i) {

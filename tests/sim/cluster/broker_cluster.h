@@ -42,6 +42,7 @@ class BrokerCluster {
     std::size_t old_brokers = 0;       // the first so many answer as an older release until they start again
     std::uint32_t old_level = 0;       // that they offer
     multiraft::NodeOptions node = {};  // sizes and timing
+    std::int32_t replication = 0;      // of the topics that brokers create; 0: their default
   };
   struct Flags {
     std::vector<env::Address> seeds;
@@ -60,7 +61,9 @@ class BrokerCluster {
 
   std::size_t size() const { return options_.nodes; }
   std::size_t seeds() const { return options_.seeds == 0 ? size() : options_.seeds; }
-  static NodeId node_id(std::size_t i);  // none is i itself
+  static NodeId node_id(std::size_t i);  // of the first broker on the node; none is i itself
+  NodeId id(std::size_t i) const;        // of the present one: see replace()
+  std::optional<std::size_t> node_of(NodeId broker) const;  // none for a broker that has been replaced
   static std::string name(std::size_t i) { return "n" + std::to_string(i); }
   static std::string rack(std::size_t number) { return "rack" + std::to_string(number); }
   static std::optional<std::size_t> number_of(NodeId id);
@@ -74,7 +77,9 @@ class BrokerCluster {
 
   // The node is switched on if need be. An error, a ProcessExit included, leaves it down.
   Result<void, broker::Problem> try_start(std::size_t i);
-  void crash(std::size_t i);                 // kill -9
+  void crash(std::size_t i);  // kill -9
+  // The broker dies for good. The next start is that of a broker with another id and peer port, on an empty disk.
+  void replace(std::size_t i);
   void power_off(std::size_t i);             // what was not synced may be lost
   void stop(std::size_t i, env::Task done);  // cleanly; crash() it when done
 
@@ -100,11 +105,14 @@ class BrokerCluster {
   const metadata::Cluster* metadata();
 
  private:
+  env::Address peer_of(std::size_t i) const;
+
   const Options options_;
   Simulation& sim_;
   std::vector<SimNode*> nodes_;
   std::vector<std::unique_ptr<broker::Broker>> brokers_;  // null while not running
   std::vector<std::uint64_t> lives_;
+  std::vector<std::int32_t> replacements_ = std::vector<std::int32_t>(options_.nodes);
   std::uint64_t starts_ = 0;
   bool accept_old_copies_ = false;
   bool is_founded_ = false;

@@ -118,6 +118,8 @@ bool Faults::strike(FaultKind kind) {
     case FaultKind::kDamage:
     case FaultKind::kReplaceDisk:
       return strike_data(kind);
+    case FaultKind::kDeath:
+      return strike_death();
     case FaultKind::kClockAtStart:
       return strike_start();
     case FaultKind::kOtherFlags:
@@ -279,7 +281,7 @@ bool Faults::reassign() {
   if (replicas >= 3 && cluster_.size() >= 5) replicas = prng_.below(2) == 0 ? 3 : 5;
   metadata::Replicas target;
   while (target.size() < replicas) {
-    const NodeId node = BrokerCluster::node_id(any_node());
+    const NodeId node = cluster_.id(any_node());
     if (std::find(target.begin(), target.end(), node) == target.end()) target.push_back(node);
   }
   note(fmt::format("fault: {}-{} shall be on {}", topic->name, partition, [&] {

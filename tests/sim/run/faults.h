@@ -62,6 +62,11 @@ class Faults {
   bool strike_network(FaultKind kind);
   bool strike_disk(FaultKind kind);
   bool strike_clock(FaultKind kind);
+  // faults_death.cc
+  bool strike_death();
+  bool kill_for_good(std::size_t node);
+  void stalk_target();
+
   bool strike_start();
   bool strike_data(FaultKind kind);
   // faults_seeds.cc
@@ -101,6 +106,7 @@ class Faults {
   std::vector<std::string> hosts_;  // of brokers and clients
   std::array<std::uint64_t, kFaultKinds> counts_{};
   std::uint64_t exits_ = 0;
+  std::uint64_t deaths_ = 0;
   // The one node whose data is damaged or lost, as often as it may be: a minority of every group's replicas.
   const std::size_t victim_;
   DiskCopy copy_;  // of the victim's disk

@@ -58,7 +58,7 @@ std::vector<Observer::Partition> Observer::groups() {
                       .name = fmt::format("{}-{}", name, p),
                       .replicas = {}};
       for (const NodeId id : topic.partitions[p].replicas)
-        if (const auto i = BrokerCluster::number_of(id)) group.replicas.push_back(*i);
+        if (const auto i = cluster_.node_of(id)) group.replicas.push_back(*i);
       all.push_back(std::move(group));
     }
   return all;
@@ -87,7 +87,7 @@ void Observer::sample_metadata() {
 std::uint64_t Observer::membership(std::size_t i, LogId log_id) const {
   broker::Broker& broker = cluster_.broker(i);
   const auto ref = broker.shard(broker.node().shard_of(log_id)).cluster().partition(log_id);
-  const metadata::Membership* membership = ref ? ref->info().membership(BrokerCluster::node_id(i)) : nullptr;
+  const metadata::Membership* membership = ref ? ref->info().membership(cluster_.id(i)) : nullptr;
   return membership == nullptr ? 0 : membership->since;
 }
 

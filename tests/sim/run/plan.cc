@@ -195,6 +195,20 @@ void draw_read_cache(Plan& plan) {
   plan.node.storage.read_cache_bytes = one_of<std::size_t>(prng, {0, 0, 64U << 10, 4U << 20});
 }
 
+bool loses_data(const Plan& plan) {
+  return plan.has(FaultKind::kDamage) || plan.has(FaultKind::kReplaceDisk) || plan.has(FaultKind::kOldCopy);
+}
+
+// Healing has dice of its own. It is drawn after all faults that take data.
+void draw_healing(Plan& plan) {
+  Prng prng(plan.seed ^ 0x6865616cULL);
+  if (plan.nodes < 3 || prng.chance(1, 4)) return;
+  plan.heal_after_ms = one_of<std::int64_t>(prng, {1'000, 2'000, 5'000});
+  if (!loses_data(plan) && prng.chance(3, 4))
+    plan.every_us[static_cast<std::size_t>(FaultKind::kDeath)] =
+        one_of<std::int64_t>(prng, {4'000'000, 10'000'000});
+}
+
 }  // namespace
 
 const char* name_of(FaultKind kind) {
@@ -231,6 +245,7 @@ Plan draw_plan(std::uint64_t seed) {
   draw_queues(plan);
   draw_read_cache(plan);
   draw_half_alive(plan);
+  draw_healing(plan);
   plan.settle();
   return plan;
 }
@@ -262,7 +277,10 @@ void Plan::settle() {
   if (has(FaultKind::kClockAtStart))
     for (TopicPlan& topic : topics)
       if (!topic.forgets()) topic.retention_ms = kLongRetentionMs;
-  if (!has(FaultKind::kDamage) && !has(FaultKind::kReplaceDisk) && !has(FaultKind::kOldCopy)) return;
+  // A death beside the loss of another node's data could take a majority.
+  if (loses_data(*this)) every_us[static_cast<std::size_t>(FaultKind::kDeath)] = 0;
+  if (has(FaultKind::kDeath) && heal_after_ms == 0) heal_after_ms = 2'000;
+  if (!loses_data(*this) && !has(FaultKind::kDeath)) return;
   nodes = std::max<std::size_t>(nodes, 3);
   replication_min = 3;
   for (TopicPlan& topic : topics) topic.replication = std::max(topic.replication, replication_min);
@@ -278,6 +296,7 @@ std::string Plan::text() const {
       "faults:",
       nodes, seeds, shards, topics.size(), partitions, producers + keyed_producers, consumers, admins,
       deleters, groups, members, transactors, share_groups, share_members, old_brokers);
+  if (heal_after_ms != 0) out = fmt::format("healing after {} s, {}", heal_after_ms / 1000, out);
   if (racks != 0) out = fmt::format("{} racks, {}", racks, out);
   for (std::size_t kind = 0; kind < kFaultKinds; ++kind)
     if (every_us[kind] > 0) out += fmt::format(" {}/{}s", kTable[kind].name, every_us[kind] / 1'000'000);

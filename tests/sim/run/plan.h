@@ -46,6 +46,7 @@ namespace kontiki::sim {
   F(kClockAtStart, "clock-at-start", true) \
   F(kOtherFlags, "other-flags", true)      \
   F(kTwin, "twin", true)                   \
+  F(kDeath, "death", true)                 \
   F(kOldCopy, "old-copy", true)            \
   F(kBandwidth, "bandwidth", true)         \
   F(kLargePackets, "large-packets", true)  \
@@ -112,6 +113,7 @@ struct Plan {
   std::size_t old_brokers = 0;     // that begin as an older release, and get the new one before the faults
   std::int64_t pause_us = 50'000;  // of producers
   std::int64_t safety_us = 60'000'000;
+  std::int64_t heal_after_ms = 0;  // while the faults strike; 0: the default, which no run reaches
   // Mean time between two faults of a kind; 0: the kind is off.
   std::array<std::int64_t, kFaultKinds> every_us{};
   std::size_t replication_min = 1;  // also of topics that admins create

@@ -63,7 +63,8 @@ Run::Run(Plan plan, bool print_trace)
                       .seed = plan_.seed,
                       .limits = limits_of(plan_),
                       .old_brokers = plan_.old_brokers,
-                      .node = plan_.node}),
+                      .node = plan_.node,
+                      .replication = plan_.has(FaultKind::kDeath) ? 3 : 0}),
       observer_(sim_, cluster_, watch_),
       faults_(sim_, cluster_, plan_, watch_, client_hosts(plan_)) {
   for (const std::string& host : client_hosts(plan_)) client_nodes_.push_back(&sim_.add_node(host));
@@ -97,6 +98,7 @@ void Run::observe() {
     observer_.find_queues();
   }
   if (samples_ % kLogsEvery == 0) observer_.sample_logs();
+  if (samples_ % 2 == 0) check_replication();
   if (samples_ % kCoresEvery == 0) observer_.sample_cores();
 }
 
@@ -121,11 +123,12 @@ bool Run::execute() {
   if (!set_up()) return false;
   if (plan_.has(FaultKind::kLasting) && plan_.nodes >= 3 && !serve_through_a_lasting_fault()) return false;
   begin_clients();
+  if (!set_heal_after(plan_.heal_after_ms)) return false;
   faults_.begin();
   if (!run_for(plan_.safety_us)) return false;
   faults_.heal();
   if (plan_.has(FaultKind::kOldCopy) && !put_old_copy_back()) return false;
-  if (!settle() || !audit()) return false;
+  if (!settle() || !come_to_rest() || !audit()) return false;
   if (plan_.has(FaultKind::kDiskStaysFull) && !fill_disks_and_work_them_off()) return false;
   return fall_and_rise();
 }
@@ -191,7 +194,7 @@ bool Run::create_topic(metadata::CreateTopic create, std::int32_t partitions, st
   for (std::int32_t p = 0; p < partitions; ++p) {
     auto& replicas = create.partitions.emplace_back();
     for (std::size_t r = 0; r < replication; ++r)
-      replicas.push_back(BrokerCluster::node_id((static_cast<std::size_t>(p) + r) % plan_.nodes));
+      replicas.push_back(cluster_.id((static_cast<std::size_t>(p) + r) % plan_.nodes));
   }
   return submit(create, create.name);
 }

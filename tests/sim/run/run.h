@@ -107,6 +107,11 @@ class Run {
   void begin_unique_senders(Prng& prng, SimNode& host);
   // lasting_fault.cc
   bool serve_through_a_lasting_fault();
+  // run_healing.cc
+  bool set_heal_after(std::int64_t ms);
+  void check_replication();
+  std::string what_is_not_healed();
+  bool come_to_rest();
   // run_full_disks.cc
   bool fill_disks_and_work_them_off();
   void leave_free(std::size_t node, std::uint64_t bytes);

@@ -1,7 +1,7 @@
-#include "metadata/spread.h"
-
 #include "base/limits.h"
 #include "base/prng.h"
+#include "base/result.h"
+#include "metadata/planner.h"
 
 #include <gmock/gmock.h>
 
@@ -11,6 +11,24 @@
 
 namespace kontiki::metadata {
 namespace {
+
+using TopicReplicas = std::vector<Replicas>;  // by partition
+
+Result<std::vector<TopicReplicas>, Obstacle> spread(const std::vector<Shelf>& nodes,
+                                                    std::vector<TopicReplicas> topics) {
+  Planner planner(nodes, Goal::kSpread);
+  std::vector<Replicas*> added;
+  for (TopicReplicas& partitions : topics)
+    for (Replicas& replicas : partitions) {
+      planner.add(replicas, {.begins_topic = &replicas == partitions.data()});
+      added.push_back(&replicas);
+    }
+  while (!planner.step()) {
+  }
+  if (!planner.skipped().empty()) return unexpected(planner.skipped().front().obstacle);
+  for (const Planner::Move& move : planner.moves()) *added[move.partition] = move.after;
+  return topics;
+}
 
 std::vector<Shelf> nodes_of(std::initializer_list<int> ids, int racks = 0) {
   std::vector<Shelf> nodes;
@@ -27,7 +45,7 @@ TopicReplicas rotated(const std::vector<Shelf>& nodes, std::size_t partitions, s
 }
 
 // Of one topic.
-Result<TopicReplicas, Error> spread_one(const std::vector<Shelf>& nodes, const TopicReplicas& partitions) {
+Result<TopicReplicas, Obstacle> spread_one(const std::vector<Shelf>& nodes, const TopicReplicas& partitions) {
   auto topics = spread(nodes, {partitions});
   if (!topics) return unexpected(topics.error());
   return std::move(topics->front());
@@ -114,8 +132,7 @@ TEST(Spread, RacksAreKeptApart) {
 }
 
 TEST(Spread, WhatHasNoRoomIsRefused) {
-  EXPECT_EQ(spread_one(nodes_of({1, 2}), rotated(nodes_of({1, 2, 3}), 1, 3)).error(),
-            Error::kInvalidReplicationFactor);
+  EXPECT_EQ(spread_one(nodes_of({1, 2}), rotated(nodes_of({1, 2, 3}), 1, 3)).error(), Obstacle::kNoBroker);
   EXPECT_TRUE(spread(nodes_of({1}), {})->empty());
 }
 

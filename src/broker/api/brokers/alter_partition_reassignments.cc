@@ -5,6 +5,7 @@
 #include "kafka/messages/alter_partition_reassignments.h"
 
 #include "base/limits.h"
+#include "base/log.h"
 #include "broker/admin/admin_error.h"
 #include "broker/admin/admin_timeout.h"
 #include "broker/api/handlers.h"
@@ -75,6 +76,28 @@ void reassign(const PendingReassignments& run, std::size_t topic, std::size_t pa
   });
 }
 
+void mark_drained(const PendingReassignments& run, const std::vector<std::int32_t>& brokers, bool is_drained,
+                  std::int64_t timeout_us) {
+  for (const std::int32_t id : std::set(brokers.begin(), brokers.end())) {
+    if (run->shard.cluster().node(NodeId(id)) == nullptr) {
+      run->response.error_code = ErrorCode::kBrokerIdNotRegistered;
+      run->response.error_message = fmt::format("There is no broker {}.", id);
+      continue;
+    }
+    if (run->shard.cluster().is_drained(NodeId(id)) == is_drained) continue;
+    run->add_part();
+    const metadata::MarkBroker command{NodeId(id), metadata::MarkBroker::Mark::kDrained, is_drained};
+    run->shard.submit(command, timeout_us, [run, id, is_drained](const SubmitResult& result) {
+      if (const AdminError error = explain(result); error.code != ErrorCode::kNone)
+        fail(run->response, error);
+      else
+        log(LogLevel::kInfo, "Broker {} {}.", id,
+            is_drained ? "is drained: it gets no more replicas" : "gets replicas again");
+      run->part_done();
+    });
+  }
+}
+
 }  // namespace
 
 void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsRequest request,
@@ -109,6 +132,12 @@ void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsReq
         planned.push_back(
             {run->response.responses.size() - 1, answered.partitions.size() - 1, std::move(*command)});
     }
+  }
+  // Below this level nothing moves by itself, so there is nothing to keep from a broker or a partition.
+  if (request.is_spread && shard.cluster().level() >= metadata::kLevelOfHealing) {
+    mark_drained(run, request.drained_brokers, true, timeout_us);
+    mark_drained(run, request.undrained_brokers, false, timeout_us);
+    for (Planned& one : planned) one.command.is_by_hand = false;
   }
   for (Planned& one : planned) reassign(run, one.topic, one.partition, std::move(one.command), timeout_us);
   run->part_done();

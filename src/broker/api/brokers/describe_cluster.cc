@@ -102,6 +102,10 @@ void handle(const RequestContext& context, kafka::DescribeClusterRequest request
     if (!is_fenced || request.include_fenced_brokers)
       show_node(node, respond.listener(), is_fenced, response);
   }
+  for (auto& broker : response.brokers) {
+    broker.is_gone = request.include_feature_level && view.cluster.is_gone(NodeId(broker.broker_id));
+    broker.is_drained = request.include_feature_level && view.cluster.is_drained(NodeId(broker.broker_id));
+  }
   if (request.include_cluster_authorized_operations)
     response.cluster_authorized_operations = kClusterOperations;
   if (const auto& report = context.shard.options().access.report_keys;

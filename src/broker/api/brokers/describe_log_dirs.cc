@@ -6,11 +6,13 @@
 #include "base/log.h"
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/cluster/disk_watch.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/shard_context.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -60,7 +62,8 @@ std::vector<DescribeLogDirsLookup> lookups_of(const ShardContext& shard,
 }
 
 kafka::DescribeLogDirsResponse::Result folder_of(ShardContext& shard,
-                                                 const std::vector<DescribeLogDirsLookup>& found) {
+                                                 const std::vector<DescribeLogDirsLookup>& found,
+                                                 bool includes_floor) {
   kafka::DescribeLogDirsResponse::Result folder;
   folder.log_dir = shard.options().data_dir;
   for (const DescribeLogDirsLookup& replica : found) {
@@ -73,6 +76,11 @@ kafka::DescribeLogDirsResponse::Result folder_of(ShardContext& shard,
   if (const auto space = shard.broker().disk().space(folder.log_dir)) {
     folder.total_bytes = static_cast<std::int64_t>(space->total_bytes);
     folder.usable_bytes = static_cast<std::int64_t>(space->usable_bytes);
+    const std::uint64_t floor_bytes =
+        DiskFloors::of(space->total_bytes, shard.shard_count(), shard.options().node).little_bytes;
+    if (includes_floor)
+      folder.floor_bytes = static_cast<std::int64_t>(
+          std::max(floor_bytes, shard.is_disk_full(shard.self()) ? space->usable_bytes : 0));
   } else {
     log(LogLevel::kWarning, "Cannot read the free space of {}: {}.", folder.log_dir,
         env::to_string(space.error()));
@@ -87,9 +95,10 @@ void handle(const RequestContext& context, kafka::DescribeLogDirsRequest request
   ShardContext& shard = context.shard;
   gather<DescribeLogDirsLookup>(
       shard, lookups_of(shard, request), &look_up,
-      [&shard, respond = std::move(respond)](const std::vector<DescribeLogDirsLookup>& found) mutable {
+      [&shard, includes_floor = request.include_floor,
+       respond = std::move(respond)](const std::vector<DescribeLogDirsLookup>& found) mutable {
         kafka::DescribeLogDirsResponse response;
-        response.results.push_back(folder_of(shard, found));
+        response.results.push_back(folder_of(shard, found, includes_floor));
         respond(response);
       });
 }

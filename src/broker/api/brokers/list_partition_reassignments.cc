@@ -42,8 +42,9 @@ void handle(const RequestContext& context, kafka::ListPartitionReassignmentsRequ
     const auto ref = cluster.partition(log_id);
     if (!ref || !is_asked(*ref)) continue;
     const metadata::PartitionInfo& info = ref->info();
-    found[ref->topic->name][ref->partition] = {ref->partition, ids_of(info.replicas), ids_of(info.adding()),
-                                               ids_of(info.removing())};
+    found[ref->topic->name][ref->partition] = {
+        ref->partition, ids_of(info.replicas), ids_of(info.adding()), ids_of(info.removing()),
+        info.reassignment && info.reassignment->mover != metadata::Mover::kOperator};
   }
   kafka::ListPartitionReassignmentsResponse response;
   response.error_message.reset();
