@@ -143,8 +143,10 @@ bool Faults::strike_node(FaultKind kind) {
   if (kind == FaultKind::kIsolate) return isolate(i);
   if (kind == FaultKind::kPause) {
     nodes_[i].state = State::kPaused;
-    cluster_.node(i).pause();
-    after(span_us(12 * kSecond), [this, i] {
+    SimNode& node = cluster_.node(i);
+    const bool is_of_shard = prng_.chance(1, 3);  // as on a disk that hangs
+    is_of_shard ? node.executor(prng_.below(node.shards())).pause() : node.pause();
+    after(span_us((is_of_shard ? 16 : 12) * kSecond), [this, i] {
       if (nodes_[i].state != State::kPaused) return;
       cluster_.node(i).resume();
       nodes_[i].state = State::kWell;
