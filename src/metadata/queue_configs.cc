@@ -49,8 +49,8 @@ std::span<const TopicConfig> settings_of_queues() {
        .type = ConfigType::kBoolean,
        .default_value = "false",
        .documentation =
-           "Whether retention stops at the first record that a share group has not finished, "
-           "and at the first open dead letter. The default of a dead-letter topic is true. It takes nothing while the topic has no group."},
+           "Whether retention keeps the records that a share group has not finished, "
+           "and open dead letters. The default of a dead-letter topic is true. It takes nothing while the topic has no group."},
   };
   return kSettings;
 }

@@ -31,7 +31,8 @@ class LogUpkeep {
   void save_anew(Replica& replica, const storage::Error& error);
   // See Replica::would_free_more().
   bool would_free_more(const Replica& replica, Offset keep_from, Offset finished_below) const;
-  // See Replica::awaits_cleaning().
+  // See Replica::held_only_below() and awaits_cleaning().
+  Offset held_only_below(const Replica& replica) const;
   bool awaits_cleaning(const Replica& replica) const;
   // Tells the core and the state machine where the store's log begins now.
   void start_moved(Replica& replica);

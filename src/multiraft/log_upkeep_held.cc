@@ -79,6 +79,12 @@ void LogUpkeep::start_moved(Replica& replica) {
   if (is_cut) shard_.rooms.log_start_moved(replica);
 }
 
+Offset LogUpkeep::held_only_below(const Replica& replica) const {
+  const auto rule = hold_rule(replica);
+  return rule && shard_.store->has_held(replica.id()) ? shard_.store->expired_below(replica.id(), *rule)
+                                                      : Offset(0);
+}
+
 bool LogUpkeep::awaits_cleaning(const Replica& replica) const {
   if (shard_.rooms.room_of(replica.core().self()) < DiskRoom::kReserve) return false;
   const auto rule = hold_rule(replica);

@@ -200,6 +200,10 @@ bool Replica::is_short_of_room() const {
   return shard_.rooms.is_any_short(*this);
 }
 
+Offset Replica::held_only_below() const {
+  return shard_.upkeep.held_only_below(*this);
+}
+
 bool Replica::awaits_cleaning() const {
   return shard_.upkeep.awaits_cleaning(*this);
 }

@@ -87,6 +87,8 @@ class Replica {
   // Whether retention or compaction would take more if the state machine needed only the records from `keep_from`
   // on, and had finished those below `finished_below`.
   bool would_free_more(Offset keep_from, Offset finished_below) const;
+  // The records below leave the disk once the machine does not need them. 0 if the log has no held segments.
+  Offset held_only_below() const;
   // The disk is down to its reserve, and this log's commands are about to be freed. Commands that can wait should,
   // until the machine is told that the log's start has moved.
   bool awaits_cleaning() const;

@@ -289,11 +289,7 @@ void Compactor::put_in_place() {
   if (segment != log->segments.end()) {  // else retention has taken it
     segments_.replace(*log, *segment, run.copy->segment, run.copy->indexer);
     run.has_cleaned |= !run.copy->was_clean && segment->is_clean();
-    // The log's start may have moved, and not be durable yet.
-    hooks_.when_durable([this, id = log->id, epoch = log->epoch, left = log->kept_ranges()] {
-      const auto it = logs_.find(id);
-      if (it != logs_.end() && it->second->epoch == epoch) kept_.release(id, left, false);
-    });
+    hooks_.release_kept(*log);
   }
   run.copy.reset();
   step();

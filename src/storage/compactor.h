@@ -11,7 +11,6 @@
 #include "env/clock.h"
 #include "env/disk.h"
 #include "env/executor.h"
-#include "storage/kept_files.h"
 #include "storage/log.h"
 #include "storage/segments.h"
 #include "storage/store_types.h"
@@ -30,16 +29,16 @@ class Compactor {
     std::function<void(const Piece&, env::Task)> load;
     std::function<void(env::Task)> when_durable;   // runs the task when all that is staged by now is
     std::function<std::uint64_t()> written_bytes;  // to the write-ahead log since the start
+    std::function<void(const Log&)> release_kept;  // the payloads that its segments point to no more
   };
   Compactor(env::Disk& disk, env::Executor& executor, env::Clock& clock, const Options& options,
-            LogTable& logs, Segments& segments, KeptFiles& kept, Hooks hooks)
+            LogTable& logs, Segments& segments, Hooks hooks)
       : disk_(disk),
         executor_(executor),
         clock_(clock),
         options_(options),
         logs_(logs),
         segments_(segments),
-        kept_(kept),
         hooks_(std::move(hooks)) {}
 
   CompactionShare share(const Log& log, const CompactionReach& reach) const;
@@ -110,7 +109,6 @@ class Compactor {
   const Options& options_;
   LogTable& logs_;
   Segments& segments_;
-  KeptFiles& kept_;
   Hooks hooks_;
   std::shared_ptr<Run> run_;
   std::uint64_t burst_bytes_ = 0;    // read and written since the last pause

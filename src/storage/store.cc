@@ -35,9 +35,19 @@ Compactor::Hooks StoreParts::compactor_hooks() {
     after_flush(std::move(task));
     flush_soon();
   };
+  const auto release_kept = [this, when_durable](const Log& log) {
+    env::Task release = [this, id = log.id, epoch = log.epoch, left = log.kept_ranges()] {
+      const auto it = logs.find(id);
+      if (it != logs.end() && it->second->epoch == epoch) kept.release(id, left, false);
+    };
+    // The log's start may have moved, and not be durable yet.
+    if (io || wal.has_staged()) return when_durable(std::move(release));
+    release();
+  };
   return {.load = [this](const Piece& piece, env::Task done) { load(piece, std::move(done)); },
           .when_durable = when_durable,
-          .written_bytes = [this] { return wal.synced_bytes(); }};
+          .written_bytes = [this] { return wal.synced_bytes(); },
+          .release_kept = release_kept};
 }
 
 Log& StoreParts::find(LogId log_id) const {

@@ -180,6 +180,8 @@ class Store {
   // everything else, and `done` runs at the end of that step. True if a step has to wait for another one.
   bool clean_held(LogId log_id, const HoldRule& rule, HeldDone done);
   bool is_cleaning_held() const;
+  Offset expired_below(LogId log_id,
+                       const HoldRule& rule) const;  // records below stay only while they are needed
   // On a nearly full disk, holdable() soon moves the start past these commands.
   bool has_many_spent_commands(LogId log_id, std::uint64_t state_bytes) const;
   // The committed entries from `first` on that this replica has, held or not; as read() otherwise.

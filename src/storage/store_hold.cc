@@ -81,7 +81,7 @@ Index Store::holdable(LogId log_id, const HoldRule& rule) {
   const Index up_to = is_full ? rule.applied : std::min(rule.applied, std::max(rule.replicated, log.rested));
   const Index complete = last_complete(log, up_to);
   if (complete == log.start.index) return complete;
-  const Offset expired = parts_->expired_below(log, without_needs(rule, is_full), rule.wall_ms);
+  const Offset expired = expired_below(log_id, rule);
   Index end = log.start.index;
   std::uint64_t unneeded_bytes = 0, doubtful_bytes = 0, command_bytes = 0;
   for (const Segment& segment : log.segments) {
@@ -154,7 +154,7 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
   if (log.damage || log.cleaning || log.held->segments.empty()) return false;
   const bool is_full = parts_->is_nearly_full;
   HeldOutlook outlook{.needed = {},
-                      .expired_below = parts_->expired_below(log, without_needs(rule, is_full), rule.wall_ms),
+                      .expired_below = expired_below(log_id, rule),
                       // A large copy may not fit on a nearly full disk.
                       .segment_bytes = parts_->segment_bytes_of(log) / (is_full ? 4 : 1),
                       .steady_ms = parts_->clock.monotonic_us() / 1000,
@@ -172,6 +172,11 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
   if (parts_->cleaner.active()) return true;
   parts_->cleaner.start(log, *step, outlook.expired_below, rule.holding.sieve, std::move(done));
   return false;
+}
+
+Offset Store::expired_below(LogId log_id, const HoldRule& rule) const {
+  return parts_->expired_below(parts_->find(log_id), without_needs(rule, parts_->is_nearly_full),
+                               rule.wall_ms);
 }
 
 bool Store::is_cleaning_held() const {

@@ -132,7 +132,7 @@ struct StoreParts {
   Segments segments{disk, files, kept, discarded, dir + "/groups", options};
   Snapshots snapshots{disk, executor, dir + "/groups", logs};
   Mover mover{executor, logs, wal, segments, kept, options, mover_hooks()};
-  Compactor compactor{disk, executor, clock, options, logs, segments, kept, compactor_hooks()};
+  Compactor compactor{disk, executor, clock, options, logs, segments, compactor_hooks()};
   HeldCleaner cleaner{disk, executor, clock, logs, segments, cleaner_hooks()};
   std::vector<RecoveredLog> recovered{};
   std::optional<std::string> set_aside_reason{};

@@ -69,6 +69,7 @@ void RecordMover::begin_carry(std::int64_t now_ms) {
   if (!schedules_copies || shard_.cluster().level() < metadata::kLevelOfQueues || !carry_pause_.expired() ||
       has_move_to(host_.id()))
     return;
+  if (host_.holds_segments()) return;
   // The due clock is far behind after a start. Records that are due by either clock stay.
   const std::int64_t after_ms = std::max(now_ms, shard_.dating_ms()) + kCarriedAheadMs;
   const partition::Moves& moves = host_.partition().moves();

@@ -47,8 +47,11 @@ bool RecordMover::would_free_room() {
     needed = std::min(needed, state.moves().scheduled_end());
   if (!state.moves().waiting().empty()) {
     const std::int64_t now_ms = std::max<std::int64_t>(shard_.due_clock().now_ms(witness_ms()), 0);
-    for (const partition::WaitingRecord& record : state.moves().waiting().all())
+    const Offset held_only_below = host_.replica()->held_only_below();
+    for (const partition::WaitingRecord& record : state.moves().waiting().all()) {
       if (record.due_ms > now_ms) needed = std::min(needed, record.offset);
+      if (record.due_ms <= now_ms && record.offset < held_only_below) return true;
+    }
   }
   return host_.replica()->would_free_more(needed, unfinished);
 }

@@ -22,19 +22,29 @@ constexpr std::size_t kReadBytesMax = 128u << 10;
 constexpr std::size_t kReadBytesPerRecord = 1024;  // expected
 constexpr std::size_t kPassedBytesMax = 4u << 20;  // that one request reads without taking them
 
-// Like Acquisition::take for a moved batch, which may have jobs that were sent back to other groups. `bytes` counts
-// what was unpacked.
+// Like Acquisition::take for a batch in which not every offset is a job of the group. A moved batch may have jobs that
+// were sent back to other groups, and a held one may lack records. `bytes` counts what was unpacked.
 bool take_own(share::Acquisition& acquisition, const RecordBatchView& batch, const std::string& group,
               std::size_t& bytes) {
+  const bool is_moved = partition::move_number(batch).has_value();
   bool has_taken = false;
-  bytes += kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
-             if (kafka::is_for_group(record, group)) return true;
-             const Offset offset = batch.base_offset() + record.offset_delta;
-             has_taken |= acquisition.take(offset - 1);
-             acquisition.pass(offset);
-             return true;
-           }).value_or(kPassedBytesMax);
-  return acquisition.take(offset_behind(batch) - 1) || has_taken;
+  Offset behind = batch.base_offset();  // the last own job
+  const auto pass_below = [&](Offset offset) {
+    has_taken |= acquisition.take(behind - 1);
+    acquisition.pass(offset - 1);
+  };
+  const auto unpacked =
+      kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+        if (is_moved && !kafka::is_for_group(record, group)) return true;
+        const Offset offset = batch.base_offset() + record.offset_delta;
+        if (offset > behind) pass_below(offset);
+        behind = offset + 1;
+        return true;
+      });
+  bytes += unpacked.value_or(kPassedBytesMax);
+  if (!unpacked) behind = offset_behind(batch);
+  pass_below(offset_behind(batch));
+  return has_taken;
 }
 
 }  // namespace
@@ -45,7 +55,7 @@ share::Acquisition ShareHost::acquisition_for(const ShareRequest& request,
           request.group,
           {request.member, request.lock_ms.value_or(settings.record_lock_duration_ms)},
           rules_of(settings),
-          settings.is_paused ? 0 : request.records_max,
+          settings.is_paused || host_.replica()->awaits_cleaning() ? 0 : request.records_max,
           host_.log_start(),
           {.index = leader_.index(request.group),
            .end = end,
@@ -131,10 +141,12 @@ void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest
       if (!next || passed_bytes >= kPassedBytesMax) break;
       if (*next > last) continue;  // others have it
       if (*next < batch.base_offset()) acquisition.pass(batch.base_offset() - 1);
+      const bool lacks_records = std::cmp_less(batch.record_count(), entry.header.offset_count) &&
+                                 entry.header.index <= host_.replica()->log_start().index;
       if (!records.has_records(batch, isolation)) {
         acquisition.pass(last);
         passed_bytes += bytes.size();
-      } else if (!has_index && partition::move_number(batch)
+      } else if ((!has_index && partition::move_number(batch)) || lacks_records
                      ? take_own(acquisition, batch, request.group, passed_bytes)
                      : acquisition.take(last)) {
         decided.bytes += bytes.size();

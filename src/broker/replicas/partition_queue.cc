@@ -84,7 +84,7 @@ Offset PartitionHost::unfinished_from() const {
 }
 
 bool PartitionHost::holds_segments() const {
-  return compacted_ == nullptr && shard_.cluster().level() > metadata::kLevelOfHeldSegments;
+  return compacted_ == nullptr && shard_.cluster().level() >= metadata::kLevelOfHeldSegments;
 }
 
 bool PartitionHost::expires_jobs_itself() const {

@@ -8,6 +8,7 @@
 #include "sim/check/exactly_once.h"
 #include "sim/check/exemptions.h"
 #include "sim/check/group_history.h"
+#include "sim/check/held_jobs.h"
 #include "sim/check/high_watermark.h"
 #include "sim/check/lock_ends.h"
 #include "sim/check/log_agreement.h"
@@ -45,6 +46,7 @@ class Watch {
   GroupHistory groups;
   TransactionHistory transactions;
   WholeLogs whole_logs;
+  HeldJobs held_jobs;
   ShareHistory shares;
   LockEnds lock_ends;
   MovedRecords moved;

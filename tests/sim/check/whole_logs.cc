@@ -5,6 +5,18 @@
 #include <algorithm>
 
 namespace kontiki::sim {
+namespace {
+
+// A group that begins now finds gaps in the held segments.
+void excuse_gaps(WholeLogs::Partition& partition) {
+  if (partition.held_below > partition.losses.gone_below())
+    partition.losses.add({.committed = partition.last(),
+                          .applied = partition.last(),
+                          .start = partition.held_below,
+                          .is_deletion = true});
+}
+
+}  // namespace
 
 void Losses::add(const Cut& cut) {
   gone_.push_back(std::max(gone_below(), cut.start));
@@ -43,6 +55,8 @@ void WholeLogs::committed(Partition& partition, const Entry& entry, std::optiona
   if (wall_ms) partition.losses.committed_ms.push_back(*wall_ms);
   if (entry.header.kind != EntryKind::kCommand) return;
   const auto command = partition::decode(entry.payload.bytes());
+  if (const auto* change = command ? std::get_if<share::Change>(&*command) : nullptr)
+    if (change->kind == share::Change::Kind::kBegin) excuse_gaps(partition);
   if (const auto* deletion = command ? std::get_if<partition::DeleteRecords>(&*command) : nullptr)
     partition.losses.add({.committed = entry.header.index,
                           .applied = entry.header.index,
@@ -50,7 +64,8 @@ void WholeLogs::committed(Partition& partition, const Entry& entry, std::optiona
                           .is_deletion = true});
 }
 
-void WholeLogs::seen(Partition& partition, std::size_t node, Index applied, Offset start) {
+void WholeLogs::seen(Partition& partition, std::size_t node, Index applied, Offset start, Offset whole) {
+  partition.held_below = std::max(partition.held_below, whole);
   Offset& known = partition.starts.try_emplace(node, Offset(0)).first->second;
   if (start <= known) return;
   known = start;
@@ -61,8 +76,11 @@ void WholeLogs::reads(const std::string& group, const Uuid& id) {
   const auto topic = topics_.find(id);
   if (topic == topics_.end() || !topic->second.readers.insert(group).second) return;
   if (!topic->second.keeps_unfinished) return;
-  for (auto& [key, partition] : partitions_)
-    if (key.topic == id) partition.losses.held_from[group] = partition.losses.gone_below();
+  for (auto& [key, partition] : partitions_) {
+    if (key.topic != id) continue;
+    excuse_gaps(partition);
+    partition.losses.held_from[group] = partition.losses.gone_below();
+  }
 }
 
 std::uint64_t WholeLogs::cuts() const {

@@ -21,7 +21,8 @@ class Losses {
     Index committed;  // the last entry that any replica had applied at that time
     Index applied;    // the last entry that the cutting replica had applied
     Offset start;
-    bool is_deletion = false;  // by DeleteRecords; otherwise by retention
+    // By DeleteRecords, or by held segments before a group began; otherwise by retention.
+    bool is_deletion = false;
   };
   void add(const Cut& cut);  // in the order of time
   const std::vector<Cut>& cuts() const { return cuts_; }
@@ -56,6 +57,7 @@ class WholeLogs {
     FoundLog log;
     Losses losses;
     std::map<std::size_t, Offset> starts;  // the highest that was seen, by node
+    Offset held_below{0};                  // some replica may have gaps below
 
     Index last() const { return Index(log.entries.size()); }
   };
@@ -67,8 +69,8 @@ class WholeLogs {
 
   // The next entry. No time: clocks are wrong in this run.
   static void committed(Partition& partition, const Entry& entry, std::optional<std::int64_t> wall_ms);
-  // The replica on this node has applied so much, and its log begins here.
-  static void seen(Partition& partition, std::size_t node, Index applied, Offset start);
+  // The replica on this node has applied so much, and its records begin here. They have no gaps from `whole` on.
+  static void seen(Partition& partition, std::size_t node, Index applied, Offset start, Offset whole);
   // A member of the group has got a record of the topic.
   void reads(const std::string& group, const Uuid& id);
 

@@ -270,6 +270,10 @@ void ShareMember::take(Session& session, const PartitionKey& key, const Response
         session.words[key].push_back({at, kReject});
         continue;
       }
+      if (waits(at, options_.waits_every)) {
+        session.words[key].push_back({at, kRelease});
+        continue;
+      }
       const std::uint64_t lot = finishing_ ? 99 : client_.prng().below(100);
       if (lot < 8) continue;  // forgotten: its lock will end
       session.words[key].push_back({at, lot < 20 ? kRelease : lot < 25 ? kReject : kAccept});

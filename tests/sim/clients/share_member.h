@@ -31,7 +31,9 @@ class ShareMember {
     bool has_second_connection = false;  // to each broker, for its acknowledgements
     bool rejects_first = false;          // the record at offset 0
     bool has_taker = false;              // a JobTaker competes with it
+    std::int64_t waits_every = 0;        // it always releases one record of so many
   };
+  static bool waits(std::int64_t offset, std::int64_t every) { return every > 0 && offset % every == 1; }
 
   ShareMember(SimNode& node, std::vector<env::Address> bootstrap, std::uint64_t seed, Watch& watch,
               Options options);

@@ -42,6 +42,7 @@ class Faults {
     ++counts_[static_cast<std::size_t>(kind)];
   }  // one that the run has brought about
   bool all_running() const;
+  std::size_t victim() const { return victim_; }  // the one node that may lose data
   const std::array<std::uint64_t, kFaultKinds>& counts() const { return counts_; }
   std::uint64_t exits() const { return exits_; }
 

@@ -158,7 +158,7 @@ void Observer::sample_queue(std::size_t i, LogId id, WholeLogs::Partition& whole
     for (const Entry& entry : *entries)
       WholeLogs::committed(whole, entry, are_clocks_right ? std::optional(now_ms) : std::nullopt);
   }
-  WholeLogs::seen(whole, i, replica.applied(), start.next_offset);
+  WholeLogs::seen(whole, i, replica.applied(), replica.first_offset(), start.next_offset);
 }
 
 // A replica may have a snapshot of its state that is ahead of its log, after it lost what it had not synced:
@@ -167,6 +167,8 @@ std::string Observer::read(std::size_t i, const Partition& group, Offset& from, 
   broker::PartitionHost* host = cluster_.host(i, group.id);
   const std::string who = fmt::format("n{}", i);
   const Undisturbed quiet(cluster_.node(i).disk());
+  if (std::string what = judge_held(i, group); !what.empty()) return what;
+  if (std::string what = read_held(i, group, from, log); !what.empty()) return what;
   while (from < to) {
     // Its snapshot may also tell of deletions that its log has yet to come to.
     if (log == nullptr && from >= host->replica()->next_offset()) return {};
@@ -222,6 +224,7 @@ std::string Observer::read_log(std::size_t i, const Partition& group, Log& log) 
   if (host == nullptr || host->replica() == nullptr)
     return fmt::format("{} has no replica on n{}", group.name, i);
   log.start = host->log_start();
+  log.whole_from = std::max(log.start, host->replica()->log_start().next_offset);
   log.end = host->partition().high_watermark();
   Offset from = log.start;
   return read(i, group, from, log.end, &log);
@@ -230,6 +233,12 @@ std::string Observer::read_log(std::size_t i, const Partition& group, Log& log) 
 bool Observer::can_read_all(std::size_t i, const Partition& group) {
   broker::PartitionHost* host = cluster_.host(i, group.id);
   if (host == nullptr || host->replica() == nullptr) return false;
+  for (Index after; after < host->replica()->log_start().index;) {
+    const auto piece =
+        host->replica()->read_held(after + 1, host->replica()->log_start().index, kObservedBytes);
+    if (!piece) return false;
+    after = piece->reached;
+  }
   for (Offset from = host->replica()->log_start().next_offset; from < host->partition().high_watermark();) {
     const auto entries = host->replica()->read_from_offset(from, kObservedBytes);
     if (!entries || entries->empty()) return false;

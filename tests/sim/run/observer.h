@@ -28,6 +28,7 @@ class Observer {
   // The whole committed log of one replica.
   struct Log {
     Offset start{0};
+    Offset whole_from{0};  // held segments below may have gaps
     Offset end{0};
     std::map<Offset, BatchFacts> batches;
     std::vector<Slice> payloads;
@@ -59,8 +60,12 @@ class Observer {
   // What is on the node's disk, as after a loss of power, against the live state of its machines. To be asked
   // when all is quiet.
   std::string replay(std::size_t node);
+  std::uint64_t segment_bytes(std::size_t node, const Partition& group);  // of its files, held or not
 
  private:
+  // observer_held.cc. Both return what cannot be read.
+  std::string read_held(std::size_t node, const Partition& group, Offset& from, Log* log);
+  std::string judge_held(std::size_t node, const Partition& group);
   // Reads [from, to), as far as it is committed; with a `log`, it has to be. `from` is where it ended.
   std::string read(std::size_t node, const Partition& group, Offset& from, Offset to, Log* log);
   std::string replay(std::size_t node, std::size_t shard, storage::Store& store);

@@ -159,6 +159,7 @@ void draw_queues(Plan& plan) {
   if (plan.moves && has_small_wal(plan) && prng.chance(2, 3))
     plan.every_us[static_cast<std::size_t>(FaultKind::kDiskStaysFull)] = 1'000'000;
   plan.has_queue = plan.jobs && prng.chance(2, 3);
+  plan.scatters = (plan.moves || plan.jobs) && Prng(plan.seed ^ 0x68656c64ull).chance(1, 2);
 }
 
 // The racks have dice of their own.
@@ -297,6 +298,7 @@ std::string Plan::text() const {
       nodes, seeds, shards, topics.size(), partitions, producers + keyed_producers, consumers, admins,
       deleters, groups, members, transactors, share_groups, share_members, old_brokers);
   if (heal_after_ms != 0) out = fmt::format("healing after {} s, {}", heal_after_ms / 1000, out);
+  if (scatters) out = "scattered jobs, " + out;
   if (racks != 0) out = fmt::format("{} racks, {}", racks, out);
   for (std::size_t kind = 0; kind < kFaultKinds; ++kind)
     if (every_us[kind] > 0) out += fmt::format(" {}/{}s", kTable[kind].name, every_us[kind] / 1'000'000);

@@ -129,6 +129,7 @@ bool Run::execute() {
   faults_.heal();
   if (plan_.has(FaultKind::kOldCopy) && !put_old_copy_back()) return false;
   if (!settle() || !come_to_rest() || !audit()) return false;
+  if (plan_.scatters && !scatter_waiting_jobs()) return false;
   if (plan_.has(FaultKind::kDiskStaysFull) && !fill_disks_and_work_them_off()) return false;
   return fall_and_rise();
 }

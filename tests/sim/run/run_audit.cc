@@ -22,7 +22,8 @@ bool Run::audit(const Observer::Partition& group) {
     const bool may_forget = plan != nullptr ? plan->forgets()
                                             : group.name.starts_with(kDelayTopic) ||
                                                   watch_.whole_logs.topic(group.key.topic) != nullptr;
-    std::string what = watch_.acks.check(group.key, log.start, log.end, log.batches, may_forget);
+    std::string what = watch_.acks.check(group.key, may_forget ? log.whole_from : log.start, log.end,
+                                         log.batches, may_forget);
     if (!what.empty()) watch_.judge("acknowledged", fmt::format("on n{}: {}", i, what));
     if (plan != nullptr && !may_forget)
       watch_.judge("transactions", watch_.transactions.read(group.key, log.payloads));

@@ -88,13 +88,18 @@ bool Run::fill_disks_and_work_them_off() {
     for (std::size_t i = 0; i < replicas; ++i) leave_free(i, floors[i].reserve_bytes * 9 / 10);
   }
 
+  // A replica that falls behind may have no room for the waiting jobs of the others.
+  const std::int64_t waits_every = !has_smaller_disk && prng.chance(1, 2) ? 16 : 0;
+  if (waits_every > 0 && !let_jobs_wait(kBacklog)) return false;
   for (int i = 0; i < 2; ++i) {
     const ShareMember::Options member{.number = static_cast<int>(share_members_.size()),
                                       .group = kBacklog,
                                       .topics = {kBacklog},
-                                      .rejects_first = true};
+                                      .rejects_first = true,
+                                      .waits_every = waits_every};
     share_members_.push_back(std::make_unique<ShareMember>(host, bootstrap(), prng.next(), watch_, member));
     share_members_.back()->begin();
+    if (waits_every > 0) share_members_.back()->finish();
   }
   if (!run_for(static_cast<std::int64_t>(prng.below(4 * kSecond)))) return false;
   if (prng.chance(1, 2)) {
@@ -103,7 +108,7 @@ bool Run::fill_disks_and_work_them_off() {
     cluster_.crash(i);
     faults_.restart(i);
   }
-  if (!settle()) {
+  if ((waits_every > 0 && !shrink_and_purge(kBacklog, waits_every)) || !settle()) {
     for (std::size_t i = 0; i < replicas; ++i)
       watch_.note(fmt::format("n{} has {}", i, largest_folders(cluster_.node(i).disk())));
     return false;

@@ -87,7 +87,7 @@ class FullDiskTest : public ShareGroupsTest {
     EXPECT_EQ(try_send(batch_of({"v"})), ErrorCode::kNotEnoughReplicas);
     work(kJobs);
     EXPECT_TRUE(all_have_room());
-    EXPECT_EQ(moved(), Offset(1));
+    EXPECT_TRUE(world.wait([&] { return moved() == Offset(1); }));
   }
 };
 
@@ -100,12 +100,22 @@ TEST_F(FullDiskTest, ARejectedJobMayUseTheReserve) {
 }
 
 TEST_F(FullDiskTest, NoMoveUsesTheLastPartOfTheReserve) {
-  make_queue();
   send_jobs();
   fill_disks(DiskRoom::kNone);
   work(kJobs);
+  configure({{"retention.bytes", "0"}});  // a queue would free its finished jobs without the move
   run(10);
   EXPECT_EQ(moved(), Offset(0));
+}
+
+// Without retention.unfinished no segment is held, so only the move frees the records behind the letter.
+TEST_F(FullDiskTest, ARejectedJobThatHoldsBackRetentionUsesTheReserve) {
+  send_jobs();
+  fill_disks(DiskRoom::kReserve);
+  work(kJobs);
+  configure({{"retention.bytes", "0"}});
+  EXPECT_TRUE(all_have_room());
+  EXPECT_EQ(moved(), Offset(1));
 }
 
 TEST_F(FullDiskTest, ALetterThatFreesNothingWaitsUntilItDoes) {

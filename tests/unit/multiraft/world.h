@@ -59,6 +59,10 @@ class Recorder : public StateMachine {
   }
   bool can_restore(const Slice&) const override { return can_read; }
   void log_start_moved(const LogStart& moved) override { start = moved; }
+  std::optional<storage::Holding> holding() const override { return holds; }
+  void adjust(storage::Retention& retention) const override {
+    if (holds) retention.keep_from = Offset(0);
+  }
 
   Index applied;
   std::vector<std::string> applied_texts;  // since the last restore
@@ -68,7 +72,8 @@ class Recorder : public StateMachine {
   int role_changes = 0;
   LogStart start;
   std::size_t ballast_bytes = 0;  // that a snapshot has beside what it says
-  bool can_read = true;           // snapshots
+  std::optional<storage::Holding> holds;
+  bool can_read = true;  // snapshots
 };
 
 class Host : public NodeEvents {
@@ -143,6 +148,7 @@ class World {
     Host& host = *hosts[id];
     auto machine = std::make_unique<Recorder>();
     machine->ballast_bytes = ballast_bytes;
+    machine->holds = holds;
     Shard& shard = host.node->shard(host.node->shard_of(log_id));
     Configuration members;
     for (int member : founders()) members.voters.emplace_back(member);
@@ -230,8 +236,9 @@ class World {
     }
   }
 
-  std::size_t ballast_bytes = 0;   // of each machine
-  std::vector<int> first_members;  // of groups; empty: all nodes
+  std::size_t ballast_bytes = 0;          // of each machine
+  std::optional<storage::Holding> holds;  // of each machine
+  std::vector<int> first_members;         // of groups; empty: all nodes
   std::map<LogId, std::map<int, Membership>> memberships;
   NodeOptions base_options;
   sim::Simulation simulation;

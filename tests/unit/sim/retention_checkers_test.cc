@@ -62,7 +62,7 @@ class QueueHistoryTest : public testing::Test {
   }
   // A replica that has applied all entries but the last `behind` drops the records below `start`.
   void cut(std::int64_t start, std::uint64_t behind = 0) {
-    WholeLogs::seen(whole(), behind, whole().last() - behind, Offset(start));
+    WholeLogs::seen(whole(), behind, whole().last() - behind, Offset(start), Offset(start));
   }
   std::string judge() { return history.judge(key, whole().log, whole().losses); }
   // The dead-letter topic has a letter with this value for offset 0 of "g", or no letter.
