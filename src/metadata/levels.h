@@ -33,6 +33,7 @@ inline constexpr std::uint32_t kLevelOfExpectedConfigs = 7;  // a change names t
 inline constexpr std::uint32_t kLevelOfSqsPolicies = 7;
 inline constexpr std::uint32_t kLevelOfWorkerOutput = 7;
 inline constexpr std::uint32_t kLevelOfQueuePartitioners = 7;
+inline constexpr std::uint32_t kLevelOfWalNotes = 7;  // the write-ahead log lists the logs of each batch
 inline constexpr std::uint32_t kLevelOfTopicLinks = 7;
 inline constexpr std::uint32_t kLevelOfKeptSeeds = 7;   // also of the roster, and of votes that move
 inline constexpr std::uint32_t kLevelOfLinkProbes = 7;  // brokers measure their links, and tell each other

@@ -104,6 +104,15 @@ bool RecordBatchView::for_each(Bytes records, const std::function<bool(const Rec
   return in.at_end();
 }
 
+Slice empty_batch(Offset base_offset, std::uint32_t offset_count, std::int32_t leader_epoch) {
+  const RecordToBuild record{.key = std::nullopt, .value = std::nullopt, .timestamp_ms = -1};
+  Slice one = build_batch(std::span(&record, 1));
+  batch_format::store(one.writable(), batch_format::kLastOffsetDeltaAt,
+                      static_cast<std::int32_t>(offset_count - 1));
+  stamp(one.writable(), base_offset, leader_epoch);
+  return with_records(*RecordBatchView::parse(one.bytes()), {}, 0, Codec::kNone);
+}
+
 Slice with_records(const RecordBatchView& batch, Bytes records, std::int32_t count, Codec codec) {
   constexpr int kCodecBits = 7;
   Buffer buffer(RecordBatchView::kHeaderBytes + records.size());

@@ -89,6 +89,9 @@ class RecordBatchView {
 // partition's state is made of. `records`: compressed by `codec`, unless there are none.
 Slice with_records(const RecordBatchView& batch, Bytes records, std::int32_t count, Codec codec);
 
+// A batch without records or a producer, which takes `offset_count` offsets (at least one).
+Slice empty_batch(Offset base_offset, std::uint32_t offset_count, std::int32_t leader_epoch);
+
 // Stamps base offset and leader epoch (neither is under the CRC) into the batch that starts `batch`.
 void stamp(std::span<std::byte> batch, Offset base_offset, std::int32_t leader_epoch);
 // Turns the batch into log-append time: sets the attribute and max_timestamp, and computes the CRC anew.

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "multiraft/node.h"
 #include "multiraft/shard_parts.h"
+#include "storage/recover_advice.h"
 
 #include <fmt/format.h>
 
@@ -165,11 +166,12 @@ void Founding::tick() {
   const bool is_new = is_founding(replica()->core().hard_state().doubt);
   // Nobody will ever come. Only once the doubt is on the disk: the next start must know of it too.
   if (!node_.options().listen && !is_new && !shard.parts().store->has_staged())
-    fatal(Reason::kDataDamaged,
-          fmt::format("The cluster's metadata was damaged or lost, and no other broker has it. Nothing was "
-                      "deleted: its remains are kept in {}. Restore the whole data folder {} from a "
-                      "backup, or begin anew with an empty one.",
-                      kept, dir));
+    fatal(
+        Reason::kDataDamaged,
+        fmt::format(
+            "The cluster's metadata is damaged, and no other broker has it. Nothing was deleted: the damaged "
+            "files are kept in {0}. `{1}` shows what is lost, and `{1} --yes` goes on without it.",
+            kept, storage::recover_command(dir)));
   if (++ticks_ % kTicksBetweenWarnings != 0) return;
   const std::size_t unheard = this->unheard().size();
   if (!lost_cluster_.is_zero()) {

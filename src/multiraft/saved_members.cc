@@ -20,8 +20,9 @@ Result<void, storage::Error> restore_configurations(storage::Store& store, const
                                                     const Configurations& saved, raft::Restored& restored) {
   const auto after = std::find_if(saved.begin(), saved.end(),
                                   [&](const auto& one) { return one.first > found.start.index; });
-  if (found.start.index > Index(0) && after != saved.begin())
-    restored.configuration = std::prev(after)->second;
+  // A salvaged log may start before the first of them.
+  if (found.start.index > Index(0) && !saved.empty())
+    restored.configuration = (after == saved.begin() ? after : std::prev(after))->second;
   for (const EntryHeader& header : found.configurations) {
     auto read = store.read(found.log_id, header.index, header.index, 1);
     if (!read && read.error().code == storage::ErrorCode::kUnreadable)  // once more: devices stumble

@@ -110,6 +110,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
   CHECK(!parts_->replicas.contains(id) && !parts_->leaving.contains(id), "a group is created once");
   raft::Restored restored;
   Index applied, covered;
+  std::string loss;
   if (const auto at = parts_->recovered.find(id); at != parts_->recovered.end()) {
     // With another list of seeds a slot is another broker's, who must not get the vote that was given in this
     // term: from here on it counts as our own. (docs/design/membership-and-doubt.md)
@@ -120,6 +121,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
       restored = std::move(recovered->restored);
       applied = recovered->applied;
       covered = recovered->covered;
+      loss = at->second.loss;
     } else {
       log(LogLevel::kError, "{}: {}; this replica is set aside until its peers have repaired it",
           machine.log_name(), recovered.error().message);
@@ -162,6 +164,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
   auto& replica = parts_->replicas[id];
   replica = std::make_unique<Replica>(*parts_, id, options, restored, Prng(seed), machine);
   replica->state.next_peer_change = parts_->links.next_change();
+  if (restored.hard_state.doubt.open) parts_->last_resort.began_in_doubt(id, std::move(loss));
   replica->state.applied = applied;
   replica->state.snapshot_applied = covered;
   replica->state.is_snapshot_found = covered > Index(0);
@@ -203,6 +206,7 @@ void Shard::upkeep() {
   parts_->transfers.expire(now);
   parts_->repairs.release_needed();
   parts_->learners.release_unused_share();
+  parts_->last_resort.look(now);
   // What is done to files would hold up the shard, too.
   if (!parts_->loop.is_disk_stalled()) {
     parts_->upkeep.visit_next_replicas();
@@ -271,6 +275,10 @@ std::int64_t Shard::stalled_us() const {
 
 bool Shard::hangs() const {
   return parts_->stalls.hangs();
+}
+
+void Shard::write_wal_notes() {
+  parts_->store->write_notes();
 }
 
 void Shard::replicas_complete() {

@@ -78,6 +78,8 @@ class Shard {
   // Replaces NodeOptions::learner_bytes_per_second, the rate of all shards together.
   void set_learner_bytes_per_second(std::size_t rate);
   bool is_disk_full(NodeId broker) const;  // it takes no messages of producers, as far as this shard knows
+  // See storage::Store::write_notes().
+  void write_wal_notes();
   storage::Stats storage_stats() const;
   std::size_t replica_count() const;
   std::size_t replicas_in_doubt() const;

@@ -11,6 +11,7 @@
 #include "multiraft/calls.h"
 #include "multiraft/disk_rooms.h"
 #include "multiraft/early_messages.h"
+#include "multiraft/last_resort.h"
 #include "multiraft/leaders.h"
 #include "multiraft/learner_budget.h"
 #include "multiraft/log_upkeep.h"
@@ -70,6 +71,7 @@ struct ShardParts {
   DiskRooms rooms{*this};
   SnapshotTransfers transfers{*this};
   LogUpkeep upkeep{*this};
+  LastResort last_resort{options, replicas, findings};
   Repairs repairs{*this};
 
   void announce_filling(bool is_filling);

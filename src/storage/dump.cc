@@ -70,6 +70,11 @@ std::string text_of(const WalRecord& record) {
       return fmt::format("  remove group {}", log);
     case RecordType::kSeal:
       return "  seal";
+    case RecordType::kTouched:
+      return fmt::format("  the batch before touched group {}, offsets below {}", log,
+                         touched_of(record).end.value);
+    case RecordType::kCommit:
+      return fmt::format("  group {} is committed up to index {}", log, record.number);
   }
   return "  unknown";
 }
@@ -84,8 +89,7 @@ class Dump {
     line_(fmt::format("write-ahead log file {} version {} store {} first batch {} needs files from {}",
                       header->number, header->version, header->store.text(), header->first_sequence,
                       header->first_file));
-    if (header->version != kWalVersion && header->version != kFormatVersion)
-      return bad(8, "this program does not know the version");
+    if (!is_known_wal(header->version)) return bad(8, "this program does not know the version");
     bool intact = true;
     const auto visit = [&](const WalBatchHeader& batch, const Slice& body, std::uint64_t at) {
       line_(fmt::format("byte {}: batch {} synced below {} needs files from {}: {} records in {} bytes", at,

@@ -104,6 +104,7 @@ struct Log {
   LogStart start;
   SegmentsEnd durable;  // what the newest staged state says is in segments and synced
   Index committed;
+  Index noted;                    // as committed in the WAL; after a start it may be above `committed`
   std::vector<TermSpan> terms;    // of the entries after `start`
   std::vector<Segment> segments;  // oldest first; only the last one is not sealed
   Lazy<Held> held;
@@ -116,8 +117,9 @@ struct Log {
   // again. An asynchronous step that began in another epoch is void.
   std::uint64_t epoch = 0;
   bool has_consumers = false;  // it may have, so its batches pass through the ReadCache
-  bool folder = false;         // it has (or had) a folder on disk
-  bool cleaning = false;       // old segments wait for a reset to become durable; no new ones until then
+  bool is_note_due = false;
+  bool folder = false;    // it has (or had) a folder on disk
+  bool cleaning = false;  // old segments wait for a reset to become durable; no new ones until then
   std::optional<std::string> damage;  // of acknowledged entries in segments, which are then not listed above
   // Since when there have been records behind this offset, where the last complete segment ended.
   Offset incomplete_from = kNoOffset;

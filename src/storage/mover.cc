@@ -154,7 +154,7 @@ bool Mover::write_log(Log& log, std::size_t& budget) {
     is_full_ |= !finds_room;
     moved_.push_back({log.id, log.epoch, segments_.end_of(log)});
     if (!log.tail.empty() && log.tail.first() <= to) return false;
-  } else if (log.state_file <= file_) {
+  } else if (log.state_file <= file_ || log.noted > log.committed) {
     hooks_.stage_state(log);
   }
   carry(log, fixed);

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace kontiki::storage {
 namespace {
 
@@ -28,6 +30,8 @@ Result<Uuid, Error> decode_identity(const std::string& path, const Slice& bytes)
 // Nothing can have been acknowledged before the identity was there; what an interrupted attempt left is at
 // most the header of the first WAL file, perhaps without its name.
 Result<void, Error> check_unused(env::Disk& disk, const std::string& dir, const std::string& wal_dir) {
+  if (const auto logs = disk.list(dir + "/groups"); logs && !logs->empty())
+    return unexpected(damaged(dir + "/store", 0, "the store's identity is missing but its logs are there"));
   const auto names = disk.list(wal_dir);
   if (!names && names.error() != env::DiskError::kNotFound) {
     return unexpected(io_error("list", wal_dir, names.error()));
@@ -85,23 +89,38 @@ Slice encode_identity(const Uuid& store) {
   return out.take();
 }
 
+Result<std::optional<Uuid>, Error> read_identity(env::Disk& disk, const std::string& dir) {
+  const std::string path = dir + "/store";
+  if (const auto probe = disk.open(path, env::OpenMode::kRead); !probe) {
+    if (probe.error() == env::DiskError::kNotFound) return std::nullopt;
+    return unexpected(io_error("open", path, probe.error()));
+  }
+  const auto bytes = read_whole_file(disk, path);
+  if (!bytes) return unexpected(bytes.error());
+  const auto store = decode_identity(path, *bytes);
+  if (!store) return unexpected(store.error());
+  return *store;
+}
+
 Result<Uuid, Error> load_or_create_identity(env::Disk& disk, env::Clock& clock, const std::string& dir,
                                             std::uint64_t seed) {
-  const std::string path = dir + "/store";
-  const auto probe = disk.open(path, env::OpenMode::kRead);
-  if (probe) {
-    const auto bytes = read_whole_file(disk, path);
-    if (!bytes) return unexpected(bytes.error());
+  const auto known = read_identity(disk, dir);
+  if (!known) return unexpected(known.error());
+  if (*known) {
     sync_dir(disk, dir);  // who made it may have died before its name was durable
-    return decode_identity(path, *bytes);
+    return **known;
   }
-  if (probe.error() != env::DiskError::kNotFound) return unexpected(io_error("open", path, probe.error()));
   if (auto unused = check_unused(disk, dir, dir + "/wal"); !unused) return unexpected(unused.error());
   return create_store(disk, clock, dir, seed);
 }
 
 void replay(Replay& logs, std::uint64_t file, WalRecord&& record) {
-  if (record.type == RecordType::kSeal) return;
+  if (record.type == RecordType::kSeal || record.type == RecordType::kTouched) return;
+  if (record.type == RecordType::kCommit) {
+    if (const auto noted = logs.find(record.log_id); noted != logs.end())
+      noted->second.committed = Index(record.number);
+    return;
+  }
   if (record.type == RecordType::kRemove) {
     logs.erase(record.log_id);
     return;
@@ -109,6 +128,7 @@ void replay(Replay& logs, std::uint64_t file, WalRecord&& record) {
   ReplayedLog& log = logs[record.log_id];
   if (record.type == RecordType::kState || record.type == RecordType::kReset) {
     if (record.type == RecordType::kReset) log.entries.clear();
+    if (record.type == RecordType::kReset) log.committed = {};
     log.known = true;
     log.state = record.state;
     log.state_file = file;
@@ -117,6 +137,7 @@ void replay(Replay& logs, std::uint64_t file, WalRecord&& record) {
   const Index index = record.entry.header.index;
   if (record.type == RecordType::kAppend)
     log.entries.erase(log.entries.lower_bound(index), log.entries.end());
+  if (record.type == RecordType::kAppend) log.committed = std::min(log.committed, index - 1);
   log.entries.insert_or_assign(index, TailEntry{std::move(record.entry), file});
 }
 

@@ -11,6 +11,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,8 @@ namespace kontiki::storage {
 
 // The file DIR/store: written last when a store is made, so it says that the rest was there.
 Slice encode_identity(const Uuid& store);
+// None if the file is missing.
+Result<std::optional<Uuid>, Error> read_identity(env::Disk& disk, const std::string& dir);
 // A new one differs from those made with another `seed`, at another time or for another folder.
 Result<Uuid, Error> load_or_create_identity(env::Disk& disk, env::Clock& clock, const std::string& dir,
                                             std::uint64_t seed);
@@ -28,6 +31,7 @@ struct ReplayedLog {
   LogState state;
   std::uint64_t state_file = 0;
   std::map<Index, TailEntry> entries;
+  Index committed;  // by the newest note
 };
 using Replay = std::map<LogId, ReplayedLog>;
 void replay(Replay& logs, std::uint64_t file, WalRecord&& record);

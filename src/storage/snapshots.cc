@@ -121,12 +121,16 @@ void Snapshots::written(LogId log_id, std::uint64_t number, bool new_folder) {
 
 Result<std::optional<Store::Snapshot>, Error> Snapshots::load(LogId log_id) {
   if (!logs_.at(log_id)->folder) return std::nullopt;
-  const std::string path = folder_of(log_id) + "/snapshot";
-  if (const auto probe = disk_.open(path, env::OpenMode::kRead); !probe) {
+  return read_snapshot_file(disk_, folder_of(log_id) + "/snapshot", log_id);
+}
+
+Result<std::optional<Store::Snapshot>, Error> read_snapshot_file(env::Disk& disk, const std::string& path,
+                                                                 LogId log_id) {
+  if (const auto probe = disk.open(path, env::OpenMode::kRead); !probe) {
     if (probe.error() == env::DiskError::kNotFound) return std::nullopt;
     return unexpected(io_error("open", path, probe.error()));
   }
-  const auto bytes = read_whole_file(disk_, path);
+  const auto bytes = read_whole_file(disk, path);
   if (!bytes) return unexpected(bytes.error());
   const auto header = decode_snapshot_header(bytes->bytes());
   if (!header) return unexpected(damaged(path, 0, "the file header does not match its checksum"));

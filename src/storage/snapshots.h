@@ -25,6 +25,9 @@ struct SnapshotHeader {
 };
 Slice encode_snapshot_header(const SnapshotHeader& header);
 std::optional<SnapshotHeader> decode_snapshot_header(Bytes bytes);
+// None if the file is missing.
+Result<std::optional<Store::Snapshot>, Error> read_snapshot_file(env::Disk& disk, const std::string& path,
+                                                                 LogId log_id);
 
 class Snapshots {
  public:

@@ -60,6 +60,7 @@ void StoreParts::stage_state(Log& log, RecordType type) {
   CHECK(log.durable.last.index >= log.start.index, "the log starts within what is durable in segments");
   wal.stage_state(type, log.id, log.state());
   log.state_file = wal.staging_file();
+  if (log.noted > log.committed) note_commit_soon(log);  // the file with its note may be on its way out
 }
 
 void Store::create(LogId log_id) {
@@ -110,6 +111,7 @@ void Store::append(LogId log_id, std::span<const Entry> entries) {
   if (first <= to.last()) {
     to.tail.cut(first);
     to.cut_terms(first);
+    to.noted = std::min(to.noted, first - 1);
   }
   Index next = first;
   for (Entry entry : entries) {
@@ -156,6 +158,7 @@ void StoreParts::restart_log(Log& to, const LogStart& start) {
   to.start = start;
   to.durable = {.last = start, .first = Index(0), .bytes = 0};
   to.committed = start.index;
+  to.noted = {};
   to.rested = {};
   to.resting = {};
   to.damage.reset();
@@ -215,6 +218,7 @@ void StoreParts::run_cleanups(std::vector<env::Task> tasks) {
 void Store::set_committed(LogId log_id, Index committed) {
   Log& to = parts_->find(log_id);
   to.committed = std::max(to.committed, std::min(committed, to.last()));
+  if (to.committed > to.noted) parts_->note_commit_soon(to);
 }
 
 void Store::set_has_consumers(LogId log_id, bool has_consumers) {

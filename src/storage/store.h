@@ -37,19 +37,23 @@ struct StoreParts;
 class Store {
  public:
   // Opens or creates the store in folder `dir`, recovering every log. `executor` is the shard's. Where
-  // acknowledged data in the WAL is damaged, all of the folder is set aside (`dir`.damaged) and a new store
-  // begins: see set_aside(). Errors: kIo, kFormat.
+  // acknowledged data in the WAL is damaged, the logs that it may have touched are in doubt (salvage.h), and the
+  // store has another id. Errors: kIo, kFormat.
   static Result<std::unique_ptr<Store>, Error> open(env::Disk& disk, env::Executor& executor,
                                                     env::Clock& clock, std::string dir,
                                                     const Options& options);
   ~Store();
 
-  // Differs between stores: what another one held is not here.
+  // Differs between stores: a log that another one held may not be here.
   const Uuid& id() const;
-  // Why an earlier store of this folder was set aside, unless it was dropped since. What it held is kept for
-  // the case that too few replicas are left elsewhere.
+  // Why damaged files of the WAL were set aside, unless they were dropped since. They are kept for the case that
+  // too few replicas are left elsewhere.
   const std::optional<std::string>& set_aside() const;
   void drop_set_aside();
+
+  // The WAL notes from now on which logs each batch touched, and how far they are committed. No release below feature
+  // level 7 opens the store after that.
+  void write_notes();
 
   // What was found at open, sorted by log; call once.
   std::vector<RecoveredLog> take_recovered();

@@ -1,7 +1,6 @@
 // Store: opens a folder, recovers its logs, and sets damaged data aside.
-#include "base/crc32c.h"
-#include "base/log.h"
 #include "storage/codec.h"
+#include "storage/salvage.h"
 #include "storage/store_parts.h"
 #include "storage/wal_scan.h"
 
@@ -14,30 +13,50 @@
 namespace kontiki::storage {
 namespace {
 
-std::string aside_of(const std::string& dir) {
-  return dir + ".damaged";
-}
-
 std::string parent_of(const std::string& dir) {
   const auto slash = dir.rfind('/');
   return slash == std::string::npos || slash == 0 ? dir : dir.substr(0, slash);
 }
 
-// Gone at the next start, if its removal is interrupted.
-std::string discarded_of(const std::string& aside) {
-  return aside + ".discarded";
+void move_aside(env::Disk& disk, const std::string& from, const std::string& to) {
+  require(disk.make_dirs(parent_of(to)), "create", parent_of(to));
+  require(disk.rename(from, to), "rename", from);
+  require(disk.sync_dir(parent_of(to)), "sync the folder", parent_of(to));
+  require(disk.sync_dir(parent_of(from)), "sync the folder", parent_of(from));
 }
 
-// `from` goes to `to`. What stands there already is older, so it holds more: then `from` is a repair that was
-// not finished, and goes. As a whole: some of its files could pass for a store that has forgotten the rest.
-void set_aside(env::Disk& disk, const std::string& from, const std::string& to) {
-  const bool is_wanted = !disk.list(to);
-  const std::string place = is_wanted ? to : discarded_of(to);
-  require(disk.make_dirs(parent_of(place)), "create", parent_of(place));
-  require(disk.rename(from, place), "rename", from);
-  require(disk.sync_dir(parent_of(place)), "sync the folder", parent_of(place));
-  require(disk.sync_dir(parent_of(from)), "sync the folder", parent_of(from));
-  if (!is_wanted) require(disk.remove_all(place), "remove", place);
+// The log may be the only copy, and `kontiki recover` needs its state and its tail beside its segments. A disk that is
+// nearly full does without: a write that finds no room would end the broker.
+void keep_tail(StoreParts& store, const Log& log, const HardState& state) {
+  const std::string aside = store.damaged_folder_of(log.id);
+  const std::string path = aside + "/" + kRemainsName;
+  if (log.last() == Index(0) || store.disk.open(path, env::OpenMode::kRead)) return;
+  const auto space = store.disk.space(store.dir);
+  if (!space || space->usable_bytes < 2 * store.memory_of(log.tail) + (1U << 20)) return;
+  Remains remains{.state = log.state(), .entries = {}, .committed = std::max(log.noted, log.committed)};
+  remains.state.hard = state;
+  if (!log.damage) remains.state.end = store.segments.end_of(log);
+  if (!store.wal.wants_notes()) remains.committed = log.last();
+  if (!log.hard.doubt.open) remains.end = log.next_offset();
+  for (Index i = log.segments_end().index + 1; i <= log.last(); ++i)
+    remains.entries.emplace(i, log.tail.at(i).entry);
+  require(store.disk.make_dirs(aside), "create", aside);
+  write_remains(NewFile(store.disk, path + ".new"), {{log.id, remains}});
+  require(store.disk.rename(path + ".new", path), "rename", path + ".new");
+  require(store.disk.sync_dir(aside), "sync the folder", aside);
+}
+
+Result<void, Error> describe_losses(StoreParts& store) {
+  std::map<LogId, Doubt> doubts;
+  for (const RecoveredLog& found : store.recovered)
+    if (found.hard_state.doubt.open) doubts.emplace(found.log_id, found.hard_state.doubt);
+  if (doubts.empty()) return {};
+  auto remains = read_salvaged(store.disk, store.dir, doubts);
+  if (!remains) return unexpected(remains.error());
+  for (RecoveredLog& found : store.recovered)
+    if (found.hard_state.doubt.open)
+      found.loss = describe_loss({found.last, Term(0), found.next_offset}, (*remains)[found.log_id]);
+  return {};
 }
 
 Result<std::unique_ptr<StoreParts>, Error> try_open(env::Disk& disk, env::Executor& executor,
@@ -54,38 +73,31 @@ Result<std::unique_ptr<StoreParts>, Error> try_open(env::Disk& disk, env::Execut
 
 Result<std::unique_ptr<Store>, Error> Store::open(env::Disk& disk, env::Executor& executor, env::Clock& clock,
                                                   std::string dir, const Options& options) {
-  const std::string discarded = discarded_of(aside_of(dir));
+  const std::string discarded = salvaged_in(dir) + ".discarded";  // an earlier release may have left it
   require(disk.remove_all(discarded), "remove", discarded);
+  if (auto finished = FileSwap::finish(disk, salvage_of(dir)); !finished) return unexpected(finished.error());
   auto store = try_open(disk, executor, clock, dir, options);
   if (!store && store.error().code == ErrorCode::kNoSpace) {
     // What the process before had no time to give back may be what is missing.
     require(disk.remove_all(discarded_in(dir)), "remove", discarded_in(dir));
     store = try_open(disk, executor, clock, dir, options);
   }
-  std::string why = fmt::format("{} holds damaged data that is not replaced yet", aside_of(dir));
-  // A store that takes the place of one that was set aside is deleted if it is damaged, too: for that it is
-  // not enough that the device refuses it now.
-  const bool is_spared =
-      !store && store.error().code == ErrorCode::kUnreadable && disk.list(aside_of(dir)).has_value();
-  if (!store && store.error().is_damage() && !is_spared) {
-    log(LogLevel::kError, "{}; setting all of {} aside, to be repaired from the other replicas",
-        store.error().message, dir);
+  std::string why = fmt::format("{} holds damaged data that is not replaced yet", salvaged_in(dir));
+  if (!store && store.error().is_damage()) {
     why = store.error().message;
-    Options other = options;  // the clock alone may not have moved on since the store before was made
-    other.seed ^= std::uint64_t{crc32c(as_bytes(why))} << 32;
-    if (const auto identity = read_whole_file(disk, dir + "/store")) {
-      other.seed ^= std::uint64_t{crc32c(identity->bytes())} << 16;
-    }
-    storage::set_aside(disk, dir, aside_of(dir));
-    store = try_open(disk, executor, clock, dir, other);
+    const std::uint64_t seed = options.seed ^ static_cast<std::uint64_t>(clock.wall_ms()) << 16;
+    if (auto salvaged = salvage(disk, dir, seed, store.error()); !salvaged)
+      return unexpected(salvaged.error());
+    store = try_open(disk, executor, clock, dir, options);
   }
   if (!store) return unexpected(store.error());
-  if (disk.list(aside_of(dir))) (*store)->set_aside_reason = std::move(why);
+  if (disk.list(salvaged_in(dir))) (*store)->set_aside_reason = std::move(why);
+  if (auto described = describe_losses(**store); !described) return unexpected(described.error());
   return std::unique_ptr<Store>(new Store(std::move(*store)));
 }
 
 void Store::drop_set_aside() {
-  parts_->drop_aside(aside_of(parts_->dir));
+  parts_->drop_aside(salvaged_in(parts_->dir));
   parts_->discarded.empty();
   parts_->set_aside_reason.reset();
 }
@@ -95,7 +107,7 @@ Result<void, Error> StoreParts::recover() {
   Replay replayed;
   std::map<std::uint64_t, WalFile> seen;
   const auto visit = [&](std::uint64_t file, WalRecord&& record) {
-    seen[file].logs.try_emplace(record.log_id);
+    if (record.type <= RecordType::kSeal) seen[file].logs.try_emplace(record.log_id);
     if (record.type == RecordType::kAppend || record.type == RecordType::kCarry)
       seen[file].count_entry(record.log_id, record.entry.header.index);
     const std::size_t bytes = record.entry.payload.size();
@@ -112,7 +124,8 @@ Result<void, Error> StoreParts::recover() {
     file.entries = seen[number].entries;
     file.large = std::move(seen[number].large);
   }
-  wal.start(scanned->position, std::move(scanned->files));
+  wal.start(scanned->position, std::move(scanned->files),
+            [this](BatchBuilder& batch) { add_commit_notes(batch); });
   if (auto found = kept.find(); !found) return found;
 
   // A log's state stands in the WAL as long as the log lives; a folder without one is left from a
@@ -168,6 +181,7 @@ Result<void, Error> StoreParts::recover_log(LogId id, ReplayedLog& from, bool fo
   log->start = from.state.start;
   log->durable = from.state.end;
   log->committed = log->durable.last.index;
+  log->noted = from.committed;
   log->state_file = from.state_file;
   log->folder = folder;
   log->expect_held(from.state.held);
@@ -214,6 +228,8 @@ void StoreParts::drop_damaged(LogId log_id) {
 void Store::discard(LogId log_id, const HardState& state) {
   CHECK(state.doubt.open, "without its data a member is in doubt");
   Log& to = parts_->find(log_id);
+  const std::string aside = parts_->damaged_folder_of(log_id);
+  bool is_fullest = to.damage || !parts_->disk.list(aside);  // what is set aside now holds the most
   if (to.folder) {
     const std::string folder = parts_->segments.folder_of(log_id);
     parts_->files.forget_all(folder);
@@ -221,16 +237,17 @@ void Store::discard(LogId log_id, const HardState& state) {
     parts_->snapshots.forget(log_id);
     // The doubt before is settled, though perhaps not durably yet: what is here now replaced what was set
     // aside.
-    const std::string aside = parts_->damaged_folder_of(log_id);
     if (!to.hard.doubt.open && !to.damage) parts_->drop_aside(aside);
-    if (parts_->disk.list(aside)) {  // it holds more than this repair, which was not finished
+    is_fullest = !parts_->disk.list(aside);
+    if (!is_fullest) {  // it holds more than this repair, which was not finished
       parts_->discarded.take(folder);
       require(parts_->disk.sync_dir(parent_of(folder)), "sync the folder", parent_of(folder));
     } else {
-      storage::set_aside(parts_->disk, folder, aside);
+      move_aside(parts_->disk, folder, aside);
     }
     to.folder = false;
   }
+  if (is_fullest) keep_tail(*parts_, to, state);
   to.hard = state;
   to.begun_in = parts_->wal.staging_file();
   to.held.reset();

@@ -78,6 +78,9 @@ struct StoreParts {
   void shrink_kept_files(std::int64_t until_us);  // one after the other
   void lengthen_wal();                            // piece by piece, with pauses
 
+  // store_notes.cc
+  void note_commit_soon(Log& log);
+  void add_commit_notes(BatchBuilder& batch);
   // store_read.cc
   void note_cold_read(Log& log);
   Result<bool, Error> read_segments(Log& log, Index first, Collect& out);  // false: full before their end
@@ -136,6 +139,7 @@ struct StoreParts {
   HeldCleaner cleaner{disk, executor, clock, logs, segments, cleaner_hooks()};
   std::vector<RecoveredLog> recovered{};
   std::optional<std::string> set_aside_reason{};
+  std::vector<LogId> notes_due{};  // until the next flush or seal
 
   // One flush is on its way at a time: the caller's, the mover's, or both in one.
   bool io = false;

@@ -85,6 +85,7 @@ struct RecoveredLog {
   Index committed;                          // lower bound: everything in segments is committed
   std::vector<EntryHeader> configurations;  // headers of kConfiguration entries after `start`
   std::optional<std::string> damage;  // acknowledged data is damaged: this replica must not vote or serve
+  std::string loss;                   // of a log in doubt: a clause that names the offsets which it lacks
 };
 
 struct Stats {                  // of the shard

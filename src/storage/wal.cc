@@ -65,7 +65,11 @@ bool Wal::create_file(env::Disk& disk, const std::string& dir, const WalFileHead
   return true;
 }
 
-void Wal::start(const WalPosition& position, std::map<std::uint64_t, WalFile> files) {
+void Wal::start(const WalPosition& position, std::map<std::uint64_t, WalFile> files,
+                std::function<void(BatchBuilder&)> add_notes) {
+  add_notes_ = std::move(add_notes);
+  file_version_ = staging_version_ = wanted_version_ = std::max(position.version, kWalVersion);
+  touched_ = position.touched;
   files_ = std::move(files);
   for (const auto& [number, file] : files_) {
     bytes_ += file.bytes;
@@ -138,7 +142,8 @@ void Wal::roll() {
 }
 
 WalFileHeader Wal::next_header() const {
-  return {.store = store_,
+  return {.version = staging_version_,
+          .store = store_,
           .number = staging_file_,
           .first_sequence = sequence_,
           .first_file = first_file_,
@@ -182,6 +187,7 @@ bool Wal::open_staging_file() {
   std::exchange(file_, std::move(*file))->drop_reserved();
   has_reserved_ = false;
   file_number_ = staging_file_;
+  file_version_ = staging_version_;
   file_end_ = kWalFileHeaderBytes;
   file_bytes_held_ = size_of(*file_, path);
   has_spare_ = false;
@@ -210,7 +216,9 @@ bool Wal::go_on_in_spare() {
 }
 
 Wal::Batch Wal::finish(Staged& staged, std::uint64_t first_file) {
-  Batch batch{.header = {}, .pieces = {}, .large = std::move(staged.large)};
+  Batch batch{
+      .header = {}, .pieces = {}, .large = std::move(staged.large), .touched = staged.batch.take_touched()};
+  if (takes_notes()) staged.batch.list(touched_);
   batch.header.sequence = sequence_;
   batch.header.synced_below = synced_below_;
   batch.header.first_file = first_file;
@@ -257,6 +265,7 @@ bool Wal::write_batch(Batch& batch) {
   synced_bytes_ += bytes;
   file.bytes = file_end_;
   previous_crc_ = batch.header.header_crc;
+  touched_ = std::move(batch.touched);
   first_file_ = batch.header.first_file;
   ++sequence_;
   sealed_ = false;
@@ -275,6 +284,7 @@ bool Wal::write_staged() {
     // flush.
     const std::uint64_t first_file = staged_.size() == 1 ? released_ : first_file_;
     staged_bytes_ -= staged_.front().batch.body_bytes();
+    if (staged_.size() == 1 && takes_notes()) add_notes_(staged_.front().batch);
     Batch batch = finish(staged_.front(), first_file);
     staged_.pop_front();
     if (write(batch)) continue;
@@ -283,7 +293,10 @@ bool Wal::write_staged() {
   }
   // A file of small entries ends early, so that it stands for no larger a part of the backlog than others.
   const std::uint64_t weight = file_end_ + files_[file_number_].entries * entry_memory_bytes_;
-  if (weight >= file_bytes_ && staging_file_ == file_number_) ++staging_file_;
+  if ((weight >= file_bytes_ || file_version_ < wanted_version_) && staging_file_ == file_number_) {
+    ++staging_file_;
+    staging_version_ = wanted_version_;
+  }
   return true;
 }
 
@@ -348,11 +361,13 @@ void Wal::synced(std::uint64_t sequence) {
 }
 
 void Wal::seal() {
-  if (sealed_ || busy_ || synced_below_ != sequence_) return;
+  if (busy_ || (!sealed_ && synced_below_ != sequence_)) return;
   Staged seal;
+  if (takes_notes() && !has_staged()) add_notes_(seal.batch);
+  if (sealed_ && seal.batch.empty()) return;
   seal.batch.plain(RecordType::kSeal, LogId(0));
   Batch batch = finish(seal, first_file_);
-  sealed_ = write_batch(batch);
+  if (write_batch(batch)) sealed_ = true;
 }
 
 void Wal::look_ahead() {

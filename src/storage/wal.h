@@ -19,6 +19,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -50,13 +51,20 @@ struct WalPosition {
   std::uint64_t sequence = 1;  // of the next batch
   std::uint32_t previous_crc = 0;
   std::uint64_t first_file = 1;  // oldest file that is needed
+  std::uint32_t version = kWalVersion;
+  std::vector<TouchedLog> touched{};  // by the last batch
 };
 
 class Wal {
  public:
   Wal(env::Disk& disk, env::Executor& executor, std::string dir, const Uuid& store, const Options& options);
   // Once, before anything else. `files` must hold position.file and every older one that is still needed.
-  void start(const WalPosition& position, std::map<std::uint64_t, WalFile> files);
+  // `add_notes` adds records to the last batch of a flush, and to a seal, in files that take notes.
+  void start(const WalPosition& position, std::map<std::uint64_t, WalFile> files,
+             std::function<void(BatchBuilder&)> add_notes);
+  // The files from the next one on have kWalVersionOfNotes. The present one ends with the next flush.
+  void want_notes() { wanted_version_ = kWalVersionOfNotes; }
+  bool wants_notes() const { return wanted_version_ >= kWalVersionOfNotes; }
   // Makes file `number`, of the spare if there is one: a file has its name only once its header is durable.
   // False if there is no room.
   static bool create_file(env::Disk& disk, const std::string& dir, const WalFileHeader& header);
@@ -76,8 +84,8 @@ class Wal {
   bool busy() const { return busy_; }
   // The same, blocking. May be called while busy. False if there is no room for all of it.
   bool flush_now();
-  // Proves (when it reaches the disk) that the last batch was synced. Nothing if the end is sealed or not
-  // synced yet.
+  // Proves (when it reaches the disk) that the last batch was synced. Nothing if the end is not synced
+  // yet, or if it is sealed and there is no new note.
   void seal();
 
   // Called now and then: the file is to be lengthened, if it was written to since the last time and its end
@@ -123,7 +131,9 @@ class Wal {
     WalBatchHeader header;
     std::vector<Slice> pieces;
     std::vector<WalPayload> large;  // at: in the body
+    std::vector<TouchedLog> touched;
   };
+  bool takes_notes() const { return file_version_ >= kWalVersionOfNotes; }
   bool may_be_read(const Batch& batch) const;
   // These are false if the disk has no room for all of it: the rest is for the next call.
   bool write_staged();
@@ -153,6 +163,12 @@ class Wal {
   bool waits_for_room_ = false;     // the flush under way does
   std::size_t staged_bytes_ = 0;
   std::uint64_t staging_file_ = 1;
+  // Of the open file, of the staging file, and of later ones. Invariant: they do not fall in this order.
+  std::uint32_t file_version_ = kWalVersion;
+  std::uint32_t staging_version_ = kWalVersion;
+  std::uint32_t wanted_version_ = kWalVersion;
+  std::vector<TouchedLog> touched_;  // by the last batch
+  std::function<void(BatchBuilder&)> add_notes_;
 
   std::shared_ptr<env::File> file_;  // file_number_, if open
   std::uint64_t file_number_ = 0;

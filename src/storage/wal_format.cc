@@ -4,7 +4,9 @@
 #include "base/crc32c.h"
 #include "storage/codec.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 namespace kontiki::storage {
 namespace {
@@ -113,6 +115,10 @@ bool decode_records(const Slice& body, std::uint32_t count, const std::function<
         record.state = *state;
         break;
       }
+      case RecordType::kTouched:
+      case RecordType::kCommit:
+        record.number = in.fixed<std::uint64_t>();
+        break;
       case RecordType::kRemove:
       case RecordType::kSeal:
         break;
@@ -125,6 +131,24 @@ bool decode_records(const Slice& body, std::uint32_t count, const std::function<
   return in.at_end();
 }
 
+void touch(std::vector<TouchedLog>& list, const TouchedLog& log) {
+  if (list.empty() || list.back().log_id != log.log_id) return list.push_back(log);
+  list.back().end = std::max(list.back().end, log.end);
+}
+
+void touch(std::vector<TouchedLog>& list, const WalRecord& record) {
+  if (record.type < RecordType::kSeal) touch(list, {record.log_id, record.entry.header.next_offset()});
+}
+
+std::vector<TouchedLog> merged(std::vector<TouchedLog> list) {
+  std::ranges::sort(list, [](const TouchedLog& a, const TouchedLog& b) {
+    return a.log_id != b.log_id ? a.log_id < b.log_id : a.end > b.end;
+  });
+  const auto repeated = std::ranges::unique(list, {}, &TouchedLog::log_id);
+  list.erase(repeated.begin(), repeated.end());
+  return list;
+}
+
 std::size_t BatchBuilder::append(RecordType type, LogId log_id, const Entry& entry) {
   const Slice& payload = entry.payload;
   CHECK(payload.size() <= kPayloadBytesMax, "an entry's payload is larger than the log takes");
@@ -135,6 +159,7 @@ std::size_t BatchBuilder::append(RecordType type, LogId log_id, const Entry& ent
   const auto length = static_cast<std::uint32_t>(payload.size());
   std::memcpy(head.data() + 9 + kEntryHeaderBytes, &length, 4);
   body_.copy(head);
+  touch(touched_, {log_id, entry.header.next_offset()});
   ++records_;
   const std::size_t at = body_.bytes();
   body_.add(payload, entry.payload_crc);
@@ -142,6 +167,7 @@ std::size_t BatchBuilder::append(RecordType type, LogId log_id, const Entry& ent
 }
 
 void BatchBuilder::state(RecordType type, LogId log_id, const LogState& state) {
+  touch(touched_, {log_id, Offset(0)});
   ByteWriter out;
   out.fixed(static_cast<std::uint8_t>(type));
   out.fixed(log_id.value);
@@ -159,7 +185,29 @@ void BatchBuilder::state(RecordType type, LogId log_id, const LogState& state) {
   ++records_;
 }
 
+void BatchBuilder::note(RecordType type, LogId log_id, std::uint64_t number) {
+  std::array<std::byte, 1 + 8 + 8> record{static_cast<std::byte>(type)};
+  std::memcpy(record.data() + 1, &log_id.value, 8);
+  std::memcpy(record.data() + 9, &number, 8);
+  body_.copy(record);
+  ++records_;
+}
+
+void BatchBuilder::note_commit(LogId log_id, Index committed) {
+  note(RecordType::kCommit, log_id, committed.value);
+}
+
+void BatchBuilder::list(const std::vector<TouchedLog>& before) {
+  for (const TouchedLog& log : before)
+    note(RecordType::kTouched, log.log_id, static_cast<std::uint64_t>(log.end.value));
+}
+
+std::vector<TouchedLog> BatchBuilder::take_touched() {
+  return merged(std::exchange(touched_, {}));
+}
+
 void BatchBuilder::plain(RecordType type, LogId log_id) {
+  if (type == RecordType::kRemove) touch(touched_, {log_id, Offset(0)});
   ByteWriter out;
   out.fixed(static_cast<std::uint8_t>(type));
   out.fixed(log_id.value);

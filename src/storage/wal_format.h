@@ -16,7 +16,11 @@
 
 namespace kontiki::storage {
 
-inline constexpr std::uint32_t kWalVersion = 3;  // version 2 knows nothing of files that are kept
+inline constexpr std::uint32_t kWalVersion = 3;         // version 2 knows nothing of files that are kept
+inline constexpr std::uint32_t kWalVersionOfNotes = 4;  // has kTouched and kCommit; needs feature level 7
+inline bool is_known_wal(std::uint32_t version) {
+  return version >= 2 && version <= kWalVersionOfNotes;
+}
 inline constexpr std::size_t kWalFileHeaderBytes = 64;
 inline constexpr std::size_t kWalBatchHeaderBytes = 48;
 inline constexpr std::size_t kWalAlignment = 8;  // of batches
@@ -65,7 +69,9 @@ enum class RecordType : std::uint8_t {
   kState = 3,
   kReset = 4,  // drop the whole log, then as kState
   kRemove = 5,
-  kSeal = 6,  // nothing; proves that the batches before it were synced
+  kSeal = 6,     // nothing; proves that the batches before it were synced
+  kTouched = 7,  // the batch before had records of this log
+  kCommit = 8,   // the log is committed up to an index
 };
 
 struct WalRecord {
@@ -74,7 +80,22 @@ struct WalRecord {
   Entry entry;                   // kAppend, kCarry
   std::uint64_t payload_at = 0;  // of these, the byte of what was read at which the payload begins
   LogState state;                // kState, kReset
+  std::uint64_t number = 0;      // kTouched: the end of the offsets; kCommit: the index
 };
+
+// A log that has records in a batch. The next batch lists these, so that damage in the batch names its logs.
+struct TouchedLog {
+  LogId log_id;
+  Offset end{0};  // its entries in the batch have no record from here on
+  friend bool operator==(const TouchedLog&, const TouchedLog&) = default;
+};
+inline TouchedLog touched_of(const WalRecord& record) {
+  return {record.log_id, Offset(static_cast<std::int64_t>(record.number))};
+}
+// Adds the log of a record to a list. merged() has each log once.
+void touch(std::vector<TouchedLog>& list, const TouchedLog& log);
+void touch(std::vector<TouchedLog>& list, const WalRecord& record);
+std::vector<TouchedLog> merged(std::vector<TouchedLog> list);
 
 // Where the payload of an append or carry record stands in its file.
 struct WalPayload {
@@ -103,6 +124,10 @@ class BatchBuilder {
   std::size_t append(RecordType type, LogId log_id, const Entry& entry);
   void state(RecordType type, LogId log_id, const LogState& state);
   void plain(RecordType type, LogId log_id);  // kRemove, kSeal
+  void note_commit(LogId log_id, Index committed);
+  void list(const std::vector<TouchedLog>& before);
+  // The logs of the records so far, without those of notes, lists and seals.
+  std::vector<TouchedLog> take_touched();
 
   bool empty() const { return records_ == 0; }
   std::size_t body_bytes() const { return body_.bytes(); }
@@ -111,7 +136,10 @@ class BatchBuilder {
   std::vector<Slice> finish(WalBatchHeader& header, const Uuid& store);
 
  private:
+  void note(RecordType type, LogId log_id, std::uint64_t number);
+
   Pieces body_;
+  std::vector<TouchedLog> touched_;
   std::uint32_t records_ = 0;
 };
 

@@ -38,8 +38,9 @@ class Reader {
   const std::string& dir_;
   const Uuid& store_;
   const RecordVisitor& visit_;
-  std::set<std::uint64_t> lists_;  // files that have one
-  std::optional<WalChain> chain_;  // of the file before
+  std::set<std::uint64_t> lists_;    // files that have one
+  std::optional<WalChain> chain_;    // of the file before
+  std::vector<TouchedLog> touched_;  // by the last batch
   RecoveredWal out_;
 };
 
@@ -62,8 +63,8 @@ Result<OpenFile, Error> Reader::open(std::uint64_t number) {
   file.bytes = std::move(*bytes);
   const auto header = decode_file_header(file.bytes.bytes());
   if (!header) return unexpected(damaged(file.path, 0, "the file header does not match its checksum"));
-  if (header->version != kWalVersion && header->version != kFormatVersion)
-    return unexpected(other_format(file.path, header->version, kWalVersion));
+  if (!is_known_wal(header->version))
+    return unexpected(other_format(file.path, header->version, kWalVersionOfNotes));
   if (header->store != store_ || header->number != number) {
     return unexpected(damaged(file.path, 16, "the file belongs to another store or carries another number"));
   }
@@ -130,7 +131,9 @@ Result<void, Error> Reader::read(const OpenFile& file, bool newest) {
   }
   std::optional<std::uint64_t> unreadable;
   const auto visit_batch = [&](const WalBatchHeader& batch, const Slice& body, std::uint64_t at) {
+    touched_.clear();
     const bool sound = decode_records(body, batch.records, [&](WalRecord&& record) {
+      touch(touched_, record);
       record.payload_at += at + kWalBatchHeaderBytes;
       visit_(file.number, std::move(record));
     });
@@ -173,7 +176,9 @@ Result<void, Error> Reader::cut(const OpenFile& file) {
                    .bytes = chain_->end,
                    .sequence = chain_->next_sequence,
                    .previous_crc = chain_->previous_crc,
-                   .first_file = chain_->first_file};
+                   .first_file = chain_->first_file,
+                   .version = file.header.version,
+                   .touched = merged(touched_)};
   return {};
 }
 

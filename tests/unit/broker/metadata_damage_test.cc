@@ -48,17 +48,21 @@ class MetadataDamage : public testing::TestWithParam<std::string> {
       if (path.starts_with(folder) && path.ends_with(GetParam()) && (damaged.empty() || !is_log()))
         damaged = path;
     ASSERT_NE(damaged, "");
-    ASSERT_TRUE(disk.flip_bit(damaged, disk.contents(damaged)->size() / 2, 3));
+    // No batch lists the logs of a whole file, so the metadata may be among them.
+    if (is_log())
+      ASSERT_TRUE(disk.remove(damaged));
+    else
+      ASSERT_TRUE(disk.flip_bit(damaged, disk.contents(damaged)->size() / 2, 3));
   }
   static bool is_log() { return GetParam() == ".wal"; }
-  // Where that of the metadata, and what shares its log, is kept from then on.
+  // Where the damaged files are kept from then on.
   static std::string aside() { return is_log() ? kShard + ".damaged" : kShard + "/damaged/0"; }
   void expect_all_kept(World& world) {
-    const std::string from = is_log() ? kShard : kShard + "/groups/0";
+    const std::string from = kShard + "/groups/0";
     for (std::size_t i = 0; i < world.size(); ++i) {
       std::vector<std::string> lost;
       for (std::string path : segments[i]) {
-        if (path.starts_with(from + "/")) path.replace(0, from.size(), aside());
+        if (!is_log() && path.starts_with(from + "/")) path.replace(0, from.size(), aside());
         if (!world.node(i).disk().exists(path)) lost.push_back(path);
       }
       EXPECT_THAT(lost, IsEmpty()) << "on node " << i;

@@ -101,7 +101,8 @@ TEST_F(Repair, WhatTheDeviceOfAFollowerDoesNotGiveAnyMoreIsRepairedByThePeers) {
     world.crash(victim);
     ASSERT_TRUE(world.machine_of(victim).disk().make_unreadable(file(victim, part), 20, 1));
     world.restart(victim);
-    EXPECT_TRUE(world.host(victim).replicas.at(kLog)->core().in_doubt());
+    // The headers of the write-ahead log name the store, too.
+    EXPECT_EQ(world.host(victim).replicas.at(kLog)->core().in_doubt(), part != std::string("/store"));
     expect_whole();
     // A store that replaced another is not given up for this.
     world.host(victim).node->shard(kLog.value % 2).replicas_complete();

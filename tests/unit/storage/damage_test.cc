@@ -39,11 +39,13 @@ class DamageFound : public DamageTest {
     const auto recovered = store.take_recovered();
     if (store.set_aside()) {
       EXPECT_NE(store.set_aside()->find(World::kDir), std::string::npos) << *store.set_aside();
-      EXPECT_TRUE(recovered.empty()) << "a damaged store was used";
-      EXPECT_NE(store.id(), id) << "a store that forgot everything must not pass for the old one";
-      EXPECT_TRUE(disk.list(std::string(World::kDir) + ".damaged/groups").has_value() ||
-                  disk.list(std::string(World::kDir) + ".damaged/wal").has_value())
-          << "what was damaged is kept";
+      EXPECT_NE(store.id(), id) << "a store that may have forgotten a log must not pass for the old one";
+      for (const RecoveredLog& log : recovered) {
+        EXPECT_TRUE(log.hard_state.doubt.open ||
+                    (log.hard_state == hard && log.last == Index(entries.size())));
+        for (const Entry& entry : all_entries(store, kLog))
+          EXPECT_EQ(entry, entries[entry.header.index.value - 1]) << "damage was served";
+      }
       return true;
     }
     EXPECT_EQ(recovered.size(), 1u) << "a group is gone or was invented";
@@ -167,7 +169,7 @@ TEST_F(DamageFound, WhatTheDeviceDoesNotGiveIsDamageIfItIsRefusedTwice) {
   EXPECT_GT(reads, 20u);
 }
 
-TEST_F(DamageFound, WhatReplacedADamagedStoreIsNotDeletedSinceTheDeviceRefusesItNow) {
+TEST_F(DamageFound, AFileThatTheDeviceRefusesNowIsKept) {
   world.open().create(kLog);
   world.store().set_hard_state(kLog, hard);
   fill(150);
@@ -175,16 +177,12 @@ TEST_F(DamageFound, WhatReplacedADamagedStoreIsNotDeletedSinceTheDeviceRefusesIt
   const auto all = world.disk().files();
   const std::string newest = *std::ranges::max_element(
       all, {}, [](const std::string& path) { return path.ends_with(".wal") ? path : ""; });
-  const auto disk = world.disk().clone(1);
-  ASSERT_TRUE(disk->make_dirs(std::string(World::kDir) + ".damaged"));
-  ASSERT_TRUE(disk->make_unreadable(newest, 10, 1));
-  const auto files = disk->files();
-  sim::SimClock clock(world.scheduler());
-  sim::SimExecutor executor(world.scheduler());
-  const auto store = Store::open(*disk, executor, clock, World::kDir, world.options);
-  ASSERT_FALSE(store);
-  EXPECT_EQ(store.error().code, ErrorCode::kUnreadable);
-  EXPECT_EQ(disk->files(), files);
+  const Slice bytes = *world.disk().contents(newest);
+  ASSERT_TRUE(world.disk().make_unreadable(newest, 10, 1));
+  world.open();
+  EXPECT_TRUE(world.found(kLog.value)->hard_state.doubt.open);
+  EXPECT_TRUE(std::ranges::any_of(
+      world.disk().files(), [&](const std::string& path) { return world.disk().contents(path) == bytes; }));
 }
 
 TEST_F(DamageFound, AMissingFileIsFoundOrHarmless) {

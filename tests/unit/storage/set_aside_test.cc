@@ -14,22 +14,18 @@ TEST_F(SetAside, WhatIsSetAsideStaysUntilItIsReplaced) {
   fill(30);
   stop_sealed();
   world.disk().flip_bit(wal_path("1"), 125, 1);
-  const std::string aside =
-      std::string(World::kDir) + ".damaged/wal/" + wal_path("1").substr(wal_path("1").rfind('/') + 1);
   world.open();
+  const std::string aside = std::string(World::kDir) + ".damaged/" + world.store().id().text() +
+                            wal_path("1").substr(wal_path("1").find('/'));
   EXPECT_TRUE(world.store().set_aside());
   EXPECT_TRUE(world.disk().contents(aside));
   const Uuid second = world.store().id();
   world.restart_machine();
   EXPECT_TRUE(world.store().set_aside());
   EXPECT_EQ(world.store().id(), second);
-  // Damaged again before the repair was done: the first is what counts.
-  world.store().create(kLog);
-  world.flush();
-  world.store().upkeep();
-  world.settle();
+  // It is damaged again before the repair was done.
   world.stop();
-  world.disk().flip_bit(wal_path("1"), 80, 1);
+  world.disk().flip_bit(wal_path("2"), 80, 1);
   world.open();
   EXPECT_TRUE(world.disk().contents(aside)->size() > 1000);
   EXPECT_NE(world.store().id(), second);
@@ -38,47 +34,6 @@ TEST_F(SetAside, WhatIsSetAsideStaysUntilItIsReplaced) {
   world.restart_process();
   EXPECT_FALSE(world.store().set_aside());
   EXPECT_FALSE(world.disk().contents(aside));
-}
-
-// Some of its files, without the damaged ones, could pass for a whole store that has forgotten the rest.
-TEST_F(SetAside, ARepairThatIsDamagedGoesAsAWhole) {
-  world.options.wal_bytes_max = 1 << 20;  // all files are needed
-  world.open().create(kLog);
-  fill(1);
-  stop_sealed();
-  world.disk().flip_bit(wal_path("1"), 125, 1);
-  world.open().create(kLog);
-  ASSERT_TRUE(world.store().set_aside());
-  entries.clear();
-  fill(20);
-  stop_sealed();
-  ASSERT_TRUE(world.disk().flip_bit(wal_path("2"), 20, 1));
-  ASSERT_FALSE(world.disk().exists(wal_path("3")));
-  const auto open = [&](sim::SimDisk& disk) {
-    sim::SimClock clock(world.scheduler());
-    sim::SimExecutor executor(world.scheduler());
-    const auto opened = Store::open(disk, executor, clock, World::kDir, world.options);
-    ASSERT_TRUE(opened.has_value()) << opened.error().message;
-    EXPECT_NE((*opened)->id(), id) << "of " << entries.size() << " entries it has "
-                                   << ((*opened)->has(kLog) ? (*opened)->last(kLog).value : 0);
-    EXPECT_EQ(*disk.list("data"), (std::vector<std::string>{"shard-0", "shard-0.damaged"}));
-  };
-  std::uint64_t interrupted = 0;
-  for (bool is_done = false; !is_done && !HasFailure(); ++interrupted) {
-    const auto disk = world.disk().clone(1);
-    disk->fail_nth(sim::DiskOp::kSyncDir, interrupted + 1, env::DiskError::kIo);
-    try {
-      open(*disk);
-      is_done = true;
-    } catch (const Fatal&) {
-    }
-    for (std::uint64_t seed = 1; seed <= 500 && !HasFailure(); ++seed) {
-      const auto twin = disk->clone(seed);
-      twin->power_loss();
-      open(*twin);
-    }
-  }
-  EXPECT_GT(interrupted, 3u);
 }
 
 TEST_F(SetAside, ADiscardedLogStartsAnewAndIsKeptAsideUntilTheDoubtIsSettled) {

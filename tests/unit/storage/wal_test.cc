@@ -235,6 +235,7 @@ TEST(Wal, AFileThatIsNotNeededAnyMoreMayBeDamaged) {
   ASSERT_TRUE(world.disk().sync_dir(folder).has_value());
   ASSERT_TRUE(world.disk().flip_bit(path, 5000, 1));
   EXPECT_EQ(all_entries(world.open(), kLog).size(), kEntries);
+  EXPECT_FALSE(world.store().set_aside());
   EXPECT_FALSE(world.disk().contents(path)) << "it was removed again";
 }
 
