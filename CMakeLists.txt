@@ -30,6 +30,7 @@ kontiki_module(broker LIBS spdlog xxhash re2 json
   COLD admin/*.cc api/brokers/*.cc api/groups/*.cc api/security/*.cc api/topics/*.cc api/dispatch.cc api/audit_*.cc
     api/alter_*.cc api/delete_*.cc api/*describe*.cc api/list_*.cc api/redrive*.cc api/permit_admin.cc api/permit_groups.cc
   HOT api/topics/metadata.cc)
+kontiki_module(recovery COLD *.cc)
 kontiki_module(http LIBS spdlog prometheus)
 kontiki_module(posix LIBS spdlog asio openssl curl uring)
 kontiki_module(cli LIBS cli11 fmt COLD *.cc)

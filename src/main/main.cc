@@ -106,6 +106,7 @@ int main(int argc, char** argv) {
   server::add_server_command(app, selected);
   client::add_client_commands({app, selected});
   server::add_log_commands(app, selected);
+  server::add_recover_command(app, selected);
   server::add_metrics_commands(app, selected);
   client::add_version_command({app, selected}, version());
   try {

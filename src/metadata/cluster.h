@@ -90,6 +90,8 @@ struct ApplyResult {
   std::vector<Change> changes;  // empty when refused or repeated
 };
 
+struct Recovery;
+
 // Where a group belongs.
 struct PartitionRef {
   const Topic* topic = nullptr;
@@ -154,6 +156,9 @@ class Cluster {
   ProducerId next_producer_id() const { return next_producer_id_; }
   // The outcome of a command that was applied with this token, while it is remembered.
   std::optional<Outcome> outcome(const Uuid& token) const;
+
+  // For stopped brokers only: see recovery.h.
+  void recover(const Recovery& recovery);
 
   // ---- snapshot ----
   // The whole state, with a version and a CRC. Format: docs/format/metadata-snapshot.md.

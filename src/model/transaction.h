@@ -60,6 +60,7 @@ class Participation {
 
   const Newest* find(ProducerId producer) const;
   bool is_open(ProducerId producer, std::int16_t epoch) const;
+  const std::map<ProducerId, Newest>& all() const { return newest_; }
   bool is_empty() const { return newest_.empty(); }
   bool is_full() const;  // no more should begin
 

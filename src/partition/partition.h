@@ -94,6 +94,8 @@ struct Admission {
 class Partition {
  public:
   explicit Partition(const PartitionConfig& config = {}) : config_(config) {}
+  // It knows nothing of the entries up to `start`. For a cut log whose snapshot is lost.
+  static Partition starting_after(const LogStart& start);
   void set_config(const PartitionConfig& config) { config_ = config; }
   const PartitionConfig& config() const { return config_; }
 

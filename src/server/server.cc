@@ -125,6 +125,10 @@ broker::BrokerOptions broker_options(const ServerConfig& config, std::size_t sha
   const Descriptors files = descriptors(shards);
   broker::BrokerOptions options = static_cast<const broker::BrokerOptions&>(config);
   options.set_log_level = set_log_level;
+  std::error_code no_folder;  // the log names commands with this path, which the operator runs elsewhere
+  if (const auto whole = std::filesystem::canonical(config.data_dir, no_folder);
+      !no_folder && !config.data_dir.starts_with('/'))
+    options.data_dir = whole.string();
   options.node.may_found = !config.joins;
   if (!config.users_file.empty()) {
     auto users = read_users(config.users_file);

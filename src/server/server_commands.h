@@ -1,4 +1,5 @@
-// The commands that need no cluster: `server` is a broker, `log dump` reads the files of a stopped one. One thread.
+// The commands that need no cluster: `server` is a broker, `log dump` and `recover` work on the files of a stopped one.
+// One thread.
 #pragma once
 
 #include "cli/command.h"
@@ -8,6 +9,7 @@ namespace kontiki::server {
 // Each adds its subcommands to `app`; parsing one of them sets `selected`.
 void add_server_command(CLI::App& app, cli::Command& selected);
 void add_log_commands(CLI::App& app, cli::Command& selected);
+void add_recover_command(CLI::App& app, cli::Command& selected);
 void add_metrics_commands(CLI::App& app, cli::Command& selected);
 
 }  // namespace kontiki::server

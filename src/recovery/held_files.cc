@@ -1,0 +1,99 @@
+#include "recovery/held_files.h"
+
+#include "storage/codec.h"
+#include "storage/segments.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace kontiki::recovery {
+namespace {
+
+using SoundVisitor = std::function<void(const storage::SoundEntry&)>;
+
+struct HeldReading {
+  storage::SegmentFile file;
+  std::vector<Lost> lost = {};
+  std::optional<LogStart> before = {};  // its first sound entry; none: it has none
+  LogStart last = {};                   // its last sound entry
+};
+
+Outcome<HeldReading> read_held(const LogSource& source, const storage::HeldFile& held,
+                               const SoundVisitor& visit) {
+  const auto file =
+      storage::open_segment_file(*source.disk, source.folder, source.log_id, held.first, held.number);
+  if (!file) return failed(file.error());
+  HeldReading reading{.file = *file, .last = {held.first - 1, Term(0), Offset(0)}};
+  if (file->header) reading.last = file->header->prev;
+  const auto take = [&](const storage::SoundEntry& sound) {
+    const EntryHeader& header = sound.entry.header;
+    if (!reading.before) reading.before = {held.first - 1, header.term, header.base_offset};
+    if (sound.follows_damage)
+      reading.lost.push_back(
+          {reading.last.index + 1, header.index - 1, reading.last.next_offset, header.base_offset});
+    reading.last = storage::FoundLog::end_of(header);
+    visit(sound);
+  };
+  if (source.disk->open(file->path, env::OpenMode::kRead)) {
+    const auto walked = storage::walk_segment(*source.disk, source.wal_dir(), source.log_id, *file,
+                                              {.first = held.first, .last = held.last}, take);
+    if (!walked) return failed(walked.error());
+  }
+  if (reading.last.index < held.last || !file->header)
+    reading.lost.push_back({reading.last.index + 1, held.last, reading.last.next_offset,
+                            file->footer ? file->footer->offset : source.state.start.next_offset});
+  return reading;
+}
+
+// A transfer that did not finish has left the others.
+std::vector<storage::HeldFile> held_below_start(const LogSource& source) {
+  std::vector<storage::HeldFile> files = source.state.held;
+  std::erase_if(files, [&](const storage::HeldFile& held) { return held.last > source.state.start.index; });
+  return files;
+}
+
+}  // namespace
+
+Outcome<std::vector<Lost>> find_lost_held(const LogSource& source) {
+  std::vector<Lost> lost;
+  for (const storage::HeldFile& held : held_below_start(source)) {
+    const auto reading = read_held(source, held, [](const storage::SoundEntry&) {});
+    if (!reading) return unexpected(reading.error());
+    lost.insert(lost.end(), reading->lost.begin(), reading->lost.end());
+  }
+  return lost;
+}
+
+Outcome<std::vector<storage::HeldFile>> mend_held(const LogSource& source, const std::string& folder,
+                                                  storage::FileSwap& swap) {
+  std::uint64_t number = 0;
+  for (const storage::HeldFile& held : source.state.held) number = std::max(number, held.number);
+  std::vector<storage::HeldFile> mended;
+  for (const storage::HeldFile& held : held_below_start(source)) {
+    const auto reading = read_held(source, held, [](const storage::SoundEntry&) {});
+    if (!reading) return unexpected(reading.error());
+    if (reading->lost.empty()) {
+      mended.push_back(held);
+      continue;
+    }
+    swap.set_aside(reading->file.path);
+    swap.set_aside(reading->file.index_path);
+    if (!reading->before) continue;
+    mended.push_back({held.first, reading->last.index, ++number});
+    swap.set_aside(source.folder + "/" + storage::number_name(number, storage::kHeldIndexSuffix));
+    storage::NewFile file = swap.add(folder + "/" + storage::number_name(number, storage::kHeldSuffix));
+    file.add(storage::encode_segment_header({.version = storage::kHeldVersion,
+                                             .log_id = source.log_id,
+                                             .prev = *reading->before,
+                                             .compacted_ms = storage::Segment::kDirty}));
+    const auto copied = read_held(source, held, [&](const storage::SoundEntry& sound) {
+      add_to_segment(source.log_id, sound.entry, file);
+    });
+    if (!copied) return unexpected(copied.error());
+    file.finish();
+  }
+  return mended;
+}
+
+}  // namespace kontiki::recovery

@@ -1,0 +1,114 @@
+#include "recovery/log_source.h"
+
+#include "storage/segments_found.h"
+#include "storage/snapshots.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::recovery {
+namespace {
+
+// A hole may have replaced the entries before it. Entries of one term are from one leader, so they belong together.
+void add_remains(const storage::Remains& remains, LogSource& source) {
+  const Index before = source.last().index;
+  for (auto at = remains.entries.upper_bound(before); at != remains.entries.end(); ++at) {
+    const EntryHeader& header = at->second.header;
+    const LogStart last = source.last();
+    const bool fits = header.index == last.index + 1 ? header.base_offset == last.next_offset
+                                                     : header.base_offset >= last.next_offset;
+    const bool is_linked = header.term == last.term || (source.is_alone && header.term > last.term);
+    if (!fits || !is_linked) break;
+    source.entries.push_back(at->second);
+  }
+  if (source.last().index > before) source.committed = std::max(source.committed, remains.committed);
+  source.known_end = remains.end;
+}
+
+// A broker has set the log aside and begun it anew. The old copy counts if it reaches further.
+Outcome<void> prefer_set_aside(const std::string& folder, LogSource& source) {
+  if (!source.disk->list(folder)) return {};
+  auto all = storage::read_remains(*source.disk, folder + "/" + storage::kRemainsName);
+  if (!all) return failed(all.error());
+  const bool has_state = all->contains(source.log_id);
+  const storage::Remains& remains = (*all)[source.log_id];
+  LogSource old{.disk = source.disk,
+                .log_id = source.log_id,
+                .store_dir = source.store_dir,
+                .folder = folder,
+                .is_alone = source.is_alone,
+                .state = remains.state,
+                .committed = remains.committed};
+  if (!has_state) {
+    const auto nothing_behind = [](const storage::SegmentsEnd& end) { return end.last.index; };
+    const auto followed = storage::follow_segment_files(*old.disk, old.wal_dir(), folder, old.log_id,
+                                                        nothing_behind, false, old.state);
+    if (!followed) return failed(followed.error());
+  }
+  for (const auto& [index, entry] : remains.entries)
+    if (index == old.last().index + 1) old.entries.push_back(entry);
+  if (remains.state.hard.doubt == source.state.hard.doubt) old.known_end = remains.end;
+  old.state.hard = source.state.hard;
+  if (old.last().index > source.last().index) source = std::move(old);
+  return {};
+}
+
+Outcome<void> read_files(LogSource& source) {
+  auto files = storage::list_segment_files(*source.disk, source.folder, source.log_id);
+  if (!files) return failed(files.error());
+  source.segments = std::move(*files);
+  std::erase_if(source.segments, [&](const storage::SegmentFile& file) {
+    return file.first <= source.state.start.index || file.first > source.state.end.last.index;
+  });
+  const auto snapshot = storage::read_snapshot_file(*source.disk, source.folder + "/snapshot", source.log_id);
+  if (!snapshot && !snapshot.error().is_damage()) return failed(snapshot.error());
+  if (!snapshot || !*snapshot) return {};
+  if (auto saved = multiraft::decode_saved_state((*snapshot)->state))
+    source.snapshot = LogSource::Snapshot{(*snapshot)->applied, std::move(*saved)};
+  return {};
+}
+
+}  // namespace
+
+Outcome<LogSource> LogSource::open(env::Disk& disk, const Shard& shard, LogId log_id, bool is_alone) {
+  LogSource source{.disk = &disk,
+                   .log_id = log_id,
+                   .store_dir = shard.dir,
+                   .folder = shard.folder_of(log_id),
+                   .is_alone = is_alone};
+  const auto found = shard.found.logs.find(log_id);
+  if (found == shard.found.logs.end()) {
+    source.state.hard.doubt.open = true;
+    return source;
+  }
+  source.state = found->second.state;
+  source.entries = found->second.tail;
+  source.committed = found->second.committed;
+  source.known_end = source.last().next_offset;
+  if (source.state.hard.doubt.open) {
+    const auto remains = shard.found.remains.find(log_id);
+    add_remains(remains == shard.found.remains.end() ? storage::Remains{} : remains->second, source);
+    if (auto done = prefer_set_aside(shard.damaged_folder_of(log_id), source); !done)
+      return unexpected(done.error());
+  }
+  if (auto done = read_files(source); !done) return unexpected(done.error());
+  return source;
+}
+
+Outcome<void> LogSource::walk(Index from, const Visitor& visit) const {
+  for (std::size_t i = 0; i < segments.size(); ++i) {
+    const Index end = i + 1 < segments.size() ? segments[i + 1].first - 1 : state.end.last.index;
+    if (end < from) continue;
+    const auto take = [&](const storage::SoundEntry& sound) {
+      if (sound.entry.header.index >= from) visit(sound.entry, sound.is_kept);
+    };
+    const auto done = storage::walk_segment(*disk, wal_dir(), log_id, segments[i],
+                                            {.first = segments[i].first, .last = end}, take);
+    if (!done) return failed(done.error());
+  }
+  for (const Entry& entry : entries)
+    if (entry.header.index >= from) visit(entry, false);
+  return {};
+}
+
+}  // namespace kontiki::recovery

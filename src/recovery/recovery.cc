@@ -1,0 +1,157 @@
+#include "recovery/recovery.h"
+
+#include "recovery/folder.h"
+#include "recovery/planner.h"
+#include "recovery/rewrite_folder.h"
+#include "storage/codec.h"
+#include "storage/file_swap.h"
+#include "storage/recover_advice.h"
+#include "storage/wal_scan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace kontiki::recovery {
+namespace {
+
+std::string case_path(const std::string& dir) {
+  return dir + "/" + storage::kRecoveringName;
+}
+
+// The case of a run that was interrupted in this folder.
+Outcome<std::optional<Case>> unfinished_case(env::Disk& disk, const std::string& dir) {
+  const std::string path = case_path(dir);
+  if (const auto file = disk.open(path, env::OpenMode::kRead);
+      !file && file.error() == env::DiskError::kNotFound)
+    return std::nullopt;
+  const auto bytes = storage::read_whole_file(disk, path);
+  if (!bytes) return failed(bytes.error());
+  auto the_case = decode_case(bytes->bytes());
+  if (!the_case)
+    return failed(Problem::Kind::kDamaged, fmt::format("{} is damaged, or from a newer Kontiki", path));
+  return the_case;
+}
+
+Outcome<Report> report_of(env::Disk& disk, const std::string& dir) {
+  const auto folder = Folder::open(disk, dir);
+  return folder ? folder->report() : unexpected(folder.error());
+}
+
+// Sorts the reports, and takes each broker once.
+Outcome<void> put_in_order(Case& the_case) {
+  std::vector<Report>& reports = the_case.reports;
+  std::ranges::sort(reports, {}, &Report::broker);
+  reports.erase(std::unique(reports.begin(), reports.end()), reports.end());
+  const auto twin = std::ranges::adjacent_find(reports, {}, &Report::broker);
+  if (twin == reports.end()) return {};
+  return failed(
+      Problem::Kind::kUsage,
+      fmt::format("two of the folders and reports are of broker {}, and they differ. If the broker has run "
+                  "since its report, write the report anew",
+                  twin->broker.value));
+}
+
+Outcome<Recovery> resume(env::Disk& disk, const std::vector<std::string>& folders, Case the_case) {
+  auto plan = make_plan(the_case);
+  if (!plan) return unexpected(plan.error());
+  for (const std::string& dir : folders) {
+    const auto own = unfinished_case(disk, dir);
+    if (!own) return unexpected(own.error());
+    if (*own == the_case || (!*own && storage::FileSwap::is_complete(disk, aside_in(dir, plan->id))))
+      continue;
+    const auto now = *own ? Outcome<Report>(Report{}) : report_of(disk, dir);
+    if (!now) return unexpected(now.error());
+    if (std::ranges::count(the_case.reports, *now) == 0)
+      return failed(
+          Problem::Kind::kUsage,
+          fmt::format("a recovery was interrupted in another folder, and {} is not as that one found it. "
+                      "Leave this folder out",
+                      dir));
+  }
+  return Recovery{.the_case = std::move(the_case), .plan = std::move(*plan), .is_resumed = true};
+}
+
+Outcome<void> change_folder(env::Disk& disk, const std::string& dir, const Plan& plan) {
+  if (auto finished = storage::FileSwap::finish(disk, staging_in(dir)); !finished)
+    return failed(finished.error());
+  if (!storage::FileSwap::is_complete(disk, aside_in(dir, plan.id))) {
+    const auto folder = Folder::open(disk, dir);
+    if (!folder) return unexpected(folder.error());
+    if (auto rewritten = rewrite_folder(*folder, plan); !rewritten) return rewritten;
+  }
+  if (plan.is_local) return {};
+  broker::KnownCluster known = broker::read_known_cluster(disk, dir);
+  known.id = plan.metadata.cluster_id();
+  if (auto written = broker::write_known_cluster(disk, dir, known); !written)
+    return failed(Problem::Kind::kDisk, written.error().message);
+  return {};
+}
+
+}  // namespace
+
+Outcome<std::vector<Report>> report(env::Disk& disk, const std::vector<std::string>& folders) {
+  std::vector<Report> reports;
+  for (const std::string& dir : folders) {
+    if (disk.open(case_path(dir), env::OpenMode::kRead))
+      return failed(Problem::Kind::kUsage,
+                    fmt::format("a recovery of {} was interrupted. `{} --yes` completes it", dir,
+                                storage::recover_command(dir)));
+    auto one = report_of(disk, dir);
+    if (!one) return unexpected(one.error());
+    reports.push_back(std::move(*one));
+  }
+  return reports;
+}
+
+Outcome<Recovery> prepare(env::Disk& disk, const std::vector<std::string>& folders, Case given) {
+  for (const std::string& dir : folders) {
+    auto unfinished = unfinished_case(disk, dir);
+    if (!unfinished) return unexpected(unfinished.error());
+    if (*unfinished) return resume(disk, folders, std::move(**unfinished));
+  }
+  if (auto ordered = put_in_order(given); !ordered) return unexpected(ordered.error());
+  const Uuid given_id = id_of(given);
+  const auto is_done = [&](const std::string& dir) {
+    return storage::FileSwap::is_complete(disk, aside_in(dir, given_id));
+  };
+  if (std::ranges::all_of(folders, is_done))
+    return Recovery{.the_case = std::move(given), .plan = {.id = given_id}, .is_done = true};
+
+  auto own = report(disk, folders);
+  if (!own) return unexpected(own.error());
+  for (Report& one : *own) given.reports.push_back(std::move(one));
+  if (auto ordered = put_in_order(given); !ordered) return unexpected(ordered.error());
+  auto plan = make_plan(given);
+  if (!plan) return unexpected(plan.error());
+  return Recovery{.the_case = std::move(given), .plan = std::move(*plan)};
+}
+
+// No folder changes before all have the case, and none loses it before all have changed. So a further run finds the
+// case as long as there is work left, and no broker starts meanwhile.
+Outcome<void> carry_out(env::Disk& disk, const std::vector<std::string>& folders, const Recovery& recovery) {
+  const Plan& plan = recovery.plan;
+  for (const std::string& dir : folders) {
+    const std::string path = case_path(dir);
+    storage::NewFile file(disk, path + ".new");
+    file.add(encode(recovery.the_case));
+    file.finish();
+    storage::require(disk.rename(path + ".new", path), "rename", path + ".new");
+    storage::require(disk.sync_dir(dir), "sync the folder", dir);
+  }
+  for (const std::string& dir : folders) {
+    if (auto changed = change_folder(disk, dir, plan); !changed) return changed;
+  }
+  for (const std::string& dir : folders) {
+    const std::string aside = aside_in(dir, plan.id);
+    storage::require(disk.sync_dir(aside), "sync the folder", aside);
+    storage::require(disk.rename(case_path(dir), aside + "/reports"), "rename", case_path(dir));
+    for (const std::string& folder : {aside, dir})
+      storage::require(disk.sync_dir(folder), "sync the folder", folder);
+  }
+  return {};
+}
+
+}  // namespace kontiki::recovery
