@@ -26,8 +26,12 @@ inline constexpr std::size_t kTransactionsRemembered = 1000;  // that have ended
 inline constexpr std::size_t kFatesBytesKept = 256u << 10;  // though their records are gone
 inline constexpr std::size_t kFatesBytesMax = 16u << 20;
 // Ranges of offsets in the state of all share groups of a partition, of some 32 bytes each when it is saved.
-inline constexpr std::size_t kShareRangesMax = 262'144;
+inline constexpr std::size_t kShareRangesMax = 1'048'576;
 inline constexpr std::size_t kShareRangesReserve = 131'072;  // of those, for acknowledgements
+// Locks of a share group in a partition. Neighbours that one take has got count as one.
+inline constexpr std::size_t kShareLocksMax = 131'072;
+inline constexpr std::size_t kParkedStateBytesMax =
+    32u << 20;                                          // in a partition's snapshot; some 120 million jobs
 inline constexpr std::size_t kShareSessionsMax = 2000;  // Kafka's group.share.max.share.sessions; of a shard
 inline constexpr std::int32_t kTransactionTimeoutMsMax = 900'000;   // Kafka's transaction.max.timeout.ms
 inline constexpr std::size_t kTransactionalIdsMax = 100'000;        // of one coordinator

@@ -19,7 +19,6 @@
 #include "broker/cluster/reassigner.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/connections/connections.h"
-#include "broker/queue/due_clock.h"
 #include "broker/queue/hold_requests.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/read_ahead_budget.h"
@@ -66,7 +65,6 @@ class ShardBroker final : public ShardContext {
   ProducerIds& producer_ids() override { return producer_ids_; }
   const MetadataQuorum& quorum() const override { return quorum_; }
   Queues& queues() override { return queues_; }
-  DueClock& due_clock() override { return due_clock_; }
   HoldRequests& hold_requests() override { return hold_requests_; }
   ShareIndex& share_index() override { return share_index_; }
   ReadAheadBudget& read_ahead_budget() override { return read_ahead_budget_; }
@@ -126,7 +124,6 @@ class ShardBroker final : public ShardContext {
   ReadAheadBudget read_ahead_budget_;
   Replicas replicas_{cluster_};
   EarlyExpiry early_expiry_{*this};
-  DueClock due_clock_{*this};
   HoldRequests hold_requests_{*this};
   ShareIndex share_index_{*this};
   MetadataQuorum quorum_;

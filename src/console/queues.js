@@ -105,8 +105,8 @@ export function show(page) {
     h(
       "p",
       { class: "muted" },
-      "A ready job needs a worker, and a locked job has one. A waiting job is delayed, or between two tries. " +
-        "A dead job has failed for good.",
+      "A ready job needs a worker, and a locked job has one. A waiting job is delayed, between two tries, " +
+        "or behind an earlier job of its key. A dead job has failed for good.",
     ),
     list.element,
   );

@@ -123,9 +123,10 @@ void show_queues(Page& page, const broker::Usage& usage) {
        &QueueMetrics::ready);
   show("kontiki_queue_locked_jobs", "Jobs that workers hold, in the partitions that this broker leads.",
        &QueueMetrics::locked);
-  show("kontiki_queue_waiting_jobs",
-       "Jobs that are delayed or between two tries, in the partitions that this broker leads.",
-       &QueueMetrics::waiting);
+  show(
+      "kontiki_queue_waiting_jobs",
+      "Jobs that are delayed, between two tries or behind their key, in the partitions that this broker leads.",
+      &QueueMetrics::waiting);
   show("kontiki_queue_dead_jobs",
        "Dead letters that nobody has handled, in the partitions that this broker leads.",
        &QueueMetrics::dead);

@@ -42,6 +42,7 @@ inline constexpr std::uint32_t kLevelOfClocks = 7;
 inline constexpr std::uint32_t kLevelOfStatus = 7;
 inline constexpr std::uint32_t kLevelOfRefusedTopics = 7;
 inline constexpr std::uint32_t kLevelOfHeldSegments = 7;
+inline constexpr std::uint32_t kLevelOfParkedJobs = 7;  // also of the ends of locks and back-offs in the log
 inline constexpr std::uint32_t kLevelOfHealing = 7;  // also of balancing, pins, and drained and gone brokers
 inline constexpr std::uint32_t kLevelOfKafkaValues = 7;  // see needs_level_of_kafka_values()
 inline constexpr std::uint32_t kLevelMax = 7;            // known to this program

@@ -16,6 +16,8 @@ enum class Kind : std::uint8_t {  // never renumber
   kEndMove = 7,
   kPlanRedrive = 8,
   kCancelRecords = 9,
+  kKeepJobsInPlace = 10,
+  kCancelJobs = 11,
   kUniqueJobs = 20
 };
 
@@ -46,6 +48,11 @@ Slice encode(const Command& command) {
   } else if (const auto* cancel = std::get_if<CancelRecords>(&command)) {
     begin(out, Kind::kCancelRecords);
     write(out, *cancel);
+  } else if (std::holds_alternative<KeepJobsInPlace>(command)) {
+    begin(out, Kind::kKeepJobsInPlace);
+  } else if (const auto* cancelled = std::get_if<CancelJobs>(&command)) {
+    begin(out, Kind::kCancelJobs);
+    write(out, *cancelled);
   } else if (const auto* jobs = std::get_if<UniqueJobs>(&command)) {
     begin(out, Kind::kUniqueJobs);
     write(out, *jobs);
@@ -92,6 +99,12 @@ std::optional<Command> decode(Bytes bytes) {
       break;
     case Kind::kCancelRecords:
       if (CancelRecords cancel; read(in, cancel)) command = std::move(cancel);
+      break;
+    case Kind::kKeepJobsInPlace:
+      command = KeepJobsInPlace{};
+      break;
+    case Kind::kCancelJobs:
+      if (CancelJobs jobs; read(in, jobs)) command = std::move(jobs);
       break;
     case Kind::kUniqueJobs:
       if (UniqueJobs jobs; read(in, jobs)) command = std::move(jobs);

@@ -39,9 +39,9 @@ struct BeginTransaction {
 };
 
 // share::Change and the commands after it are proposed only once all brokers know share groups.
-// CancelRecords and the plan of a redrive need level 2.
+// CancelRecords and the plan of a redrive need level 2, KeepJobsInPlace and CancelJobs level 7.
 using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords,
-                             MovePlan, EndMove, CancelRecords, UniqueJobs>;
+                             MovePlan, EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

@@ -108,4 +108,20 @@ bool read(ByteReader& in, CancelRecords& cancel) {
   return read_waiting(in, cancel.records);
 }
 
+void write(ByteWriter& out, const CancelJobs& jobs) {
+  write(out, jobs.cancel);
+  out.fixed(jobs.forget_below.value);
+  out.fixed(static_cast<std::uint32_t>(jobs.changes.size()));
+  for (const share::Change& change : jobs.changes) share::write(out, change);
+}
+
+bool read(ByteReader& in, CancelJobs& jobs) {
+  if (!read(in, jobs.cancel) || !share::read(in, jobs.forget_below)) return false;
+  for (std::size_t left = in.count(4 + 1 + 4 + 4 + 4); left > 0; --left) {
+    share::Change& change = jobs.changes.emplace_back();
+    if (!share::read(in, change) || change.kind != share::Change::Kind::kParts || change.page) return false;
+  }
+  return in.ok();
+}
+
 }  // namespace kontiki::partition

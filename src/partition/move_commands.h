@@ -68,6 +68,19 @@ struct CancelRecords {
   friend bool operator==(const CancelRecords&, const CancelRecords&) = default;
 };
 
+// From now on a queue sets no job aside. Those from Moves::scheduled_end() on wait at their own offsets.
+struct KeepJobsInPlace {
+  friend bool operator==(const KeepJobsInPlace&, const KeepJobsInPlace&) = default;
+};
+
+// Like CancelRecords, and some of the records are delayed jobs in their places. No group ever gets those.
+struct CancelJobs {
+  CancelRecords cancel;
+  Offset forget_below;                 // the leader's log begins there
+  std::vector<share::Change> changes;  // they finish the jobs in the groups that have begun
+  friend bool operator==(const CancelJobs&, const CancelJobs&) = default;
+};
+
 // Each read() is false on bytes that its write() does not make.
 inline constexpr std::size_t kWaitingRecordBytes = 8 + 8 + 4;
 void write(ByteWriter& out, const WaitingRecord& record);
@@ -80,5 +93,7 @@ void write(ByteWriter& out, const MovePlan& plan, PlanForm form);
 bool read(ByteReader& in, MovePlan& plan, PlanForm form);
 void write(ByteWriter& out, const CancelRecords& cancel);
 bool read(ByteReader& in, CancelRecords& cancel);
+void write(ByteWriter& out, const CancelJobs& jobs);
+bool read(ByteReader& in, CancelJobs& jobs);
 
 }  // namespace kontiki::partition

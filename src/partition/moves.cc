@@ -104,7 +104,28 @@ void Moves::apply(const CancelRecords& cancel) {
   cancelled_.emplace_back(cancel.token, static_cast<std::uint32_t>(cancel.records.size()));
 }
 
+void Moves::apply(const CancelJobs& jobs) {
+  constexpr std::int64_t kForgottenAtOnce = 65'536;  // offsets
+  apply(jobs.cancel);
+  for (const WaitingRecord& record : jobs.cancel.records) cancelled_jobs_.insert(record.offset);
+  cancelled_jobs_.erase(Offset(0), jobs.forget_below - 1);
+  while (cancelled_jobs_.saved_bytes() > kCancelledJobsBytesMax)
+    cancelled_jobs_.erase(Offset(0), *cancelled_jobs_.next(Offset(0)) + kForgottenAtOnce);
+}
+
+void Moves::write_jobs(ByteWriter& out) const {
+  out.fixed(static_cast<std::uint8_t>(keeps_jobs_in_place_));
+  cancelled_jobs_.write(out);
+}
+
+bool Moves::read_jobs(ByteReader& in) {
+  const auto keeps = in.fixed<std::uint8_t>();
+  keeps_jobs_in_place_ = keeps == 1;
+  return keeps <= 1 && cancelled_jobs_.read(in);
+}
+
 void Moves::delete_below(Offset offset) {
+  cancelled_jobs_.erase(Offset(0), offset - 1);
   if (blocks_.empty() || blocks_.begin()->first >= offset) return;
   std::vector<WaitingRecord> deleted;
   for (const WaitingRecord& record : waiting_.all())

@@ -5,6 +5,7 @@
 #include "model/record_batch.h"
 #include "partition/move_commands.h"
 #include "partition/waiting_records.h"
+#include "share/offset_bitmap.h"
 
 #include <map>
 #include <optional>
@@ -17,6 +18,8 @@ inline constexpr std::int64_t kWaitingRecordsMax = 1'000'000;  // beyond, Produc
 inline constexpr std::int64_t kUnnotedRecordsMax = 10'000;  // that a queue's leader reads without a command
 inline constexpr std::size_t kOpenPlansMax = 5;             // further moves wait
 inline constexpr std::size_t kCancelTokensMax = 256;        // beyond, the oldest is forgotten
+
+inline constexpr std::size_t kCancelledJobsBytesMax = 4u << 20;  // beyond, the oldest are forgotten
 
 // The producer's stamp of a moved batch names the source partition and the plan. Its epoch is negative, which
 // Partition::admit refuses: no client can write such a batch.
@@ -47,6 +50,16 @@ class Moves {
   void apply(const CancelRecords& cancel);
   void delete_below(Offset offset);
 
+  // ---- as a queue whose jobs wait in their places ----
+  bool keeps_jobs_in_place() const { return keeps_jobs_in_place_; }
+  bool is_cancelled_job(Offset offset) const { return cancelled_jobs_.contains(offset); }
+  void apply(const KeepJobsInPlace&) { keeps_jobs_in_place_ = true; }
+  void apply(const CancelJobs& jobs);
+  // This part is saved apart from the rest, since it needs level 7.
+  bool has_jobs_state() const { return keeps_jobs_in_place_ || !cancelled_jobs_.empty(); }
+  void write_jobs(ByteWriter& out) const;
+  bool read_jobs(ByteReader& in);
+
   // ---- as a target ----
   std::uint64_t newest_from(ProducerId source) const;  // the number of its plan; 0: none
   bool has_arrivals() const { return !arrived_.empty(); }
@@ -71,6 +84,8 @@ class Moves {
   std::vector<MovePlan> plans_;                  // Invariant: no two have the same target.
   std::map<ProducerId, std::uint64_t> arrived_;  // one for each partition that ever moved records here
   std::vector<std::pair<std::int64_t, std::uint32_t>> cancelled_;  // tokens and counts, oldest first
+  bool keeps_jobs_in_place_ = false;
+  share::OffsetBitmap cancelled_jobs_;      // for groups that begin later
   std::map<Offset, std::uint64_t> blocks_;  // Derived: a bit for each waiting record, in blocks of offsets.
 };
 

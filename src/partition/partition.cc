@@ -253,7 +253,7 @@ void Partition::pop_pending(const EntryHeader& header) {
 }
 
 void Partition::apply_command(const Entry& entry) {
-  const std::optional<Command> command = decode(entry.payload.bytes());
+  std::optional<Command> command = decode(entry.payload.bytes());
   if (!command)
     fatal(
         Reason::kDataMismatch,
@@ -269,7 +269,8 @@ void Partition::apply_command(const Entry& entry) {
     forget_fates(log_start_, limits::kFatesBytesKept);
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
     apply_beginning(opened->event, entry.header);
-  } else if (const auto* change = std::get_if<share::Change>(&*command)) {
+  } else if (auto* change = std::get_if<share::Change>(&*command)) {
+    if (change->page) change->page->index = entry.header.index;
     share_groups_.edit().apply(*change);
     if (share_groups_->is_empty()) share_groups_.reset();
   } else if (const auto* schedule = std::get_if<ScheduleRecords>(&*command)) {
@@ -285,6 +286,12 @@ void Partition::apply_command(const Entry& entry) {
   } else if (const auto* cancel = std::get_if<CancelRecords>(&*command)) {
     moves_.edit().apply(*cancel);
     if (Uniqueness* unique = uniqueness_.find()) unique->applied.forget(offsets_of(*cancel));
+  } else if (const auto* keep = std::get_if<KeepJobsInPlace>(&*command)) {
+    moves_.edit().apply(*keep);
+  } else if (const auto* cancelled = std::get_if<CancelJobs>(&*command)) {
+    moves_.edit().apply(*cancelled);
+    for (const share::Change& one : cancelled->changes) share_groups_.edit().apply(one);
+    if (Uniqueness* ids = uniqueness_.find()) ids->applied.forget(offsets_of(cancelled->cancel));
   } else if (const auto* jobs = std::get_if<UniqueJobs>(&*command)) {
     apply_unique(*jobs, entry.header);
   } else {

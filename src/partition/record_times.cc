@@ -35,7 +35,7 @@ JobTimes JobTimes::of(LogId partition, const RecordBatchView& batch, const Recor
   const bool is_moved_in = move_number(batch) && batch.producer_id() != move_stamp(partition, 0).id;
   if (is_moved_in) return job;
   job.due_ms = times.due_ms(std::max<std::int64_t>(job.timestamp_ms, 0));
-  job.is_set_aside = job.due_ms - job.timestamp_ms > (record.key ? kInPlaceWithKeyMs : kInPlaceMs);
+  job.has_long_delay = job.due_ms - job.timestamp_ms > (record.key ? kInPlaceWithKeyMs : kInPlaceMs);
   return job;
 }
 

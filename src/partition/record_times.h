@@ -26,13 +26,13 @@ struct RecordTimes {
 
 // The times of a job in a queue. They follow from its batch alone, so all leaders and all groups find the same.
 struct JobTimes {
-  // A job that waits for longer is set aside: the mover copies it to the end of the queue when it is due.
+  // A longer delay is a long one. Such a job holds up no other, and joins the end of its key's order when it is due.
   static constexpr std::int64_t kInPlaceMs = 60'000;
   static constexpr std::int64_t kInPlaceWithKeyMs = 900'000;
 
   std::int64_t timestamp_ms = 0;
   std::int64_t due_ms = 0;  // 0: at once
-  bool is_set_aside = false;
+  bool has_long_delay = false;
 
   // `partition` has the batch.
   static JobTimes of(LogId partition, const RecordBatchView& batch, const RecordBatchView::Record& record,

@@ -14,14 +14,22 @@ constexpr std::uint16_t kShareGroupsVersion = 3;
 constexpr std::uint16_t kMovesVersion = 4;
 constexpr std::uint16_t kRedriveVersion = 5;
 constexpr std::uint16_t kQueuesVersion = 6;
+constexpr std::uint16_t kParkedJobsVersion = 7;
+
+share::Form form_of_groups(std::uint16_t version) {
+  return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
+}
 
 }  // namespace
 
 Slice Partition::snapshot() const {
+  const bool has_jobs_state =
+      moves_->has_jobs_state() || share_groups_->shortest_form() == share::Form::kLong;
   const bool has_queue_state =
-      !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
+      has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_queue_state              ? kQueuesVersion
+  const std::uint16_t version = has_jobs_state               ? kParkedJobsVersion
+                                : has_queue_state            ? kQueuesVersion
                                 : form == PlanForm::kLong    ? kRedriveVersion
                                 : !moves_->is_empty()        ? kMovesVersion
                                 : !share_groups_->is_empty() ? kShareGroupsVersion
@@ -35,14 +43,15 @@ Slice Partition::snapshot() const {
   epochs_.write(out);
   producers_.write(out);
   if (version >= kTransactionsVersion) transactions_->write(out);
-  if (version >= kShareGroupsVersion) share_groups_->write(out);
+  if (version >= kShareGroupsVersion) share_groups_->write(out, form_of_groups(version));
   if (version >= kMovesVersion) moves_->write(out, form);
   if (version >= kQueuesVersion) uniqueness_->write(out);
+  if (version >= kParkedJobsVersion) moves_->write_jobs(out);
   return end_saved_state(std::move(out));
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot) {
-  auto saved = open_saved_state(snapshot, kMagic, kQueuesVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kParkedJobsVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   if (!restored.read_state(saved->in, saved->version)) return unexpected(RestoreError::kDamaged);
@@ -58,10 +67,11 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version) {
   log_start_ = Offset(in.fixed<std::int64_t>());
   if (!epochs_.read(in) || !producers_.read(in)) return false;
   if (version >= kTransactionsVersion && !transactions_.edit().read(in)) return false;
-  if (version >= kShareGroupsVersion && !share_groups_.edit().read(in)) return false;
+  if (version >= kShareGroupsVersion && !share_groups_.edit().read(in, form_of_groups(version))) return false;
   const PlanForm form = version >= kRedriveVersion ? PlanForm::kLong : PlanForm::kShort;
   if (version >= kMovesVersion && !moves_.edit().read(in, form)) return false;
   if (version >= kQueuesVersion && !uniqueness_.edit().read(in)) return false;
+  if (version >= kParkedJobsVersion && !moves_.edit().read_jobs(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

@@ -16,6 +16,15 @@ inline Outcome<> check_jobs(kafka::ErrorCode error, std::string_view action) {
                action);
 }
 
+// POLICY_VIOLATION: the group may lock no more jobs in a partition.
+inline Outcome<> check_take(kafka::ErrorCode error, std::string_view action) {
+  if (error != kafka::ErrorCode::kPolicyViolation) return check_jobs(error, action);
+  Outcome<> refused =
+      check(error, action, "too many jobs are locked or unfinished; settle some, or add partitions");
+  refused.error().code = Code::kTooMany;
+  return refused;
+}
+
 // The error of the request, or of its first partition that has one.
 inline kafka::ErrorCode first_error(const kafka::TakeJobsResponse& response) {
   kafka::ErrorCode error = response.error_code;

@@ -60,9 +60,10 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
   JobCounts counts;
   std::int64_t moving = 0;
   for (const PartitionCounts& one : partitions) {
-    counts.ready += one.ready;
+    counts.ready += one.ready - one.behind_key;
     counts.locked += one.locked;
-    counts.waiting += one.backing_off + one.delayed;
+    counts.waiting += one.backing_off + one.delayed + one.behind_key;
+    counts.behind_key += one.behind_key;
     counts.delayed += one.delayed;
     counts.dead += one.dead_letters_pending;
     counts.oldest_ready_ms = std::max(counts.oldest_ready_ms, one.oldest_ready_ms);
@@ -151,6 +152,7 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
                           .locked = -1,
                           .waiting = -1,
                           .delayed = -1,
+                          .behind_key = -1,
                           .dead = -1,
                           .leaving = -1,
                           .oldest_ready_ms = -1,

@@ -54,10 +54,11 @@ struct JobCounts {
   };
   std::int64_t ready = 0;
   std::int64_t locked = 0;
-  std::int64_t waiting = 0;  // between two tries, or delayed
-  std::int64_t delayed = 0;  // a part of `waiting`
-  std::int64_t dead = 0;     // letters that nobody has redriven or dropped
-  std::int64_t leaving = 0;  // jobs whose letters have not arrived in their topic yet
+  std::int64_t waiting = 0;     // between two tries, delayed, or behind an earlier job of their key
+  std::int64_t delayed = 0;     // a part of `waiting`
+  std::int64_t behind_key = 0;  // likewise
+  std::int64_t dead = 0;        // letters that nobody has redriven or dropped
+  std::int64_t leaving = 0;     // jobs whose letters have not arrived in their topic yet
   std::int64_t oldest_ready_ms = 0;
   std::int64_t written = 0;  // offsets since the queue began; it tells the rate of new jobs
   std::optional<BlockingKey> blocking_key = {};  // the one that holds up most jobs

@@ -50,7 +50,7 @@ class ShareMember {
 
 // Whether a worker should wait and try again: after an outage, or a temporary refusal of its login.
 inline bool is_worth_waiting(const Problem& problem) {
-  return problem.passes() || problem.code == Code::kNotLoggedIn;
+  return problem.passes() || problem.code == Code::kNotLoggedIn || problem.is_over_lock_limit();
 }
 
 }  // namespace kontiki::remote

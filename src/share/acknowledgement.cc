@@ -117,6 +117,31 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
                             "This share group does not renew locks (share.renew.acknowledge.enable=false)."});
 }
 
+std::vector<Part> renewed(const Window& window, std::span<const Acknowledged::Renewal> renewals) {
+  std::vector<Part> parts;
+  for (const auto& [first, last] : renewals)
+    for (Offset at = first; at <= last; at = parts.back().last + 1) {
+      Part part = window.part_from(at);
+      part.last = std::min(part.last, last);
+      append(parts, part);
+    }
+  return parts;
+}
+
+std::vector<Part> undated_back_offs(const Window& window, std::int64_t now_ms) {
+  std::vector<Part> parts;
+  for (const auto& [until_ms, first] : window.deadlines()) {
+    const Window::Range& range = window.ranges().at(first);
+    if (range.state == State::kBackingOff && range.ends_ms == 0 && until_ms > now_ms)
+      parts.push_back({.first = first,
+                       .last = range.last,
+                       .state = range.state,
+                       .deliveries = range.deliveries,
+                       .wait_ms = static_cast<std::int32_t>(until_ms - now_ms)});
+  }
+  return parts;
+}
+
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
               std::string_view reason) {
   if (!settings.has_dead_letters)

@@ -56,6 +56,11 @@ Result<Acknowledged, AcknowledgeRefusal> acknowledge(const Window& window, std::
                                                      std::span<const Acknowledgement> acknowledgements,
                                                      const Settings& settings, Offset log_start, bool renews);
 
+// The renewed records as parts that acquire them again. Their member holds them.
+std::vector<Part> renewed(const Window& window, std::span<const Acknowledged::Renewal> renewals);
+// The back-offs whose end the log does not know, with the rest of their waits. The window is the leader's.
+std::vector<Part> undated_back_offs(const Window& window, std::int64_t now_ms);
+
 // These records are never delivered again: they become dead letters if the group has those. A letter gets
 // the worker's `reason` as UTF-8, cut to kReasonBytesMax. A reason needs level 4.
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,

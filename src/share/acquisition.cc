@@ -162,13 +162,17 @@ void Acquisition::acquire(Offset first, std::int64_t count, std::int16_t deliver
   }
 }
 
-void Acquisition::pass(Offset last) {
+std::int64_t Acquisition::pass(Offset last) {
+  std::int64_t passed = 0;
   while (const auto at = next(last + 1)) {
     const Offset to = std::min(next_run()->last, last);
     append(change_.parts, {.first = *at, .last = to, .state = State::kFinished});
+    passed += to - *at + 1;
+    if (window_.part_from(*at).deliveries > 0) passed_old_ += to - *at + 1;
     from_ = to + 1;
   }
   from_ = std::max(from_, last + 1);
+  return passed;
 }
 
 Change Acquisition::change() && {

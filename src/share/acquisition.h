@@ -45,7 +45,10 @@ class Acquisition {
   // Records stand from next() to `last`. False if none of them is for this member.
   bool take(Offset last);
   // No record stands from next() to `last`: nobody has to wait for one.
-  void pass(Offset last);
+  // The value is how many offsets it finishes.
+  std::int64_t pass(Offset last);
+  // How many of all those were delivered before.
+  std::int64_t passed_old() const { return passed_old_; }
 
   const std::vector<Part>& acquired() const { return acquired_; }  // rising
   // There would be more, but the group has no room for further ranges (Groups::room_of).
@@ -72,6 +75,7 @@ class Acquisition {
   Offset again_from_{0};   // with an index: jobs below it are not delivered again in this turn
   std::int64_t left_ = 0;  // records that the member may still get
   std::int64_t room_ = 0;  // ranges that may still be added
+  std::int64_t passed_old_ = 0;
   mutable bool out_of_room_ = false;
 
   // For Choice::several_of_a_key.

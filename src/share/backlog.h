@@ -1,6 +1,8 @@
 // Backlog: what only the leader of a partition knows about the unfinished records of a share group. A value.
 #pragma once
 
+#include "model/ids.h"
+
 #include <cstdint>
 #include <string>
 
@@ -14,8 +16,11 @@ struct Backlog {
   std::int64_t delayed_elsewhere = 0;  // jobs that were set aside, and come back when they are due
   // The timestamp of the first ready job, or its due time if that is later. -1: there is none, or it is being loaded.
   std::int64_t ready_since_ms = -1;
-  std::string blocking_key = {};   // the first bytes of the key with the most unfinished jobs
-  std::int64_t blocking_jobs = 0;  // behind its first one; 0: no key holds up a job
+  std::string blocking_key = {};       // the first bytes of the key with the most unfinished jobs
+  std::int64_t blocking_jobs = 0;      // behind its first one; 0: no key holds up a job
+  Offset blocking_offset = kNoOffset;  // a job of that key
+  std::int64_t backing_off = 0;        // parked jobs only, by the committed state
+  Offset first_near = kNoOffset;       // the first unfinished job without a long delay ahead of it
 };
 
 }  // namespace kontiki::share

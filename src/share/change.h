@@ -10,6 +10,7 @@
 #include "share/window.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,21 @@ struct Change {
   Lock lock;                // of the parts that are acquired; otherwise empty, or a signature_of()
   std::vector<Part> parts;  // in this order: what is released may be acquired again
 
-  bool is_empty() const { return kind == Kind::kParts && parts.empty(); }
+  // All further fields need level 7.
+  struct Ranked {
+    Offset offset;
+    Rank rank;
+    friend bool operator==(const Ranked&, const Ranked&) = default;
+  };
+  std::int64_t decided_ms = 0;        // since 1970; the locks and back-offs of the parts count from then
+  std::optional<PageEdit> edit = {};  // before the parts, which bring the jobs of its rows back
+  std::vector<Ranked> ranks = {};     // after the parts
+  std::optional<NewPage> page = {};   // its jobs are parked
+  std::optional<PlainRun> plain = {};
+
+  bool is_empty() const {
+    return kind == Kind::kParts && parts.empty() && !edit && ranks.empty() && !page && !plain;
+  }
   friend bool operator==(const Change&, const Change&) = default;
 };
 

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace kontiki::share {
@@ -30,7 +31,29 @@ std::int64_t Groups::room_of(std::string_view group) const {
   const Window* window = find(group);
   const std::size_t own = window == nullptr ? ranges_for(group) : ranges_in(*window);
   // A new range adds to the group's own, and takes from those that are left.
-  return (kAcquiredMax - static_cast<std::int64_t>(ranges_ + own)) / 2;
+  const std::int64_t room = (kAcquiredMax - static_cast<std::int64_t>(ranges_ + own)) / 2;
+  const std::size_t locks = window == nullptr ? 0 : window->ranges_in(State::kAcquired);
+  return std::min(room, std::int64_t{limits::kShareLocksMax} - static_cast<std::int64_t>(locks));
+}
+
+std::int64_t Groups::live_pages_in(Index first, Index last) const {
+  std::int64_t count = 0;
+  for (const auto& [group, window] : windows_) {
+    const auto& pages = window.parked().pages();
+    if (first <= last) count += std::distance(pages.lower_bound(first), pages.upper_bound(last));
+  }
+  return count;
+}
+
+bool Groups::has_room_to_park() const {
+  std::size_t bytes = 0;
+  for (const auto& [group, window] : windows_) bytes += window.parked().saved_bytes();
+  return bytes < limits::kParkedStateBytesMax;
+}
+
+Form Groups::shortest_form() const {
+  const auto is_long = [](const auto& one) { return one.second.shortest_form() == Form::kLong; };
+  return std::ranges::any_of(windows_, is_long) ? Form::kLong : Form::kShort;
 }
 
 bool Groups::has_reasons() const {
@@ -66,7 +89,11 @@ void Groups::apply(const Change& change) {
   if (at == windows_.end()) return;
   recent_verdicts_.note(change);
   edit(at, [&](Window& window) {
-    for (const Part& part : change.parts) window.put(part, change.lock);
+    if (change.edit) window.edit(*change.edit);
+    for (const Part& part : change.parts) window.put(part, change.lock, change.decided_ms);
+    for (const auto& [offset, rank] : change.ranks) window.set_rank(offset, rank);
+    if (change.page) window.park(*change.page);
+    if (change.plain) window.note_plain(*change.plain);
   });
 }
 
@@ -88,21 +115,30 @@ void Groups::restart_locks(std::int64_t now_ms) {
     edit(at, [&](Window& window) { window.restart_locks(now_ms); });
 }
 
-void Groups::write(ByteWriter& out) const {
+void Groups::shorten_locks(std::int64_t now_ms, std::int64_t wall_ms) {
+  for (auto at = windows_.begin(); at != windows_.end(); ++at)
+    edit(at, [&](Window& window) { window.shorten_locks(now_ms, wall_ms); });
+}
+
+void Groups::see_page(std::string_view group, Index page, std::int64_t now_ms) {
+  if (const auto at = windows_.find(group); at != windows_.end()) at->second.see_page(page, now_ms);
+}
+
+void Groups::write(ByteWriter& out, Form form) const {
   out.fixed(static_cast<std::uint32_t>(windows_.size()));
   for (const auto& [group, window] : windows_) {
     out.text(group);
-    window.write(out);
+    window.write(out, form);
   }
 }
 
-bool Groups::read(ByteReader& in) {
+bool Groups::read(ByteReader& in, Form form) {
   *this = Groups();
   const std::size_t groups = in.count(4 + 8 + 4 + 4);
   for (std::size_t i = 0; i < groups && in.ok(); ++i) {
     std::string group = in.text();
     Window window;
-    if (!window.read(in)) return false;
+    if (!window.read(in, form)) return false;
     if (!windows_.empty() && group <= windows_.rbegin()->first) return false;
     ranges_ += ranges_for(group) + ranges_in(window);
     archiving_ += window.archiving_records();

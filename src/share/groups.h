@@ -28,23 +28,32 @@ class Groups {
   // How much of limits::kShareRangesMax is taken. A group counts as well, and long names and reasons as several.
   std::size_t ranges() const { return ranges_; }
   std::int64_t archiving_records() const { return archiving_; }
-  // How many commands among these entries have to stay in the log.
-  std::int64_t live_pages_in(Index /*first*/, Index /*last*/) const { return 0; }
   bool has_reasons() const;  // of workers
   // How many more ranges the group may make by acquiring records; 0 or less: none. A group may have as many
-  // as are left for all groups, so the back-offs of one group leave room for the others.
+  // as are left for all groups, so the back-offs of one group leave room for the others. It has none at
+  // limits::kShareLocksMax.
   std::int64_t room_of(std::string_view group) const;
   // Whether parts in the middle of ranges still fit.
   bool has_room_for(const std::vector<Part>& parts) const;
+
+  // How many of these entries of the log are pages that a group still needs.
+  std::int64_t live_pages_in(Index first, Index last) const;
+  // False: the parked jobs have reached limits::kParkedStateBytesMax, and producers have to wait.
+  bool has_room_to_park() const;
 
   // The leader's; see Window.
   void lock_until(std::string_view group, Offset first, Offset last, std::string_view member,
                   std::int64_t until_ms);
   void back_off_until(std::string_view group, Offset first, Offset last, std::int64_t until_ms);
   void restart_locks(std::int64_t now_ms);
+  void shorten_locks(std::int64_t now_ms, std::int64_t wall_ms);
+  void see_page(std::string_view group, Index page, std::int64_t now_ms);
 
-  void write(ByteWriter& out) const;
-  bool read(ByteReader& in);  // false, and an unspecified value, on bytes that write() does not make
+  Form shortest_form() const;
+  void write(ByteWriter& out, Form form = Form::kShort) const;
+  bool read(
+      ByteReader& in,
+      Form form = Form::kShort);  // false, and an unspecified value, on bytes that write() does not make
   friend bool operator==(const Groups& a, const Groups& b) { return a.windows_ == b.windows_; }
 
  private:

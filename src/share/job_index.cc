@@ -1,15 +1,22 @@
 #include "share/job_index.h"
 
+#include "share/parked_keys.h"
+
 #include <algorithm>
-#include <functional>
 
 namespace kontiki::share {
 namespace {
 
 constexpr std::size_t kKeyTextBytesMax = 128;
+constexpr std::size_t kGivenBackMax = 16'384;      // runs; beyond, the oldest one is ready at once
+constexpr std::int64_t kPlainRunJobsMin = 10'000;  // fewer are read again more cheaply than they are noted
 
 bool is_available_in(const Window& window, Offset offset) {
   return window.part_from(offset).state == State::kAvailable;
+}
+
+bool is_out_of_memory(State state) {
+  return state == State::kFinished || state == State::kParked;
 }
 
 }  // namespace
@@ -18,32 +25,80 @@ bool is_available_in(const Window& window, Offset offset) {
 
 void JobIndex::add(const Window& window, Offset offset, const Job& job) {
   add_none(window, offset - 1);
-  const bool is_due = job.due_ms < due_now_ms_;
-  const bool is_plain = !job.key && is_due && job.expires_ms == kNoDeadline;
-  if (is_plain || window.part_from(offset).state == State::kFinished) return add_plain(window, offset);
+  const bool has_order = job.key && order_.is_ordered;
+  const bool has_wait = job.has_long_delay || job.due_ms >= due_now_ms_;
+  if (!has_order && !has_wait && job.expires_ms == kNoDeadline) return add_plain(window, offset);
+  const Part part = window.part_from(offset);
+  end_plain_run(offset + 1);
   end_ = offset + 1;
-  Node& node = *entries_.emplace_hint(entries_.end(), offset,
-                                      Entry{.due_ms = is_due ? 0 : job.due_ms, .expires_ms = job.expires_ms});
-  if (!is_due) due_.emplace(job.due_ms, offset);
-  if (job.expires_ms != kNoDeadline) expiries_.emplace(job.expires_ms, offset);
-  if (job.key) link(node, *job.key);
+  if (is_out_of_memory(part.state)) return;
+  const Rank rank = window.rank_of(offset);
+  // A job that was delivered or ranked has been due, whatever this leader's clock says.
+  const bool waits = has_wait && part.state == State::kAvailable && part.deliveries == 0 && !rank.is_given();
+  Node& node = insert(window, offset,
+                      {.key = job.key ? hash_of_key(*job.key, order_.seed) : 0,
+                       .rank = rank,
+                       .due_ms = waits && !job.has_long_delay ? job.due_ms : 0,
+                       .due_at_ms = job.due_at_ms,
+                       .expires_ms = job.expires_ms,
+                       .id = job.id,
+                       .has_long_delay = waits && job.has_long_delay});
+  Key* key = node.second.chain;
+  if (key != nullptr && job.key && key->text.empty() && (key->jobs > 1 || key->parked_from))
+    key->text = job.key->substr(0, kKeyTextBytesMax);
   sort_in(window, node);
 }
 
-void JobIndex::link(Node& node, std::string_view key) {
-  node.second.key = std::hash<std::string_view>()(key);
-  Key& known = keys_[*node.second.key];
-  node.second.before = std::exchange(known.last, &node);
-  if (node.second.before != nullptr) node.second.before->second.after = &node;
-  if (++known.jobs == 2) known.text = key.substr(0, kKeyTextBytesMax);
+JobIndex::Node& JobIndex::insert(const Window& window, Offset offset, const Entry& entry) {
+  Node& node = *entries_.emplace_hint(entries_.end(), offset, entry);
+  if (entry.due_ms != 0) due_.emplace(entry.due_ms, offset);
+  if (entry.expires_ms != kNoDeadline) expiries_.emplace(entry.expires_ms, offset);
+  if (entry.has_long_delay)
+    long_delays_.emplace(entry.due_at_ms, offset);
+  else
+    link(window, node);
+  return node;
+}
+
+void JobIndex::link(const Window& window, Node& node) {
+  Entry& entry = node.second;
+  if (entry.key == 0 || !order_.is_ordered) return;
+  Key& key = keys_[entry.key];
+  if (++key.jobs == 1 && order_.parked_keys != nullptr)
+    if (const auto front = order_.parked_keys->front(entry.key)) key.parked_from = front->rank;
+  const auto is_before = [&](const Node* other) {
+    return other != nullptr && other->second.rank < entry.rank;
+  };
+  entry.chain = &key;
+  entry.before = is_before(key.last) ? key.last : is_before(key.newest) ? key.newest : nullptr;
+  entry.after = entry.before == nullptr ? key.first : entry.before->second.after;
+  while (is_before(entry.after)) entry.before = std::exchange(entry.after, entry.after->second.after);
+  (entry.before == nullptr ? key.first : entry.before->second.after) = &node;
+  (entry.after == nullptr ? key.last : entry.after->second.before) = &node;
+  key.newest = &node;
+  if (entry.rank.place > end_) beyond_end_.emplace(entry.rank.place.value, node.first);
+  if (entry.before == nullptr && entry.after != nullptr) sort_in(window, *entry.after);
 }
 
 void JobIndex::add_plain(const Window& window, Offset last) {
-  if (last >= end_) refresh(window, std::exchange(end_, last + 1), last);
+  if (last < end_) return;
+  for (Offset at = window.next_in_memory(std::exchange(end_, last + 1)); at <= last;) {
+    const Offset to = std::min(window.part_from(at).last, last);
+    refresh(window, at, to);
+    at = window.next_in_memory(to + 1);
+  }
+}
+
+void JobIndex::add_unreadable(const Window& window, Offset last) {
+  end_plain_run(std::max(end_, last + 1));
+  add_plain(window, last);
 }
 
 void JobIndex::add_none(const Window& window, Offset last) {
+  if (end_ <= last) end_plain_run(last + 1);
   while (end_ <= last) {
+    end_ = std::min(window.next_in_memory(end_), last + 1);
+    if (end_ > last) break;
     const Part part = window.part_from(end_);
     const Offset to = std::min(part.last, last);
     end_ = to + 1;
@@ -62,111 +117,215 @@ void JobIndex::make_passable(Offset offset) {
   passable_.insert(run->first, run->last);
 }
 
+void JobIndex::pass_beyond(std::size_t runs_max) {
+  while (none_.runs().size() > runs_max && passable_.runs().size() < kPageRowsMax)
+    make_passable(none_.runs().rbegin()->first);
+}
+
+void JobIndex::end_plain_run(Offset next) {
+  if (end_ - plain_from_ >= kPlainRunJobsMin && plain_runs_.size() < kPageRowsMax)
+    plain_runs_.push_back({plain_from_, end_ - 1});
+  plain_from_ = next;
+}
+
+std::optional<PlainRun> JobIndex::take_plain_run(const Window& window) {
+  if (end_ - plain_from_ >= kPlainRunJobsMin) end_plain_run(end_);
+  while (!plain_runs_.empty()) {
+    const OffsetSet::Run run = plain_runs_.back();
+    plain_runs_.pop_back();
+    const auto fresh = fresh_.next(run.first);
+    const bool is_known = window.plain_until(run.first, order_.is_ordered).value_or(kNoOffset) >= run.last;
+    if (!is_known && fresh && run.last - fresh->first >= kPlainRunJobsMin / 2)
+      return PlainRun{run.first, run.last, order_.is_ordered};
+  }
+  return std::nullopt;
+}
+
 // ---- changes --------------------------------------------------------------------------------------------
 
 void JobIndex::apply(const Window& window, const Change& change) {
+  const auto changed = [&](Offset first, Offset last) {
+    if (first < end_) refresh(window, first, std::min(last, end_ - 1));
+    make_passable(first - 1);
+    make_passable(last + 1);
+  };
   bool has_acquired = false, has_fresh = false;
   for (const Part& part : change.parts) {
-    if (part.first < end_) refresh(window, part.first, std::min(part.last, end_ - 1));
-    make_passable(part.first - 1);
-    make_passable(part.last + 1);
+    const bool is_again = part.deliveries > 1 || returned_.run_of(part.last);
+    changed(part.first, part.last);
     if (part.state != State::kAcquired) continue;
     has_acquired = true;
-    if (part.deliveries > 1)
+    if (is_again)
       again_from_ = part.last + 1;
     else
       has_fresh = true;
   }
   if (has_acquired) is_turn_of_fresh_ = !has_fresh;
-  end_ = std::max(end_, window.start());
+  for (const auto& [offset, rank] : change.ranks) {
+    const auto at = entries_.find(offset);
+    if (at == entries_.end() || !at->second.has_long_delay) continue;
+    at->second.rank = rank;
+    end_wait(window, *at);
+  }
+  if (change.page)
+    for (const auto& [first, last] : offsets_of(change.page->rows)) changed(first, last);
+  if (end_ < window.start()) {
+    end_plain_run(window.start());
+    end_ = window.start();
+  }
+  release_given_back(window);
 }
 
 void JobIndex::refresh(const Window& window, Offset first, Offset last) {
-  for (OffsetSet* set : {&fresh_, &again_, &expired_, &passable_, &none_}) set->erase(first, last);
+  for (OffsetSet* set : {&fresh_, &again_, &expired_, &passable_, &none_})
+    if (!set->empty()) set->erase(first, last);
   for (Offset at = first; at <= last;) {
     const Part part = window.part_from(at);
     const Offset to = std::min(part.last, last);
-    if (part.state == State::kAvailable) (part.deliveries == 0 ? fresh_ : again_).insert(at, to);
+    if (part.state == State::kAvailable) {
+      (part.deliveries == 0 ? fresh_ : again_).insert(at, to);
+      for (auto run = returned_.next(at); run && run->first <= to; run = returned_.next(run->last + 1)) {
+        fresh_.erase(run->first, std::min(run->last, to));
+        again_.insert(run->first, std::min(run->last, to));
+      }
+      for (auto run = held_back_.next(at); run && run->first <= to; run = held_back_.next(run->last + 1))
+        again_.erase(run->first, std::min(run->last, to));
+    } else if (part.state != State::kBackingOff && !returned_.empty()) {
+      returned_.erase(at, to);
+      held_back_.erase(at, to);
+    }
     for (auto entry = entries_.lower_bound(at); entry != entries_.end() && entry->first <= to;) {
       Node& node = *entry++;
-      part.state == State::kFinished ? remove(window, node) : sort_in(window, node);
+      is_out_of_memory(part.state) ? remove(window, node, part.state == State::kFinished)
+                                   : sort_in(window, node);
     }
     at = to + 1;
   }
 }
 
+bool JobIndex::is_in_turn(const Entry& entry) const {
+  if (entry.chain == nullptr) return true;
+  return entry.rank.place <= end_ && (!entry.chain->parked_from || entry.rank < *entry.chain->parked_from);
+}
+
 void JobIndex::sort_in(const Window& window, Node& node) {
   auto& [offset, entry] = node;
   const Part part = window.part_from(offset);
-  const bool may_go = part.state == State::kAvailable && entry.due_ms == 0 && !entry.has_expired;
-  const bool is_blocked = may_go && entry.before != nullptr;
-  blocked_ += int{is_blocked} - int{std::exchange(entry.is_blocked, is_blocked)};
-  OffsetSet& ready = part.deliveries == 0 ? fresh_ : again_;
-  may_go && !is_blocked ? ready.insert(offset, offset) : ready.erase(offset, offset);
   // A job that a member holds may still be accepted.
-  if (entry.has_expired && (part.state == State::kAvailable || part.state == State::kBackingOff))
-    expired_.insert(offset, offset);
+  const bool is_free = part.state == State::kAvailable || part.state == State::kBackingOff;
+  if (is_free && entry.has_expired) expired_.insert(offset, offset);
+  const bool is_blocked = entry.before != nullptr || !is_in_turn(entry);
+  const Wait wait = part.state == State::kBackingOff ? Wait::kBackOff
+                    : entry.has_long_delay           ? Wait::kLongDelay
+                    : entry.due_ms != 0              ? Wait::kDelay
+                    : is_blocked                     ? Wait::kKey
+                                                     : Wait::kReady;
+  set_wait(entry, is_free && !entry.has_expired ? std::optional(wait) : std::nullopt);
+  OffsetSet& ready = part.deliveries == 0 && !returned_.run_of(offset) ? fresh_ : again_;
+  entry.wait == Wait::kReady && !held_back_.run_of(offset) ? ready.insert(offset, offset)
+                                                           : ready.erase(offset, offset);
 }
 
-void JobIndex::remove(const Window& window, Node& node) {
+void JobIndex::set_wait(Entry& entry, std::optional<Wait> wait) {
+  if (entry.wait) --waits_.at(static_cast<std::size_t>(*entry.wait));
+  if (wait) ++waits_.at(static_cast<std::size_t>(*wait));
+  entry.wait = wait;
+}
+
+void JobIndex::remove(const Window& window, Node& node, bool is_finished) {
+  set_wait(node.second, std::nullopt);
   const Offset offset = node.first;
   const Entry entry = node.second;
+  Key* key = entry.chain;
+  if (key != nullptr && key->newest == &node) key->newest = entry.before;
   entries_.erase(offset);
   due_.erase({entry.due_ms, offset});
+  long_delays_.erase({entry.due_at_ms, offset});
   expiries_.erase({entry.expires_ms, offset});
-  blocked_ -= int{entry.is_blocked};
-  if (!entry.key) return;
-  const auto key = keys_.find(*entry.key);
-  if (entry.before != nullptr) entry.before->second.after = entry.after;
-  (entry.after == nullptr ? key->second.last : entry.after->second.before) = entry.before;
-  if (--key->second.jobs == 0) keys_.erase(key);
+  if (key == nullptr) return;
+  beyond_end_.erase({entry.rank.place.value, offset});
+  (entry.before == nullptr ? key->first : entry.before->second.after) = entry.after;
+  (entry.after == nullptr ? key->last : entry.after->second.before) = entry.before;
+  const bool is_next_parked =
+      key->parked_from && (key->first == nullptr || *key->parked_from < key->first->second.rank);
+  if (is_finished && is_next_parked) freed_keys_.push_back(entry.key);
+  if (--key->jobs == 0) keys_.erase(entry.key);
   if (entry.after == nullptr || entry.before != nullptr) return;
   sort_in(window, *entry.after);
   has_news_ = true;
 }
 
+// It may erase the entry.
+void JobIndex::end_wait(const Window& window, Node& node) {
+  Entry& entry = node.second;
+  entry.due_ms = 0;
+  if (std::exchange(entry.has_long_delay, false)) {
+    long_delays_.erase({entry.due_at_ms, node.first});
+    link(window, node);
+  }
+  sort_in(window, node);
+  if (entry.chain == nullptr && entry.expires_ms == kNoDeadline) remove(window, node, false);
+  has_news_ = true;
+}
+
 void JobIndex::advance(const Window& window, std::int64_t due_now_ms, std::int64_t expiry_now_ms) {
-  const auto pop = [this](Timers& timers) {
-    return entries_.find(timers.extract(timers.begin()).value().second);
+  const auto pop = [this](Timers& timers) -> Node& {
+    return *entries_.find(timers.extract(timers.begin()).value().second);
   };
   due_now_ms_ = std::max<std::int64_t>(due_now_ms, 1);
-  while (next_due_ms() < due_now_ms_) {
-    const auto at = pop(due_);
-    at->second.due_ms = 0;
-    sort_in(window, *at);
-    if (!at->second.key && at->second.expires_ms == kNoDeadline) entries_.erase(at);
-    has_news_ = true;
-  }
+  while (next_due_ms() < due_now_ms_) end_wait(window, pop(due_));
+  while (!order_.is_ordered && !long_delays_.empty() && long_delays_.begin()->first < expiry_now_ms)
+    end_wait(window, pop(long_delays_));
+  while (!beyond_end_.empty() && beyond_end_.begin()->first <= end_.value) sort_in(window, pop(beyond_end_));
   while (next_expiry_ms() < expiry_now_ms) {
-    const auto at = pop(expiries_);
-    at->second.has_expired = true;
-    sort_in(window, *at);
+    Node& node = pop(expiries_);
+    node.second.has_expired = true;
+    sort_in(window, node);
+  }
+  release_given_back(window);
+}
+
+void JobIndex::put_behind(const std::vector<Part>& parts) {
+  for (const Part& part : parts) {
+    if (part.last >= end_) continue;
+    returned_.insert(part.first, part.last);
+    held_back_.insert(part.first, part.last);
+    given_back_.push_back({{part.first, part.last}, end_});
+  }
+}
+
+// Then they take turns with the other old jobs, and with newer fresh ones.
+void JobIndex::release_given_back(const Window& window) {
+  while (!given_back_.empty()) {
+    const GivenBack oldest = given_back_.front();
+    const bool has_others = !fresh_.empty() && fresh_.runs().begin()->first < oldest.behind;
+    if (has_others && given_back_.size() <= kGivenBackMax) return;
+    given_back_.pop_front();
+    held_back_.erase(oldest.jobs.first, oldest.jobs.last);
+    refresh(window, oldest.jobs.first, oldest.jobs.last);
+    has_news_ = true;
   }
 }
 
 // ---- queries --------------------------------------------------------------------------------------------
 
+Offset JobIndex::first_ready(Offset from) const {
+  Offset first = kOffsetMax;
+  for (const OffsetSet* set : {&fresh_, &again_})
+    if (const auto run = set->next(from)) first = std::min(first, run->first);
+  return first;
+}
+
 std::optional<Offset> JobIndex::follower(Offset offset) const {
   const auto at = entries_.find(offset);
   const Node* after = at == entries_.end() ? nullptr : at->second.after;
-  if (after == nullptr || !after->second.is_blocked) return std::nullopt;
-  return after->first;
+  if (after == nullptr || after->second.wait != Wait::kKey || !is_in_turn(after->second)) return std::nullopt;
+  // An answer has its jobs by offset, so one with a given rank may have to begin the next answer.
+  return after->first > offset ? std::optional(after->first) : std::nullopt;
 }
 
 std::size_t JobIndex::size() const {
   return entries_.size() + none_.runs().size() + passable_.runs().size();
-}
-
-Backlog JobIndex::backlog() const {
-  Backlog backlog{
-      .delayed = std::ssize(due_), .blocked = blocked_, .no_jobs = none_.count() + passable_.count()};
-  const Key* longest = nullptr;
-  for (const auto& [hash, key] : keys_)
-    if (longest == nullptr || key.jobs > longest->jobs) longest = &key;
-  if (longest == nullptr || longest->jobs < 2) return backlog;
-  backlog.blocking_key = longest->text;
-  backlog.blocking_jobs = longest->jobs - 1;
-  return backlog;
 }
 
 }  // namespace kontiki::share

@@ -1,17 +1,21 @@
 // JobIndex: which unfinished records of one share group may be handed out now. The window says what has become of each
 // record; the index adds what stands in the records: keys, due times and ends of life. It covers the offsets from the
-// window's start to end(). Records without any of these cost no memory. See docs/design/job-index.md.
+// window's start to end() that are not parked. Records without any of these cost no memory. See docs/design/job-index.md.
 //
 // Pure; part of Leader, and made anew from the log by each leader. Each function takes the leader's window of the group.
 #pragma once
 
 #include "share/backlog.h"
 #include "share/change.h"
+#include "share/job_order.h"
 #include "share/offset_set.h"
 #include "share/window.h"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,19 +23,33 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace kontiki::share {
 
 // Times are ms, each by its own clock: see JobIndex::advance().
 struct Job {
   std::optional<std::string_view> key = {};  // none: the job is in no order
-  std::int64_t due_ms = 0;
-  std::int64_t expires_ms = kNoDeadline;  // its last moment
+  std::int64_t due_ms = 0;                   // steady
+  std::int64_t expires_ms = kNoDeadline;     // since 1970; its last moment
+  std::int64_t due_at_ms = 0;                // since 1970
+  bool has_long_delay = false;               // see Wait::kLongDelay; `due_ms` does not count then
+  std::uint32_t id = 0;                      // as in a Row
+};
+
+// One moment by three clocks.
+struct Now {
+  std::int64_t steady_ms = 0;
+  std::int64_t due_ms = 0;   // since 1970; it may be behind, and is never ahead
+  std::int64_t wall_ms = 0;  // since 1970; for times that are written down
 };
 
 class JobIndex {
  public:
-  explicit JobIndex(Offset start) : end_(start) {}
+  using Timers = std::set<std::pair<std::int64_t, Offset>>;
+
+  explicit JobIndex(Offset start, JobOrder order = {})
+      : order_(std::move(order)), end_(start), plain_from_(start) {}
   JobIndex(const JobIndex&) = delete;  // entries point to each other
   JobIndex& operator=(const JobIndex&) = delete;
 
@@ -41,23 +59,32 @@ class JobIndex {
   void add(const Window& window, Offset offset, const Job& job);
   // Up to `last`, each offset holds a job without a key or a time.
   void add_plain(const Window& window, Offset last);
+  // Likewise, as far as anybody can tell.
+  void add_unreadable(const Window& window, Offset last);
   // Up to `last`, no offset holds a job for this group.
   void add_none(const Window& window, Offset last);
+  // Many plain jobs in a row that no worker has got yet, and that the window does not know to be plain.
+  std::optional<PlainRun> take_plain_run(const Window& window);
 
   // ---- changes ----
   void apply(const Window& window, const Change& change);  // the window has the change already
-  // Jobs that are due before the first time become ready, and those that end before the second one expire.
+  // Before the change that gives these jobs back: they go only after the fresh jobs that are there now.
+  void put_behind(const std::vector<Part>& parts);
+  // Jobs that are due before the steady time become ready, and those that end before the time since 1970 expire.
   void advance(const Window& window, std::int64_t due_now_ms, std::int64_t expiry_now_ms);
   std::int64_t next_due_ms() const { return due_.empty() ? kNoDeadline : due_.begin()->first; }
   std::int64_t next_expiry_ms() const { return expiries_.empty() ? kNoDeadline : expiries_.begin()->first; }
+  // The jobs with a long delay, by their due time since 1970. In an ordered group each waits until a change ranks it.
+  const Timers& long_delays() const { return long_delays_; }
   // Whether a job has become ready by time or by the end of an earlier one since the last call, and any is still ready.
   bool take_news() { return std::exchange(has_news_, false) && ready() > 0; }
 
   // ---- for an acquisition ----
-  // Ready jobs that were never delivered, and those that were.
+  // Ready jobs that were never delivered, and those that were, even if they were given back.
   const OffsetSet& fresh() const { return fresh_; }
   const OffsetSet& again() const { return again_; }
   std::int64_t ready() const { return fresh_.count() + again_.count(); }
+  Offset first_ready(Offset from) const;  // kOffsetMax: none
   // The last acquisition had no fresh job.
   bool is_turn_of_fresh() const { return is_turn_of_fresh_; }
   Offset again_from() const { return again_from_; }  // behind the job that was last delivered again
@@ -68,44 +95,95 @@ class JobIndex {
   const OffsetSet& expired() const { return expired_; }
   // Offsets without a job. Only those beside a job that was handed out are here, since the others would split a range.
   const OffsetSet& passable() const { return passable_; }
+  // Makes some of the others passable, if there are more than so many runs of them.
+  void pass_beyond(std::size_t runs_max);
+
+  // ---- for a Pager (job_index_parking.cc) ----
+  // The entries and ranges that jobs with this reason take in memory.
+  std::size_t load(const Window& window, Wait wait) const;
+  // The largest number of entries or runs of one sort.
+  std::size_t largest_load() const;
+  // Up to `count` of the jobs with this reason that are best parked, in no order. None is due within `soon_ms`.
+  std::vector<Row> choose(const Window& window, Wait wait, std::size_t count, const Now& now,
+                          std::int64_t soon_ms) const;
+  // Before the change that brings the job back. `until_ms` is the steady end of its wait; 0: it is due.
+  void unpark(const Window& window, const Row& row, Wait wait, std::int64_t until_ms);
+  void parked_key_changed(const Window& window, KeyHash key);
+  // Keys whose next job may be a parked one.
+  bool has_freed_keys() const { return !freed_keys_.empty(); }
+  std::vector<KeyHash> take_freed_keys() { return std::exchange(freed_keys_, {}); }
+  bool has_job_before(KeyHash key, Rank rank) const;
+  std::size_t keys() const { return keys_.size(); }
 
   // ---- counts ----
   // Its memory grows with this number. The reader bounds it.
   std::size_t size() const;
   std::size_t delayed() const { return due_.size(); }
-  Backlog backlog() const;  // of the offsets below end(); it looks at every key
+  void for_each_delayed(const std::function<void(const Row&)>& visit) const;  // without `left_ms`
+  // The first unfinished job that is not parked, and has no long delay or one without a key beyond that steady time.
+  Offset first_before(const Window& window, std::int64_t steady_ms) const;
+  // Of the offsets below end(); it looks at every key. `parked`: rows of some keys.
+  struct KeyRows {
+    std::int64_t count = 0;
+    Offset offset = kNoOffset;  // of one of them
+  };
+  Backlog backlog(const std::map<KeyHash, KeyRows>& parked = {}) const;
 
  private:
   struct Entry;
   using Node = std::pair<const Offset, Entry>;
-  struct Entry {
-    std::optional<std::size_t> key = {};  // its hash: a collision only delays
-    Node* before = nullptr;               // unfinished jobs of the key
-    Node* after = nullptr;
-    std::int64_t due_ms = 0;  // 0 once it is due
-    std::int64_t expires_ms = kNoDeadline;
-    bool has_expired = false;
-    bool is_blocked = false;
-  };
   struct Key {
+    Node* first = nullptr;
     Node* last = nullptr;
+    Node* newest = nullptr;  // that was linked; jobs come back from a page in their order
     std::int64_t jobs = 0;
+    std::optional<Rank> parked_from = {};
     std::string text = {};  // its first bytes, once it has had two jobs
   };
-  using Timers = std::set<std::pair<std::int64_t, Offset>>;
+  struct Entry {
+    KeyHash key = 0;
+    Key* chain = nullptr;    // null: the job is in no order
+    Node* before = nullptr;  // unfinished jobs of the key that are not parked, by rank
+    Node* after = nullptr;
+    Rank rank = {};
+    std::int64_t due_ms = 0;  // steady; 0 once it is due
+    std::int64_t due_at_ms = 0;
+    std::int64_t expires_ms = kNoDeadline;
+    std::uint32_t id = 0;
+    bool has_long_delay = false;  // and no rank yet
+    bool has_expired = false;
+    std::optional<Wait> wait = {};  // none: it is locked, expired or given up
+  };
+  struct GivenBack {
+    OffsetSet::Run jobs;
+    Offset behind;  // the index's end at that time
+  };
 
   // Sorts these offsets into the sets anew.
   void refresh(const Window& window, Offset first, Offset last);
   void sort_in(const Window& window, Node& node);
-  void remove(const Window& window, Node& node);
-  void link(Node& node, std::string_view key);
+  void set_wait(Entry& entry, std::optional<Wait> wait);
+  bool is_in_turn(const Entry& entry) const;  // no parked or unread job of its key comes before it
+  Node& insert(const Window& window, Offset offset, const Entry& entry);
+  void remove(const Window& window, Node& node, bool is_finished);
+  void link(const Window& window, Node& node);
+  void end_wait(const Window& window, Node& node);
   void make_passable(Offset offset);
+  void end_plain_run(Offset next);  // the next one begins there
+  void release_given_back(const Window& window);
+  std::size_t entries_that(Wait wait) const { return waits_.at(static_cast<std::size_t>(wait)); }
+  Row row_of(const Window& window, Offset offset) const;
+  std::vector<Offset> choose_ready(std::size_t count) const;
+  std::vector<Offset> choose_behind(std::size_t count) const;
 
+  const JobOrder order_;
   Offset end_;
-  std::map<Offset, Entry> entries_;  // unfinished jobs with a key, a ttl or a due time ahead
-  std::unordered_map<std::size_t, Key> keys_;
+  std::map<Offset, Entry> entries_;  // unfinished jobs with a place in an order, a ttl or a due time ahead
+  std::unordered_map<KeyHash, Key> keys_;
   Timers due_;
+  Timers long_delays_;
   Timers expiries_;
+  Timers beyond_end_;  // jobs by the place of their rank, while that lies beyond end_
   std::int64_t due_now_ms_ = 1;
 
   // Invariant: no offset is in two of these.
@@ -115,7 +193,13 @@ class JobIndex {
   OffsetSet passable_;
   OffsetSet none_;  // without a job, and not passable yet
 
-  std::int64_t blocked_ = 0;
+  OffsetSet returned_;                          // jobs that were given back, and that nobody has got since
+  OffsetSet held_back_;                         // those of them that are not ready yet
+  std::deque<GivenBack> given_back_;            // the same, oldest first; bounded by kGivenBackMax
+  Offset plain_from_;                           // all jobs from here to end_ are plain
+  std::vector<OffsetSet::Run> plain_runs_;      // earlier long ones
+  std::vector<KeyHash> freed_keys_;             // the Pager takes them soon
+  std::array<std::size_t, kWaits> waits_ = {};  // Derived: entries by their `wait`.
   Offset again_from_{0};
   bool is_turn_of_fresh_ = false;
   bool has_news_ = false;

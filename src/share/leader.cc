@@ -9,6 +9,12 @@ Leader::Leader(const Groups& replicated, std::int64_t now_ms) : live_(replicated
   for (const auto& [group, window] : live_.windows()) settle(group, kNoDeadline);
 }
 
+void Leader::shorten_locks(std::int64_t now_ms, std::int64_t wall_ms) {
+  live_.shorten_locks(now_ms, wall_ms);
+  timers_.clear();
+  for (const auto& [group, window] : live_.windows()) settle(group, kNoDeadline);
+}
+
 void Leader::proposed(const Change& change) {
   const std::int64_t before_ms = deadline_of(change.group);
   live_.apply(change);
@@ -22,8 +28,8 @@ JobIndex* Leader::index(std::string_view group) const {
   return at == indexes_.end() ? nullptr : at->second.get();
 }
 
-JobIndex& Leader::index_anew(const std::string& group) {
-  return *(indexes_[group] = std::make_shared<JobIndex>(live_.find(group)->start()));
+JobIndex& Leader::index_anew(const std::string& group, JobOrder order) {
+  return *(indexes_[group] = std::make_shared<JobIndex>(live_.find(group)->start(), std::move(order)));
 }
 
 void Leader::applied(const Change& change, std::int64_t now_ms) {
@@ -34,6 +40,7 @@ void Leader::applied(const Change& change, std::int64_t now_ms) {
     if (part.state == State::kBackingOff)
       live_.back_off_until(change.group, part.first, part.last, now_ms + part.wait_ms);
   }
+  if (change.page) live_.see_page(change.group, change.page->index, now_ms);
   settle(change.group, before_ms);
 }
 

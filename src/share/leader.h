@@ -12,6 +12,7 @@
 #include "share/acknowledgement.h"
 #include "share/change.h"
 #include "share/groups.h"
+#include "share/job_order.h"
 
 #include <cstdint>
 #include <map>
@@ -30,6 +31,9 @@ class Leader {
   // Locks run anew: their holders may still be at work.
   Leader(const Groups& replicated, std::int64_t now_ms);
 
+  // See Window::shorten_locks().
+  void shorten_locks(std::int64_t now_ms, std::int64_t wall_ms);
+
   const Groups& live() const { return live_; }
   void proposed(const Change& change);
   void applied(const Change& change, std::int64_t now_ms);
@@ -40,7 +44,7 @@ class Leader {
 
   // The group's index follows each proposed change, and ends with the group's window. Null: it has none.
   JobIndex* index(std::string_view group) const;
-  JobIndex& index_anew(const std::string& group);  // the group has a window
+  JobIndex& index_anew(const std::string& group, JobOrder order = {});  // the group has a window
   void drop_index(const std::string& group) { indexes_.erase(group); }
   bool has_indexes() const { return !indexes_.empty(); }
 

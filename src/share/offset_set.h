@@ -15,6 +15,7 @@ class OffsetSet {
   struct Run {
     Offset first;
     Offset last;
+    friend bool operator==(const Run&, const Run&) = default;
   };
 
   void insert(Offset first, Offset last);
@@ -25,6 +26,7 @@ class OffsetSet {
   const std::map<Offset, Offset>& runs() const { return runs_; }
   std::int64_t count() const { return count_; }  // of offsets
   bool empty() const { return runs_.empty(); }
+  friend bool operator==(const OffsetSet&, const OffsetSet&) = default;
 
  private:
   std::map<Offset, Offset> runs_;  // The first and the last offset. Invariant: no two touch.

@@ -18,12 +18,12 @@ std::vector<OffsetRun> open_runs(const Window* window, Offset from, Offset end, 
     return true;
   };
   if (window != nullptr) {
-    from = std::max(from, window->start());
-    for (auto at = window->find(from); at != window->ranges().end() && from < end; ++at) {
-      const Window::Range& range = at->second;
-      const bool is_taken = range.state != State::kAvailable && range.state != State::kBackingOff;
-      if (!is_taken && !add(range.last)) return runs;
-      from = range.last + 1;
+    for (from = std::max(from, window->start()); from < std::min(end, window->end());) {
+      const Part part = window->part_from(from);
+      const bool is_taken =
+          part.state != State::kAvailable && part.state != State::kBackingOff && part.state != State::kParked;
+      if (!is_taken && !add(part.last)) return runs;
+      from = part.last + 1;
     }
   }
   if (from < end) add(end - 1);

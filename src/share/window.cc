@@ -1,17 +1,14 @@
 #include "share/window.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::share {
 namespace {
 
-constexpr std::size_t kRangeBytesMin = 8 + 1;
 constexpr std::uint8_t kCauseHasReason = 0x80;
-
-bool is_alike(const Window::Range& a, const Window::Range& b) {
-  return a.state == b.state && a.deliveries == b.deliveries && a.lock_ms == b.lock_ms && a.cause == b.cause &&
-         a.member == b.member && a.until_ms == b.until_ms && a.reason() == b.reason();
-}
+constexpr std::int64_t kParkedRunMax = 64;    // offsets that one part_from() looks at
+constexpr std::int32_t kLockGraceMs = 1'000;  // for a holder whose renewal has found no leader
 
 std::shared_ptr<const std::string> shared_reason(const std::string& reason) {
   return reason.empty() ? nullptr : std::make_shared<const std::string>(reason);
@@ -65,16 +62,46 @@ Part Window::part_from(Offset offset) const {
   const auto at = find(offset);
   if (at == ranges_.end()) return {.first = offset, .last = kOffsetMax};
   const Range& range = at->second;
-  return {.first = offset, .last = range.last, .state = range.state, .deliveries = range.deliveries};
+  Part part{.first = offset, .last = range.last, .state = range.state, .deliveries = range.deliveries};
+  const OffsetBitmap& parked = parked_.offsets();
+  const auto next = range.state == State::kFinished ? parked.next(offset) : std::nullopt;
+  if (!next) return part;
+  if (*next > offset) {
+    part.last = std::min(part.last, *next - 1);
+    return part;
+  }
+  part.state = State::kParked;
+  part.last = parked.count_in(offset, offset + (kParkedRunMax - 1)) == kParkedRunMax
+                  ? offset + (kParkedRunMax - 1)
+                  : offset;
+  while (part.last - offset + 1 < kParkedRunMax && parked.contains(part.last + 1)) ++part.last;
+  return part;
+}
+
+Offset Window::next_in_memory(Offset from) const {
+  from = std::max(from, start_);
+  const auto at = find(from);
+  return at != ranges_.end() && at->second.state == State::kFinished ? at->second.last + 1 : from;
 }
 
 std::int64_t Window::unfinished_in(Offset from, Offset to) const {
   from = std::max(from, start_);
-  std::int64_t unfinished = std::max<std::int64_t>(to - from, 0);
-  for (auto at = find(from); at != ranges_.end() && at->first < to && from < to; ++at)
+  if (to <= from) return 0;
+  std::int64_t count = to - from + parked_.offsets().count_in(from, to - 1);
+  for (auto at = find(from); at != ranges_.end() && at->first < to; ++at)
     if (at->second.state == State::kFinished)
-      unfinished -= std::min(at->second.last + 1, to) - std::max(at->first, from);
-  return unfinished;
+      count -= std::min(at->second.last + 1, to) - std::max(at->first, from);
+  return count;
+}
+
+Rank Window::rank_of(Offset offset) const {
+  const auto at = ranks_.find(offset);
+  return at == ranks_.end() ? Rank{offset} : at->second;
+}
+
+std::optional<Offset> Window::plain_until(Offset offset, bool must_be_keyless) const {
+  const auto run = must_be_keyless && !is_plain_keyless_ ? std::nullopt : plain_.run_of(offset);
+  return run ? std::optional(run->last) : std::nullopt;
 }
 
 Window::Ranges::const_iterator Window::next_available(Offset from) const {
@@ -91,13 +118,10 @@ const Window::Held* Window::held_by(std::string_view member) const {
 
 // ---- changes --------------------------------------------------------------------------------------------
 
-void Window::put(const Part& part, const Lock& lock) {
+void Window::put(const Part& part, const Lock& lock, std::int64_t decided_ms) {
   const Offset first = std::max(part.first, start_);
   if (part.last < first) return;
-  if (const Offset next = end(); next < first) merge_around(insert(next, {.last = first - 1, .member = {}}));
-  split(first);
-  split(part.last + 1);
-  for (auto at = ranges_.lower_bound(first); at != ranges_.end() && at->first <= part.last;) at = erase(at);
+  parked_.remove(part.first, part.last);
   Range range{.last = part.last,
               .state = part.state,
               .deliveries = part.deliveries,
@@ -111,8 +135,38 @@ void Window::put(const Part& part, const Lock& lock) {
         held == held_.end() ? std::make_shared<const std::string>(lock.member) : held->second.member;
     range.lock_ms = lock.ms;
   }
-  merge_around(insert(first, std::move(range)));
+  const bool has_end = part.state == State::kAcquired || part.state == State::kBackingOff;
+  if (has_end && decided_ms > 0) range.ends_ms = std::min(decided_ms + range.lock_ms, kTimeMaxMs);
+  place(first, std::move(range));
   drop_finished();
+}
+
+void Window::park(const NewPage& page) {
+  parked_.add(page, start_);
+  for (const auto& [first, last] : offsets_of(page.rows))
+    if (last >= start_)
+      place(std::max(first, start_), {.last = last, .state = State::kFinished, .member = {}});
+  drop_finished();
+}
+
+void Window::set_rank(Offset offset, Rank rank) {
+  last_rank_ = std::max(last_rank_, rank);
+  if (next_in_memory(offset) == offset) ranks_[offset] = rank;
+}
+
+void Window::note_plain(const PlainRun& run) {
+  if (std::exchange(is_plain_keyless_, run.is_keyless) != run.is_keyless) plain_ = OffsetSet();
+  if (run.last >= start_) plain_.insert(std::max(run.first, start_), run.last);
+}
+
+void Window::place(Offset first, Range range) {
+  if (const Offset next = end(); next < first) merge_around(insert(next, {.last = first - 1, .member = {}}));
+  split(first);
+  split(range.last + 1);
+  for (auto at = ranges_.lower_bound(first); at != ranges_.end() && at->first <= range.last;) at = erase(at);
+  if (range.state == State::kFinished)
+    ranks_.erase(ranks_.lower_bound(first), ranks_.upper_bound(range.last));
+  merge_around(insert(first, std::move(range)));
 }
 
 void Window::lock_until(Offset first, Offset last, std::string_view member, std::int64_t until_ms) {
@@ -147,6 +201,23 @@ void Window::restart_locks(std::int64_t now_ms) {
   for (auto at = ranges_.begin(); at != ranges_.end(); ++at)
     if (at->second.state == State::kAcquired || at->second.state == State::kBackingOff)
       at = set_until(at, now_ms + at->second.lock_ms);
+  parked_.see_all(now_ms);
+}
+
+void Window::shorten_locks(std::int64_t now_ms, std::int64_t wall_ms) {
+  for (auto at = ranges_.begin(); at != ranges_.end(); ++at) {
+    const Range& range = at->second;
+    if (range.ends_ms == 0 || range.until_ms == kNoDeadline) continue;
+    const std::int64_t least_ms = range.state == State::kAcquired ? kLockGraceMs : 0;
+    const std::int64_t until_ms = now_ms + std::max(range.ends_ms - wall_ms, least_ms);
+    if (until_ms < range.until_ms) at = set_until(at, until_ms);
+  }
+}
+
+bool Window::is_alike(const Range& a, const Range& b) {
+  return a.state == b.state && a.deliveries == b.deliveries && a.lock_ms == b.lock_ms && a.cause == b.cause &&
+         a.member == b.member && a.ends_ms == b.ends_ms && a.until_ms == b.until_ms &&
+         a.reason() == b.reason();
 }
 
 Window::At Window::set_until(At at, std::int64_t until_ms) {
@@ -196,10 +267,14 @@ Window::At Window::merge_around(At at) {
 }
 
 void Window::drop_finished() {
-  while (!ranges_.empty() && ranges_.begin()->second.state == State::kFinished) {
-    start_ = ranges_.begin()->second.last + 1;
-    erase(ranges_.begin());
-  }
+  if (ranges_.empty() || ranges_.begin()->second.state != State::kFinished) return;
+  const Offset behind = ranges_.begin()->second.last + 1;
+  const Offset start = std::min(parked_.offsets().next(start_).value_or(behind), behind);
+  if (start == start_) return;
+  split(start);
+  erase(ranges_.begin());
+  if (!plain_.empty()) plain_.erase(start_, start - 1);
+  start_ = start;
 }
 
 void Window::note(At at) {
@@ -228,7 +303,11 @@ void Window::note(At at) {
     case State::kBackingOff:
       backing_off_ += records;
       break;
+    case State::kParked:
+      break;
   }
+  ++ranges_in_.at(static_cast<std::size_t>(range.state));
+  if (range.ends_ms != 0) ++known_ends_;
   if (range.until_ms != kNoDeadline) deadlines_.emplace(range.until_ms, first);
 }
 
@@ -258,80 +337,12 @@ void Window::unnote(At at) {
     case State::kBackingOff:
       backing_off_ -= records;
       break;
+    case State::kParked:
+      break;
   }
+  --ranges_in_.at(static_cast<std::size_t>(range.state));
+  if (range.ends_ms != 0) --known_ends_;
   if (range.until_ms != kNoDeadline) deadlines_.erase({range.until_ms, first});
-}
-
-bool operator==(const Window& a, const Window& b) {
-  const auto is_same = [](const auto& one, const auto& other) {
-    const Window::Range& left = one.second;
-    const Window::Range& right = other.second;
-    const bool is_held_alike =
-        left.member == right.member || (left.member && right.member && *left.member == *right.member);
-    return one.first == other.first && left.last == right.last && left.state == right.state &&
-           left.deliveries == right.deliveries && left.lock_ms == right.lock_ms &&
-           left.cause == right.cause && left.reason() == right.reason() && is_held_alike;
-  };
-  return a.start_ == b.start_ && std::ranges::equal(a.ranges_, b.ranges_, is_same);
-}
-
-// ---- saved ----------------------------------------------------------------------------------------------
-
-void Window::write(ByteWriter& out) const {
-  out.fixed(start_.value);
-  out.fixed(static_cast<std::uint32_t>(held_.size()));
-  std::map<std::string_view, std::uint32_t> numbers;
-  for (const auto& [member, held] : held_) {
-    numbers.emplace(member, static_cast<std::uint32_t>(numbers.size()));
-    out.text(member);
-  }
-  out.fixed(static_cast<std::uint32_t>(ranges_.size()));
-  for (const auto& [first, range] : ranges_) {
-    out.fixed(range.last.value);
-    out.fixed(static_cast<std::uint8_t>(range.state));
-    if (range.state != State::kFinished) out.fixed(range.deliveries);
-    if (range.state == State::kArchiving) write_cause(out, range.cause, range.reason());
-    if (range.state == State::kBackingOff) out.fixed(range.lock_ms);
-    if (range.state != State::kAcquired) continue;
-    out.fixed(numbers.at(*range.member));
-    out.fixed(range.lock_ms);
-  }
-}
-
-bool Window::read(ByteReader& in) {
-  *this = Window(Offset(in.fixed<std::int64_t>()));
-  if (start_ < Offset(0) || start_ > kOffsetMax) return false;
-  std::vector<std::shared_ptr<const std::string>> members(in.count(4));
-  for (auto& member : members) {
-    member = std::make_shared<const std::string>(in.text());
-    if (&member != members.data() && *member <= **(&member - 1)) return false;
-  }
-  const std::size_t ranges = in.count(kRangeBytesMin);
-  for (std::size_t i = 0; i < ranges && in.ok(); ++i) {
-    Range range;
-    range.last = Offset(in.fixed<std::int64_t>());
-    const auto state = in.fixed<std::uint8_t>();
-    range.state = static_cast<State>(state);
-    if (state > static_cast<std::uint8_t>(State::kBackingOff)) return false;
-    if (range.state != State::kFinished) range.deliveries = in.fixed<std::int16_t>();
-    std::string reason;
-    if (range.state == State::kArchiving && !read_cause(in, range.cause, reason)) return false;
-    range.own_reason = shared_reason(reason);
-    if (range.state == State::kBackingOff) range.lock_ms = in.fixed<std::int32_t>();
-    if (range.state == State::kAcquired) {
-      const auto number = in.fixed<std::uint32_t>();
-      if (number >= members.size()) return false;
-      range.member = members[number];
-      range.lock_ms = in.fixed<std::int32_t>();
-    }
-    const Offset first = end();
-    const bool is_sound = range.last >= first && range.last <= kOffsetMax && range.deliveries >= 0 &&
-                          range.lock_ms >= 0 && (i != 0 || range.state != State::kFinished) &&
-                          (i == 0 || !is_alike(ranges_.rbegin()->second, range));
-    if (!in.ok() || !is_sound) return false;
-    insert(first, std::move(range));
-  }
-  return in.ok() && held_.size() == members.size();
 }
 
 }  // namespace kontiki::share

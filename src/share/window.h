@@ -1,17 +1,20 @@
 // Window: what one share group has done with the records of one partition. Below start() every record is
 // finished, from end() on none was ever acquired. Between them lie ranges without gap or overlap, each in one
-// state. A plain value, a function of the parts that were put into it; part of Groups.
+// state. Parked jobs lie inside of finished ranges, so that they cost no range: ask part_from() for an offset's
+// state. A plain value, a function of the changes that were applied to it; part of Groups.
 //
-// The leader keeps a window of its own beside the replicated one. Only there locks have an end.
+// The leader keeps a window of its own beside the replicated one. Only there locks end by a steady clock.
 #pragma once
 
 #include "base/bytes_io.h"
 #include "model/ids.h"
+#include "share/extremes.h"
+#include "share/parked.h"
 
+#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,6 +32,7 @@ enum class State : std::uint8_t {  // never renumber
   kFinished = 2,    // accepted, rejected, delivered too often, or no record at all
   kArchiving = 3,   // to be written to the group's dead-letter topic
   kBackingOff = 4,  // released; available again after a wait
+  kParked = 5,      // it stands in a page. No change and no range has this state
 };
 
 // Why a record becomes a dead letter.
@@ -67,9 +71,16 @@ struct Lock {
   friend bool operator==(const Lock&, const Lock&) = default;
 };
 
-// No offset is larger, so that arithmetic on them cannot overflow.
-inline constexpr Offset kOffsetMax{std::numeric_limits<std::int64_t>::max() / 2};
-inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
+// No job from `first` to `last` has a ttl or has to wait for a time, so the next leader need not read them.
+struct PlainRun {
+  Offset first;
+  Offset last;
+  bool is_keyless = false;  // none of them has a key, either
+  friend bool operator==(const PlainRun&, const PlainRun&) = default;
+};
+
+// The long form of a saved window has the ends of locks, parked jobs, ranks and plain runs. It needs level 7.
+enum class Form : std::uint8_t { kShort, kLong };
 
 class Window {
  public:
@@ -80,6 +91,7 @@ class Window {
     Cause cause = Cause::kNone;
     std::int32_t lock_ms = 0;                   // how long its lock or its back-off lasts; otherwise 0
     std::shared_ptr<const std::string> member;  // null unless it is acquired
+    std::int64_t ends_ms = 0;                   // since 1970, of that lock or back-off; 0: not known
     // The leader's own, by its steady clock: then the lock or the back-off ends. Not part of the state.
     std::int64_t until_ms = kNoDeadline;
     std::shared_ptr<const std::string> own_reason =
@@ -104,40 +116,63 @@ class Window {
   const Ranges& ranges() const { return ranges_; }
   // The range that holds the offset; end() of ranges() if it lies outside of the window.
   Ranges::const_iterator find(Offset offset) const;
-  // The offsets from this one on that are in its state. Those beyond the window are available.
+  // Offsets from this one on that are in its state. Those beyond the window are available.
   Part part_from(Offset offset) const;
-  std::int64_t unfinished_in(Offset from, Offset to) const;  // of the offsets [from, to)
+  // The first offset from this one on that is neither finished nor parked.
+  Offset next_in_memory(Offset from) const;
+  // How many offsets from `from` to before `to` are not finished, also beyond the window.
+  std::int64_t unfinished_in(Offset from, Offset to) const;
   // The first available range that does not end before `from`; end() of ranges() if there is none.
   Ranges::const_iterator next_available(Offset from) const;
   const Held* held_by(std::string_view member) const;                             // null if nothing
   const std::map<std::string, Held, std::less<>>& held() const { return held_; }  // by member
-  std::int64_t finished_records() const { return finished_; }
+  std::int64_t finished_records() const { return finished_ - parked_.offsets().count(); }
   std::int64_t acquired_records() const { return acquired_; }
   std::int64_t backing_off_records() const { return backing_off_; }
   std::int64_t archiving_records() const { return archiving_records_; }
   const std::set<Offset>& archiving() const { return archiving_; }  // the first offsets of those ranges
 
+  std::size_t ranges_in(State state) const { return ranges_in_.at(static_cast<std::size_t>(state)); }
   std::size_t reason_bytes() const { return reason_bytes_; }  // of all ranges
 
+  const Parked& parked() const { return parked_; }
+  Rank rank_of(Offset offset) const;             // of a job that is not parked
+  Rank last_rank() const { return last_rank_; }  // that was given
+  // The last offset of the plain run that has this one.
+  std::optional<Offset> plain_until(Offset offset, bool must_be_keyless) const;
+  Form shortest_form() const;
+
   // Nothing below the start changes: what is finished there stays so. What lies between the end and a part
-  // beyond it is available.
-  void put(const Part& part, const Lock& lock);
+  // beyond it is available. Its lock or back-off begins at `decided_ms` (since 1970; 0: not known).
+  void put(const Part& part, const Lock& lock, std::int64_t decided_ms = 0);
+  void park(const NewPage& page);
+  void edit(const PageEdit& page) { parked_.edit(page); }
+  void set_rank(Offset offset, Rank rank);
+  void note_plain(const PlainRun& run);
 
   // The leader's. Sets when the member's locks on these records end; those of others stay.
   void lock_until(Offset first, Offset last, std::string_view member, std::int64_t until_ms);
   // Sets when the back-off of these records ends.
   void back_off_until(Offset first, Offset last, std::int64_t until_ms);
-  // Every lock and every back-off runs anew.
+  // Every lock and every back-off runs anew, and every page is committed.
   void restart_locks(std::int64_t now_ms);
+  // Those with a known end last only until then. `wall_ms` is the time since 1970 at `now_ms`, or earlier.
+  void shorten_locks(std::int64_t now_ms, std::int64_t wall_ms);
+  void see_page(Index page, std::int64_t now_ms) { parked_.see(page, now_ms); }
   // Ranges by the end of their locks, the first one first; without those that have none.
   const std::set<std::pair<std::int64_t, Offset>>& deadlines() const { return deadlines_; }
 
-  void write(ByteWriter& out) const;
-  bool read(ByteReader& in);  // false, and an unspecified value, on bytes that write() does not make
-  friend bool operator==(const Window& a, const Window& b);  // without the ends of locks
+  void write(ByteWriter& out, Form form) const;
+  bool read(ByteReader& in,
+            Form form);  // false, and an unspecified value, on bytes that write() does not make
+  friend bool operator==(const Window& a, const Window& b);  // without what is the leader's own
 
  private:
   using At = Ranges::iterator;
+  static bool is_alike(const Range& a, const Range& b);
+  void place(Offset first, Range range);
+  bool read_ranges(ByteReader& in, Form form);
+  bool read_waiting(ByteReader& in);
   void split(Offset at);
   At insert(Offset first, Range range);
   At erase(At at);
@@ -148,8 +183,13 @@ class Window {
   void unnote(At at);  // out of it
 
   Offset start_;
-  // Invariant: contiguous from start_ on; the first is not finished; no two neighbours could be one.
+  // Invariant: contiguous from start_ on; the first is finished only if start_ is parked; no two neighbours could be one.
   Ranges ranges_;
+  Parked parked_;
+  std::map<Offset, Rank> ranks_;  // the given ones of jobs that are neither finished nor parked
+  Rank last_rank_{Offset(0), 0};
+  OffsetSet plain_;  // Invariant: nothing below start_.
+  bool is_plain_keyless_ = false;
 
   // Derived.
   std::set<Offset> available_;
@@ -161,6 +201,8 @@ class Window {
   std::int64_t backing_off_ = 0;
   std::int64_t archiving_records_ = 0;
   std::size_t reason_bytes_ = 0;
+  std::array<std::size_t, 5> ranges_in_ = {};  // by state
+  std::size_t known_ends_ = 0;                 // ranges
 };
 
 }  // namespace kontiki::share

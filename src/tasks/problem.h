@@ -53,6 +53,10 @@ struct Problem {
   int status() const { return static_cast<int>(code) / 100; }
   // Whether the same request may succeed a moment later, as after an election.
   bool passes() const;
+  // A take has met the bound on the locks of a partition.
+  bool is_over_lock_limit() const {
+    return code == Code::kTooMany && error == kafka::ErrorCode::kPolicyViolation;
+  }
 };
 
 template <class T = void>

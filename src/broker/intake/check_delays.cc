@@ -29,6 +29,7 @@ std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arriv
   const bool moves_all = !topic.delivery_topic.empty();
   const partition::ObeyedTimes obeyed{
       .delays = moves_all || topic.delays_jobs(), .ttl = topic.obeys_ttl(), .is_queue = topic.delays_jobs()};
+  const bool sets_aside = obeyed.is_queue && !arrival.partition.moves().keeps_jobs_in_place();
   BadRecords bad;
   std::int64_t waiting = moves_all ? batch.header().record_count() : 0;
   facts.has_time_headers = false;
@@ -37,12 +38,15 @@ std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arriv
     if (!times.has_headers) return;
     facts.has_time_headers = true;
     if (obeyed.is_queue && times.delivery_delay_ms) ++facts.relative_delays;
-    if (obeyed.is_queue && partition::JobTimes::of(arrival.id, batch.header(), record, times).is_set_aside)
+    if (sets_aside && partition::JobTimes::of(arrival.id, batch.header(), record, times).has_long_delay)
       ++waiting;
     if (auto mistake = partition::mistake_in_times(record, obeyed))
       bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord, std::move(mistake));
   });
   if (!bad.is_empty()) return std::move(bad).refusal();
+  if (obeyed.is_queue && !arrival.partition.share_groups().has_room_to_park())
+    return Refusal{kafka::ErrorCode::kNotEnoughReplicas,
+                   "too many jobs wait in this partition: try later, or add partitions"};
   if (waiting > partition::kWaitingRecordsMax)
     return Refusal{kafka::ErrorCode::kMessageTooLarge,
                    fmt::format("the batch has {} delayed records; the limit is {}: send smaller batches",

@@ -1,12 +1,12 @@
 #include "broker/queue/delayed_records.h"
 
+#include "broker/queue/delayed_jobs.h"
+#include "broker/queue/delivery_id.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/record_mover.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
-#include "kafka/job_headers.h"
-#include "model/record_headers.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -23,31 +23,30 @@ using kafka::ErrorCode;
 constexpr std::size_t kDelayedAtOnce = 1000;  // that one request lists or cancels
 constexpr std::size_t kListedIdBytesMax = 1024;
 
-// A job without such an id goes by its unique one.
-std::optional<std::string_view> delivery_id(const RecordBatchView::Record& record) {
-  auto header = kafka::last_header(record, kDeliveryIdHeader);
-  if (!header) header = kafka::last_header(record, kafka::kUniqueIdHeader);
-  return header ? header->value.transform(as_text) : std::nullopt;
-}
-
 bool delays_records(const PartitionHost& host) {
   return !host.queue_settings().delivery_topic.empty();
 }
 
+std::size_t page_size_of(const kafka::ListDelayedRequest& request) {
+  return std::min(static_cast<std::size_t>(std::max(request.records_max, 0)), kDelayedAtOnce);
+}
+
 // Without the ids.
-kafka::ListDelayedResponse delayed_page(const PartitionHost& host, const kafka::ListDelayedRequest& request) {
+kafka::ListDelayedResponse delayed_page(const PartitionHost& host, const kafka::ListDelayedRequest& request,
+                                        const DelayedJobs& jobs) {
   const partition::Moves& moves = host.partition().moves();
   kafka::ListDelayedResponse page;
-  page.waiting = std::ssize(moves.waiting());
+  page.waiting = std::ssize(moves.waiting()) + jobs.count;
   if (delays_records(host))
     page.unread = host.partition().high_watermark() - std::max(moves.scheduled_end(), host.log_start());
-  const std::size_t count =
-      std::min(static_cast<std::size_t>(std::max(request.records_max, 0)), kDelayedAtOnce);
+  const std::size_t count = page_size_of(request);
   std::vector<partition::WaitingRecord> records = moves.waiting().after(
       {request.after_due_ms, Offset(request.after_offset), std::numeric_limits<std::uint32_t>::max()},
       count + 1);
+  for (const auto& [due_ms, offset] : jobs.first) records.push_back({due_ms, offset, 0});
+  std::ranges::sort(records);
   page.has_more = records.size() > count;
-  if (page.has_more) records.pop_back();
+  if (page.has_more) records.resize(count);
   for (const partition::WaitingRecord& record : records)
     page.records.push_back(
         {record.offset.value, record.due_ms, static_cast<std::int32_t>(record.bytes), std::nullopt});
@@ -74,7 +73,14 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
   void begin(PartitionHost* host) {
     if (host == nullptr) return fail(ErrorCode::kNotLeaderOrFollower);
     carry_pause_ = shard_.queues().mover(*host).pause_carrying();
-    begin_search(*host);
+    if (host->partition().moves().cancelled_by(request_.token)) return commit(*host);
+    find_delayed_jobs(
+        shard_, *host, request_, kDelayedAtOnce, deadline_us_,
+        [self = shared_from_this()](PartitionHost* leader, ErrorCode error, std::vector<Offset> jobs) {
+          if (leader == nullptr) return self->fail(error);
+          self->jobs_ = std::move(jobs);
+          self->begin_search(*leader);
+        });
   }
 
  private:
@@ -85,7 +91,9 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
     if (shard_.queues().mover(host).is_carrying())
       return again(&Cancellation::begin_search, "waiting records are being copied to the end of the log");
     is_queue_ = host.queue_settings().delays_jobs();
-    end_ = host.partition().high_watermark();
+    const partition::Moves& moves = host.partition().moves();
+    end_ =
+        is_queue_ && moves.keeps_jobs_in_place() ? moves.scheduled_end() : host.partition().high_watermark();
     if (request_.offset < 0) return search(Offset(0));
     if (request_.offset < end_.value) end_ = Offset(request_.offset + 1);
     search(Offset(request_.offset));
@@ -120,7 +128,7 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
     if (request_.id && delivery_id(record) != request_.id->text()) return false;
     return !is_queue_ ||
            partition::JobTimes::of(partition_, *batch_, record, partition::RecordTimes::of(record))
-               .is_set_aside;
+               .has_long_delay;
   }
 
   void sift(PartitionHost& host) {
@@ -137,7 +145,7 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
   }
 
   void commit(PartitionHost& host) {
-    shard_.queues().cancel_waiting(host, {request_.token, found_}, deadline_us_,
+    shard_.queues().cancel_waiting(host, {request_.token, found_}, jobs_, deadline_us_,
                                    [self = shared_from_this()](ErrorCode error, std::size_t count) {
                                      if (error == ErrorCode::kRequestTimedOut)
                                        return self->again(&Cancellation::commit,
@@ -169,44 +177,55 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
   Offset end_;                                   // of the search
   std::vector<Offset> matches_;                  // rising
   std::vector<partition::WaitingRecord> found_;  // at most kDelayedAtOnce
+  std::vector<Offset> jobs_;                     // delayed jobs in their places; likewise
 };
+
+// Adds the ids and sizes from the log.
+void complete_page(ShardContext& shard, PartitionHost& host, kafka::ListDelayedResponse listed,
+                   std::int64_t deadline_us, std::move_only_function<void(kafka::ListDelayedResponse)> done) {
+  const auto page = std::make_shared<kafka::ListDelayedResponse>(std::move(listed));
+  const auto records = std::make_shared<std::map<Offset, kafka::ListDelayedResponse::Record*>>();
+  for (auto& record : page->records) records->emplace(Offset(record.offset), &record);
+  const auto next = [records](const PartitionHost&, Offset from) {
+    const auto at = records->lower_bound(from);
+    return at == records->end() ? share::kOffsetMax : at->first;
+  };
+  const auto visit = [records](Offset offset, const RecordBatchView::Record& record) {
+    const auto at = records->find(offset);
+    if (at == records->end()) return true;
+    at->second->bytes = static_cast<std::int32_t>(record.whole.size());
+    if (const auto id = delivery_id(record))
+      at->second->id = Slice::copy_of(id->substr(0, kListedIdBytesMax));
+    return true;
+  };
+  walk_log(shard, host.id(),
+           {.from = Offset(0),
+            .end = host.partition().high_watermark(),
+            .deadline_us = deadline_us,
+            .next = next,
+            .visit = visit,
+            .done = [page, answer_to = std::move(done)](PartitionHost*, ErrorCode error) mutable {
+              if (error != ErrorCode::kNone) page->records.clear();
+              page->error_code = error;
+              answer_to(std::move(*page));
+            }});
+}
 
 }  // namespace
 
 void list_delayed(ShardContext& shard, LogId partition, kafka::ListDelayedRequest request,
                   std::int64_t deadline_us, std::move_only_function<void(kafka::ListDelayedResponse)> done) {
-  with_confirmed_lead(shard, partition,
-                      [&shard, partition, request = std::move(request), deadline_us,
-                       done = std::move(done)](PartitionHost* host) mutable {
-                        const auto page = std::make_shared<kafka::ListDelayedResponse>();
-                        page->error_code = ErrorCode::kNotLeaderOrFollower;
-                        if (host == nullptr) return done(*page);
-                        *page = delayed_page(*host, request);
-                        const auto ids = std::make_shared<std::map<Offset, std::optional<Slice>*>>();
-                        for (auto& record : page->records) ids->emplace(Offset(record.offset), &record.id);
-                        const auto next = [ids](const PartitionHost&, Offset from) {
-                          const auto at = ids->lower_bound(from);
-                          return at == ids->end() ? share::kOffsetMax : at->first;
-                        };
-                        const auto visit = [ids](Offset offset, const RecordBatchView::Record& record) {
-                          const auto at = ids->find(offset);
-                          if (const auto id = at == ids->end() ? std::nullopt : delivery_id(record))
-                            *at->second = Slice::copy_of(id->substr(0, kListedIdBytesMax));
-                          return true;
-                        };
-                        walk_log(
-                            shard, partition,
-                            {.from = Offset(0),
-                             .end = host->partition().high_watermark(),
-                             .deadline_us = deadline_us,
-                             .next = next,
-                             .visit = visit,
-                             .done = [page, done = std::move(done)](PartitionHost*, ErrorCode error) mutable {
-                               if (error != ErrorCode::kNone) page->records.clear();
-                               page->error_code = error;
-                               done(std::move(*page));
-                             }});
-                      });
+  const DelayedJobs::Place after(request.after_due_ms, Offset(request.after_offset));
+  const std::size_t count = page_size_of(request) + 1;
+  auto found = [&shard, asked = std::move(request), deadline_us, answer_to = std::move(done)](
+                   PartitionHost* host, ErrorCode error, const DelayedJobs& jobs) mutable {
+    if (host != nullptr)
+      return complete_page(shard, *host, delayed_page(*host, asked, jobs), deadline_us, std::move(answer_to));
+    kafka::ListDelayedResponse refusal;
+    refusal.error_code = error;
+    answer_to(std::move(refusal));
+  };
+  list_delayed_jobs(shard, partition, after, count, deadline_us, std::move(found));
 }
 
 void cancel_delayed(ShardContext& shard, LogId partition, kafka::CancelDelayedRequest request,

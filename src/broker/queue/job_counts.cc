@@ -46,12 +46,20 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
   ShareHost* share = host.share();
   if (share == nullptr) return counts;
   share::Backlog backlog = share->backlog(group);
+  // Pages may still have rows of jobs that were deleted.
+  const std::int64_t parked =
+      std::clamp<std::int64_t>(backlog.backing_off, 0, std::max<std::int64_t>(counts.ready, 0));
+  counts.backing_off += parked;
+  counts.ready -= parked;
+  if (counts.ready <= 0) backlog.delayed = 0;
   // The index is ahead of the window by what is not committed yet.
   counts.ready = std::max<std::int64_t>(counts.ready - backlog.delayed - backlog.no_jobs, 0);
   // A queue hands out nothing from the first open transaction on.
   const std::int64_t undecided = host.partition().high_watermark() - host.partition().last_stable_offset();
   const std::int64_t held_back = host.queue_settings().rules ? std::min(undecided, counts.ready) : 0;
   counts.ready -= held_back;
+  counts.behind_key = std::min(backlog.blocked, counts.ready);
+  counts.first_near = backlog.first_near;
   counts.delayed = backlog.delayed + backlog.delayed_elsewhere + held_back;
   if (backlog.ready_since_ms >= 0)
     counts.oldest_ready_ms = std::max<std::int64_t>(wall_ms - backlog.ready_since_ms, 0);
@@ -73,9 +81,9 @@ void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& other
       const JobCounts counts = count_jobs(host, queue.name, shard.clock().wall_ms());
       ++series.partitions;
       series.written += host.partition().high_watermark().value;
-      series.ready += counts.ready;
+      series.ready += counts.ready - counts.behind_key;
       series.locked += counts.locked;
-      series.waiting += counts.backing_off + counts.delayed;
+      series.waiting += counts.backing_off + counts.delayed + counts.behind_key;
       series.dead += counts.given_up;
       // A paused queue among the others would look as if it were behind.
       if (has_series || !is_paused)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "broker/shard/metrics.h"
+#include "model/ids.h"
 
 #include <cstdint>
 #include <map>
@@ -13,9 +14,10 @@ namespace kontiki::broker {
 class PartitionHost;
 class ShardContext;
 
-// Each unfinished job is in one of the first five counts.
+// Each unfinished job is in one of `ready`, `locked`, `backing_off`, `delayed` and `given_up`.
 struct JobCounts {
-  std::int64_t ready = 0;  // also those that wait only for an earlier job of their key
+  std::int64_t ready = 0;       // also those that wait only for an earlier job of their key
+  std::int64_t behind_key = 0;  // those
   std::int64_t locked = 0;
   std::int64_t backing_off = 0;
   std::int64_t delayed = 0;   // by their due time, or by an open transaction
@@ -23,6 +25,7 @@ struct JobCounts {
   std::int64_t oldest_ready_ms = 0;
   std::int64_t blocked = 0;  // behind the first job of `blocking_key`
   std::string blocking_key = {};
+  Offset first_near = kNoOffset;  // as in share::Backlog
 };
 
 // The host serves. A group that has not begun has finished nothing.

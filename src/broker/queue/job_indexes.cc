@@ -1,8 +1,9 @@
 #include "broker/queue/job_indexes.h"
 
 #include "base/limits.h"
-#include "broker/queue/due_clock.h"
+#include "broker/queue/delivery_id.h"
 #include "broker/queue/moved_batch.h"
+#include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
@@ -10,6 +11,7 @@
 #include "kafka/job_headers.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::broker {
 namespace {
@@ -18,6 +20,11 @@ constexpr std::size_t kIndexReadBytes = 64u << 10;  // at once
 constexpr std::size_t kIndexStepBytes = 1u << 20;   // of one Step
 constexpr std::size_t kOneRecordBytes = 4u << 10;
 constexpr std::int64_t kClockStepMs = 1'000;
+// Where jobs are parked, the index reads the whole log. These keep each step short.
+constexpr std::size_t kParkingStepBytes = 512u << 10;
+constexpr std::size_t kParkingStepEntries = 4096;
+constexpr std::size_t kBusyIndexesOfShard = 32;  // beyond so many budgets, all get smaller ones
+constexpr std::size_t kSmallBudgetJobs = 2048;
 
 // A letter keeps the headers of its job, and must not expire by them.
 bool is_dead_letter(const RecordBatchView& batch, const RecordBatchView::Record& record) {
@@ -29,33 +36,49 @@ bool is_dead_letter(const RecordBatchView& batch, const RecordBatchView::Record&
 
 JobIndexes::JobIndexes(ShardContext& shard, PartitionHost& host, share::Leader& leader,
                        const std::deque<Slice>& uncommitted, WakeUp& wake_up)
-    : shard_(shard), host_(host), leader_(leader), uncommitted_(uncommitted), wake_up_(wake_up) {}
+    : shard_(shard),
+      host_(host),
+      leader_(leader),
+      uncommitted_(uncommitted),
+      wake_up_(wake_up),
+      shard_entries_(shard.queues().indexed_jobs()) {}
+
+JobIndexes::~JobIndexes() {
+  shard_entries_ -= own_entries_;
+}
 
 share::JobIndex* JobIndexes::current(const std::string& group, const metadata::GroupSettings& settings) {
   const metadata::QueueSettings& topic = host_.queue_settings();
   const Rules rules{.is_ordered = settings.is_ordered,
                     .delays = topic.delays_jobs(),
                     .has_ttl = topic.obeys_ttl(),
-                    .reads_committed = settings.reads_committed};
-  if (!(rules.is_ordered || rules.delays || rules.has_ttl) || leader_.live().find(group) == nullptr) {
+                    .reads_committed = settings.reads_committed,
+                    .parks = topic.delays_jobs() && host_.partition().moves().keeps_jobs_in_place()};
+  const share::Window* window = leader_.live().find(group);
+  if (window == nullptr ||
+      !(rules.is_ordered || rules.delays || rules.has_ttl || !window->parked().pages().empty())) {
     leader_.drop_index(group);
     return nullptr;
   }
   Reading& reading = readings_[group];
   const share::JobIndex* index = leader_.index(group);
-  const Clocks now = clocks();
+  const Clocks ahead = clocks();
   const bool has_waits = index != nullptr && index->delayed() > 0;
   // The waits were measured by a clock that was behind, and may be shorter.
-  const bool has_stepped = now.wall_ms - reading.clocks.wall_ms > kClockStepMs ||
-                           now.due_ms - reading.clocks.due_ms > kClockStepMs;
-  if (index == nullptr || reading.rules != rules || (has_waits && has_stepped)) {
-    leader_.index_anew(group);
-    reading = {.rules = rules, .clocks = now};
+  const bool has_stepped = ahead.wall_ms - reading.clocks.wall_ms > kClockStepMs ||
+                           ahead.due_ms - reading.clocks.due_ms > kClockStepMs;
+  const bool is_new = index == nullptr || reading.rules != rules || reading.pager->is_outdated(*window);
+  if (is_new || (has_waits && has_stepped)) {
+    auto paging =
+        is_new ? std::make_unique<share::Pager>(*window, rules.is_ordered) : std::move(reading.pager);
+    leader_.index_anew(group, {rules.is_ordered, host_.id().value, paging->keys()});
+    paging->begin(*window, end_of(rules));
+    reading = {.rules = rules, .clocks = ahead, .pager = std::move(paging)};
   } else if (has_waits) {
-    reading.clocks = {std::min(reading.clocks.wall_ms, now.wall_ms),
-                      std::min(reading.clocks.due_ms, now.due_ms)};
+    reading.clocks = {std::min(reading.clocks.wall_ms, ahead.wall_ms),
+                      std::min(reading.clocks.due_ms, ahead.due_ms)};
   } else {
-    reading.clocks = now;
+    reading.clocks = ahead;
   }
   advance(place_of(group));
   return leader_.index(group);
@@ -63,6 +86,32 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
 
 void JobIndexes::forget_ended() {
   std::erase_if(readings_, [&](const auto& entry) { return leader_.index(entry.first) == nullptr; });
+  shard_entries_ -= std::exchange(own_entries_, 0);
+  for (const auto& [group, reading] : readings_) own_entries_ += leader_.index(group)->size();
+  shard_entries_ += own_entries_;
+}
+
+share::PagerBudget JobIndexes::budget() const {
+  const BrokerLimits& limits = shard_.options().limits;
+  const bool is_crowded = shard_entries_ > kBusyIndexesOfShard * limits.waiting_jobs_in_memory;
+  return {
+      is_crowded ? std::min(limits.waiting_jobs_in_memory, kSmallBudgetJobs) : limits.waiting_jobs_in_memory,
+      limits.page_ahead_ms};
+}
+
+share::Pager::Turn JobIndexes::turn(const std::string& group, const std::set<Offset>& wanted) {
+  return {leader_, group, budget(), now(), wanted};
+}
+
+bool JobIndexes::is_paging(const std::string& group) {
+  const Place at = place_of(group);
+  return at.reading.pager->has_more() || at.index.has_freed_keys() ||
+         (at.reading.rules.parks && budget().is_exceeded_by(at.index) && at.index.expired().empty());
+}
+
+bool JobIndexes::takes_over_back_offs(const std::string& group) {
+  Reading& reading = readings_.at(group);
+  return reading.rules.parks && !std::exchange(reading.has_dated_back_offs, true);
 }
 
 JobIndexes::Place JobIndexes::place_of(const std::string& group) {
@@ -82,6 +131,8 @@ Stretch JobIndexes::read_log(const Rules& rules, Offset from, std::size_t bytes)
 JobIndexes::Read JobIndexes::read(const std::string& group, std::int64_t wanted, std::size_t bytes_max) {
   const Place at = place_of(group);
   Read result;
+  if (at.reading.pager->is_loading()) return result;
+  if (at.reading.rules.parks) bytes_max = std::min(bytes_max, kParkingStepBytes);
   at.index.add_none(at.window, host_.log_start() - 1);
   for (std::size_t bytes = 0;;) {
     if (!at.reading.rules.is_ordered && at.index.end() >= host_.plain_from())
@@ -98,14 +149,18 @@ bool JobIndexes::wants_more(const Place& at, std::int64_t wanted) {
   Reading& reading = at.reading;
   for (; !reading.ahead.empty() && reading.ahead.front().end <= at.window.end(); reading.ahead.pop_front())
     reading.ahead_bytes -= reading.ahead.front().bytes;
+  if (reading.rules.parks) return at.index.ready() < wanted && !budget().is_exceeded_by(at.index);
   if (at.index.ready() >= wanted || at.index.size() >= kEntriesMax) return false;
   return at.index.ready() == 0 ||
          (at.index.size() - at.index.delayed() < kLookAhead && reading.ahead_bytes < kLookAheadBytes);
 }
 
 bool JobIndexes::read_step(const Place& at, Read& result, std::size_t& bytes) {
-  if (const share::Part part = at.window.part_from(at.index.end()); part.state == share::State::kFinished)
-    at.index.add_none(at.window, part.last);
+  at.index.add_none(at.window, at.window.next_in_memory(at.index.end()) - 1);
+  if (const auto last = at.window.plain_until(at.index.end(), at.reading.rules.is_ordered)) {
+    at.index.add_plain(at.window, *last);
+    return true;
+  }
   const Offset from = at.index.end(), end = end_of(at.reading.rules);
   if (from < at.reading.opaque_end) return add_opaque(at);
   std::size_t looked_at = 0;
@@ -148,34 +203,44 @@ std::size_t JobIndexes::add(const Place& at, const RecordBatchView& batch) {
       host_.partition_log().has_records(batch, isolation_of(at.reading.rules.reads_committed));
   at.index.add_none(at.window, has_jobs ? batch.base_offset() - 1 : last);
   if (at.index.end() > last) return batch.size();
-  witness_ms_ = std::max(witness_ms_, batch.max_timestamp());
+  shard_.clock().witness(batch.max_timestamp());
+  const std::size_t before = at.index.size();
+  const std::size_t size_max =
+      at.reading.rules.parks ? before + kParkingStepEntries : kEntriesMax + kLookAhead;
   bool is_full = false;
   const auto unpacked = shard_.replicas().recent_batches().unpack_each(
       batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
-        is_full = at.index.size() >= kEntriesMax + kLookAhead;
+        is_full = at.index.size() >= size_max;
         if (!is_full) add(at, batch, record);
         return !is_full;
       });
   if (!unpacked) at.reading.opaque_end = last + 1;
   if (unpacked && !is_full) at.index.add_none(at.window, last);
-  return unpacked.value_or(kIndexStepBytes);
+  if (!unpacked || !at.reading.rules.parks) return unpacked.value_or(kIndexStepBytes);
+  const std::size_t added = at.index.size() - std::min(at.index.size(), before);
+  return std::max(*unpacked, added * (kParkingStepBytes / kParkingStepEntries));
 }
 
 void JobIndexes::add(const Place& at, const RecordBatchView& batch, const RecordBatchView::Record& record) {
   const Offset offset = batch.base_offset() + record.offset_delta;
-  if (offset < at.index.end()) return;
+  if (offset < at.index.end() || at.window.next_in_memory(offset) != offset) return;
   const Rules& rules = at.reading.rules;
   const auto headers = partition::RecordTimes::of(record);
   auto times = partition::JobTimes::of(host_.id(), batch, record, headers);
   if (!rules.delays) times = {.timestamp_ms = times.timestamp_ms};
-  if (times.is_set_aside) at.reading.set_aside_end = offset + 1;
-  if (times.is_set_aside || (partition::move_number(batch) && !kafka::is_for_group(record, at.group))) return;
-  share::Job job;
+  const partition::Moves& moves = host_.partition().moves();
+  const bool is_set_aside = times.has_long_delay && (!rules.parks || offset < moves.scheduled_end());
+  if (is_set_aside) at.reading.set_aside_end = offset + 1;
+  if (is_set_aside || moves.is_cancelled_job(offset)) return;
+  if (partition::move_number(batch) && !kafka::is_for_group(record, at.group)) return;
+  share::Job job{.key = record.key.transform(as_text), .due_at_ms = times.due_ms};
   if (times.due_ms > 0) {
     const std::int64_t left_ms = wait_left_ms(times, !headers.delivery_time_ms);
     if (left_ms > 0) job.due_ms = steady_ms() + left_ms;
+    job.has_long_delay =
+        times.has_long_delay && job.key && (rules.is_ordered || times.due_ms >= shard_.clock().due_ms());
+    job.id = delivery_id(record).transform(share::hash_of_id).value_or(0);
   }
-  if (rules.is_ordered) job.key = record.key.transform(as_text);
   if (rules.has_ttl && headers.ttl_ms && !is_dead_letter(batch, record))
     job.expires_ms =
         partition::expires_ms(headers, times.timestamp_ms, times.due_ms).value_or(job.expires_ms);
@@ -186,7 +251,7 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
 bool JobIndexes::add_opaque(const Place& at) {
   const bool is_ordered = at.reading.rules.is_ordered;
   if (is_ordered && at.window.start() < at.index.end()) return false;
-  at.index.add_plain(at.window, is_ordered ? at.index.end() : at.reading.opaque_end - 1);
+  at.index.add_unreadable(at.window, is_ordered ? at.index.end() : at.reading.opaque_end - 1);
   return true;
 }
 
@@ -201,21 +266,25 @@ std::int64_t JobIndexes::steady_ms() const {
   return shard_.clock().monotonic_us() / 1000;
 }
 
-JobIndexes::Clocks JobIndexes::clocks() {
-  return {shard_.clock().wall_ms() - steady_ms(), shard_.due_clock().now_ms(witness_ms_) - steady_ms()};
+share::Now JobIndexes::now() const {
+  return {steady_ms(), shard_.clock().due_ms(), shard_.clock().wall_ms()};
+}
+
+JobIndexes::Clocks JobIndexes::clocks() const {
+  const share::Now times = now();
+  return {times.wall_ms - times.steady_ms, times.due_ms - times.steady_ms};
 }
 
 // The job is in the log, so its whole delay is the most that can be left, whatever the clocks say. That covers a due
 // clock that has not settled, and a timestamp from a broker whose clock was ahead. A producer's timestamp may lie ahead.
-std::int64_t JobIndexes::wait_left_ms(const partition::JobTimes& times, bool is_relative) {
-  const std::int64_t left_ms =
-      times.due_ms - std::max(shard_.due_clock().now_ms(witness_ms_) - 1, times.timestamp_ms);
+std::int64_t JobIndexes::wait_left_ms(const partition::JobTimes& times, bool is_relative) const {
+  const std::int64_t left_ms = times.due_ms - std::max(shard_.clock().due_ms() - 1, times.timestamp_ms);
   return is_relative ? left_ms : std::max(left_ms, times.due_ms - shard_.clock().wall_ms());
 }
 
 void JobIndexes::advance(const Place& at) {
-  const bool may_expire = at.index.next_expiry_ms() != share::kNoDeadline;
-  at.index.advance(at.window, steady_ms(), may_expire ? shard_.due_clock().now_ms(witness_ms_) : 0);
+  const bool needs_date = at.index.next_expiry_ms() != share::kNoDeadline || !at.index.long_delays().empty();
+  at.index.advance(at.window, steady_ms(), needs_date ? shard_.clock().due_ms() : 0);
 }
 
 std::int64_t JobIndexes::next_change_in_ms(const std::string& group) {
@@ -224,51 +293,7 @@ std::int64_t JobIndexes::next_change_in_ms(const std::string& group) {
     return last_ms == share::kNoDeadline ? last_ms : std::max<std::int64_t>(last_ms + 1 - now_ms, 1);
   };
   return std::min(wait_ms(index.next_due_ms(), steady_ms()),
-                  wait_ms(index.next_expiry_ms(), shard_.due_clock().now_ms(witness_ms_)));
-}
-
-// ---- counts ---------------------------------------------------------------------------------------------
-
-share::Backlog JobIndexes::backlog(const std::string& group) {
-  const Place at = place_of(group);
-  share::Backlog backlog = at.index.backlog();
-  backlog.ready_since_ms = ready_since_ms(at);
-  if (!at.reading.rules.delays) return backlog;
-  const partition::Moves& moves = host_.partition().moves();
-  backlog.delayed_elsewhere = std::ssize(moves.waiting());
-  const std::uint64_t arrived = moves.newest_from(partition::move_stamp(host_.id(), 0).id);
-  for (const partition::MovePlan& plan : moves.plans())
-    if (plan.number > arrived) backlog.delayed_elsewhere += std::ssize(plan.due);
-  if (at.index.end() < moves.scheduled_end())
-    for (const partition::WaitingRecord& record : moves.waiting().all())
-      if (record.offset >= at.index.end() &&
-          at.window.part_from(record.offset).state == share::State::kAvailable)
-        ++backlog.no_jobs;
-  return backlog;
-}
-
-// A record that only the disk has is loaded for the next call, and the previous answer stays until then.
-std::int64_t JobIndexes::ready_since_ms(const Place& at) {
-  Offset first = share::kOffsetMax;
-  for (const share::OffsetSet* ready : {&at.index.fresh(), &at.index.again()})
-    if (const auto run = ready->next(host_.log_start())) first = std::min(first, run->first);
-  Reading& reading = at.reading;
-  if (first >= end_of(reading.rules)) return -1;
-  if (first == reading.first_ready) return reading.ready_since_ms;
-  const Stretch stretch = read_log(reading.rules, first, kOneRecordBytes);
-  if (stretch.batches.empty()) return reading.ready_since_ms;
-  const RecordBatchView batch = *RecordBatchView::parse(stretch.batches.front().payload.bytes());
-  reading.first_ready = first;
-  reading.ready_since_ms = batch.max_timestamp();
-  visit_chosen(
-      batch, std::max(first, batch.base_offset()), [&](Offset offset, const RecordBatchView::Record& record) {
-        if (offset < first) return first;
-        const auto times =
-            partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
-        reading.ready_since_ms = std::max(times.timestamp_ms, reading.rules.delays ? times.due_ms : 0);
-        return offset_behind(batch);
-      });
-  return reading.ready_since_ms;
+                  wait_ms(index.next_expiry_ms(), shard_.clock().due_ms()));
 }
 
 }  // namespace kontiki::broker

@@ -11,13 +11,16 @@
 #include "partition/record_times.h"
 #include "share/job_index.h"
 #include "share/leader.h"
+#include "share/pager.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace kontiki::broker {
@@ -27,7 +30,7 @@ class ShardContext;
 
 class JobIndexes {
  public:
-  // An index has at most so many entries, plus kLookAhead. Jobs behind them wait.
+  // These bound a group that parks no jobs. Its index has at most so many entries, plus kLookAhead. Jobs behind them wait.
   static constexpr std::size_t kEntriesMax = 120'000;
   // While a job is ready, reading stops at so many entries that are due, or so far ahead of the workers.
   static constexpr std::size_t kLookAhead = 20'000;
@@ -36,6 +39,9 @@ class JobIndexes {
   // `uncommitted`: the newest batches of the log. `wake_up` is set when a read is pending.
   JobIndexes(ShardContext& shard, PartitionHost& host, share::Leader& leader,
              const std::deque<Slice>& uncommitted, WakeUp& wake_up);
+  ~JobIndexes();
+  JobIndexes(const JobIndexes&) = delete;
+  JobIndexes& operator=(const JobIndexes&) = delete;
 
   // The group's index at this moment. Null if it has no window, or needs no index with these settings.
   share::JobIndex* current(const std::string& group, const metadata::GroupSettings& settings);
@@ -54,12 +60,20 @@ class JobIndexes {
   std::int64_t next_change_in_ms(const std::string& group);
   share::Backlog backlog(const std::string& group);
 
+  bool parks(const std::string& group) const { return readings_.at(group).rules.parks; }
+  share::Pager& pager(const std::string& group) { return *readings_.at(group).pager; }
+  share::Pager::Turn turn(const std::string& group, const std::set<Offset>& wanted);
+  bool is_paging(const std::string& group);  // jobs may be ready when the pager has done its work
+  // True once for each index that parks: back-offs from an older level need their ends in the log.
+  bool takes_over_back_offs(const std::string& group);
+
  private:
   struct Rules {
     bool is_ordered = false;
     bool delays = false;
     bool has_ttl = false;
     bool reads_committed = false;
+    bool parks = false;  // otherwise long delays are set aside
     friend bool operator==(const Rules&, const Rules&) = default;
   };
   struct Step {
@@ -72,13 +86,16 @@ class JobIndexes {
   };
   struct Reading {
     Rules rules = {};
-    Clocks clocks = {};              // the lowest since a job of the index has been waiting
+    Clocks clocks = {};  // the lowest since a job of the index has been waiting
+    std::unique_ptr<share::Pager> pager = {};
+    bool has_dated_back_offs = false;
     Offset set_aside_end{0};         // behind the last job that is set aside
     Offset opaque_end{0};            // behind the last batch that could not be unpacked
     std::deque<Step> ahead = {};     // what was read beyond the window; bounded by kLookAheadBytes
     std::size_t ahead_bytes = 0;     // their sum
     Offset first_ready = kNoOffset;  // when its time was last read
     std::int64_t ready_since_ms = -1;
+    std::string blocking_key = {};  // when it was last read
   };
   struct Place {  // of one group, for the length of a call
     const std::string& group;
@@ -98,9 +115,15 @@ class JobIndexes {
   bool add_opaque(const Place& at);
   void advance(const Place& at);
   std::int64_t steady_ms() const;
-  Clocks clocks();
-  std::int64_t wait_left_ms(const partition::JobTimes& times, bool is_relative);
+  Clocks clocks() const;
+  std::int64_t wait_left_ms(const partition::JobTimes& times, bool is_relative) const;
+  share::Now now() const;
+  share::PagerBudget budget() const;
+  // job_indexes_counts.cc
   std::int64_t ready_since_ms(const Place& at);
+  // Does nothing unless the batch is in memory.
+  void look_at(const Place& at, Offset offset,
+               const std::function<void(const RecordBatchView&, const RecordBatchView::Record&)>& visit);
 
   ShardContext& shard_;
   PartitionHost& host_;
@@ -108,7 +131,8 @@ class JobIndexes {
   const std::deque<Slice>& uncommitted_;
   WakeUp& wake_up_;
   std::map<std::string, Reading, std::less<>> readings_;  // by group
-  std::int64_t witness_ms_ = -1;                          // for DueClock: the newest timestamp that was read
+  std::size_t& shard_entries_;                            // Queues::indexed_jobs()
+  std::size_t own_entries_ = 0;                           // its part of those
 };
 
 }  // namespace kontiki::broker

@@ -18,7 +18,7 @@ struct LossText {
 
 constexpr const char* kAddLetters =
     "Dead letters would keep them: set errors.deadletterqueue.topic.name for the group.";
-constexpr std::array<LossText, 6> kLossTexts{{
+constexpr std::array<LossText, 7> kLossTexts{{
     {"rejected", "a worker rejected them", kAddLetters},
     {"delivery_limit", "they reached the delivery limit", kAddLetters},
     {"expired", "their ttl expired", kAddLetters},
@@ -27,6 +27,8 @@ constexpr std::array<LossText, 6> kLossTexts{{
     {"deleted", "a trim or a purge deleted them unfinished", "The request was DeleteRecords."},
     {"loop", "they are dead letters that were given up again and again",
      "Check whether dead-letter topics form a circle."},
+    {"missing", "the log does not have them any more, though they waited for another try",
+     "Look for damage in this broker's log."},
 }};
 
 }  // namespace

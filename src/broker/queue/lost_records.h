@@ -12,7 +12,7 @@ namespace kontiki::broker {
 
 class ShardContext;
 
-enum class Loss : std::uint8_t { kRejected, kDeliveryLimit, kExpired, kRetention, kDeleted, kLoop };
+enum class Loss : std::uint8_t { kRejected, kDeliveryLimit, kExpired, kRetention, kDeleted, kLoop, kMissing };
 
 void note_lost(ShardContext& shard, const TopicPartition& in, const std::string& group, Loss loss,
                std::int64_t records);

@@ -74,8 +74,8 @@ void Queues::began_to_serve(PartitionHost& host) {
 void Queues::changed(PartitionHost& host) {
   const partition::Partition& state = host.partition();
   if (ShareHost* sharing = share_if_any(host)) sharing->changed();
-  const bool has_jobs =
-      host.queue_settings().delays_jobs() && host.serves() && mover(host).has_jobs_to_schedule();
+  const bool has_jobs = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place() &&
+                        host.serves() && mover(host).has_jobs_to_schedule();
   const bool has_work = has_jobs || !host.queue_settings().delivery_topic.empty() ||
                         !state.moves().plans().empty() || !state.moves().waiting().empty() ||
                         state.share_groups().archiving_records() > 0;
@@ -102,17 +102,25 @@ void Queues::begin_holding_groups(PartitionHost& host) {
     if (host.partition().share_groups().find(group) == nullptr) share(host)->begin(group);
 }
 
-void Queues::cancel_waiting(PartitionHost& host, partition::CancelRecords cancel, std::int64_t deadline_us,
-                            CancelDone done) {
+void Queues::cancel_waiting(PartitionHost& host, partition::CancelRecords cancel,
+                            const std::vector<Offset>& jobs, std::int64_t deadline_us, CancelDone done) {
   if (!host.serves()) return done(kafka::ErrorCode::kNotLeaderOrFollower, 0);
   const partition::Moves& moves = host.partition().moves();
   if (const auto count = moves.cancelled_by(cancel.token)) return done(kafka::ErrorCode::kNone, *count);
   std::erase_if(cancel.records,
                 [&](const partition::WaitingRecord& record) { return !moves.waiting().contains(record); });
-  if (cancel.records.empty()) return done(kafka::ErrorCode::kNone, 0);
+  ShareHost* sharing = share_if_any(host);
+  const bool has_jobs = sharing != nullptr && sharing->has_delayed(jobs);
+  if (sharing != nullptr && sharing->is_cancelling(has_jobs ? std::optional(cancel.token) : std::nullopt))
+    return done(kafka::ErrorCode::kRequestTimedOut, 0);
+  if (cancel.records.empty() && !has_jobs) return done(kafka::ErrorCode::kNone, 0);
   // The answer waits for a plan or a cancellation that is not committed yet: the next leader may not have it.
   RecordMover& moving = mover(host);
   if (moving.is_taking(cancel.records)) return done(kafka::ErrorCode::kRequestTimedOut, 0);
+  if (has_jobs) {
+    if (sharing->cancel_jobs(cancel, jobs, std::move(done))) moving.leave_alone(cancel.records);
+    return;
+  }
   auto committed = [count = cancel.records.size(), done = std::move(done)](kafka::ErrorCode error) mutable {
     done(error, error == kafka::ErrorCode::kNone ? count : 0);
   };

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <unordered_map>
+#include <vector>
 
 namespace kontiki::broker {
 
@@ -28,13 +29,17 @@ class Queues final : public QueueEvents {
   // Cancels those of the records that still wait. `done` once, as for PartitionHost::delete_records(), with their
   // number. REQUEST_TIMED_OUT also means that an earlier cancellation of one of them is under way.
   using CancelDone = std::move_only_function<void(kafka::ErrorCode, std::size_t)>;
-  void cancel_waiting(PartitionHost& host, partition::CancelRecords cancel, std::int64_t deadline_us,
-                      CancelDone done);
+  // `jobs` are delayed jobs in their places, by rising offset.
+  void cancel_waiting(PartitionHost& host, partition::CancelRecords cancel, const std::vector<Offset>& jobs,
+                      std::int64_t deadline_us, CancelDone done);
   // Finishes the plan's sent_back in its group, and sends the plan's batch, if it has one. `done` once, perhaps before
   // this returns or while the group applies: when the target has the batch. See ShareHost::prepare_redrive for errors.
   void redrive(PartitionHost& host, partition::MovePlan plan,
                std::move_only_function<void(kafka::ErrorCode)> done);
   RecordMover& mover(PartitionHost& host);  // requires host.serves()
+
+  // The entries of all indexes of the shard, as each has last reported.
+  std::size_t& indexed_jobs() { return indexed_jobs_; }
 
   // QueueEvents
   void appended(PartitionHost& host, const Slice& batch) override;
@@ -58,6 +63,7 @@ class Queues final : public QueueEvents {
   void end(LogId partition);
 
   ShardContext& shard_;
+  std::size_t indexed_jobs_ = 0;
   std::unordered_map<LogId, Led> led_;  // bounded by the partitions that the shard leads
 };
 

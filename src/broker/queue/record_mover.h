@@ -6,7 +6,6 @@
 #pragma once
 
 #include "broker/log/cursor.h"
-#include "broker/log/time_lookup.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/queue/read_ahead.h"
 #include "broker/replicas/key_rule.h"
@@ -56,7 +55,8 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   void redrive(partition::MovePlan plan, Delivered done);
 
  private:
-  static constexpr std::size_t kStepBytes = 512u << 10;  // that are read before the shard serves others
+  static constexpr std::size_t kStepBytes = 512u << 10;    // that are read before the shard serves others
+  static constexpr std::size_t kScheduledAtOnce = 16'384;  // records
   static constexpr std::int64_t kRetryMs = 100;
   static constexpr std::int64_t kLookMs = 1'000;  // clocks and settings change without notice
   static constexpr std::size_t kCopyGrowsBytes =
@@ -81,8 +81,6 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   void schedule();
   // False if the schedule ends within the batch. `bytes` counts what was looked at.
   bool add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
-  void add_jobs_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
-  void schedule_jobs();
   // Reads on from schedule.end. False if nothing was read.
   bool read_on(partition::ScheduleRecords& schedule);
   void begin_due();
@@ -95,9 +93,12 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool has_move(std::string_view group) const;
   bool has_move_to(LogId target) const;
   bool has_room_for_letters() const;
-  std::int64_t witness_ms();  // for DueClock
   bool is_deleted(LogId partition) const;
   TopicId topic_id() const;  // of the source; zero if the metadata does not have it
+
+  // record_mover_set_aside.cc: the long delays of a queue below level 7.
+  void add_jobs_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
+  void schedule_jobs();
 
   // record_mover_carry.cc: records that wait for long move to the end of their own log.
   void begin_carry(std::int64_t now_ms);
@@ -132,12 +133,13 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   // At most partition::kOpenPlansMax. Invariant: no two have the same target, or the same group.
   std::list<Move> moves_;
   std::uint64_t last_number_;
-  Offset scheduled_end_;             // with what is proposed
-  Offset read_end_{0};               // of a queue: no job from scheduled_end_ up to here has to be scheduled
-  bool must_note_ = false;           // a command must say so, since some of those jobs were not read
-  Offset carry_below_{0};            // the end of the current round; 0: there is none
-  std::int64_t carry_look_us_ = 0;   // monotonic
-  std::int64_t carry_again_us_ = 0;  // monotonic; until then a large round must free more
+  Offset scheduled_end_;    // with what is proposed
+  Offset read_end_{0};      // of a queue: no job from scheduled_end_ up to here has to be scheduled
+  bool must_note_ = false;  // a command must say so, since some of those jobs were not read
+  bool has_ended_setting_aside_ = false;  // the command is proposed
+  Offset carry_below_{0};                 // the end of the current round; 0: there is none
+  std::int64_t carry_look_us_ = 0;        // monotonic
+  std::int64_t carry_again_us_ = 0;       // monotonic; until then a large round must free more
   std::weak_ptr<void> carry_pause_;
   std::string last_group_;                        // whose dead letters began to move; groups take turns
   std::set<partition::WaitingRecord> cancelled_;  // by commands that are under way, which the replica bounds
@@ -145,10 +147,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   KeyRuleOfMoves key_rule_;
   bool frees_room_ = false;
   std::int64_t frees_room_until_us_ = 0;  // monotonic; so long that answer counts
-  std::int64_t witness_ms_ = -1;
-  TimeLookup witness_lookup_ = TimeLookup::newest_batch();
-  std::int64_t witness_again_us_ = 0;  // monotonic
-  std::int64_t create_again_us_ = 0;   // monotonic
+  std::int64_t create_again_us_ = 0;      // monotonic
   WakeUp wake_up_{[this] { wake(); }};
   std::int64_t failed_us_ = 0;  // monotonic; when a failure was counted last
   std::int64_t warn_us_ = 0;    // when failures in a row are logged

@@ -1,7 +1,6 @@
-// RecordMover: a record that waits for long is carried to the end of its own log, so that retention can take the records
+// RecordMover: where segments cannot be held, as below level 7, a record that waits for long is carried to the end of its own log, so that retention can take the records
 // behind it. A round carries all such records, the lowest offsets first. Their copies are scheduled like new records.
 
-#include "broker/queue/due_clock.h"
 #include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -70,7 +69,7 @@ void RecordMover::begin_carry(std::int64_t now_ms) {
       has_move_to(host_.id()))
     return;
   if (host_.holds_segments()) return;
-  // The due clock is far behind after a start. Records that are due by either clock stay.
+  // The due clock may be behind. Records that are due by either clock stay.
   const std::int64_t after_ms = std::max(now_ms, shard_.dating_ms()) + kCarriedAheadMs;
   const partition::Moves& moves = host_.partition().moves();
   const std::int64_t now_us = shard_.clock().monotonic_us();

@@ -1,6 +1,5 @@
 // RecordMover: the choice of records and targets.
 
-#include "broker/queue/due_clock.h"
 #include "broker/queue/record_mover.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
@@ -16,7 +15,6 @@
 namespace kontiki::broker {
 namespace {
 
-constexpr std::size_t kScheduledAtOnce = 16'384;  // records
 constexpr std::int64_t kLettersAtOnce = 4'096;
 
 // A letter that only points to its record would lose its content to these settings of the record's topic. The letter of
@@ -29,6 +27,13 @@ bool needs_copied_letters(const metadata::Configs& configs) {
   return limits_own("retention.ms") || limits_own("retention.bytes") || limits_own("retention.finished.ms") ||
          topic_config_value(configs, "cleanup.policy").contains("compact") ||
          topic_config_value(configs, metadata::kTakesDeadLetters) == "true";
+}
+
+// The time from which a delay counts. None while the wall clock has made a large step: either time may be wrong.
+std::optional<std::int64_t> arrival_time(ShardContext& shard) {
+  constexpr std::int64_t kToleranceMs = 1'000;
+  const std::int64_t wall_ms = shard.dating_ms() + 1;  // both clocks are rounded down
+  return wall_ms - shard.clock().due_ms() <= kToleranceMs ? std::optional(wall_ms) : std::nullopt;
 }
 
 }  // namespace
@@ -63,66 +68,12 @@ bool RecordMover::read_on(partition::ScheduleRecords& schedule) {
   return schedule.end > from;
 }
 
-bool RecordMover::has_jobs_to_schedule() {
-  const partition::Partition& state = host_.partition();
-  read_end_ = std::max({read_end_, scheduled_end_, host_.log_start()});
-  if (read_end_ >= host_.plain_from()) read_end_ = std::max(read_end_, state.last_stable_offset());
-  must_note_ |= read_end_ - std::max(scheduled_end_, host_.log_start()) >= partition::kUnnotedRecordsMax;
-  return must_note_ || read_end_ < state.last_stable_offset();
-}
-
-// Jobs that are not set aside cost a command only now and then, so that the next leader need not read them again.
-void RecordMover::schedule_jobs() {
-  // Produce keeps the bound. Only the records of an adopted topic can go far beyond it.
-  const bool is_full = std::ssize(host_.partition().moves().waiting()) >= 2 * partition::kWaitingRecordsMax;
-  if (is_full || !has_jobs_to_schedule()) return;
-  // No group finishes a job that is set aside before it is scheduled. So the groups have had these records as ordinary
-  // ones, before the topic became a queue.
-  if (const Offset finished = host_.unfinished_from(); finished > read_end_) {
-    read_end_ = std::min(finished, host_.partition().last_stable_offset());
-    must_note_ = true;
-  }
-  partition::ScheduleRecords command{.end = read_end_, .records = {}};
-  const bool has_read = read_on(command);
-  if (must_note_ || !command.records.empty()) {
-    if (!propose(command)) return;  // the next try waits, as the refusal may last
-    scheduled_end_ = command.end;
-    must_note_ = false;
-  }
-  read_end_ = command.end;
-  if (has_read) wake();
-}
-
-// A batch that cannot be unpacked has no delays, as for the index.
-void RecordMover::add_jobs_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch,
-                              std::size_t& bytes) {
-  Offset end = offset_behind(batch);
-  const auto add = [&](const RecordBatchView::Record& record) {
-    const Offset offset = batch.base_offset() + record.offset_delta;
-    if (offset < schedule.end) return true;
-    if (schedule.records.size() == kScheduledAtOnce) {
-      end = offset;
-      return false;
-    }
-    const auto job = partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
-    if (job.is_set_aside)
-      schedule.records.push_back({job.due_ms, offset, static_cast<std::uint32_t>(record.whole.size())});
-    return true;
-  };
-  if (host_.partition().has_committed_records(batch))
-    bytes += shard_.replicas()
-                 .recent_batches()
-                 .unpack_each(batch, limits::kRequestBytesMax, add)
-                 .value_or(kStepBytes);
-  schedule.end = std::max(schedule.end, end);
-}
-
 bool RecordMover::add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch,
                          std::size_t& bytes) {
   const Offset end = batch.base_offset() + std::int64_t{batch.last_offset_delta()} + 1;
   bool is_whole = true;
   if (host_.partition().has_committed_records(batch)) {
-    const auto arrival_ms = shard_.due_clock().arrival_ms(witness_ms());
+    const auto arrival_ms = arrival_time(shard_);
     const auto unpacked = shard_.replicas().recent_batches().unpack_each(
         batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
           const Offset offset = batch.base_offset() + record.offset_delta;
@@ -153,7 +104,7 @@ void RecordMover::begin_due() {
   if (has_move({})) return;
   read_ahead_.drop_if_used_up(waiting);
   if (waiting.empty()) return;
-  const std::int64_t now_ms = std::max<std::int64_t>(shard_.due_clock().now_ms(witness_ms()), 0);
+  const std::int64_t now_ms = std::max<std::int64_t>(shard_.clock().due_ms(), 0);
   if (waiting.front().due_ms > now_ms) {
     begin_carry(now_ms);
     return wake(std::min(waiting.front().due_ms - now_ms, kLookMs));
@@ -190,19 +141,6 @@ void RecordMover::leave_alone(std::span<const partition::WaitingRecord> records)
              return std::ranges::binary_search(move.plan.due, record);
            });
   });
-}
-
-// The newest timestamp in the partition. The search may pass many entries, so it is not repeated at once.
-std::int64_t RecordMover::witness_ms() {
-  const std::int64_t now_us = shard_.clock().monotonic_us();
-  if (!shard_.due_clock().needs_witness(witness_ms_) || now_us < witness_again_us_) return witness_ms_;
-  const TimeLookup::Step newest = witness_lookup_.next(host_.partition_log(), &wake_up_);
-  if (newest.pending) return witness_ms_;
-  witness_lookup_ = TimeLookup::newest_batch();
-  witness_again_us_ = now_us + kLookMs * 1000;
-  if (newest.error != kafka::ErrorCode::kNone) failed("the log cannot be read");
-  if (newest.found) witness_ms_ = newest.found->timestamp;
-  return witness_ms_;
 }
 
 void RecordMover::begin_dead_letters() {

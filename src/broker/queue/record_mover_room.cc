@@ -3,7 +3,6 @@
 // that free nothing must leave the reserve to those that do.
 
 #include "base/limits.h"
-#include "broker/queue/due_clock.h"
 #include "broker/queue/record_mover.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -15,9 +14,11 @@ namespace {
 
 // The start of the window once its dead letters have moved.
 Offset start_without_letters(const share::Window& window) {
+  const Offset parked = window.parked().offsets().next(Offset(0)).value_or(window.end());
   for (const auto& [first, range] : window.ranges())
-    if (range.state != share::State::kFinished && range.state != share::State::kArchiving) return first;
-  return window.end();
+    if (range.state != share::State::kFinished && range.state != share::State::kArchiving)
+      return std::min(first, parked);
+  return parked;
 }
 
 }  // namespace
@@ -46,7 +47,7 @@ bool RecordMover::would_free_room() {
   if (!host_.queue_settings().delivery_topic.empty())
     needed = std::min(needed, state.moves().scheduled_end());
   if (!state.moves().waiting().empty()) {
-    const std::int64_t now_ms = std::max<std::int64_t>(shard_.due_clock().now_ms(witness_ms()), 0);
+    const std::int64_t now_ms = std::max<std::int64_t>(shard_.clock().due_ms(), 0);
     const Offset held_only_below = host_.replica()->held_only_below();
     for (const partition::WaitingRecord& record : state.moves().waiting().all()) {
       if (record.due_ms > now_ms) needed = std::min(needed, record.offset);

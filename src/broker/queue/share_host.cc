@@ -1,5 +1,6 @@
 #include "broker/queue/share_host.h"
 
+#include "base/check.h"
 #include "broker/queue/job_indexes.h"
 #include "broker/queue/lost_records.h"
 #include "broker/replicas/partition_host.h"
@@ -7,6 +8,7 @@
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 
 namespace kontiki::broker {
@@ -15,6 +17,7 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr std::int64_t kBusyRetryMs = 100;
+constexpr std::int64_t kClockRetryMs = 250;
 constexpr std::int64_t kSlowAnswerMs = 1'000;
 constexpr std::size_t kDeferredMax = 100'000;
 
@@ -49,7 +52,9 @@ ShareHost::ShareHost(ShardContext& shard, PartitionHost& host)
     : shard_(shard),
       host_(host),
       leader_(host.partition().share_groups(), now_ms()),
-      indexes_(std::make_unique<JobIndexes>(shard, host, leader_, uncommitted_, index_wake_up_)) {
+      indexes_(std::make_unique<JobIndexes>(shard, host, leader_, uncommitted_, index_wake_up_)),
+      aged_(shard, host) {
+  shorten_locks();
   note_deleted();
   arm(0);
 }
@@ -60,6 +65,7 @@ ShareHost::~ShareHost() {
   is_astray_ = false;  // nothing is tried again
   for (Proposed& proposed : proposed_) proposed.done(ErrorCode::kNotLeaderOrFollower);
   for (Deferred& task : deferred_) task(false);
+  for (AwaitingRows& awaiting : awaiting_rows_) awaiting.task(false);
 }
 
 std::int64_t ShareHost::now_ms() const {
@@ -149,7 +155,12 @@ ShareHost::Decided ShareHost::decide(const ShareRequest& request, Done done) {
   const metadata::GroupSettings settings = settings_of(request.group);
   share::Acknowledged said = acknowledge(request, rules_of(settings), answer);
   share::Change change = change_of(request.group, std::move(said.parts));
-  leader_.proposed(change);
+  if (!said.renewals.empty() && shard_.cluster().level() >= metadata::kLevelOfParkedJobs) {
+    change.lock = {request.member, settings.record_lock_duration_ms};
+    std::ranges::copy(share::renewed(*window(request.group), std::exchange(said.renewals, {})),
+                      std::back_inserter(change.parts));
+  }
+  take_on(change);
   if (request.records_max > 0) {
     if (request.session != ShareRequest::kNoSession)
       sessions_[{request.group, request.member}] = request.session;
@@ -246,6 +257,15 @@ bool ShareHost::propose_plan(const partition::MovePlan& plan) {
 
 // ---- the log --------------------------------------------------------------------------------------------
 
+void ShareHost::take_on(share::Change& change) {
+  const auto has_end = [](const share::Part& part) {
+    return part.state == share::State::kAcquired || part.state == share::State::kBackingOff;
+  };
+  if (shard_.cluster().level() >= metadata::kLevelOfParkedJobs && std::ranges::any_of(change.parts, has_end))
+    change.decided_ms = std::max<std::int64_t>(shard_.clock().wall_ms() + 1, 1);  // the clock is rounded down
+  leader_.proposed(change);
+}
+
 void ShareHost::settle(share::Change change, Renewal renewal, Committed done) {
   if (!change.is_empty()) return propose(std::move(change), std::move(renewal), std::move(done));
   if (!renewal.ranges.empty())
@@ -278,6 +298,9 @@ void ShareHost::propose(Slice command, share::Change change, Renewal renewal, Co
   const Term term = host_.replica()->term();
   const auto index = host_.replica()->propose({&proposal, 1});
   if (index) {
+    CHECK(!change.page || change.page->index == *index, "a page is the next entry of the log");
+    if (const share::JobIndex* jobs = leader_.index(change.group); jobs != nullptr && jobs->has_freed_keys())
+      tend_in(0);
     proposed_.push_back({*index, term, std::move(change), std::move(renewal), std::move(done)});
     return;
   }
@@ -324,15 +347,27 @@ bool ShareHost::applied(const EntryHeader& header) {
 void ShareHost::give_back(const std::string& group, std::vector<share::Part> parts) {
   if (parts.empty()) return;
   share::Change change = change_of(group, std::move(parts));
-  leader_.proposed(change);
+  take_on(change);
   propose(std::move(change), {}, [](ErrorCode) {});
+}
+
+// The due clock is never ahead, so no lock ends early. A clock that is behind is asked again.
+void ShareHost::shorten_locks() {
+  const std::int64_t due_ms = shard_.clock().due_ms();
+  const bool is_behind = shard_.clock().wall_ms() - due_ms > kBusyRetryMs;
+  if (!is_behind || !awaits_clock_) leader_.shorten_locks(now_ms(), due_ms);
+  awaits_clock_ = is_behind && leader_.next_deadline() != nullptr;
+  if (awaits_clock_) arm(now_ms() + kClockRetryMs);
 }
 
 void ShareHost::expire() {
   if (is_astray_ && proposed_.empty()) {
     leader_ = share::Leader(host_.partition().share_groups(), now_ms());
-    is_astray_ = false;
+    is_astray_ = awaits_clock_ = false;
+    shorten_locks();
     changed();
+  } else if (awaits_clock_) {
+    shorten_locks();
   }
   run_deferred();
   finish_deleted();

@@ -8,6 +8,7 @@
 
 #include "broker/log/read_place.h"
 #include "broker/log/wake_up.h"
+#include "broker/queue/aged_jobs.h"
 #include "broker/queue/start_search.h"
 #include "broker/replicas/purgatory.h"
 #include "broker/shard/deadlines.h"
@@ -19,6 +20,7 @@
 #include "share/acquisition.h"
 #include "share/backlog.h"
 #include "share/leader.h"
+#include "share/pager.h"
 #include "share/verdict.h"
 
 #include <cstdint>
@@ -27,6 +29,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -62,6 +65,8 @@ struct ShareAnswer {
   std::vector<Slice> batches = {};  // with other records among them
   std::vector<share::Part> acquired = {};
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
+  bool is_over_limit =
+      false;  // there are records, and the group may lock no more: see share::Groups::room_of()
 };
 
 // A request that waits for records is served once: by the first partition that has a new batch for it, or by its own
@@ -131,6 +136,32 @@ class ShareHost {
   // Empty unless the group has a window and an index, as it has in a queue.
   share::Backlog backlog(const std::string& group);
 
+  // share_host_parking.cc
+  // Whether the group's index and pages say what each job below `end` waits for. If not, they will soon.
+  bool knows_jobs(const std::string& group, Offset end);
+  // With the changes that are proposed. Both are null if the group has none.
+  const share::Window* window(std::string_view group) const { return leader_.live().find(group); }
+  const share::JobIndex* index(std::string_view group) const { return leader_.index(group); }
+  // `done` when those changes are committed; it may run while the log applies.
+  void when_committed(std::move_only_function<void(kafka::ErrorCode)> done);
+  // No job is parked while the result lives.
+  std::shared_ptr<void> pause_parking();
+
+  // share_host_steering.cc
+  // Whether one of these jobs has not been delivered to the queue's own group.
+  bool has_delayed(const std::vector<Offset>& jobs) const;
+  // Whether a cancellation with this token is not committed yet. None: any.
+  bool is_cancelling(std::optional<std::int64_t> token) const;
+  // Cancels the waiting records, and those of the jobs that has_delayed() means. See Queues::cancel_waiting(). False if
+  // nothing was proposed.
+  bool cancel_jobs(partition::CancelRecords cancel, const std::vector<Offset>& jobs,
+                   std::move_only_function<void(kafka::ErrorCode, std::size_t)> done);
+  // For a restore. The parts are finished, available or backing off, and replace the state of jobs that nobody holds.
+  // REQUEST_TIMED_OUT: call again.
+  static constexpr std::size_t kSetPartsMax = 4096;
+  void set_jobs(const std::string& group, std::vector<share::Part> parts,
+                std::move_only_function<void(kafka::ErrorCode)> done);
+
   // Proposes the plan, which takes its dead letters out of their window. False if that cannot be done now, or if
   // they are not there any more.
   bool propose_plan(const partition::MovePlan& plan);
@@ -169,6 +200,13 @@ class ShareHost {
 
   // Runs once. False: this broker no longer leads, or too many wait.
   using Deferred = std::move_only_function<void(bool may_propose)>;
+  // A task that needs parked jobs in memory.
+  struct AwaitingRows {
+    std::string group;
+    std::vector<Offset> jobs;
+    std::int64_t until_ms = 0;
+    Deferred task;
+  };
 
   bool may_propose() const;
   bool may_decide() const;  // also on further records, which come after all that is deferred
@@ -203,6 +241,14 @@ class ShareHost {
       const metadata::GroupSettings& settings) const;  // of the committed records that may be handed out
   void read_batches(share::Acquisition& acquisition, const ShareRequest& request,
                     const metadata::GroupSettings& settings, ShareAnswer& answer, Decided& decided);
+  // share_host_parking.cc
+  void await_rows(std::string group, std::vector<Offset> jobs, Deferred task);
+  void run_awaiting_rows();
+  std::set<Offset> awaited_rows(const std::string& group) const;
+  // Each does a bounded step, and has tend() come again if there is more.
+  void unpark(const share::Pager::Turn& turn);
+  void park(const share::Pager::Turn& turn);
+  bool propose_paging(share::Change change);  // false: it is empty
   // share_host_index.cc
   void tend_in(std::int64_t delay_ms);  // at the latest
   void resume_indexes();
@@ -210,6 +256,9 @@ class ShareHost {
   bool tend(const std::string& group);  // true: a member that waits may get a job
   std::vector<share::Part> leftovers_of(const std::string& group, const metadata::GroupSettings& settings);
 
+  // Gives the change's locks and back-offs their beginning, and tells the leader.
+  void take_on(share::Change& change);
+  void shorten_locks();
   void propose(share::Change change, Renewal renewal, Committed done);
   void propose(Slice command, share::Change change, Renewal renewal, Committed done);
   // `done` when all that the answer rests on is committed.
@@ -243,6 +292,11 @@ class ShareHost {
   WakeUp start_wake_up_{[this] { resume_starts(); }};
   WakeUp index_wake_up_{[this] { resume_indexes(); }};
   std::unique_ptr<JobIndexes> indexes_;
+  std::vector<AwaitingRows> awaiting_rows_;  // bounded by the requests under way
+  std::weak_ptr<void> parking_pause_;
+  std::multiset<std::int64_t> cancelling_;  // tokens; bounded as proposed_ is
+  AgedJobs aged_;
+  bool awaits_clock_ = false;  // the locks that it has taken over may be shorter than the due clock says yet
   Deadlines::Id tend_timer_ = Deadlines::Id::kNone;
   std::int64_t tend_ms_ = 0;  // meaningful while tend_timer_ is set
 };

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "broker/log/cursor.h"
 #include "broker/queue/job_indexes.h"
+#include "broker/queue/lost_records.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
@@ -47,6 +48,18 @@ bool take_own(share::Acquisition& acquisition, const RecordBatchView& batch, con
   return has_taken;
 }
 
+// Like Acquisition::take for a batch of which only these jobs are young enough. `aged` counts the others.
+bool take_young(share::Acquisition& acquisition, const std::vector<Offset>& young, Offset last,
+                std::int64_t& aged) {
+  bool has_taken = false;
+  for (const Offset offset : young) {
+    aged += acquisition.pass(offset - 1);
+    has_taken |= acquisition.take(offset);
+  }
+  aged += acquisition.pass(last);
+  return has_taken;
+}
+
 }  // namespace
 
 share::Acquisition ShareHost::acquisition_for(const ShareRequest& request,
@@ -76,7 +89,8 @@ bool ShareHost::read_index(const ShareRequest& request, const metadata::GroupSet
   const std::int64_t wanted =
       request.several_of_a_key ? std::int64_t{JobIndexes::kLookAhead} : request.records_max;
   const JobIndexes::Read read = indexes_->read(request.group, wanted, kPassedBytesMax);
-  const bool is_behind = read.is_cut_short || read.pending;
+  const bool is_behind =
+      read.is_cut_short || read.pending || (index->ready() == 0 && indexes_->is_paging(request.group));
   is_behind ? tend_in(0) : changed();
   if (read.pending && index->ready() == 0) decided.pending = read.pending;
   return is_behind;
@@ -88,15 +102,18 @@ bool ShareHost::has_jobs(const std::string& group) {
   if (!has_window(group)) return leader_.live().room_of(group) > 0;  // a take begins it
   const ShareRequest request{.group = group, .records_max = 1};
   Decided ignored;  // a pending read wakes tend()
-  return read_index(request, settings, ignored) ||
-         acquisition_for(request, settings, end_for(settings)).next(end_for(settings)).has_value();
+  if (read_index(request, settings, ignored)) return true;
+  const share::Acquisition acquisition = acquisition_for(request, settings, end_for(settings));
+  return acquisition.next(end_for(settings)).has_value() ||
+         acquisition.is_out_of_room();  // a take gets the error
 }
 
 void ShareHost::acquire(const ShareRequest& request, const metadata::GroupSettings& settings,
                         share::Change& change, ShareAnswer& answer, Decided& decided) {
   const auto add = [&](share::Change more) {
-    leader_.proposed(more);
-    change.lock = std::move(more.lock);
+    take_on(more);
+    change.decided_ms = std::max(change.decided_ms, more.decided_ms);
+    if (!more.lock.member.empty()) change.lock = std::move(more.lock);
     std::ranges::move(more.parts, std::back_inserter(change.parts));
   };
   read_index(request, settings, decided);
@@ -107,6 +124,7 @@ void ShareHost::acquire(const ShareRequest& request, const metadata::GroupSettin
   answer.acquired = acquisition.acquired();
   decided.records = share::records_in(answer.acquired);
   if (acquisition.is_out_of_room()) note_without_room(request.group);
+  answer.is_over_limit = acquisition.is_out_of_room() && answer.acquired.empty();
   count_delivered(answer.acquired);
   add(std::move(acquisition).change());
 }
@@ -118,6 +136,7 @@ void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest
   const PartitionLog records = host_.partition_log();
   const Isolation isolation = isolation_of(settings.reads_committed);
   std::size_t passed_bytes = 0;
+  std::int64_t aged = 0, old_aged = 0;
   while (const auto at = acquisition.next(end)) {
     if (passed_bytes >= kPassedBytesMax) {
       is_cut_short_ = true;
@@ -146,6 +165,12 @@ void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest
       if (!records.has_records(batch, isolation)) {
         acquisition.pass(last);
         passed_bytes += bytes.size();
+      } else if (aged_.is_old(entry.header.max_timestamp)) {
+        const std::int64_t before = acquisition.passed_old();
+        const bool has_taken = take_young(acquisition, aged_.young_jobs_of(batch), last, aged);
+        old_aged += acquisition.passed_old() - before;
+        (has_taken ? decided.bytes : passed_bytes) += bytes.size();
+        if (has_taken) answer.batches.push_back(std::move(bytes));
       } else if ((!has_index && partition::move_number(batch)) || lacks_records
                      ? take_own(acquisition, batch, request.group, passed_bytes)
                      : acquisition.take(last)) {
@@ -154,6 +179,9 @@ void ShareHost::read_batches(share::Acquisition& acquisition, const ShareRequest
       }
     }
   }
+  note_lost(shard_, host_.name(), request.group, Loss::kRetention, aged);
+  if (host_.queue_settings().rules)
+    note_lost(shard_, host_.name(), request.group, Loss::kMissing, acquisition.passed_old() - old_aged);
 }
 
 void ShareHost::count_delivered(const std::vector<share::Part>& acquired) {

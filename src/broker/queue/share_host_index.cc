@@ -1,7 +1,8 @@
-// ShareHost: the work for its indexes that no request asks for. It reads ahead, wakes members when a job is due, and
-// finishes what needs no delivery, such as a job whose ttl has ended.
+// ShareHost: the work for its indexes that no request asks for. It reads ahead, wakes members when a job is due, parks
+// jobs, and finishes what needs no delivery, such as a job whose ttl has ended.
 
 #include "broker/queue/job_indexes.h"
+#include "broker/queue/lost_records.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -44,11 +45,13 @@ void ShareHost::resume_indexes() {
 
 void ShareHost::tend() {
   indexes_->forget_ended();
+  aged_.forget_ended(leader_.live());
   bool has_news = false;
   for (const auto& [group, window] : leader_.live().windows()) {
     if (!host_.serves()) return;  // a read has found damage
     has_news |= tend(group);
   }
+  run_awaiting_rows();
   if (has_news) host_.wake();
 }
 
@@ -58,15 +61,32 @@ bool ShareHost::tend(const std::string& group) {
   share::JobIndex* index = indexes_->current(group, settings);
   if (index == nullptr) return had_index;
   const std::int64_t ready = index->ready();
+  const std::set<Offset> wanted = awaited_rows(group);
+  unpark(indexes_->turn(group, wanted));
+  if (!host_.serves()) return false;
+  index = indexes_->current(group, settings);
+  if (index == nullptr) return true;
   const JobIndexes::Read read = indexes_->read(group, kAllJobs, kTendBytes);
   if (read.is_cut_short) tend_in(0);
-  if (!may_decide())
-    tend_in(kTendRetryMs);
-  else
-    give_back(group, leftovers_of(group, settings));
-  const std::int64_t wait_ms = indexes_->next_change_in_ms(group);
-  if (wait_ms != share::kNoDeadline) tend_in(std::min(wait_ms, kTendClocksMs));
-  return index->take_news() || index->ready() > ready;
+  if (!host_.serves()) return false;
+  if (may_decide()) give_back(group, leftovers_of(group, settings));
+  if (may_decide() && indexes_->takes_over_back_offs(group))
+    give_back(group, share::undated_back_offs(*window(group), now_ms()));
+  if (may_decide()) {
+    AgedJobs::Found aged = aged_.find(group, *window(group), index_wake_up_);
+    note_lost(shard_, host_.name(), group, Loss::kRetention, share::records_in(aged.parts));
+    give_back(group, std::move(aged.parts));
+    if (aged.again_in_ms != share::kNoDeadline) tend_in(aged.again_in_ms);
+  }
+  const share::Pager::Turn turn = indexes_->turn(group, wanted);
+  if (may_decide() && propose_paging(indexes_->pager(group).rank(turn))) tend_in(0);
+  const bool has_news = index->take_news() || index->ready() > ready;
+  park(turn);
+  if (!may_decide()) tend_in(kTendRetryMs);
+  const std::int64_t wait_ms =
+      std::min(indexes_->next_change_in_ms(group), indexes_->pager(group).next_in_ms(turn));
+  if (wait_ms != share::kNoDeadline) tend_in(std::clamp<std::int64_t>(wait_ms, 1, kTendClocksMs));
+  return has_news;
 }
 
 std::vector<share::Part> ShareHost::leftovers_of(const std::string& group,

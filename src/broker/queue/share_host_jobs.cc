@@ -31,6 +31,19 @@ void count_verdicts(ShareMetrics& metrics, share::VerdictKind kind, const share:
       static_cast<std::uint64_t>(share::records_in(change.parts));
 }
 
+// Without those of a repeated verdict.
+std::vector<Offset> parked_among(const share::Groups& groups, const std::string& group,
+                                 const share::Verdicts& verdicts) {
+  const share::Window* window = groups.find(group);
+  std::vector<Offset> parked;
+  if (window == nullptr || window->parked().offsets().empty()) return parked;
+  for (const share::Verdicts::Record& record : verdicts.records)
+    if (record.offset >= window->start() && window->parked().offsets().contains(record.offset) &&
+        !groups.recent_verdicts().find(group, verdicts.member, record.offset))
+      parked.push_back(record.offset);
+  return parked;
+}
+
 }  // namespace
 
 ShareHost::Decided ShareHost::take(const ShareRequest& request, Done done) {
@@ -56,6 +69,13 @@ void ShareHost::rule(std::string group, share::Verdicts verdicts, RuledDone done
 }
 
 void ShareHost::rule_now(const std::string& group, const share::Verdicts& verdicts, RuledDone done) {
+  // A late verdict counts, and only the job's row knows whether it names the last delivery.
+  if (std::vector<Offset> parked = parked_among(leader_.live(), group, verdicts); !parked.empty())
+    return await_rows(group, std::move(parked),
+                      [this, group, verdicts, answer_to = std::move(done)](bool may) mutable {
+                        may ? rule_now(group, verdicts, std::move(answer_to))
+                            : answer_to(ErrorCode::kNotLeaderOrFollower, {});
+                      });
   const share::Settings settings = rules_of(settings_of(group));
   if (verdicts.kind == share::VerdictKind::kExtend && !settings.renew_acknowledge_enable)
     return done(ErrorCode::kInvalidRecordState, {});
@@ -64,7 +84,10 @@ void ShareHost::rule_now(const std::string& group, const share::Verdicts& verdic
   if (changes && !leader_.live().has_room_for(ruled.change.parts))
     return done(ErrorCode::kRequestTimedOut, {});
   count_verdicts(shard_.metrics().share, verdicts.kind, ruled.change);
-  leader_.proposed(ruled.change);
+  share::JobIndex* jobs = leader_.index(group);
+  if (jobs != nullptr && verdicts.kind == share::VerdictKind::kGiveBack && !verdicts.keeps_place)
+    jobs->put_behind(ruled.change.parts);
+  take_on(ruled.change);
   const auto answer =
       std::make_shared<RulingsUnderWay>(RulingsUnderWay{std::move(ruled.rulings), std::move(done)});
   // A leader that was replaced does not know the takes of the next one, and would call their verdicts conflicts.

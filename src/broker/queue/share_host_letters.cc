@@ -13,19 +13,28 @@
 namespace kontiki::broker {
 namespace {
 
-// The unfinished offsets from `from` to before `end`, as finished parts. A record that waits for its dead letter gets one
+// The unfinished offsets from `from` to before `end`, as finished parts, which may have finished offsets between
+// parked ones. A record that waits for its dead letter gets one
 // all the same.
 std::vector<share::Part> unfinished_parts(const share::Window& window, Offset from, Offset end) {
   std::vector<share::Part> parts;
   from = std::max(from, window.start());
   for (auto at = window.find(from); at != window.ranges().end() && from < end; ++at) {
     const share::Window::Range& range = at->second;
-    if (range.state != share::State::kFinished && range.state != share::State::kArchiving)
-      share::append(parts, {from, std::min(range.last, end - 1), share::State::kFinished});
+    const Offset last = std::min(range.last, end - 1);
+    if (range.state != share::State::kArchiving && window.unfinished_in(from, last + 1) > 0)
+      share::append(parts, {from, last, share::State::kFinished});
     from = range.last + 1;
   }
   if (from < end) share::append(parts, {from, end - 1, share::State::kFinished});
   return parts;
+}
+
+std::int64_t count_unfinished(const share::Window& window, Offset from, Offset end) {
+  std::int64_t count = 0;
+  for (const share::Part& part : unfinished_parts(window, from, end))
+    count += window.unfinished_in(part.first, part.last + 1);
+  return count;
 }
 
 }  // namespace
@@ -69,10 +78,8 @@ void ShareHost::note_deleted() {
   const Offset deleted = std::clamp(host_.partition().deleted_below(), from, start);
   for (const auto& [group, window] : leader_.live().windows()) {
     if (window.start() >= start) continue;
-    note_lost(shard_, host_.name(), group, Loss::kDeleted,
-              share::records_in(unfinished_parts(window, from, deleted)));
-    note_lost(shard_, host_.name(), group, Loss::kRetention,
-              share::records_in(unfinished_parts(window, deleted, start)));
+    note_lost(shard_, host_.name(), group, Loss::kDeleted, count_unfinished(window, from, deleted));
+    note_lost(shard_, host_.name(), group, Loss::kRetention, count_unfinished(window, deleted, start));
     has_deleted_ = true;
   }
   if (has_deleted_) arm(now_ms() + 1);

@@ -146,8 +146,8 @@ void ShareHost::note_without_room(const std::string& group) {
   if (warned_ms_ && now_ms() - *warned_ms_ < kWithoutRoomWarningMs) return;
   warned_ms_ = now_ms();
   log(LogLevel::kWarning,
-      "Partition {}-{} gives the share group {:?} no new records, because too many of its records are unfinished "
-      "between finished ones. The group goes on when they are finished. Shorter back-offs or more partitions help.",
+      "Partition {}-{} gives the share group {:?} no new records, because too many of its records are locked, or are "
+      "unfinished between finished ones. The group goes on when they are finished. More partitions help.",
       host_.name().topic, host_.name().partition, group);
 }
 

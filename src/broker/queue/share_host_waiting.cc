@@ -51,6 +51,7 @@ bool ShareHost::hand_out(Waiting& waiting) {
     if (batch.is_control() || (settings.reads_committed && batch.is_transactional())) break;
     if (!has_index && partition::move_number(batch)) break;  // its jobs may be for another group
     if (*next > last) continue;
+    if (aged_.is_old(batch.max_timestamp())) break;
     bytes += payload.size();
     if (bytes > request.bytes_max && !answer.batches.empty()) break;
     if (acquisition.take(last)) answer.batches.push_back(payload);
@@ -60,7 +61,7 @@ bool ShareHost::hand_out(Waiting& waiting) {
   answer.acquired = acquisition.acquired();
   count_delivered(answer.acquired);
   share::Change change = std::move(acquisition).change();
-  leader_.proposed(change);
+  take_on(change);
   propose(std::move(change), {},
           [answer = std::move(answer), done = std::move(waiting.done)](kafka::ErrorCode error) mutable {
             done(error, std::move(answer));

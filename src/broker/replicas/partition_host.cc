@@ -172,14 +172,10 @@ std::optional<PartitionHost::ShareProgress> PartitionHost::share_progress(std::s
   const share::Window* window = partition_.share_groups().find(group);
   if (window == nullptr) return std::nullopt;
   ShareProgress progress{.start = share_start(group)};
-  progress.lag = partition_.high_watermark() - progress.start - window->finished_records();
-  // Retention may have moved the start past some that are finished.
-  for (const auto& [first, range] : window->ranges()) {
-    if (first >= progress.start) break;
-    if (range.state == share::State::kFinished)
-      progress.lag += std::min(range.last + 1, progress.start) - first;
-  }
-  progress.lag = std::max<std::int64_t>(progress.lag, 0);
+  const Offset end = partition_.high_watermark();
+  // Retention may have moved the start past some that are unfinished.
+  const std::int64_t gone = window->unfinished_in(window->start(), progress.start);
+  progress.lag = std::max<std::int64_t>(end - window->start() - window->finished_records() - gone, 0);
   return progress;
 }
 

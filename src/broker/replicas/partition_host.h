@@ -106,6 +106,7 @@ class PartitionHost final : public ReplicaHost {
   Offset unfinished_from() const;
   // The log's start passes the records that wait, so they need not be carried.
   bool holds_segments() const;
+  bool expires_jobs_itself() const;  // the leader finishes the jobs that are older than retention.ms
   // Those who wait for this partition look at it again.
   void wake() { reader_.wake(); }
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
@@ -245,8 +246,7 @@ class PartitionHost final : public ReplicaHost {
   void finish(Commanded command, kafka::ErrorCode error);
   void fail_all(kafka::ErrorCode error);
   void set_queue_settings(const metadata::QueueSettings& settings);
-  bool awaits_group() const;         // one that reads the topic has not begun here, so no record is finished
-  bool expires_jobs_itself() const;  // the leader finishes the jobs that are older than retention.ms
+  bool awaits_group() const;  // one that reads the topic has not begun here, so no record is finished
   bool keeps_unfinished() const;
   Offset to_be_moved_from() const;  // no record below has yet to be moved
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;

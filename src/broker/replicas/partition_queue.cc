@@ -130,6 +130,8 @@ void PartitionHost::count(ShareMetrics& metrics) const {
   for (const auto& [group, window] : partition_.share_groups().windows()) {
     metrics.locked += static_cast<std::uint64_t>(window.acquired_records());
     metrics.backing_off += static_cast<std::uint64_t>(window.backing_off_records());
+    for (const auto& [index, page] : window.parked().pages())
+      if (page.wait == share::Wait::kBackOff) metrics.backing_off += page.summary.rows;
     metrics.dead_letters_pending += static_cast<std::uint64_t>(window.archiving_records());
   }
   metrics.waiting += partition_.moves().waiting().size();

@@ -55,6 +55,8 @@ struct BrokerLimits {
   std::size_t fetch_response_bytes_max = 64u << 20;       // whatever the client asks for
   std::size_t decompressed_bytes_max = 16u << 20;         // of one batch, to look into it
   std::size_t decompressed_bytes_per_second = 64u << 20;  // per shard, for all of them
+  std::size_t waiting_jobs_in_memory = 16'384;            // as share::PagerBudget::jobs
+  std::int64_t page_ahead_ms = 500;                       // as share::PagerBudget::ahead_ms
   std::int64_t folder_age_us = 60'000'000;  // after which the data folder is older: folder_age.h
 };
 

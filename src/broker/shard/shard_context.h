@@ -40,7 +40,6 @@ class BatchCutter;
 class ClusterNode;
 class ConnectionQuota;
 class Connections;
-class DueClock;
 class EarlyExpiry;
 class FetchRun;
 class FetchSessions;
@@ -140,7 +139,6 @@ class ShardContext {
   virtual const MetadataQuorum& quorum() const = 0;
   // queue:
   virtual Queues& queues() = 0;
-  virtual DueClock& due_clock() = 0;
   virtual HoldRequests& hold_requests() = 0;
   virtual ShareIndex& share_index() = 0;
   virtual ReadAheadBudget& read_ahead_budget() = 0;

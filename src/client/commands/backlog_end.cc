@@ -2,6 +2,7 @@
 
 #include "remote/new_group.h"
 #include "remote/offsets.h"
+#include "remote/share_records.h"
 
 #include <fmt/format.h>
 
@@ -32,11 +33,27 @@ tasks::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
       const auto position = positions.find(one.first);
       return position != positions.end() && position->second.offset >= one.second;
     });
+    if (!backlog.ends.empty()) co_await pass_long_delays(backlog);
     if (backlog.ends.empty()) continue;
     co_await explain(backlog, idle_us);
     co_return false;
   }
   co_return true;
+}
+
+tasks::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
+  const bool can_ask = co_await client_.has_own_apis();
+  if (!can_ask) co_return;
+  std::vector<remote::TopicPartition> partitions;
+  for (const auto& one : backlog.ends) partitions.push_back(one.first);
+  const remote::ShareRecords found =
+      co_await remote::describe_share_records(client_, backlog.queue.group, partitions, 0);
+  for (const auto& [partition, shown] : found) {
+    const auto end = backlog.ends.find(partition);
+    const bool has_letters = shown.moving_offset >= 0;
+    if (end != backlog.ends.end() && shown.near_offset >= end->second && !has_letters)
+      backlog.ends.erase(end);
+  }
 }
 
 tasks::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {

@@ -25,6 +25,7 @@ class BacklogEnd {
     bool has_named_letters = false;
     bool has_named_jobs = false;
   };
+  tasks::Task<> pass_long_delays(Backlog& backlog);  // a worker does not wait for those
   tasks::Task<> explain(Backlog& backlog, std::int64_t idle_us);
 
   remote::Client& client_;

@@ -53,11 +53,19 @@ tasks::Task<> end_after(const tasks::Loop& loop, std::int64_t timeout_ms, JobPro
   process.kill();
 }
 
-JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end) {
+// A shell says "sh: 1: NAME: not found", or the like.
+bool names_first_word(std::string_view line, std::string_view command) {
+  command.remove_prefix(std::min(command.find_first_not_of(" \t\n\"'"), command.size()));
+  const std::string_view word = command.substr(0, command.find_first_of(" \t\n\"';|&<>"));
+  return line.contains(fmt::format(": {}: ", word));
+}
+
+JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, std::string_view command) {
   if (end.code == 0) return {remote::Verdict{receipt, JobVerdict::kAccept}};
   const std::string cause = fmt::format("the command exited with {}", end.code);
   if (end.code == kExitNotExecutable || end.code == kExitNoSuchCommand)
-    return {remote::Verdict{receipt, JobVerdict::kGiveBack}, cause};
+    return {remote::Verdict{receipt, JobVerdict::kGiveBack}, cause, true,
+            names_first_word(end.last_line, command)};
   return {remote::Verdict{receipt, end.code == kExitReject ? JobVerdict::kReject : JobVerdict::kRelease,
                           std::nullopt, end.last_line.empty() ? cause : end.last_line, end.tail},
           cause};
@@ -87,7 +95,7 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& sourc
   const auto waiting = tasks::wait_for(std::move(ended));
   const JobProcess::End end = co_await waiting;
 
-  JobResult result = result_of(receipt, end);
+  JobResult result = result_of(receipt, end, command.command);
   if (renewing.is_done()) {
     const auto lost = co_await attempt(renewing);
     result = {std::nullopt, lost.error().message};

@@ -33,6 +33,7 @@ struct JobResult {
   std::optional<remote::Verdict> verdict = {};  // none: the lock is lost, and the command was killed
   std::string cause = {};                       // such as "the command exited with 3"; empty after a success
   bool was_started = true;                      // false: this machine has no room for a further process
+  bool is_command_missing = false;  // the shell has named the command itself, not one that it calls
 };
 
 tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& source, const HeldJob& held,

@@ -178,9 +178,11 @@ class JobWorker {
     changed_.notify();
   }
 
-  // A command that has run before may be missing for a moment, as during a deployment. Else it is mistyped.
+  // A command that has run before may be missing for a moment, as during a deployment. Else it is mistyped. A program
+  // that the command calls may be missing for some jobs only.
   void wait_for_command(const JobResult& result, remote::Verdict& verdict) {
-    if (has_ever_run_ && source_.gives_back()) {
+    const bool may_work = has_ever_run_ || (result.was_started && !result.is_command_missing);
+    if (may_work && source_.gives_back()) {
       --taken_;
       paused_until_us_ = loop_.now_us() + kMissingCommandWaitMs * kMillisecondUs;
       verdict.ms = 2 * kMissingCommandWaitMs;  // another job comes first, in case this one is the cause

@@ -34,6 +34,7 @@ unexpected<Problem> invalid(std::string message) {
 Fault fault_of(const Problem& problem) {
   if (const int digits = static_cast<int>(problem.code) % 100; digits >= kFirstFaultDigits)
     return static_cast<Fault>(digits - kFirstFaultDigits);
+  if (problem.is_over_lock_limit()) return Fault::kOverLimit;
   switch (problem.code) {
     case Code::kNoTopic:
       return Fault::kQueueDoesNotExist;

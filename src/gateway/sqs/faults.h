@@ -27,6 +27,7 @@
   F(MissingAction, 400, "MissingAction")                                                      \
   F(MissingAuthenticationToken, 403, "MissingAuthenticationToken")                            \
   F(MissingParameter, 400, "MissingParameter")                                                \
+  F(OverLimit, 403, "OverLimit")                                                              \
   F(QueueDoesNotExist, 400, "AWS.SimpleQueueService.NonExistentQueue")                        \
   F(QueueNameExists, 400, "QueueAlreadyExists")                                               \
   F(ReceiptHandleIsInvalid, 404, "ReceiptHandleIsInvalid")                                    \

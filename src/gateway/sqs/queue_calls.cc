@@ -200,9 +200,9 @@ Task<json::object> get_attributes(Request& request) {
   json::object all = attributes_of(seen, request.region);
   if (wants_counts) {
     const remote::JobCounts counts = co_await count_messages(request.client(), queue);
-    all["ApproximateNumberOfMessages"] = std::to_string(counts.ready);
+    all["ApproximateNumberOfMessages"] = std::to_string(counts.ready + counts.behind_key);
     all["ApproximateNumberOfMessagesNotVisible"] =
-        std::to_string(counts.locked + counts.waiting - counts.delayed + counts.leaving);
+        std::to_string(counts.locked + counts.waiting - counts.delayed - counts.behind_key + counts.leaving);
     all["ApproximateNumberOfMessagesDelayed"] = std::to_string(counts.delayed);
   }
   json::object asked;

@@ -50,7 +50,8 @@ struct DescribeShareRecordsResponse {
   static constexpr std::int8_t kDeadLetter = 3;  // waiting for its dead letter to be written
   static constexpr std::int8_t kBackingOff = 4;
 
-  // Records in a row that have the same state. Finished ones, and those that were never delivered, are left out.
+  // Records in a row that have the same state. Finished ones, and those that were never delivered or are
+  // parked, are left out.
   struct Range {
     std::int64_t first_offset = 0;
     std::int64_t last_offset = 0;
@@ -105,6 +106,9 @@ struct DescribeShareRecordsResponse {
     std::int64_t end_offset = 0;
     std::int64_t blocked = 0;  // ready records behind an earlier one of `blocking_key`; no other key has more
     Slice blocking_key;        // its first bytes; empty unless the user may read the topic
+    std::int64_t behind_key = 0;  // the part of `ready` that waits for an earlier record of its key
+    // The first unfinished record that has no long delay ahead of it. -1: the broker cannot tell.
+    std::int64_t near_offset = -1;
     // The offsets before `open_end` that are neither finished, locked nor given up. -1: not asked for, or below level 4.
     std::vector<Run> open = {};
     std::int64_t open_end = -1;
@@ -130,6 +134,8 @@ struct DescribeShareRecordsResponse {
       v.tagged("blocked", blocked, 5, since(0), std::int64_t{0});
       v.tagged("blocking_key", blocking_key, 6, since(0));
       v.tagged("moving_letters", moving_letters, 7, since(0), std::int64_t{0});
+      v.tagged("behind_key", behind_key, 8, since(0), std::int64_t{0});
+      v.tagged("near_offset", near_offset, 9, since(0), std::int64_t{-1});
       v.tagged("open", open, 20, since(0));
       v.tagged("open_end", open_end, 21, since(0), std::int64_t{-1});
     }

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -27,7 +28,7 @@ std::int64_t due_ms_of(const RecordBatchView& batch, const RecordBatchView::Reco
 
 class QueueReplay {
  public:
-  explicit QueueReplay(const Losses& losses) : losses_(losses) {}
+  QueueReplay(const Losses& losses, bool is_in_place) : losses_(losses), is_in_place_(is_in_place) {}
 
   std::string read(const Entry& entry) {
     const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
@@ -38,8 +39,9 @@ class QueueReplay {
       if (partition::move_number(batch) && set_aside_.erase(value) == 0)
         wrong = fmt::format("offset {} is a second copy, or the copy of a job that was not set aside",
                             offset.value);
-      if (is_set_aside(batch, record)) return set_aside_.insert(value).second;
+      if (is_set_aside(batch, record) && !is_in_place_) return set_aside_.insert(value).second;
       Job& job = jobs_[offset];
+      job.has_long_delay = is_set_aside(batch, record);
       // A broker whose clock was ahead at its start has stamped a time that says nothing about the arrival.
       if (losses_.is_committed_after(entry.header.index, batch.max_timestamp()))
         job.due_ms = due_ms_of(batch, record);
@@ -52,12 +54,16 @@ class QueueReplay {
   }
 
   std::string apply(const share::Change& change, Index index) {
-    std::set<Offset>& finished = finished_[change.group];
+    Group& group = groups_[change.group];
+    for (const auto& [offset, rank] : change.ranks)
+      if (const std::string what = check_ranked(offset, rank, group, index); !what.empty())
+        return fmt::format("offset {} gets its rank in group {} by entry {}, {}", offset.value, change.group,
+                           index.value, what);
     for (const share::Part& part : change.parts)
       for (Offset at = part.first; at <= part.last; ++at) {
-        if (part.state == share::State::kFinished) finished.insert(at);
+        if (part.state == share::State::kFinished) group.finished.insert(at);
         if (part.state != share::State::kAcquired) continue;
-        if (const std::string what = check_acquired(at, finished, index); !what.empty())
+        if (const std::string what = check_acquired(at, group, index); !what.empty())
           return fmt::format("offset {} goes to group {} by entry {}, {}", at.value, change.group,
                              index.value, what);
       }
@@ -70,34 +76,72 @@ class QueueReplay {
   struct Job {
     std::optional<std::string> key = {};
     std::int64_t due_ms = 0;
+    bool has_long_delay = false;
+  };
+  struct Group {
+    std::set<Offset> finished;
+    std::map<Offset, share::Rank> ranks;           // after long delays
+    std::map<std::string, share::Rank> delivered;  // the last rank of each key
   };
 
-  std::string check_acquired(Offset offset, const std::set<Offset>& finished, Index index) const {
+  // None: its long delay is not over.
+  std::optional<share::Rank> rank_of(Offset offset, const Group& group) const {
+    if (!jobs_.at(offset).has_long_delay) return share::Rank{offset};
+    const auto given = group.ranks.find(offset);
+    return given == group.ranks.end() ? std::nullopt : std::optional(given->second);
+  }
+
+  // A job that comes back from a page names its rank again.
+  std::string check_ranked(Offset offset, share::Rank rank, Group& group, Index index) const {
+    const auto job = jobs_.find(offset);
+    if (job == jobs_.end() || !job->second.has_long_delay || !job->second.key)
+      return "though it has no long delay";
+    const auto [given, is_new] = group.ranks.emplace(offset, rank);
+    if (!is_new) return given->second == rank ? "" : "and had another one";
+    if (!losses_.is_committed_after(index, job->second.due_ms)) return "before it is due";
+    const auto last = group.delivered.find(*job->second.key);
+    return last != group.delivered.end() && rank < last->second ? "before a job that was delivered" : "";
+  }
+
+  std::string check_acquired(Offset offset, Group& group, Index index) const {
     const auto job = jobs_.find(offset);
     if (job == jobs_.end()) return "though it is set aside";
     if (!losses_.is_committed_after(index, job->second.due_ms)) return "before it is due";
     if (!job->second.key) return {};
+    const auto rank = rank_of(offset, group);
+    if (!rank) return "before it has a place among the jobs of its key";
+    group.delivered[*job->second.key] = *rank;
+    const Offset gone_below = losses_.gone_below(index);
     for (const Offset earlier : by_key_.at(*job->second.key))
-      if (earlier < offset && earlier >= losses_.gone_below(index) && !finished.contains(earlier))
+      if (earlier >= gone_below && !group.finished.contains(earlier) &&
+          rank_of(earlier, group).value_or(*rank) < *rank)
         return fmt::format("while offset {} of its key is not finished", earlier.value);
     return {};
   }
 
   const Losses& losses_;
+  const bool is_in_place_;
   std::map<Offset, Job> jobs_;
   std::map<std::string, std::vector<Offset>> by_key_;
-  std::set<std::string> set_aside_;                   // the values of those without a copy
-  std::map<std::string, std::set<Offset>> finished_;  // by group
+  std::set<std::string> set_aside_;  // the values of those without a copy
+  std::map<std::string, Group> groups_;
 };
 
 }  // namespace
+
+bool keeps_jobs_in_place(const FoundLog& log) {
+  const Slice command = partition::encode(partition::KeepJobsInPlace{});
+  return std::ranges::any_of(log.entries, [&](const Entry& entry) {
+    return entry.header.kind == EntryKind::kCommand && entry.payload == command;
+  });
+}
 
 bool is_set_aside(const RecordBatchView& batch, const RecordBatchView::Record& record) {
   return !batch.is_log_append_time() && due_ms_of(batch, record) - record.timestamp >= kSetAsideAgeMs;
 }
 
 std::string judge_job_order(const PartitionKey& key, const FoundLog& log, const Losses& losses) {
-  QueueReplay replay(losses);
+  QueueReplay replay(losses, keeps_jobs_in_place(log));
   for (const Entry& entry : log.entries) {
     std::string what;
     if (entry.header.kind == EntryKind::kData) what = replay.read(entry);

@@ -12,6 +12,8 @@ namespace kontiki::sim {
 
 // A producer dates a job back by so much to have it set aside, since no run lasts as long as such a delay.
 inline constexpr std::int64_t kSetAsideAgeMs = 1'200'000;
+// Whether the log has the command that ends setting aside. Only then may a long delay wait at its own offset.
+bool keeps_jobs_in_place(const FoundLog& log);
 bool is_set_aside(const RecordBatchView& batch, const RecordBatchView::Record& record);
 
 // No job waits any more. Empty, or what is wrong.

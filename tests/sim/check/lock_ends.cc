@@ -44,11 +44,16 @@ std::string LockEnds::judge(const PartitionKey& key, const FoundLog& log, const 
         if (const auto before = held.extract(at)) {
           const Holder& holder = before.mapped();
           losers.insert(holder.member);
-          ends_session |=
-              !words_.contains({holder.member, key, at}) && !may_have_ended(key, holder, entry.header.index);
+          // A leader that takes a lock over goes by the end in the log, which counts from before the commit.
+          const bool is_over =
+              holder.ends_ms > 0 &&
+              losses.is_committed_after(entry.header.index, holder.ends_ms - holder.lock_us / 10'000);
+          ends_session |= !is_over && !words_.contains({holder.member, key, at}) &&
+                          !may_have_ended(key, holder, entry.header.index);
         }
         if (part.state == share::State::kAcquired)
-          held[at] = {change->lock.member, entry.header.index, std::int64_t{change->lock.ms} * 1000};
+          held[at] = {change->lock.member, entry.header.index, std::int64_t{change->lock.ms} * 1000,
+                      change->decided_ms > 0 ? change->decided_ms + change->lock.ms : 0};
       }
     if (!ends_session) continue;
     const std::string& member = *losers.begin();

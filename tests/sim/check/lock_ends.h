@@ -31,6 +31,7 @@ class LockEnds {
     std::string member;
     Index since;
     std::int64_t lock_us = 0;
+    std::int64_t ends_ms = 0;  // since 1970, as the log has it; 0: it has not
   };
   struct Sample {
     std::int64_t first_us = 0;

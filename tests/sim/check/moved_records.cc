@@ -142,13 +142,15 @@ std::string MovedRecords::check_source(const std::string& group, const std::stri
                                        const PartitionKey& key, const FoundLog& log, const Losses& losses,
                                        const ShareHistory& history) const {
   std::vector<Slice> batches;
+  const bool sets_aside = !keeps_jobs_in_place(log);
   std::set<std::int64_t> set_aside;  // their copies are the jobs
   for (const Entry& entry : log.entries) {
     if (entry.header.kind != EntryKind::kData) continue;
     batches.push_back(entry.payload);
     const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
     batch.for_each([&](const RecordBatchView::Record& record) {
-      if (is_set_aside(batch, record)) set_aside.insert(entry.header.base_offset.value + record.offset_delta);
+      if (sets_aside && is_set_aside(batch, record))
+        set_aside.insert(entry.header.base_offset.value + record.offset_delta);
       return true;
     });
   }

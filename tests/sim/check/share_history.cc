@@ -17,16 +17,23 @@ namespace {
 struct State {
   share::State state = share::State::kAvailable;
   int deliveries = 0;
+  std::string holder = {};
 };
 using States = std::map<std::int64_t, State>;  // of the records that a group has touched
 
 std::string check_part(const States& states, const share::Part& part, std::int64_t at,
-                       const share::Lock& lock) {
+                       const share::Change& change) {
+  const share::Lock& lock = change.lock;
   using enum share::State;
   const auto known = states.find(at);
   const State before = known == states.end() ? State() : known->second;
   if ((before.state == kFinished || before.state == kArchiving) && part.state != kFinished)
     return "comes back though it was finished";
+  // A job comes back from a page: see judge_parked_jobs().
+  if (change.edit) return before.state == kAcquired ? "is parked while a member has it" : "";
+  const bool is_renewed =
+      part.state == kAcquired && before.state == kAcquired && before.holder == lock.member;
+  if (is_renewed && part.deliveries == before.deliveries) return {};
   // A verdict without a session may be late, extend a lock, or take a delivery back. See judge_takers().
   const bool is_given_back =
       part.state == kAvailable && lock == share::signature_of(lock.member, share::VerdictKind::kGiveBack);
@@ -58,13 +65,13 @@ struct RecordFacts {
   std::set<std::int64_t> no_records;               // control batches, and jobs that are set aside
   std::map<std::int64_t, std::int64_t> expiry_ms;  // of those with a ttl
 
-  void read(const Entry& entry) {
+  void read(const Entry& entry, bool sets_aside) {
     const auto batch = RecordBatchView::parse(entry.payload.bytes());
     if (!batch) return;
     const std::int64_t base = entry.header.base_offset.value;
     if (batch->is_control()) no_records.insert(base);
     batch->for_each([&](const RecordBatchView::Record& record) {
-      if (is_set_aside(*batch, record)) no_records.insert(base + record.offset_delta);
+      if (sets_aside && is_set_aside(*batch, record)) no_records.insert(base + record.offset_delta);
       for_each_header(record, [&](const RecordHeader& header) {
         if (header.name == "ttl")
           expiry_ms[base + record.offset_delta] =
@@ -139,11 +146,12 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, co
   if (log.start.index != Index(0)) return {};
   std::map<std::string, States> groups;
   RecordFacts records;
+  const bool sets_aside = !keeps_jobs_in_place(log);
   HeldRecords held(losses);
   for (const Entry& entry : log.entries) {
     const Index index = entry.header.index;
     if (std::string what = held.check(key, index - 1, groups); !what.empty()) return what;
-    if (entry.header.kind == EntryKind::kData) records.read(entry);
+    if (entry.header.kind == EntryKind::kData) records.read(entry, sets_aside);
     if (entry.header.kind != EntryKind::kCommand) continue;
     const auto command = partition::decode(entry.payload.bytes());
     if (const auto* plan = command ? std::get_if<partition::MovePlan>(&*command) : nullptr)
@@ -165,7 +173,7 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, co
           return fmt::format("{}: offset {} {}, in group {} by entry {}", key.text(), at, what, change->group,
                              entry.header.index.value);
         };
-        if (const std::string what = check_part(states, part, at, change->lock); !what.empty())
+        if (const std::string what = check_part(states, part, at, *change); !what.empty())
           return complain(what);
         State& state = states[at];
         const bool ends = (part.state == share::State::kFinished || part.state == share::State::kArchiving) &&
@@ -178,7 +186,8 @@ std::string ShareHistory::judge(const PartitionKey& key, const FoundLog& log, co
         if (ends && !is_used_up && !records.no_records.contains(at) &&
             !ending_.contains({change->group, key, at}))
           return complain("ends without a word of its member");
-        state = {part.state, part.state == share::State::kFinished ? state.deliveries : part.deliveries};
+        state = {part.state, part.state == share::State::kFinished ? state.deliveries : part.deliveries,
+                 change->lock.member};
       }
   }
   if (std::string what = held.check(key, Index(log.entries.size()), groups); !what.empty()) return what;

@@ -33,6 +33,9 @@ broker::BrokerLimits limits_of(const Plan& plan) {
   constexpr std::size_t kBytesPerKey = 64;
   broker::BrokerLimits limits;
   limits.folder_age_us = 2 * kSecond;
+  // Most waiting jobs leave the memory, in pages of three or four rows.
+  if (plan.seed % 8 != 0) limits.waiting_jobs_in_memory = plan.seed % 8 == 1 ? 16 : 4;
+  limits.page_ahead_ms = 50;
   limits.first_transaction_epoch = plan.first_transaction_epoch;
   if (plan.compaction_keys != 0)
     limits.compaction_bytes_max = plan.compaction_keys * plan.shards * kBytesPerKey;

@@ -2,6 +2,7 @@
 
 #include "broker/replicas/partition_host.h"
 #include "sim/check/job_order.h"
+#include "sim/check/parked_jobs.h"
 #include "sim/run/run.h"
 
 #include <fmt/format.h>
@@ -212,9 +213,9 @@ void Run::begin_delays(Prng& prng, SimNode& host) {
 
 std::string Run::describe(const share::Window& window, Offset end) const {
   std::string text = fmt::format(
-      "has finished what is below {} of {}, and was given what is below {}: {} ranges, {} records locked, {} backing off, {} archiving",
+      "has finished what is below {} of {}, and was given what is below {}: {} ranges, {} records locked, {} backing off, {} archiving, {} parked",
       window.start().value, end.value, window.end().value, window.ranges().size(), window.acquired_records(),
-      window.backing_off_records(), window.archiving_records());
+      window.backing_off_records(), window.archiving_records(), window.parked().offsets().count());
   for (const auto& member : share_members_) text += "; " + member->state();
   return text;
 }
@@ -237,6 +238,7 @@ std::string Run::what_is_not_finished(const Observer::Partition& group,
     const share::Window* window = host.partition().share_groups().find(name);
     if (window == nullptr) return fmt::format("share group {} has not begun", name);
     if (window->start() < end) return fmt::format("share group {} {}", name, describe(*window, end));
+    if (!window->parked().pages().empty()) return fmt::format("share group {} has pages, and no jobs", name);
   }
   return {};
 }
@@ -277,6 +279,7 @@ void Run::audit_queues() {
                                                                       plan_.has(FaultKind::kClockAtStart))));
     watch_.judge("share groups", watch_.shares.judge(group.key, whole.log, whole.losses));
     watch_.judge("lock ends", watch_.lock_ends.judge(group.key, whole.log, whole.losses));
+    watch_.judge("parked jobs", judge_parked_jobs(group.key, whole.log, whole.losses));
     if (topic->name == kQueueTopic)
       watch_.judge("job order", judge_job_order(group.key, whole.log, whole.losses));
     if (!plan_.moves) continue;

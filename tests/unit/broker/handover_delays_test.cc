@@ -5,7 +5,10 @@
 namespace kontiki::broker {
 namespace {
 
-using HandoverDelays = QueuesTest;
+class HandoverDelays : public QueuesTest {
+ protected:
+  HandoverDelays() : QueuesTest(before_parking()) {}
+};
 
 TEST_F(HandoverDelays, AJobWithAFarDelayIsScheduledByTheNextLeader) {
   set_topic("queue.enable", "true");

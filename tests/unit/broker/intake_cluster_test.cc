@@ -1,5 +1,6 @@
 // The room intake in a cluster: how often a batch is unpacked, waiting for the budget, and the target of a delay.
 
+#include "broker/queue/share_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
 #include "queue_fixture.h"
@@ -43,7 +44,7 @@ TEST_F(IntakeClusterTest, AQueuesBatchIsUnpackedOnceOnItsWayToAWorker) {
   const int before = zstd_unpackings();
   EXPECT_EQ(try_send(batch).error_code, kafka::ErrorCode::kNone);
   run(1);
-  EXPECT_EQ(host().partition().moves().waiting().size(), 1u);
+  EXPECT_EQ(host().share()->backlog("t").delayed, 2);
   EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
   EXPECT_EQ(zstd_unpackings() - before, 1);
 }

@@ -19,6 +19,8 @@ using testing::StartsWith;
 
 class JobOrderTest : public QueuesTest {
  protected:
+  JobOrderTest() = default;
+  explicit JobOrderTest(World::Options options) : QueuesTest(std::move(options)) {}
   static constexpr const char* kYear = "31536000000";
 
   void make_queue() {
@@ -43,6 +45,11 @@ class JobOrderTest : public QueuesTest {
     }
     run(600);
   }
+};
+
+class SetAsideTest : public JobOrderTest {
+ protected:
+  SetAsideTest() : JobOrderTest(before_parking()) {}
 };
 
 TEST_F(JobOrderTest, AKeyWaitsThroughABackOffADeadLetterAndALeadersDeath) {
@@ -108,7 +115,7 @@ TEST_F(JobOrderTest, AClockThatIsAheadMakesAShortDelayNeitherEarlyNorEndless) {
   EXPECT_EQ(a.get(a.fetch(9, 11'000)), delivered(0, 0));
 }
 
-TEST_F(JobOrderTest, ALongDelayIsSetAsideAndComesBackOnceForEachGroup) {
+TEST_F(SetAsideTest, ALongDelayIsSetAsideAndComesBackOnceForEachGroup) {
   make_queue();
   send({job(std::nullopt, kDelay, "100000"), job("a")});
   ShareClient a = member("a");
@@ -133,7 +140,7 @@ TEST_F(JobOrderTest, ALongDelayIsSetAsideAndComesBackOnceForEachGroup) {
 }
 
 // The request comes before the schedule is proposed.
-TEST_F(JobOrderTest, AJobThatIsSetAsideStaysUnfinishedUntilItIsScheduled) {
+TEST_F(SetAsideTest, AJobThatIsSetAsideStaysUnfinishedUntilItIsScheduled) {
   make_queue();
   PartitionHost& at = host();
   at.produce(batch_from(std::vector{job("a", kDelay, kYear)}), world.sim().now_us() + kSecond,
@@ -147,7 +154,7 @@ TEST_F(JobOrderTest, AJobThatIsSetAsideStaysUnfinishedUntilItIsScheduled) {
   EXPECT_EQ(at.partition().moves().waiting().size(), 1U);
 }
 
-TEST_F(JobOrderTest, OnlyAJobThatIsSetAsideIsCancelled) {
+TEST_F(SetAsideTest, OnlyAJobThatIsSetAsideIsCancelled) {
   make_queue();
   std::vector<NewRecord> jobs{job("a", kDelay, kYear), job("a", kDelay, "5000")};
   for (NewRecord& one : jobs) one.add({"x-opt-delivery-id", as_bytes("id")});
@@ -159,7 +166,7 @@ TEST_F(JobOrderTest, OnlyAJobThatIsSetAsideIsCancelled) {
   EXPECT_EQ(backlog().delayed_elsewhere, 0);
 }
 
-TEST_F(JobOrderTest, AJobThatWaitsForAYearKeepsNoOtherRecord) {
+TEST_F(SetAsideTest, AJobThatWaitsForAYearKeepsNoOtherRecord) {
   set_topic("delivery.topic", kOut);
   set_topic("retention.ms", "1000");
   send({job("a", kDelay, kYear)});
@@ -170,7 +177,7 @@ TEST_F(JobOrderTest, AJobThatWaitsForAYearKeepsNoOtherRecord) {
   EXPECT_EQ(host(kOut).partition().high_watermark(), Offset(140));
 }
 
-TEST_F(JobOrderTest, AQueueCarriesItsWaitingJobsPastTheFinishedOnes) {
+TEST_F(SetAsideTest, AQueueCarriesItsWaitingJobsPastTheFinishedOnes) {
   make_queue();
   set_topic("retention.unfinished", "false");
   set_topic("retention.ms", "60000");
@@ -182,7 +189,7 @@ TEST_F(JobOrderTest, AQueueCarriesItsWaitingJobsPastTheFinishedOnes) {
   EXPECT_THAT(a.get(a.fetch()), IsEmpty());
 }
 
-TEST_F(JobOrderTest, NeitherAHotKeyNorManyWaitingJobsHoldUpTheJobBehindThem) {
+TEST_F(SetAsideTest, NeitherAHotKeyNorManyWaitingJobsHoldUpTheJobBehindThem) {
   make_queue();
   set_topic("queue.ordered", "true");
   send(std::vector(21'000, job("hot")));

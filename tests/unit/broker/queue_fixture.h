@@ -14,7 +14,13 @@ class QueuesTest : public ShareGroupsTest {
   static constexpr const char* kTime = "x-opt-delivery-time";
   static constexpr const char* kDelay = "x-opt-delivery-delay";
 
-  QueuesTest() {
+  // Its brokers offer level 6 until they start again.
+  static World::Options before_parking() {
+    return {.nodes = 3, .shards = 2, .seed = 1, .old_brokers = 3, .old_level = 6};
+  }
+
+  explicit QueuesTest(World::Options options = {.nodes = 3, .shards = 2, .seed = 1})
+      : ShareGroupsTest(std::move(options)) {
     create_out();
     run(10);  // until the clocks are settled
   }

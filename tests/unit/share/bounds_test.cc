@@ -29,9 +29,9 @@ TEST(ShareBoundsTest, AtTheBoundNothingNewIsAcquiredAndAllElseGoesOn) {
   world.begin("g", Offset(0));
   while (work(world, "a")) {
   }
-  EXPECT_LE(world.replicated.ranges(), limits::kShareRangesMax / 3);
-  EXPECT_GT(world.replicated.ranges(), limits::kShareRangesMax / 5);
-  EXPECT_LE(state_of(world.replicated).size(), 2u << 20);
+  EXPECT_LE(world.replicated.ranges(), limits::kShareLocksMax * 2 + 2000);
+  EXPECT_GE(world.replicated.find("g")->acquired_records(), 120'000);
+  EXPECT_LE(state_of(world.replicated).size(), 4u << 20);
   Acquisition refused(world.leader.live(), "g", {"b", 1}, world.settings, 10, Offset(0));
   EXPECT_FALSE(refused.next(world.end));
   EXPECT_TRUE(refused.is_out_of_room());

@@ -173,7 +173,7 @@ TEST_F(JobIndexTest, TheLastDeliveryIsAloneWithEveryLimit) {
 TEST_F(JobIndexTest, TheFirstJobGoesOnWithoutRoom) {
   log.resize(3, {.key = "a"});
   Change pieces{.group = "g", .start = {}, .lock = {}, .parts = {}};
-  for (Offset at(3); at.value < std::int64_t{limits::kShareRangesMax} / 4 + 8; at = at + 2)
+  for (Offset at(3); at.value < std::int64_t{limits::kShareRangesMax} / 2 + 8; at = at + 2)
     pieces.parts.push_back({.first = at, .last = at, .state = State::kFinished});
   world.propose(pieces);
   ASSERT_LE(world.leader.live().room_of("g"), 0);

@@ -26,7 +26,7 @@ inline Slice encoded(const Change& change) {
 
 inline Slice state_of(const Groups& groups) {
   ByteWriter out;
-  groups.write(out);
+  groups.write(out, groups.shortest_form());
   return out.take();
 }
 
@@ -55,6 +55,7 @@ struct World {
       Change change;
       ByteReader in(log[applied].bytes());
       ASSERT_TRUE(read(in, change) && in.at_end());
+      if (change.page) change.page->index = Index(applied + 1);
       replicated.apply(change);
       leader.applied(change, now_ms);
     }
@@ -74,7 +75,7 @@ struct World {
     while (const auto at = acquisition.next(end)) {
       const std::int64_t number = at->value / batch;
       const Offset last(std::min((number + 1) * batch, end.value) - 1);
-      emptied.contains(number) ? acquisition.pass(last) : void(acquisition.take(last));
+      emptied.contains(number) ? void(acquisition.pass(last)) : void(acquisition.take(last));
     }
     std::vector<Part> acquired = acquisition.acquired();
     propose(std::move(acquisition).change());

@@ -5,8 +5,8 @@
 #include "broker/api/pending_response.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/queue/job_counts.h"
+#include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
-#include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "share/open_offsets.h"
 
@@ -20,6 +20,9 @@ namespace {
 
 using kafka::ErrorCode;
 using ShareRecords = kafka::DescribeShareRecordsResponse;
+
+constexpr std::size_t kDescribedRangesMax = 262'144;  // in one answer
+constexpr std::int64_t kAwaitCountsUs = 2'000'000;    // then jobs that the leader has not read count as ready
 
 static_assert(ShareRecords::kAvailable == static_cast<int>(share::State::kAvailable) &&
               ShareRecords::kLocked == static_cast<int>(share::State::kAcquired) &&
@@ -58,6 +61,9 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
                    ShareRecords::Partition& shown) {
   const JobCounts counts = count_jobs(host, group, wall_ms);
   shown.ready = counts.ready;
+  shown.behind_key = counts.behind_key;
+  shown.near_offset = counts.first_near.value;
+  shown.backing_off = counts.backing_off;
   shown.delayed = counts.delayed;
   shown.oldest_ready_ms = counts.oldest_ready_ms;
   shown.end_offset = host.partition().high_watermark().value;
@@ -91,8 +97,8 @@ void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWi
   run->shard.to_shard(run->shard.shard_of(wanted.log_id), [run = run, wanted, ranges_max, shown,
                                                            home = run->shard.number()](
                                                               ShardContext& at) mutable {
-    with_confirmed_lead(
-        at, wanted.log_id,
+    with_known_jobs(
+        at, wanted.log_id, *wanted.group, at.clock().monotonic_us() + kAwaitCountsUs,
         [&at, home, run = std::move(run), wanted, ranges_max, answer = shown](PartitionHost* host) mutable {
           if (host == nullptr) answer.error_code = ErrorCode::kNotLeaderOrFollower;
           if (host != nullptr)
@@ -144,7 +150,7 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
   }
   const auto ranges_max = static_cast<std::size_t>(std::max(request.ranges_max, 0));
   for (const WantedWindow& wanted : found)
-    ask_window(run, wanted, std::min(ranges_max, limits::kShareRangesMax / found.size()));
+    ask_window(run, wanted, std::min(ranges_max, kDescribedRangesMax / found.size()));
   run->part_done();
 }
 

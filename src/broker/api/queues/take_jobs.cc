@@ -46,6 +46,8 @@ TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::
   TakeJobsResponse response{.lock_ms = lock_ms};
   for (SharePlace& place : places) {
     response.has_jobs |= place.answer.has_jobs;
+    if (place.error == ErrorCode::kNone && place.answer.is_over_limit)
+      place.error = ErrorCode::kPolicyViolation;
     if (place.error == ErrorCode::kNone && place.answer.acquired.empty()) continue;
     auto& shown = response.partitions.emplace_back();
     shown.partition_index = place.partition.partition;
@@ -64,7 +66,8 @@ TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::
 void give_back_unsent(ShardContext& shard, const TakeJobsRequest& request, const SharePlace& place) {
   const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
   if (topic == nullptr || place.error != ErrorCode::kNone || place.answer.acquired.empty()) return;
-  share::Verdicts verdicts{.member = request.member_id, .kind = share::VerdictKind::kGiveBack};
+  share::Verdicts verdicts{
+      .member = request.member_id, .kind = share::VerdictKind::kGiveBack, .keeps_place = true};
   for (const share::Part& part : place.answer.acquired)
     for (Offset offset = part.first; offset <= part.last; offset = offset + 1)
       verdicts.records.push_back({offset, part.deliveries});

@@ -1,0 +1,55 @@
+// AgedJobs: finds the jobs that are older than the retention.ms of a queue that does not keep unfinished jobs, such as one of
+// SQS. The leader finishes them without a delivery. A job with a long delay ages from its due time on.
+//
+// Owned by the ShareHost. Used only on the partition's shard.
+#pragma once
+
+#include "broker/log/wake_up.h"
+#include "model/record_batch.h"
+#include "share/groups.h"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace kontiki::broker {
+
+class PartitionHost;
+class ShardContext;
+
+class AgedJobs {
+ public:
+  AgedJobs(ShardContext& shard, PartitionHost& host) : shard_(shard), host_(host) {}
+
+  // Of a batch, by the time of its entry.
+  bool is_old(std::int64_t timestamp_ms) const { return left_ms(timestamp_ms) < 0; }
+  std::vector<Offset> young_jobs_of(const RecordBatchView& old_batch) const;  // rising
+
+  // One step through the jobs that nobody holds, from the oldest on. Parked ones are found when they come back.
+  struct Found {
+    std::vector<share::Part> parts = {};  // finished
+    std::int64_t again_in_ms = share::kNoDeadline;
+  };
+  Found find(const std::string& group, const share::Window& window, WakeUp& wake_up);
+  void forget_ended(const share::Groups& groups);
+
+ private:
+  struct Search {
+    Offset from{0};
+    // The last search has ended at a young batch with this time. The next one begins when that is old.
+    std::int64_t young_ms = -1;
+    bool has_passed_young = false;  // jobs in old batches
+    std::int64_t again_ms = 0;      // steady
+  };
+  std::int64_t left_ms(std::int64_t timestamp_ms) const;  // share::kNoDeadline: it never gets old
+  void add_parts(const share::Window& window, const RecordBatchView& batch, Search& search,
+                 Found& found) const;
+
+  ShardContext& shard_;
+  PartitionHost& host_;
+  std::map<std::string, Search, std::less<>> searches_;  // by group
+};
+
+}  // namespace kontiki::broker

@@ -1,0 +1,86 @@
+// JobIndexes: how many jobs of a group wait, and for what. It reads no page, and two records at most.
+
+#include "broker/queue/job_indexes.h"
+#include "broker/queue/moved_batch.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+
+#include <algorithm>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kLookedAtBytes = 4u << 10;
+constexpr std::size_t kShownKeyBytesMax = 128;
+
+// The jobs that a level below 7 has set aside.
+void count_set_aside(const PartitionHost& host, const share::Window& window, Offset read_end,
+                     share::Backlog& backlog) {
+  const partition::Moves& moves = host.partition().moves();
+  backlog.delayed_elsewhere = std::ssize(moves.waiting());
+  const std::uint64_t arrived = moves.newest_from(partition::move_stamp(host.id(), 0).id);
+  for (const partition::MovePlan& plan : moves.plans())
+    if (plan.number > arrived) backlog.delayed_elsewhere += std::ssize(plan.due);
+  if (read_end < moves.scheduled_end())
+    for (const partition::WaitingRecord& record : moves.waiting().all())
+      if (record.offset >= read_end && window.part_from(record.offset).state == share::State::kAvailable)
+        ++backlog.no_jobs;
+}
+
+}  // namespace
+
+share::Backlog JobIndexes::backlog(const std::string& group) {
+  const Place at = place_of(group);
+  const bool is_ordered = at.reading.rules.is_ordered;
+  const share::Now times = now();
+  share::ParkedCounts parked = share::count_parked(at.window, at.window, times);
+  if (!is_ordered) parked.keys.clear();
+  share::Backlog backlog = at.index.backlog(parked.keys);
+  backlog.delayed += parked.delayed;
+  if (is_ordered) backlog.blocked += parked.blocked;
+  // The back-offs in memory are counted by the committed window, too.
+  if (const share::Window* committed = host_.partition().share_groups().find(group))
+    backlog.backing_off = share::count_parked(*committed, at.window, times).backing_off;
+  if (at.reading.rules.parks)
+    backlog.first_near =
+        std::min(parked.first_near, at.index.first_before(at.window, times.steady_ms + share::kNearMs));
+  backlog.ready_since_ms = ready_since_ms(at);
+  if (backlog.blocking_jobs > 0 && backlog.blocking_key.empty()) {
+    look_at(at, backlog.blocking_offset, [&](const RecordBatchView&, const RecordBatchView::Record& record) {
+      at.reading.blocking_key = as_text(record.key.value_or(Bytes())).substr(0, kShownKeyBytesMax);
+    });
+    backlog.blocking_key = at.reading.blocking_key;
+  }
+  if (at.reading.rules.delays) count_set_aside(host_, at.window, at.index.end(), backlog);
+  return backlog;
+}
+
+std::int64_t JobIndexes::ready_since_ms(const Place& at) {
+  const Offset first = at.index.first_ready(host_.log_start());
+  Reading& reading = at.reading;
+  if (first >= end_of(reading.rules)) return -1;
+  if (first == reading.first_ready) return reading.ready_since_ms;
+  look_at(at, first, [&](const RecordBatchView& batch, const RecordBatchView::Record& record) {
+    const auto times = partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
+    reading.first_ready = first;
+    reading.ready_since_ms = std::max(times.timestamp_ms, reading.rules.delays ? times.due_ms : 0);
+  });
+  return reading.ready_since_ms;
+}
+
+// A record that only the disk has is loaded for the next call, and the previous answer stays until then.
+void JobIndexes::look_at(
+    const Place& at, Offset offset,
+    const std::function<void(const RecordBatchView&, const RecordBatchView::Record&)>& visit) {
+  const Stretch stretch = read_log(at.reading.rules, offset, kLookedAtBytes);
+  if (stretch.batches.empty()) return;
+  const RecordBatchView batch = *RecordBatchView::parse(stretch.batches.front().payload.bytes());
+  visit_chosen(batch, std::max(offset, batch.base_offset()),
+               [&](Offset found, const RecordBatchView::Record& record) {
+                 if (found < offset) return offset;
+                 visit(batch, record);
+                 return offset_behind(batch);
+               });
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,122 @@
+// ShareHost: it reads pages for each group's pager, and proposes what that decides. See docs/design/waiting-jobs.md.
+
+#include "base/log.h"
+#include "broker/queue/job_indexes.h"
+#include "broker/queue/page_walk.h"
+#include "broker/queue/share_host.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/replicas/queue_events.h"
+#include "broker/shard/shard_context.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr int kPagesAtOnce = 16;  // that are read before the shard serves others
+constexpr std::int64_t kAwaitRowsMs = 3'000;
+constexpr std::int64_t kParkingPausedMs = 20;
+constexpr std::int64_t kUnreadablePageWarningMs = 60'000;
+
+}  // namespace
+
+bool ShareHost::propose_paging(share::Change change) {
+  if (change.is_empty()) return false;
+  propose(std::move(change), {}, [](kafka::ErrorCode) {});
+  return true;
+}
+
+void ShareHost::unpark(const share::Pager::Turn& turn) {
+  share::Pager& pager = indexes_->pager(turn.group);
+  std::size_t rows = 0;
+  for (int pages = 0; may_decide(); ++pages) {
+    if (pages == kPagesAtOnce || rows >= share::kPageRowsMax / 2) return tend_in(0);
+    const auto next = pager.next_page(turn);
+    if (!next) return;
+    const PageRead read = read_page(host_, *next, turn.window().parked().pages().at(*next), &index_wake_up_);
+    if (read.pending || !host_.serves()) return;
+    if (read.rows.empty()) {
+      pager.cannot_read(*next, turn.now);
+      if (warned_ms_ && now_ms() - *warned_ms_ < kUnreadablePageWarningMs) continue;
+      warned_ms_ = now_ms();
+      log(LogLevel::kWarning,
+          "Partition {}-{} cannot read entry {}, which has waiting jobs of the share group {:?}. They wait until it can.",
+          host_.name().topic, host_.name().partition, next->value, turn.group);
+      continue;
+    }
+    share::Change change = pager.visit(turn, *next, read.rows);
+    rows += change.edit ? change.edit->rows.size() : read.rows.size() / 8;
+    propose_paging(std::move(change));
+  }
+}
+
+void ShareHost::park(const share::Pager::Turn& turn) {
+  if (!indexes_->parks(turn.group) || !may_decide()) return;
+  if (!parking_pause_.expired() || host_.replica()->awaits_cleaning()) return tend_in(kParkingPausedMs);
+  if (propose_paging(indexes_->pager(turn.group).park(turn, host_.replica()->core().last_index() + 1)))
+    return tend_in(0);
+  if (!turn.index().passable().empty()) tend_in(kParkingPausedMs);
+  share::Change note{.group = turn.group, .start = {}, .lock = {}, .parts = {}};
+  note.plain = turn.index().take_plain_run(turn.window());
+  if (!note.plain) return;
+  leader_.proposed(note);
+  propose_paging(std::move(note));
+  tend_in(kParkingPausedMs);
+}
+
+void ShareHost::when_committed(Committed done) {
+  is_astray_ ? done(kafka::ErrorCode::kNotLeaderOrFollower) : settle({}, {}, std::move(done));
+}
+
+std::shared_ptr<void> ShareHost::pause_parking() {
+  std::shared_ptr<void> pause = parking_pause_.lock();
+  if (pause == nullptr) parking_pause_ = pause = std::make_shared<bool>();
+  return pause;
+}
+
+bool ShareHost::knows_jobs(const std::string& group, Offset end) {
+  if (!host_.queue_settings().delays_jobs() || shard_.cluster().level() < metadata::kLevelOfParkedJobs)
+    return true;
+  if (!host_.partition().moves().keeps_jobs_in_place()) {
+    shard_.queue_events().changed(host_);  // the level may have risen since the last entry
+    return false;
+  }
+  const share::JobIndex* jobs = indexes_->current(group, settings_of(group));
+  if (jobs == nullptr) return true;
+  indexes_->read(group, std::numeric_limits<std::int64_t>::max(), std::numeric_limits<std::size_t>::max());
+  const bool is_known = jobs->end() >= std::min(end, host_.partition().last_stable_offset()) &&
+                        !indexes_->pager(group).is_loading() && !window(group)->parked().has_dead_rows();
+  is_known ? changed() : tend_in(0);
+  return is_known;
+}
+
+void ShareHost::await_rows(std::string group, std::vector<Offset> jobs, Deferred task) {
+  awaiting_rows_.push_back({std::move(group), std::move(jobs), now_ms() + kAwaitRowsMs, std::move(task)});
+  tend_in(0);
+}
+
+std::set<Offset> ShareHost::awaited_rows(const std::string& group) const {
+  std::set<Offset> jobs;
+  for (const AwaitingRows& awaiting : awaiting_rows_)
+    if (awaiting.group == group) jobs.insert(awaiting.jobs.begin(), awaiting.jobs.end());
+  return jobs;
+}
+
+void ShareHost::run_awaiting_rows() {
+  for (AwaitingRows& awaiting : std::exchange(awaiting_rows_, {})) {
+    const share::Window* known = window(awaiting.group);
+    const auto is_parked = [&](Offset job) { return known->parked().offsets().contains(job); };
+    if (known == nullptr || std::ranges::none_of(awaiting.jobs, is_parked))
+      defer(std::move(awaiting.task));
+    else if (now_ms() >= awaiting.until_ms)
+      awaiting.task(false);
+    else
+      awaiting_rows_.push_back(std::move(awaiting));
+  }
+  if (!awaiting_rows_.empty()) tend_in(kParkingPausedMs);
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,108 @@
+// ShareHost: what operators do to single jobs. They cancel delayed ones, and a restore sets tries and back-offs.
+
+#include "broker/queue/share_host.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+
+bool is_with_nobody(share::State state) {
+  return state == share::State::kAvailable || state == share::State::kBackingOff ||
+         state == share::State::kParked;
+}
+
+bool is_undelivered(const share::Window* window, Offset job) {
+  if (window == nullptr) return false;
+  const share::Part part = window->part_from(job);
+  return is_with_nobody(part.state) && part.deliveries == 0;
+}
+
+}  // namespace
+
+bool ShareHost::has_delayed(const std::vector<Offset>& jobs) const {
+  return std::ranges::any_of(jobs,
+                             [this](Offset job) { return is_undelivered(window(host_.name().topic), job); });
+}
+
+bool ShareHost::is_cancelling(std::optional<std::int64_t> token) const {
+  return token ? *token != 0 && cancelling_.contains(*token) : !cancelling_.empty();
+}
+
+bool ShareHost::cancel_jobs(partition::CancelRecords cancel, const std::vector<Offset>& jobs,
+                            std::move_only_function<void(ErrorCode, std::size_t)> done) {
+  if (!may_decide()) {
+    done(ErrorCode::kRequestTimedOut, 0);
+    return false;
+  }
+  std::vector<Offset> delayed = jobs;
+  std::erase_if(delayed, [this](Offset job) { return !is_undelivered(window(host_.name().topic), job); });
+  partition::CancelJobs command{std::move(cancel), host_.log_start(), {}};
+  for (const Offset job : delayed) command.cancel.records.push_back({0, job, 0});
+  for (const auto& [group, known] : leader_.live().windows()) {
+    share::Change change{.group = group, .start = {}, .lock = {}, .parts = {}};
+    for (const Offset job : delayed)
+      if (is_with_nobody(known.part_from(job).state))
+        share::append(change.parts, {job, job, share::State::kFinished});
+    if (!change.is_empty()) command.changes.push_back(std::move(change));
+  }
+  for (const share::Change& change : command.changes) leader_.proposed(change);
+  auto committed = [this, token = cancelling_.insert(command.cancel.token),
+                    count = command.cancel.records.size(),
+                    answer_to = std::move(done)](ErrorCode error) mutable {
+    cancelling_.erase(token);
+    answer_to(error, error == ErrorCode::kNone ? count : 0);
+  };
+  propose(partition::encode(command), {}, {}, std::move(committed));
+  tend_in(0);
+  return !is_astray_;
+}
+
+void ShareHost::set_jobs(const std::string& group, std::vector<share::Part> parts, Committed done) {
+  const auto is_sound = [this](const share::Part& part) {
+    const bool has_state =
+        part.state == share::State::kFinished ? part.deliveries == 0 : is_with_nobody(part.state);
+    return has_state && part.state != share::State::kParked && part.first >= Offset(0) &&
+           part.first <= part.last && part.last < host_.partition().high_watermark() &&
+           part.deliveries >= 0 &&
+           (part.state == share::State::kBackingOff ? part.wait_ms >= 0 : part.wait_ms == 0);
+  };
+  if (parts.size() > kSetPartsMax || !std::ranges::all_of(parts, is_sound))
+    return done(ErrorCode::kInvalidRequest);
+  const share::Window* known = window(group);
+  if (known == nullptr) begin(group);
+  if (known == nullptr || !may_decide() || !leader_.live().has_room_for(parts))
+    return done(ErrorCode::kRequestTimedOut);
+  share::Change change{.group = group, .start = {}, .lock = {}, .parts = {}};
+  std::vector<Offset> parked;  // a job that stays needs its key, which only its row has
+  for (const share::Part& wanted : parts)
+    for (Offset at = wanted.first; at <= wanted.last;) {
+      share::Part part = wanted;
+      const share::Part before = known->part_from(at);
+      part.first = at;
+      part.last = std::min(before.last, wanted.last);
+      const bool needs_rows =
+          before.state == share::State::kParked && wanted.state != share::State::kFinished;
+      for (; needs_rows && at <= part.last && parked.size() < kSetPartsMax; ++at) parked.push_back(at);
+      if (is_with_nobody(before.state) && !needs_rows) share::append(change.parts, part);
+      at = part.last + 1;
+    }
+  if (parked.empty()) {
+    take_on(change);
+    return settle(std::move(change), {}, std::move(done));
+  }
+  // Those in memory are set now, so that each round makes progress.
+  give_back(group, std::move(change.parts));
+  await_rows(group, std::move(parked),
+             [this, group, rest = std::move(parts), answer_to = std::move(done)](bool may) mutable {
+               may ? set_jobs(group, std::move(rest), std::move(answer_to))
+                   : answer_to(ErrorCode::kRequestTimedOut);
+             });
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,101 @@
+#include "broker/queue/unfinished_jobs.h"
+
+#include "broker/queue/page_walk.h"
+#include "broker/queue/share_host.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+using kafka::ErrorCode;
+using ParkedRuns = std::map<Offset, UnfinishedRun>;  // each of one job
+
+// Up to there lie about so many runs, if each parked job is one.
+Offset end_of_page(const share::Window& window, Offset from, Offset end, std::size_t runs_max) {
+  for (std::int64_t runs = 0; from < end && std::cmp_less(runs, std::max<std::size_t>(runs_max, 1));) {
+    const share::Part part = window.part_from(from);
+    if (part.state != share::State::kFinished)
+      runs += part.state == share::State::kParked ? part.last - from + 1 : 1;
+    from = part.last + 1;
+  }
+  return std::min(from, end);
+}
+
+UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Offset from, Offset end,
+                               std::size_t runs_max, const ParkedRuns& parked, std::int64_t wall_ms) {
+  static const share::Window kUntouched;
+  const share::Window* window = host.share()->window(group);
+  if (window == nullptr) window = &kUntouched;
+  UnfinishedJobs page{.end = end};
+  for (Offset at = from; at < end;) {
+    const share::Part part = window->part_from(at);
+    UnfinishedRun run{at, std::min(part.last, end - 1), part.deliveries};
+    if (part.state == share::State::kParked) {
+      const auto row = parked.find(at);
+      run = row == parked.end() ? UnfinishedRun{at, at} : row->second;
+    } else if (part.state == share::State::kBackingOff) {
+      const share::Window::Range& range = window->find(at)->second;
+      run.due_ms = range.ends_ms != 0
+                       ? range.ends_ms
+                       : wall_ms + std::max<std::int64_t>(host.share()->ends_in_ms(group, at), 0);
+    }
+    at = run.last + 1;
+    if (part.state == share::State::kFinished) continue;
+    UnfinishedRun* before = page.runs.empty() ? nullptr : &page.runs.back();
+    if (before != nullptr && before->last + 1 == run.first && before->deliveries == run.deliveries &&
+        before->due_ms == run.due_ms) {
+      before->last = run.last;
+    } else if (before == nullptr || page.runs.size() < runs_max) {
+      page.runs.push_back(run);
+    } else {
+      page.end = run.first;
+      break;
+    }
+  }
+  return page;
+}
+
+}  // namespace
+
+void list_unfinished(ShardContext& shard, LogId partition, std::string group, Offset from,
+                     std::size_t runs_max, std::int64_t deadline_us,
+                     std::move_only_function<void(ErrorCode, UnfinishedJobs)> done) {
+  auto begin = [&shard, partition, group, from, runs_max, deadline_us,
+                answer_to = std::move(done)](PartitionHost* host) mutable {
+    if (host == nullptr) return answer_to(ErrorCode::kNotLeaderOrFollower, {});
+    const Offset first = std::max(from, host->log_start());
+    Offset end = host->partition().high_watermark();
+    if (const share::Window* window = host->share()->window(group))
+      end = end_of_page(*window, first, end, runs_max);
+    const auto parked = std::make_shared<ParkedRuns>();
+    const auto wants = [first, end](const share::Page& page) {
+      return page.summary.lowest < end && page.summary.highest >= first;
+    };
+    const auto visit = [first, end, parked](const share::Page& page, const share::Row& row) {
+      if (row.offset >= first && row.offset < end)
+        (*parked)[row.offset] = {row.offset, row.offset, row.deliveries,
+                                 page.wait == share::Wait::kBackOff ? row.due_ms : 0};
+    };
+    auto walked = [&shard, group, first, end, runs_max, parked, then = std::move(answer_to)](
+                      PartitionHost* leader, ErrorCode error) mutable {
+      if (leader == nullptr) return then(error, {});
+      // The page may rest on verdicts that are not committed yet, and a backup must not lose their jobs.
+      UnfinishedJobs page =
+          unfinished_page(*leader, group, first, end, runs_max, *parked, shard.clock().wall_ms());
+      leader->share()->when_committed(
+          [found = std::move(page), last = std::move(then)](ErrorCode result) mutable {
+            last(result, result == ErrorCode::kNone ? std::move(found) : UnfinishedJobs());
+          });
+    };
+    walk_pages(shard, partition, {group, deadline_us, wants, visit, std::move(walked)});
+  };
+  with_known_jobs(shard, partition, std::move(group), deadline_us, std::move(begin));
+}
+
+}  // namespace kontiki::broker

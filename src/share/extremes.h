@@ -1,0 +1,16 @@
+// The largest offset and the largest times in the state of share groups.
+#pragma once
+
+#include "model/ids.h"
+
+#include <cstdint>
+#include <limits>
+
+namespace kontiki::share {
+
+// No offset is larger, so that arithmetic on them cannot overflow.
+inline constexpr Offset kOffsetMax{std::numeric_limits<std::int64_t>::max() / 2};
+inline constexpr std::int64_t kTimeMaxMs = std::int64_t{1} << 60;  // likewise, of a saved time
+inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
+
+}  // namespace kontiki::share

@@ -1,0 +1,143 @@
+// Pager: keeps the jobs of one share group in memory within a budget. It parks the others in pages of the log, and brings
+// them back when they are due, when their key is free, or when workers need more. See docs/design/waiting-jobs.md.
+//
+// Pure; the leader has one beside the group's index. Its owner reads the pages that it asks for. The Leader knows each
+// change that it returns, so the owner must propose that at once, unless it is empty.
+#pragma once
+
+#include "share/job_index.h"
+#include "share/leader.h"
+#include "share/parked_keys.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace kontiki::share {
+
+struct PagerBudget {
+  std::size_t jobs = 16'384;    // in memory, for each Wait. Twice as many may be ready. At least 4
+  std::int64_t ahead_ms = 500;  // a page is read so long before a job of it is due
+
+  std::size_t page_rows() const { return std::clamp<std::size_t>(jobs / 4, 3, kPageRowsMax); }
+  // Then the index reads no further records, until jobs are parked.
+  bool is_exceeded_by(const JobIndex& index) const { return index.largest_load() > 4 * jobs; }
+};
+
+// A job without a key has a long delay ahead of it if it is due after so long.
+inline constexpr std::int64_t kNearMs = 60'000;
+
+// The rows of the window's pages that are not due yet, or wait for their key.
+struct ParkedCounts {
+  std::int64_t backing_off = 0;
+  std::int64_t delayed = 0;
+  std::int64_t blocked = 0;
+  Offset first_near = kOffsetMax;                  // as in a Backlog
+  std::map<KeyHash, JobIndex::KeyRows> keys = {};  // the main ones of the pages
+};
+// `leaders` is the leader's window, which knows when it first saw each page. It may be the same one.
+ParkedCounts count_parked(const Window& window, const Window& leaders, const Now& now);
+// The rest of a row's wait. It is negative if the job is due.
+std::int64_t left_ms_of(const Row& row, const Page& page, const Now& now);
+
+class Pager {
+ public:
+  // What one call works on. The group has a window and an index.
+  struct Turn {
+    Leader& leader;
+    const std::string& group;
+    PagerBudget budget;
+    Now now;
+    const std::set<Offset>& wanted;  // these jobs have to be in memory
+
+    const Window& window() const { return *leader.live().find(group); }
+    JobIndex& index() const { return *leader.index(group); }
+  };
+
+  Pager(const Window& window, bool is_ordered);
+  // Pages have gone behind its back. The owner then makes a new pager and a new index.
+  bool is_outdated(const Window& window) const { return is_ordered_ && window.parked().drops() != drops_; }
+  std::shared_ptr<const ParkedKeys> keys() const { return keys_; }  // for the index
+  // The group has a new index. The log's committed records end at `log_end`.
+  void begin(const Window& window, Offset log_end);
+  // It does not know all parked keys yet. The index must not read the log so long.
+  bool is_loading() const { return !unloaded_.empty(); }
+  // More jobs may be ready in a moment.
+  bool has_more() const { return has_more_; }
+
+  // ---- pager_in.cc ----
+  std::optional<Index> next_page(const Turn& turn);  // to be read now; it is committed
+  Change visit(const Turn& turn, Index page, std::span<const Row> rows);
+  void cannot_read(Index page, const Now& now);
+  // When next_page() may have another answer although nothing changes; kNoDeadline: never.
+  std::int64_t next_in_ms(const Turn& turn) const;
+
+  // ---- pager.cc ----
+  Change park(const Turn& turn, Index entry);  // which the change will have in the log
+  // In an ordered group, the jobs whose long delay is over take their places, by due time and offset.
+  Change rank(const Turn& turn);
+
+ private:
+  using DueAt = std::pair<std::int64_t, Offset>;
+  // Which rows of a page come back, beside those that are asked for by key or offset.
+  struct Takes {
+    bool all = false;
+    bool expired = false;
+    std::optional<std::int64_t> within_ms = {};  // those that are due so soon
+  };
+  struct Needs {
+    bool lacks_ready = false;
+    bool is_full = false;
+    Offset first_ready;
+    std::array<bool, kWaits> looks_ahead = {};
+  };
+
+  bool has_keys(const Page& page) const;  // in keys_
+  bool is_ranked_later(const Page& page) const { return is_ordered_ && page.wait == Wait::kLongDelay; }
+  bool is_ready(const Page& page, const Now& now) const;  // all its jobs are
+  bool is_readable(Index index, const Page& page, const Now& now) const;
+  void add_keys(Index index, const Page& page, std::span<const Row> rows);
+  // The first due time among the pages of long delays, without one of them, and its page.
+  static std::pair<DueAt, Index> first_long_delay(const Window& window, Index without = Index(0));
+
+  static Needs needs_of(const Turn& turn);
+  Takes takes_of(const Turn& turn, const Needs& needs, const Page& page) const;
+  std::optional<Index> page_for_key(const Turn& turn);
+  std::optional<Index> page_to_sweep(const Turn& turn);
+  std::optional<Index> page_by_time(const Turn& turn, const Needs& needs) const;
+  std::optional<Index> page_of_ready(const Turn& turn, const Needs& needs);
+  std::vector<bool> choose_rows(const Turn& turn, Index index, std::span<const Row> rows);
+  void choose_long_delays(const Turn& turn, Index index, std::span<const Row> rows, std::int64_t within_ms,
+                          std::vector<bool>& chosen) const;
+  void choose_for_keys(const Turn& turn, Index index, std::span<const Row> rows, std::vector<bool>& chosen);
+
+  const bool is_ordered_;
+  const std::uint64_t drops_;
+  const std::shared_ptr<ParkedKeys> keys_ = std::make_shared<ParkedKeys>();
+  std::vector<Index> unloaded_;  // pages with several keys
+
+  Offset rebuilt_at_;                         // the index then has all jobs that any leader has touched
+  Offset caught_up_at_;                       // the index then has all jobs that were there at its beginning
+  std::optional<std::uint32_t> scan_from_;    // a new leader looks once for keys that are free; none: it has
+  std::set<KeyHash> freed_;                   // keys whose next job may be parked; each step takes some
+  std::map<Index, std::int64_t> unreadable_;  // pages, and the steady time of the next try
+  std::array<std::int64_t, kWaits> park_again_ms_ = {};  // steady; too few jobs could be parked
+  // A sweep circles the pages that may have dead or wanted rows.
+  Index swept_{0};
+  Index to_sweep_{0};
+  bool has_swept_rows_ = false;  // in this circle
+  std::int64_t sweep_again_ms_ = 0;
+  std::size_t next_wait_ = 0;    // the reasons to park take turns
+  std::size_t next_reason_ = 0;  // the reasons to read a page take turns
+  bool has_more_ = false;
+};
+
+}  // namespace kontiki::share
