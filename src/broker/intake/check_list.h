@@ -7,7 +7,7 @@
 
 namespace kontiki::broker::intake {
 
-// Who wrote a batch.
+// The writer of a batch.
 enum class Origin : std::uint8_t {
   kProducer,
   kMove,  // another partition, or this one: due records, dead letters and redriven jobs

@@ -26,7 +26,7 @@ struct Arrival {
   std::int64_t now_ms;
 };
 
-// What the checks have found out, for later checks and for the rewriting.
+// The results of the checks, for later checks and for the rewriting.
 struct Facts {
   std::optional<RecordBatchView::Times> times = {};  // none: not known, or no record has a timestamp
   std::optional<bool> has_time_headers = {};         // none: the topic obeys no such header

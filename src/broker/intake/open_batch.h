@@ -20,7 +20,7 @@ struct Budget {
   std::size_t batch_bytes_max = 0;  // of one batch without compression
 };
 
-// What becomes of a batch that the budget cannot unpack.
+// The fate of a batch that the budget cannot unpack.
 enum class UnderLoad : std::uint8_t {
   kSkip,  // it is stored unchecked
   kWait,  // it waits for the budget, and is refused if it is too large

@@ -33,7 +33,7 @@ std::string_view name_in_url(std::string_view url);
 // Of a queue or of an entry of a batch: 1 to 80 letters, digits, '-' and '_'.
 bool is_plain_name(std::string_view name);
 
-// What the cluster and this broker accept.
+// The limits of the cluster and of this broker.
 struct Terms {
   bool stores_texts = false;  // the cluster has kLevelOfSqsPolicies
   bool accepts_unenforced = false;
