@@ -258,7 +258,8 @@ class KafkaDriver : public Driver {
 
   std::unique_ptr<Consumer> make_worker(const std::string& topic, std::int32_t messages_max,
                                         OnMessage on_message) override {
-    return make_share_member(options_.servers, topic, messages_max, std::move(on_message));
+    return make_share_member(options_.servers, topic, messages_max, options_.releases_odd,
+                             std::move(on_message));
   }
 
  private:

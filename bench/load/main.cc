@@ -81,6 +81,8 @@ struct LoadCommand {
   }
 
   void define_load(CLI::App& app) {
+    app.add_flag("--release-odd", options.queue.releases_odd,
+                 "workers release the messages with odd offsets (kafka only)");
     app.add_option("--keys", options.queue.keys, "so many keys in turn (kafka only); 0: none");
     app.add_option("--transaction", options.queue.transaction,
                    "messages of each transaction (kafka only), one after the other; 0: none");

@@ -19,8 +19,8 @@ namespace {
 class ShareMember : public Consumer {
  public:
   ShareMember(const std::string& servers, const std::string& topic, std::int32_t records_max,
-              OnMessage on_message)
-      : from_{topic, 0}, on_message_(std::move(on_message)) {
+              bool releases_odd, OnMessage on_message)
+      : from_{topic, 0}, releases_odd_(releases_odd), on_message_(std::move(on_message)) {
     Prng random(static_cast<std::uint64_t>(now_ns()));
     heartbeat_ = {"workers-of-" + topic, Uuid::random(random).text(), 0, {}, std::vector{topic}};
     auto session = client::Session::connect(servers);
@@ -50,7 +50,7 @@ class ShareMember : public Consumer {
  private:
   static constexpr std::int32_t kWaitMs = 500;
   static constexpr std::int32_t kAnswerBytes = 50 << 20;
-  static constexpr std::int8_t kAccept = 1;
+  static constexpr std::int8_t kAccept = 1, kRelease = 2;
 
   static void require(kafka::ErrorCode error, std::string_view what) {
     if (error == kafka::ErrorCode::kNone) return;
@@ -97,13 +97,19 @@ class ShareMember : public Consumer {
     if (!fetched) fail("a share group's member got a batch that cannot be decoded");
     for (const auto& record : fetched->records) on_message_(record.value.value_or(""), from_.partition);
     kafka::ShareFetchRequest::Partition accepted{from_.partition, {}};
-    for (const auto& range : partition.acquired_records)
-      accepted.acknowledgement_batches.push_back({range.first_offset, range.last_offset, {kAccept}});
+    for (const auto& range : partition.acquired_records) {
+      std::vector<std::int8_t> types;
+      for (std::int64_t offset = range.first_offset; releases_odd_ && offset <= range.last_offset; ++offset)
+        types.push_back(offset % 2 == 1 ? kRelease : kAccept);
+      if (types.empty()) types = {kAccept};
+      accepted.acknowledgement_batches.push_back({range.first_offset, range.last_offset, std::move(types)});
+    }
     fetch_.topics.push_back({topic_id_, {std::move(accepted)}});
   }
 
   std::unique_ptr<client::Session> session_;
   const client::TopicPartition from_;
+  const bool releases_odd_;
   const OnMessage on_message_;
 
   std::int32_t leader_ = -1;
@@ -117,8 +123,9 @@ class ShareMember : public Consumer {
 }  // namespace
 
 std::unique_ptr<Consumer> make_share_member(const std::string& servers, const std::string& topic,
-                                            std::int32_t records_max, OnMessage on_message) {
-  return std::make_unique<ShareMember>(servers, topic, records_max, std::move(on_message));
+                                            std::int32_t records_max, bool releases_odd,
+                                            OnMessage on_message) {
+  return std::make_unique<ShareMember>(servers, topic, records_max, releases_odd, std::move(on_message));
 }
 
 }  // namespace kontiki::bench

@@ -11,8 +11,10 @@
 
 namespace kontiki::bench {
 
-// Returns when the member has joined and gets all records that are written from now on.
+// Returns when the member has joined and gets all records that are written from now on. With `releases_odd` it
+// releases the records with odd offsets.
 std::unique_ptr<Consumer> make_share_member(const std::string& servers, const std::string& topic,
-                                            std::int32_t records_max, OnMessage on_message);
+                                            std::int32_t records_max, bool releases_odd,
+                                            OnMessage on_message);
 
 }  // namespace kontiki::bench
