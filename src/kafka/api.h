@@ -84,6 +84,8 @@
   API(32010, AccessKeys, 0, 0, 0, 0, 0)                \
   API(32020, TakeJobs, 0, 0, 0, 0, 0)                  \
   API(32021, SettleJobs, 0, 0, 0, 0, 0)                \
+  API(32022, ListUnfinished, 0, 0, 0, 0, 0)            \
+  API(32023, SetUnfinished, 0, 0, 0, 0, 0)             \
   API(32030, DescribeClients, 0, 0, 0, 0, 0)
 
 // One line per message that travels as bytes inside others, with a version of its own:

@@ -39,6 +39,7 @@ inline constexpr std::uint32_t kLevelOfKeptSeeds = 7;   // also of the roster, a
 inline constexpr std::uint32_t kLevelOfLinkProbes = 7;  // brokers measure their links, and tell each other
 inline constexpr std::uint32_t kLevelOfConfirmations = 7;
 inline constexpr std::uint32_t kLevelOfClocks = 7;
+inline constexpr std::uint32_t kLevelOfUnfinishedLists = 7;
 inline constexpr std::uint32_t kLevelOfStatus = 7;
 inline constexpr std::uint32_t kLevelOfRefusedTopics = 7;
 inline constexpr std::uint32_t kLevelOfHeldSegments = 7;

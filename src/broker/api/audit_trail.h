@@ -37,6 +37,7 @@ constexpr bool may_change_cluster(kafka::ApiKey key) {
                                   kUnregisterBroker,
                                   kWriteTxnMarkers,
                                   kCancelDelayed,
+                                  kSetUnfinished,
                                   kRedriveDeadLetters})
     if (one == key) return true;
   return false;

@@ -20,11 +20,32 @@ using ParkedRuns = std::map<Offset, UnfinishedRun>;  // each of one job
 Offset end_of_page(const share::Window& window, Offset from, Offset end, std::size_t runs_max) {
   for (std::int64_t runs = 0; from < end && std::cmp_less(runs, std::max<std::size_t>(runs_max, 1));) {
     const share::Part part = window.part_from(from);
-    if (part.state != share::State::kFinished)
-      runs += part.state == share::State::kParked ? part.last - from + 1 : 1;
-    from = part.last + 1;
+    Offset last = part.last;
+    if (part.state == share::State::kParked) {
+      last = std::min(last, from + (static_cast<std::int64_t>(runs_max) - runs));
+      runs += last - from;
+    }
+    if (part.state != share::State::kFinished) ++runs;
+    from = last + 1;
   }
   return std::min(from, end);
+}
+
+// A plan finishes its jobs before their letters are in their topic. Such a job counts as unfinished, with its last try left.
+share::Part part_with_letters(const PartitionHost& host, const std::string& group,
+                              const share::Window& window, Offset at) {
+  share::Part part = window.part_from(at);
+  if (part.state != share::State::kFinished) return part;
+  for (const partition::MovePlan& plan : host.partition().moves().plans()) {
+    if (plan.group != group) continue;
+    const auto letter = std::ranges::lower_bound(plan.letters, at, {}, &share::Part::last);
+    if (letter == plan.letters.end()) continue;
+    if (letter->first <= at)
+      return {at, letter->last, share::State::kAvailable,
+              static_cast<std::int16_t>(std::max(letter->deliveries - 1, 0))};
+    part.last = std::min(part.last, letter->first - 1);
+  }
+  return part;
 }
 
 UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Offset from, Offset end,
@@ -34,7 +55,7 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
   if (window == nullptr) window = &kUntouched;
   UnfinishedJobs page{.end = end};
   for (Offset at = from; at < end;) {
-    const share::Part part = window->part_from(at);
+    const share::Part part = part_with_letters(host, group, *window, at);
     UnfinishedRun run{at, std::min(part.last, end - 1), part.deliveries};
     if (part.state == share::State::kParked) {
       const auto row = parked.find(at);

@@ -6,11 +6,13 @@
 #include "client/records/carried_jobs.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
+#include "client/records/unfinished_file.h"
 #include "client/records/waiting_messages.h"
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/table.h"
+#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
@@ -22,6 +24,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -128,7 +131,7 @@ void warn_of_open_transactions(Io& io, const std::string& topic, const OffsetRan
         count_of(held, "message"), topic);
 }
 
-// `waiting` is empty unless the topic is a queue or has a delivery.topic.
+// `waiting` is empty unless the topic has a delivery.topic, or jobs that are set aside.
 Outcome<void> save_records(Io& io, Session& session, const std::string& folder, SavedTopic& topic,
                            WaitingMessages& waiting) {
   const auto written = log_ranges(session, topic.name);
@@ -166,12 +169,20 @@ Outcome<void> save_records(Io& io, Session& session, const std::string& folder, 
 Outcome<void> save_all_records(Io& io, Session& session, const std::string& folder, Manifest& manifest) {
   const auto lists_waiting = session.run(session.client().has_own_apis(), "list the features of the cluster");
   if (!lists_waiting) return unexpected(lists_waiting.error());
+  const auto lists_unfinished = session.run(session.client().has_level(metadata::kLevelOfUnfinishedLists),
+                                            "list the features of the cluster");
+  if (!lists_unfinished) return unexpected(lists_unfinished.error());
+  const auto with_jobs_aside =
+      *lists_unfinished ? save_unfinished(session, folder, manifest) : std::set<std::string>{};
+  if (!with_jobs_aside) return unexpected(with_jobs_aside.error());
   // These lists are older than the records of the targets. So a message that becomes due meanwhile is in one or both.
   std::map<std::string, WaitingMessages> waiting;
   for (SavedTopic& topic : manifest.topics) {
     const auto target = topic.settings.find(std::string(metadata::kDeliveryTopic));
     topic.has_only_waiting = *lists_waiting && target != topic.settings.end() && !target->second.empty();
-    if (!topic.has_only_waiting && !metadata::is_queue(topic.settings)) continue;
+    const bool has_jobs_aside =
+        *lists_unfinished ? with_jobs_aside->contains(topic.name) : metadata::is_queue(topic.settings);
+    if (!topic.has_only_waiting && !has_jobs_aside) continue;
     auto listed = WaitingMessages::list(session, topic.name);
     if (!listed) return unexpected(listed.error());
     waiting[topic.name] = std::move(*listed);

@@ -4,6 +4,7 @@
 #include "client/commands/restore_plan.h"
 #include "client/commands/topic_command.h"
 #include "client/records/record_loader.h"
+#include "client/records/unfinished_file.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "kafka/dead_letter.h"
@@ -56,6 +57,8 @@ class Restore {
         return incomplete(interrupted() ? interruption() : loaded.error());
       for (const SavedGroup& group : manifest_.groups)
         if (goes_on()) restore_offsets(group);
+      if (const auto set = goes_on() ? restore_unfinished() : Outcome<void>{}; !set)
+        return incomplete(set.error());
     }
     // Retention starts here, when everything that depends on the records is done. A group can name only a topic that takes dead
     // letters. The other topics come last, because a second run goes on only while one has the loading settings.
@@ -166,6 +169,19 @@ class Restore {
           remote::move_offsets(session_.client(), group.name, group.is_share, translated_offsets(group)),
           fmt::format("set the offsets of group '{}'", group.name));
     if (!succeeded(restored)) failed_groups_.insert(group.name);
+  }
+
+  Outcome<void> restore_unfinished() {
+    return read_unfinished(options_.folder, manifest_, [&](const UnfinishedPage& saved) -> Outcome<void> {
+      const UnfinishedPage page = translated(saved, plan_.offsets);
+      if (failed_groups_.contains(page.group_id) || page.from_offset == page.end_offset) return {};
+      const std::string what = fmt::format("set the unfinished messages of group '{}'", page.group_id);
+      const auto set = session_.run(session_.client().ask_leader({page.topic, page.partition}, page, what,
+                                                                 remote::Wait(page.timeout_ms)),
+                                    what);
+      if (!set) return unexpected(set.error());
+      return {};
+    });
   }
 
   void restore_settings(const SavedGroup& group) {

@@ -2,8 +2,10 @@
 
 #include "base/limits.h"
 #include "cli/units.h"
+#include "client/records/unfinished_file.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "metadata/levels.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -66,6 +68,7 @@ class RestorePlanner {
   Outcome<void> run() {
     if (auto checked = check_cluster(); !checked) return checked;
     if (auto looked = look_at_existing(); !looked) return looked;
+    if (auto checked = check_unfinished(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
     for (const SavedTopic& topic : topics_) {
@@ -108,6 +111,25 @@ class RestorePlanner {
         topics_, [&](const SavedTopic& topic) { return !plan_.begun.contains(topic.name); });
     if (absent != topics_.end()) return learn_defaults(absent->name);
     return {};
+  }
+
+  Outcome<void> check_unfinished() {
+    bool has_pages = false;
+    auto read = read_unfinished(options_.folder, plan_.manifest, [&](const UnfinishedPage&) -> Outcome<void> {
+      has_pages = true;
+      return {};
+    });
+    if (!read || !has_pages) return read;
+    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfUnfinishedLists),
+                                        "list the features of the cluster");
+    if (!is_served) return unexpected(is_served.error());
+    if (*is_served) return {};
+    return failed(
+        ExitCode::kRefused,
+        fmt::format(
+            "the backup says which jobs are finished, and only a Kontiki of feature level {} can take "
+            "that; upgrade the cluster, or choose other topics with --topic",
+            metadata::kLevelOfUnfinishedLists));
   }
 
   Outcome<void> learn_defaults(const std::string& name) {

@@ -18,7 +18,8 @@
 namespace kontiki::client {
 namespace {
 
-constexpr std::int64_t kBackupVersion = 2;
+constexpr std::int64_t kPlainBackupVersion = 2;
+constexpr std::int64_t kBackupVersion = 3;  // with pages of unfinished records
 constexpr const char* kManifestFile = "/cluster.json";
 
 json::object settings_json(const SettingValues& settings) {
@@ -31,6 +32,15 @@ std::int32_t count_field(const JsonFields& fields, std::string_view name, std::i
   return static_cast<std::int32_t>(fields.number(name, low, Syntax::kIntMax));
 }
 
+json::object tally_json(const RecordTally& tally) {
+  return {{"records", tally.count}, {"crc32c", tally.crc}};
+}
+
+RecordTally saved_tally(const JsonFields& fields) {
+  return {fields.number("records", 0, Syntax::kLongMax),
+          static_cast<std::uint32_t>(fields.number("crc32c", 0, 0xffffffff))};
+}
+
 SavedTopic saved_topic(const JsonFields& fields) {
   // The name becomes part of a path.
   if (!metadata::is_valid_topic_name(fields.text("topic"))) fields.reject("topic", "a valid topic name");
@@ -41,8 +51,7 @@ SavedTopic saved_topic(const JsonFields& fields) {
           count_field(fields, "replication_factor", 1),
           fields.texts("settings"),
           fields.texts("inherited"),
-          {fields.number("records", 0, Syntax::kLongMax),
-           static_cast<std::uint32_t>(fields.number("crc32c", 0, 0xffffffff))},
+          saved_tally(fields),
           id,
           fields.flag("only_waiting")};
 }
@@ -131,12 +140,13 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                      {"operation", rule.operation},
                      {"permission", rule.permission_type}});
   for (const std::string& user : manifest.users) users.push_back(settings_json({{"user", user}}));
-  const json::value all{{"version", kBackupVersion},
+  const json::value all{{"version", manifest.unfinished.count > 0 ? kBackupVersion : kPlainBackupVersion},
                         {"topics", topics},
                         {"groups", groups},
                         {"rules", rules},
                         {"users", users},
-                        {"quotas", remote::quotas_json(manifest.quotas)}};
+                        {"quotas", remote::quotas_json(manifest.quotas)},
+                        {"unfinished", tally_json(manifest.unfinished)}};
   return write_file(folder + kManifestFile, json::serialize(all) + "\n");
 }
 
@@ -161,6 +171,7 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
   for (const json::value& one : fields.array("users"))
     manifest.users.emplace_back(JsonFields(one, error).text("user"));
   if (fields.has("quotas")) manifest.quotas = remote::quotas_in(fields.array("quotas"), error);
+  if (fields.has("unfinished")) manifest.unfinished = saved_tally({fields.field("unfinished"), error});
   if (!error.empty()) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, error));
   return manifest;
 }
@@ -173,35 +184,45 @@ std::string records_path(const std::string& folder, const std::string& topic) {
   return fmt::format("{}/records/{}.jsonl", folder, topic);
 }
 
-Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
-                                 const RecordVisitor& visit) {
-  if (topic.records.count == 0) return {};
-  const std::string path = records_path(folder, topic.name);
+unexpected<Failure> damaged_line(const std::string& path, std::int64_t number, std::string_view why) {
+  return failed(ExitCode::kDamaged, fmt::format("line {} of {} is damaged: {}", number, path, why));
+}
+
+Outcome<void> read_saved_lines(const std::string& path, const RecordTally& saved,
+                               const std::function<Outcome<bool>(std::string_view, std::int64_t)>& visit) {
+  if (saved.count == 0) return {};
   const auto file = open_input(path);
   if (!file) return unexpected(file.error());
   LineReader lines(fileno(file->get()), LineReader::Bytes::kText, kJsonLineBytesMax);
-  records::JsonRecord parser;
   RecordTally tally;
   while (const auto line = lines.next()) {
     tally.add(*line);
-    auto record = parser.parse(*line);
-    if (record && (record->partition < 0 || record->partition >= topic.partitions))
-      record = unexpected("the topic has no such partition");
-    if (!record)
-      return failed(ExitCode::kDamaged,
-                    fmt::format("line {} of {} is damaged: {}", tally.count, path, record.error()));
-    record->topic = topic.name;
-    const auto goes_on = visit(*record);
+    const auto goes_on = visit(*line, tally.count);
     if (!goes_on) return unexpected(goes_on.error());
     if (!*goes_on) return {};
     if (interrupted()) break;
   }
   if (interrupted()) return unexpected(interruption());  // it cuts the lines short
   if (lines.error()) return failed(ExitCode::kInputOutput, fmt::format("{}: {}", path, *lines.error()));
-  if (tally == topic.records) return {};
+  if (tally == saved) return {};
   return failed(ExitCode::kDamaged,
                 fmt::format("{} is damaged: its checksum is wrong ({} records, {} were saved)", path,
-                            tally.count, topic.records.count));
+                            tally.count, saved.count));
+}
+
+Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
+                                 const RecordVisitor& visit) {
+  const std::string path = records_path(folder, topic.name);
+  records::JsonRecord parser;
+  return read_saved_lines(path, topic.records,
+                          [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
+                            auto record = parser.parse(line);
+                            if (record && (record->partition < 0 || record->partition >= topic.partitions))
+                              record = unexpected("the topic has no such partition");
+                            if (!record) return damaged_line(path, number, record.error());
+                            record->topic = topic.name;
+                            return visit(*record);
+                          });
 }
 
 }  // namespace kontiki::client

@@ -10,6 +10,7 @@
 #include "remote/settings.h"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -52,6 +53,7 @@ struct Manifest {
   std::vector<remote::AccessRule> rules;
   std::vector<std::string> users;
   metadata::Quotas quotas = {};
+  RecordTally unfinished = {};  // the pages of unfinished_file.h
 
   std::size_t messages() const;
   // Keeps these topics, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.
@@ -64,8 +66,14 @@ Outcome<Manifest> read_manifest(const std::string& folder);
 
 Failure interruption();  // by SIGINT or SIGTERM
 
+// Visits the lines of a file with their numbers, until `visit` returns false. kDamaged if they do not match the tally. It fails
+// once interrupted().
+Outcome<void> read_saved_lines(const std::string& path, const RecordTally& saved,
+                               const std::function<Outcome<bool>(std::string_view, std::int64_t)>& visit);
+unexpected<Failure> damaged_line(const std::string& path, std::int64_t number, std::string_view why);
+
 std::string records_path(const std::string& folder, const std::string& topic);
-// Visits the saved records of a topic. kDamaged if they are not what the manifest describes. It fails once interrupted().
+// Visits the saved records of a topic.
 Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
                                  const RecordVisitor& visit);
 

@@ -5,6 +5,7 @@
 #include "kafka/messages/describe_share_records.h"
 #include "kafka/messages/list_delayed.h"
 #include "kafka/messages/redrive_dead_letters.h"
+#include "kafka/messages/set_unfinished.h"
 
 #include <string>
 
@@ -41,6 +42,18 @@ Permit<kafka::DescribeShareRecordsResponse> permit(const CallerRef& caller,
                     }
                     return refused;
                   });
+}
+
+Permit<kafka::ListUnfinishedResponse> permit(const CallerRef& caller, kafka::ListUnfinishedRequest& request) {
+  using Response = kafka::ListUnfinishedResponse;
+  auto permit = need_group<Response>(caller, AclOperation::kDescribe, request.group_id);
+  return permit.refusal ? permit : need_topic<Response>(caller, AclOperation::kDescribe, request.topic);
+}
+
+Permit<kafka::SetUnfinishedResponse> permit(const CallerRef& caller, kafka::SetUnfinishedRequest& request) {
+  using Response = kafka::SetUnfinishedResponse;
+  auto permit = need_group<Response>(caller, AclOperation::kRead, request.group_id);
+  return permit.refusal ? permit : need_topic<Response>(caller, AclOperation::kRead, request.topic);
 }
 
 // The letters name their targets, so the handler checks the rights for those.

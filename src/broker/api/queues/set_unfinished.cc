@@ -1,0 +1,70 @@
+// SetUnfinished (API key 32023): restores a page of a share group's unfinished records. Asked of the partition's leader.
+
+#include "kafka/messages/set_unfinished.h"
+
+#include "broker/api/queues/queue_request.h"
+#include "broker/queue/share_host.h"
+#include "broker/replicas/log_walk.h"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace kontiki::broker {
+namespace {
+
+static_assert(2 * kafka::kUnfinishedRunsMax + 1 <= ShareHost::kSetPartsMax);
+
+// None if the runs do not rise within the page.
+std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinishedRequest& page,
+                                                      std::int64_t now_ms) {
+  std::vector<share::Part> parts;
+  std::int64_t next = page.from_offset;
+  if (next < 0 || page.end_offset < next) return std::nullopt;
+  const auto finish_below = [&](std::int64_t end) {
+    if (next < end) parts.push_back({Offset(next), Offset(end - 1), share::State::kFinished});
+  };
+  for (const kafka::UnfinishedRun& run : page.runs) {
+    if (run.first_offset < next || run.last_offset < run.first_offset || run.last_offset >= page.end_offset)
+      return std::nullopt;
+    finish_below(run.first_offset);
+    next = run.last_offset + 1;
+    share::Part part{Offset(run.first_offset), Offset(run.last_offset), share::State::kAvailable,
+                     run.delivery_count};
+    if (run.due_ms > now_ms) {
+      part.state = share::State::kBackingOff;
+      part.wait_ms = static_cast<std::int32_t>(
+          std::min<std::int64_t>(run.due_ms - now_ms, std::numeric_limits<std::int32_t>::max()));
+    }
+    if (part.deliveries != 0 || part.wait_ms > 0) parts.push_back(std::move(part));
+  }
+  finish_below(page.end_offset);
+  return parts;
+}
+
+void set_unfinished(ShardContext& at, LogId partition, kafka::SetUnfinishedRequest request, std::int64_t,
+                    std::move_only_function<void(kafka::SetUnfinishedResponse)> done) {
+  using kafka::ErrorCode;
+  if (at.cluster().level() < metadata::kLevelOfUnfinishedLists) return done({ErrorCode::kUnsupportedVersion});
+  auto parts = parts_of_page(request, at.clock().wall_ms());
+  if (!parts || request.group_id.empty()) return done({ErrorCode::kInvalidRequest});
+  with_confirmed_lead(at, partition,
+                      [group = std::move(request.group_id), wanted = std::move(*parts),
+                       answer = std::move(done)](PartitionHost* host) mutable {
+                        if (host == nullptr) return answer({ErrorCode::kNotLeaderOrFollower});
+                        host->share()->set_jobs(
+                            group, std::move(wanted),
+                            [last = std::move(answer)](ErrorCode error) mutable { last({error}); });
+                      });
+}
+
+}  // namespace
+
+void handle(const RequestContext& context, kafka::SetUnfinishedRequest request,
+            Respond<kafka::SetUnfinishedResponse> respond) {
+  serve_at_partition(context.shard, std::move(request), std::move(respond), set_unfinished);
+}
+
+}  // namespace kontiki::broker

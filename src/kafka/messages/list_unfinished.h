@@ -1,0 +1,71 @@
+// ListUnfinished (Kontiki's API key 32022, version 0): one page of the records that a share group has not finished in a
+// partition, for a backup. Send it to the partition's leader, from level 7 on. It takes the right to describe the group
+// and the topic.
+#pragma once
+
+#include "kafka/api.h"
+#include "kafka/error.h"
+#include "kafka/field.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace kontiki::kafka {
+
+// Unfinished records in a row that have the same state. It may cover markers and aborted records.
+struct UnfinishedRun {
+  std::int64_t first_offset = 0;
+  std::int64_t last_offset = 0;
+  std::int16_t delivery_count = 0;  // so far
+  std::int64_t due_ms = 0;          // the end of a back-off, since 1970; otherwise 0
+
+  friend bool operator==(const UnfinishedRun&, const UnfinishedRun&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("first_offset", first_offset);
+    v("last_offset", last_offset);
+    v("delivery_count", delivery_count);
+    v("due_ms", due_ms);
+  }
+};
+
+inline constexpr std::size_t kUnfinishedRunsMax = 2000;  // of a page
+
+struct ListUnfinishedRequest {
+  std::string group_id;
+  std::string topic;
+  std::int32_t partition = 0;
+  std::int64_t from_offset = 0;
+  std::int32_t timeout_ms = 4000;
+
+  friend bool operator==(const ListUnfinishedRequest&, const ListUnfinishedRequest&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("group_id", group_id);
+    v("topic", topic);
+    v("partition", partition);
+    v("from_offset", from_offset);
+    v("timeout_ms", timeout_ms);
+  }
+};
+
+struct ListUnfinishedResponse {
+  ErrorCode error_code = ErrorCode::kNone;
+  std::vector<UnfinishedRun>
+      runs;  // rising; all other offsets from from_offset to before end_offset are finished
+  std::int64_t end_offset = 0;  // the next page begins here
+  // Some jobs wait outside the group's state, where a level below 7 has put them. Only ListDelayed shows those.
+  bool has_jobs_aside = false;
+
+  friend bool operator==(const ListUnfinishedResponse&, const ListUnfinishedResponse&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("error_code", error_code);
+    v("runs", runs);
+    v("end_offset", end_offset);
+    v("has_jobs_aside", has_jobs_aside);
+  }
+};
+
+}  // namespace kontiki::kafka
