@@ -6,6 +6,7 @@
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
+#include "broker/cluster/entry_copies_call.h"
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/follower_calls.h"
 #include "broker/cluster/hand_over_call.h"
@@ -75,6 +76,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<HealthCall>,
       &answer_if_it_is<ProbeCall>,
       &answer_if_it_is<LinksCall>,
+      &answer_if_it_is<EntryCopiesCall>,
   };
   for (const auto answer : kCalls)
     if (answer(at, request, reply)) return;

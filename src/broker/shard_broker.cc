@@ -6,10 +6,12 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/elections.h"
+#include "broker/cluster/entry_copies_call.h"
 #include "broker/cluster/link_watch.h"
 #include "broker/cluster/participants.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
+#include "multiraft/mending.h"
 
 #include <algorithm>
 #include <functional>
@@ -38,6 +40,7 @@ ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_
       replica_work_(*this, std::bind_front(&ShardBroker::ensure_partition, this),
                     std::bind_front(&ShardBroker::remove_partition, this)) {
   for (const LogId log_id : raft_.orphans()) recovered_.insert(log_id);
+  raft_.mending().set_source(copy_source_of(*this, caught_up_));
 }
 
 ShardBroker::~ShardBroker() = default;
@@ -139,6 +142,12 @@ Metrics ShardBroker::collect() {
   all.open_files = storage.open_files;
   all.tail_bytes = storage.tail_memory_bytes;
   all.read_cache_bytes = storage.read_cache_bytes;
+  const multiraft::MendingCounts mending = raft_.mending().counts();
+  all.repairs_pending = mending.pending;
+  all.repairs = mending.mended;
+  all.repair_fetched_bytes = mending.fetched_bytes;
+  all.scrubbed_bytes = mending.scrubbed_bytes;
+  all.scrub_completed_ms = mending.scrub_completed_ms;
   all.flush_times = raft_.flush_times();
   all.commit_times = raft_.commit_times();
   return all;

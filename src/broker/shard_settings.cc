@@ -4,6 +4,8 @@
 #include "base/log.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
+#include "metadata/levels.h"
+#include "multiraft/mending.h"
 
 namespace kontiki::broker {
 namespace {
@@ -36,6 +38,10 @@ void ShardBroker::follow_settings() {
   copy_live_settings(process_options_, options_);
   apply_stored_settings(cluster_, options_);
   raft_.set_learner_bytes_per_second(learner_rate(options_));
+  raft_.mending().set_scrub(
+      {.period_ms = options_.scrub_every_ms,
+       .bytes_per_second_max = static_cast<std::uint64_t>(options_.scrub_bytes_per_second) / shard_count(),
+       .may_save_marks = [this] { return cluster_.level() >= metadata::kLevelOfScrubbing; }});
   if (options_.topic_defaults != before.topic_defaults)
     for (const auto& [name, topic] : cluster_.topics()) configure(topic);
   if (number_ != 0) return;

@@ -414,6 +414,18 @@ void show_storage(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_kept_bytes",
              "Bytes of large entries in kept files of the write-ahead log, including deleted entries.",
              metrics.kept_bytes);
+  page.gauge("kontiki_repairs_pending",
+             "Damaged segments, other files and replicas that wait for their repair.",
+             metrics.repairs_pending);
+  page.counter("kontiki_repairs_total", "Damaged segments and indexes that were written anew.",
+               metrics.repairs);
+  page.counter("kontiki_repair_fetched_bytes_total", "Bytes of entries that were fetched to repair segments.",
+               metrics.repair_fetched_bytes);
+  page.counter("kontiki_scrub_bytes_total",
+               "Bytes that the scrub has verified. A file counts at least 16 KiB.", metrics.scrubbed_bytes);
+  page.gauge("kontiki_scrub_completed_timestamp_seconds",
+             "When the last complete scrub of this broker ended, since 1970. 0 means that none has.",
+             seconds(metrics.scrub_completed_ms.value_or(0) * 1000));
   page.gauge("kontiki_storage_open_files", "Files that the storage has open.", metrics.open_files);
   page.gauge("kontiki_tail_cache_bytes", "Bytes of recent entries held in memory.", metrics.tail_bytes);
   page.gauge("kontiki_read_cache_bytes",

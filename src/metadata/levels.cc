@@ -23,7 +23,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "one commit less for transactions that follow each other at once, "
     "more settings of topics and queues, SQS's policies, tags that change at once, the output of workers in dead letters, "
     "queue.partitioners, waiting jobs that stand on disk and keep no finished ones there, "
-    "healing and balancing, seeds that are only addresses, leadership that avoids slow and cut links, "
+    "healing and balancing, repairs of single entries, seeds that are only addresses, leadership that avoids slow and cut links, "
     "salvage of the write-ahead log, changes that all brokers confirm",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");

@@ -41,6 +41,7 @@ inline constexpr std::uint32_t kLevelOfConfirmations = 7;
 inline constexpr std::uint32_t kLevelOfClocks = 7;
 inline constexpr std::uint32_t kLevelOfUnfinishedLists = 7;
 inline constexpr std::uint32_t kLevelOfStatus = 7;
+inline constexpr std::uint32_t kLevelOfScrubbing = 7;  // copies of entries, and the file `scrub`
 inline constexpr std::uint32_t kLevelOfRefusedTopics = 7;
 inline constexpr std::uint32_t kLevelOfHeldSegments = 7;
 inline constexpr std::uint32_t kLevelOfParkedJobs = 7;  // also of the ends of locks and back-offs in the log

@@ -1,5 +1,6 @@
 #include "multiraft/applier.h"
 
+#include "multiraft/mending.h"
 #include "multiraft/shard_parts.h"
 
 #include <utility>
@@ -91,6 +92,9 @@ bool Applier::apply(Replica& replica, Index to) {
   if (to <= replica.state.applied) return true;
   if (!reader_.may_read(replica, replica.state.applied + 1)) return false;
   auto read = reader_.read(replica, replica.state.applied + 1, to, kApplyBytes);
+  if (!read && read.error().is_damage())
+    if (auto empty = shard_.mending->stand_in(replica, replica.state.applied + 1))
+      read = std::vector{std::move(*empty)};
   if (!read) {
     shard_.repairs.cannot_read(replica, read.error());
     if (!replica.state.damaged) shard_.repairs.apply_later(replica);

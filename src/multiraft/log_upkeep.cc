@@ -104,10 +104,11 @@ bool LogUpkeep::save_snapshot(Replica& replica) {
 }
 
 // The file is lost, but what it says is in memory.
-void LogUpkeep::save_anew(Replica& replica, const storage::Error& error) {
+bool LogUpkeep::save_anew(Replica& replica, const storage::Error& error) {
   replica.state.snapshot_applied = Index(0);
-  if (save_snapshot(replica))
-    log(LogLevel::kWarning, "{}: {}; it is written anew", replica.state.machine.log_name(), error.message);
+  if (!save_snapshot(replica)) return false;
+  log(LogLevel::kWarning, "{}: {}; it is written anew", replica.state.machine.log_name(), error.message);
+  return true;
 }
 
 // A start applies again what came after the newest snapshots. All replicas together keep that near a few times

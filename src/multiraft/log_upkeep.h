@@ -28,7 +28,9 @@ class LogUpkeep {
   void count_applied(Replica& replica, std::size_t bytes);
   // A start need not replay the applied entries of this replica any more.
   void forget_applied(Replica& replica);
-  void save_anew(Replica& replica, const storage::Error& error);
+  // Both return false if nothing is new, or if the snapshot has to wait.
+  bool save_snapshot(Replica& replica);
+  bool save_anew(Replica& replica, const storage::Error& error);
   // See Replica::would_free_more().
   bool would_free_more(const Replica& replica, Offset keep_from, Offset finished_below) const;
   // See Replica::held_only_below() and awaits_cleaning().
@@ -39,8 +41,6 @@ class LogUpkeep {
 
  private:
   static storage::Retention retention_of(const Replica& replica);
-  // Returns false if nothing is new, or if the snapshot has to wait.
-  bool save_snapshot(Replica& replica);
   bool is_snapshot_due(const Replica& replica) const;
   bool retain(Replica& replica, bool may_save = true);
   bool compact(Replica& replica, bool may_complete);

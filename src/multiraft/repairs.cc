@@ -1,6 +1,7 @@
 #include "multiraft/repairs.h"
 
 #include "base/log.h"
+#include "multiraft/mending.h"
 #include "multiraft/shard_parts.h"
 #include "raft/quorum.h"
 
@@ -24,6 +25,7 @@ constexpr std::size_t kRefusedMax = 100;  // more places at once are no lost one
 // the device refuses for long.
 void Repairs::cannot_read(Replica& replica, const storage::Error& error) {
   if (error.code == storage::ErrorCode::kNotFound || replica.state.damaged) return;
+  if (error.is_damage() && shard_.mending->fetches(replica.id())) return;  // the store has noted the place
   const bool is_gone = error.code == storage::ErrorCode::kDamaged ||
                        error.code == storage::ErrorCode::kFormat ||
                        (error.code == storage::ErrorCode::kUnreadable && is_lost(*error.piece));
@@ -135,6 +137,7 @@ void Repairs::set_aside(Replica& replica, const storage::Error& error) {
         {.from = replica.core().self(), .to = peer.peer, .term = replica.term(), .body = raft::NotLeader{}});
   replica.state.damaged = true;
   needed_.erase(replica.id());
+  shard_.mending->note_set_aside(replica.id());
   replica.state.notices.clear();
   replica.state.notices.push_back(raft::RoleChange{raft::Role::kFollower, replica.term(), kNoNode});
   shard_.applier.notify(replica);

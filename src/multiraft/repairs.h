@@ -1,5 +1,5 @@
-// Repairs: handles replicas whose entries cannot be read. Such a replica tries again, or is set aside and
-// refilled by its peers. It goes on with its readable entries while the peers have no majority without it.
+// Repairs: handles replicas whose entries cannot be read, unless the Mending fetches these. Such a replica tries again,
+// or is set aside and refilled by its peers. It goes on with its readable entries while the peers have no majority without it.
 // See docs/design/membership-and-doubt.md. One of the ShardParts.
 #pragma once
 
@@ -24,6 +24,10 @@ class Repairs {
   void set_aside(Replica& replica, const storage::Error& error);
   // Its second half, at once. Not from within a step of the replica.
   void begin_doubt(Replica& replica);
+  // The same, as soon as the others can decide without it. forget() takes that back.
+  void refill(const Replica& replica, const storage::Error& error) {
+    needed_.try_emplace(replica.id(), Needed{error});
+  }
   // Once in each upkeep.
   void release_needed();
   void forget(LogId id) { needed_.erase(id); }

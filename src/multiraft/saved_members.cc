@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
+#include "storage/mender.h"
 
 #include <algorithm>
 #include <utility>
@@ -25,8 +26,16 @@ Result<void, storage::Error> restore_configurations(storage::Store& store, const
     restored.configuration = (after == saved.begin() ? after : std::prev(after))->second;
   for (const EntryHeader& header : found.configurations) {
     auto read = store.read(found.log_id, header.index, header.index, 1);
-    if (!read && read.error().code == storage::ErrorCode::kUnreadable)  // once more: devices stumble
+    // Devices stumble, and a survey can pass a damaged neighbour or correct one bit.
+    if (!read && read.error().is_damage()) {
+      store.mender().survey_now(found.log_id);
       read = store.read(found.log_id, header.index, header.index, 1);
+    }
+    const auto known = std::ranges::find(saved, header.index, &Configurations::value_type::first);
+    if (!read && read.error().is_damage() && known != saved.end()) {
+      restored.configurations.push_back(*known);
+      continue;
+    }
     if (!read) return unexpected(read.error());
     auto configuration = decode_configuration(read->front().payload.bytes());
     if (!configuration) return unexpected(damaged_configuration(header.index));

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/lead_moves.h"
+#include "multiraft/mending.h"
 #include "multiraft/node.h"
 #include "multiraft/saved_members.h"
 #include "multiraft/shard_parts.h"
@@ -44,6 +45,7 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
     if ((number == 0) != (other == 0)) parts_->stalls.watch(other);
   moves_ = std::make_unique<LeadMoves>(*parts_);
   parts_->moves = moves_.get();
+  parts_->mending = std::make_shared<Mending>(*parts_);
   for (storage::RecoveredLog& found : parts_->store->take_recovered()) {
     const LogId id = found.log_id;
     parts_->recovered.emplace(id, std::move(found));
@@ -128,6 +130,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
       restored.hard_state = Repairs::doubt(at->second.hard_state, parts_->repairs.new_token(id));
       restored.configuration = configuration;
       parts_->store->discard(id, restored.hard_state);
+      parts_->mending->note_set_aside(id);
     }
     parts_->recovered.erase(at);
   } else {
@@ -205,6 +208,7 @@ void Shard::upkeep() {
   parts_->early.expire(now);
   parts_->transfers.expire(now);
   parts_->repairs.release_needed();
+  parts_->mending->upkeep();
   parts_->learners.release_unused_share();
   parts_->last_resort.look(now);
   // What is done to files would hold up the shard, too.
@@ -295,6 +299,10 @@ void Shard::forget_leader(LogId id) {
 
 bool Shard::is_orphan(LogId id) const {
   return parts_->recovered.contains(id);
+}
+
+Mending& Shard::mending() {
+  return *parts_->mending;
 }
 
 storage::Stats Shard::storage_stats() const {

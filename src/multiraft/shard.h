@@ -22,6 +22,7 @@
 namespace kontiki::multiraft {
 
 class LeadMoves;
+class Mending;
 class Node;
 
 // What it means that nothing is found of a replica that is created.
@@ -80,6 +81,7 @@ class Shard {
   bool is_disk_full(NodeId broker) const;  // it takes no messages of producers, as far as this shard knows
   // See storage::Store::write_notes().
   void write_wal_notes();
+  Mending& mending();
   storage::Stats storage_stats() const;
   std::size_t replica_count() const;
   std::size_t replicas_in_doubt() const;

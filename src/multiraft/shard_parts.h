@@ -33,6 +33,7 @@
 namespace kontiki::multiraft {
 
 class LeadMoves;
+class Mending;
 class Node;
 
 struct ShardParts {
@@ -73,6 +74,7 @@ struct ShardParts {
   LogUpkeep upkeep{*this};
   LastResort last_resort{options, replicas, findings};
   Repairs repairs{*this};
+  std::shared_ptr<Mending> mending{};  // the Shard makes it
 
   void announce_filling(bool is_filling);
   Replica* find(LogId id) const {

@@ -61,6 +61,9 @@ class StateMachine {
   // Its log grows with what clients store. Others are small, and are written to also when the disk is nearly
   // full.
   virtual bool holds_messages() const { return false; }
+  // No member has a sound copy of the next entry, which is a batch. The result is a payload without records that the state
+  // can go on with. None if the lost records may matter to the state: then the replica applies nothing more.
+  virtual std::optional<Slice> stand_in(const EntryHeader& /*lost*/) const { return std::nullopt; }
   // The log's start moved (retention, or a snapshot was installed): earlier offsets are gone. With held segments,
   // `start` is the place before the first of them.
   virtual void log_start_moved(const LogStart& start) = 0;

@@ -37,6 +37,7 @@ constexpr SmallFile kSmallFiles[] = {
     {"KTCL", "the id and the brokers of a cluster"},
     {"KTAG", "the age of a data folder"},
     {"KTCK", "the last time that a broker knew"},
+    {"KONTISCR", "the position of a shard's scrub"},
     {"KONTISTO", "the identity of a shard's store"},
 };
 

@@ -52,6 +52,8 @@ std::vector<ServerKey> cluster_keys() {
                  "one per processor and 512MiB of memory"),
       live_key({{"heal-after", Spelling::kNeedsUnit}, {"heal.after.ms"}}, kDuration),
       live_key({{"balance"}, {"balance.replicas"}}),
+      live_key({{"scrub-every", Spelling::kNeedsUnit}, {"scrub.every.ms"}}, kDuration),
+      live_key({{"scrub-bytes-per-second"}, {"scrub.bytes.per.second"}}, kSize),
       live_key({{"move-bytes-per-second"}, {"move.bytes.per.second"}}, kSize),
       bool_key(
           {{"accept-old-copy"}}, KONTIKI_FIELD(accept_old_copy),

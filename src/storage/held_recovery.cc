@@ -11,19 +11,26 @@ Result<void, Error> Segments::recover_held(Log& log) {
   if (held == nullptr) return {};
   for (Segment& segment : held->segments) {
     const std::string path = path_of(log.id, segment);
-    const auto bytes = read_at(path, 0, kSegmentHeaderBytes);
-    if (!bytes) return unexpected(bytes.error());
-    const auto header = decode_segment_header(bytes->bytes());
-    if (!header) return unexpected(damaged(path, 0, "the file header does not match its checksum"));
-    if (!is_known_segment(header->version))
-      return unexpected(other_format(path, header->version, kHeldVersion));
-    if (header->log_id != log.id || header->prev.index != segment.prev.index)
+    const auto stored = read_header(log, segment);
+    if (!stored) return unexpected(stored.error());
+    const SegmentHeader header =
+        stored->value_or(SegmentHeader{.version = segment.number == 0 ? kSegmentVersion : kHeldVersion,
+                                       .log_id = log.id,
+                                       .prev = segment.prev,
+                                       .compacted_ms = Segment::kDirty});
+    if (!is_known_segment(header.version))
+      return unexpected(other_format(path, header.version, kHeldVersion));
+    if (header.log_id != log.id || header.prev.index != segment.prev.index)
       return unexpected(damaged(path, 16, "the segment is not the one that the write-ahead log names"));
     Segment found = segment;
-    found.prev = header->prev;
-    found.version = header->version;
-    found.compacted_ms = header->compacted_ms;
-    if (const auto read = recover_sealed(log, found, segment.last); !read) return unexpected(read.error());
+    found.prev = header.prev;
+    found.version = header.version;
+    found.compacted_ms = header.compacted_ms;
+    const auto read = recover_sealed(log, found, segment.last);
+    if (!read) return unexpected(read.error());
+    if (read->empty() || found.last != segment.last)
+      return unexpected(damaged(path, 0, "the file has no entries"));
+    if (!*stored) found.prev = {found.prev.index, read->front().term, read->front().offset};
     segment = found;
   }
   return {};

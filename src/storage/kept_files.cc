@@ -180,7 +180,7 @@ void KeptFiles::list_synced(std::uint64_t number) {
 // An entry may have been cut and written anew in the same file. The newest large one counts; if a smaller one
 // came after it, its length tells that it is another.
 std::optional<KeptPlace> KeptFiles::place_of(std::uint64_t file, LogId log_id, const Entry& entry) const {
-  if (file != current_ || file == 0) return std::nullopt;
+  if (file != current_ || file <= distrusted_) return std::nullopt;
   const auto entries = places_.find(log_id);
   if (entries == places_.end()) return std::nullopt;
   const auto found = entries->second.find(entry.header.index);

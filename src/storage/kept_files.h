@@ -16,6 +16,7 @@
 #include "storage/segment_format.h"
 #include "storage/wal_format.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -55,6 +56,8 @@ class KeptFiles {
   // Where the payload of an entry stands whose newest record is in `file`, if that was given to list_synced() last
   // and the payload is in its list.
   std::optional<KeptPlace> place_of(std::uint64_t file, LogId log_id, const Entry& entry) const;
+  // The WAL files up to this one may be damaged, so they give no more places.
+  void distrust(std::uint64_t number) { distrusted_ = std::max(distrusted_, number); }
   // The file has been emptied, durably, and has been given its name.
   void emptied(std::uint64_t number);
 
@@ -127,7 +130,8 @@ class KeptFiles {
   std::size_t wanted_ = 0;                               // unused files that may wait for their next use
   std::deque<std::uint64_t> unused_;                     // they have no list any more. Bound: wanted_
   std::unordered_map<LogId, std::vector<Alive>> alive_;  // by file, since these are kept in their order
-  std::uint64_t current_ = 0;                            // given to list_synced() last
+  std::uint64_t distrusted_ = 0;
+  std::uint64_t current_ = 0;                                                // given to list_synced() last
   std::unordered_map<LogId, std::unordered_map<Index, WalPayload>> places_;  // in it
 };
 

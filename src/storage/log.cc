@@ -73,6 +73,13 @@ std::vector<std::reference_wrapper<Segment>> Log::readable_segments() {
   return all;
 }
 
+Segment* Log::segment_from(Index index) {
+  for (const std::span<Segment> part : {held_below_start(), std::span(segments)})
+    if (const auto at = std::ranges::lower_bound(part, index, {}, &Segment::last); at != part.end())
+      return &*at;
+  return nullptr;
+}
+
 Segment* Log::find_held(const HeldFile& file) {
   Held* all = held.find();
   if (all == nullptr) return nullptr;

@@ -22,6 +22,8 @@
 
 namespace kontiki::storage {
 
+struct SegmentDamage;
+
 // One segment file. The entries (prev.index, last] stand in it.
 struct Segment {
   LogStart prev;                    // the entry before the first
@@ -42,6 +44,12 @@ struct Segment {
   std::uint64_t number =
       0;  // in the name of a held segment that was written as such; 0: its first index names it
 
+  std::uint32_t rewrites = 0;                       // of the file under its name, since the start
+  std::shared_ptr<SegmentDamage> damage = nullptr;  // null: none is known. The Mender keeps it.
+
+  bool is_same_file(const Segment& other) const {
+    return first() == other.first() && number == other.number && rewrites == other.rewrites;
+  }
   std::uint64_t size_bytes(Counted counted) const {
     return bytes - (counted == Counted::kAll ? 0 : command_bytes);
   }
@@ -120,10 +128,13 @@ struct Log {
   bool is_note_due = false;
   bool folder = false;    // it has (or had) a folder on disk
   bool cleaning = false;  // old segments wait for a reset to become durable; no new ones until then
-  std::optional<std::string> damage;  // of acknowledged entries in segments, which are then not listed above
+  std::optional<std::string>
+      damage;  // of segments whose terms or members are unknown; they are not listed above
   // Since when there have been records behind this offset, where the last complete segment ended.
   Offset incomplete_from = kNoOffset;
   std::int64_t incomplete_since_ms = 0;
+  std::uint32_t snapshots_saved = 0;  // since the start
+  std::uint64_t snapshot_bytes = 0;   // of its file; 0: it has none
   ReadHint hint;
   std::uint64_t read_at = 0;  // WAL file that was being written when a segment was last read
   // Retention takes entries of the tail up to `rested` only. The next such bound is `resting`: what had been
@@ -154,7 +165,8 @@ struct Log {
   }
   std::span<Segment> held_below_start();
   std::vector<std::reference_wrapper<Segment>> readable_segments();  // those, and then the log's own
-  Segment* find_held(const HeldFile& file);                          // null if it is gone
+  Segment* segment_from(Index index);        // of these, the first that ends there or later; or null
+  Segment* find_held(const HeldFile& file);  // null if it is gone
   // Takes these out of the list. `goes` sees each held segment once, in order.
   std::vector<Segment> take_held(const std::function<bool(const Segment&)>& goes);
   // Before recovery has read the files.

@@ -121,10 +121,19 @@ std::optional<SegmentEntry> decode_segment_entry(Bytes bytes) {
   return entry;
 }
 
-bool is_intact(LogId log_id, Bytes entry, const Slice& payload) {
+bool is_intact(LogId log_id, Bytes entry, const Slice& payload, std::optional<std::uint32_t> payload_crc) {
   std::uint32_t crc = 0;
   std::memcpy(&crc, entry.data(), 4);
-  return crc == crc_of(log_id, entry.subspan(4, kSegmentEntryBytes - 4), payload, std::nullopt);
+  return crc == crc_of(log_id, entry.subspan(4, kSegmentEntryBytes - 4), payload, payload_crc);
+}
+
+bool has_checksum(LogId log_id, const Entry& entry, std::uint32_t crc) {
+  const std::uint32_t payload_crc = crc32c(entry.payload.bytes());
+  const auto matches = [&](std::uint32_t flags) {
+    return crc ==
+           crc_of(log_id, head_of(entry.header, entry.payload.size(), flags), entry.payload, payload_crc);
+  };
+  return matches(0) || matches(kIsKept);
 }
 
 std::uint16_t command_share(std::uint64_t command_bytes, std::uint64_t all_bytes) {

@@ -65,7 +65,10 @@ struct SegmentEntry {
 };
 // None if a field is impossible. Says nothing about the checksum, which needs the payload.
 std::optional<SegmentEntry> decode_segment_entry(Bytes bytes);
-bool is_intact(LogId log_id, Bytes entry, const Slice& payload);
+bool is_intact(LogId log_id, Bytes entry, const Slice& payload,
+               std::optional<std::uint32_t> payload_crc = std::nullopt);
+// The entry has this checksum in a segment, with its payload or with a place.
+bool has_checksum(LogId log_id, const Entry& entry, std::uint32_t crc);
 
 enum class IndexEntryType : std::uint8_t {
   kBlock = 0,  // an entry of the segment, about one per index_interval_bytes

@@ -80,17 +80,17 @@ Result<Slice, Error> Segments::read_kept(const KeptPlace& place, std::size_t byt
   return unexpected(widened(std::move(read.error()), is_dense ? kSegmentLoadBytes : kKeptLoadBytes));
 }
 
-Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const How& how, Place& place,
-                                   const Visitor& visit) {
+Result<void, Error> Segments::scan_sound(const Log& log, const Segment& segment, const How& how, Place& place,
+                                         const Visitor& visit) {
   const std::string path = path_of(log.id, segment);
   // What follows may be a hole, which need not be read: so it begins with little, and so after each hole.
-  std::size_t wanted = std::min(how.chunk_bytes, kProbeBytes);
+  std::size_t wanted = how.window != nullptr ? how.chunk_bytes : std::min(how.chunk_bytes, kProbeBytes);
   std::size_t needed = kSegmentEntryBytes;
   while (place.position < segment.bytes && place.index <= segment.last) {
     const std::uint64_t left = segment.bytes - place.position;
     const auto chunk =
-        read_at(path, place.position,
-                static_cast<std::size_t>(std::min<std::uint64_t>(std::max(wanted, needed), left)), how.wait,
+        read_as(how, path, place.position,
+                static_cast<std::size_t>(std::min<std::uint64_t>(std::max(wanted, needed), left)),
                 static_cast<std::size_t>(std::min<std::uint64_t>(needed, left)));
     if (!chunk) return unexpected(widened(chunk.error(), how.reads_on ? kSegmentLoadBytes : how.chunk_bytes));
     wanted = how.chunk_bytes;
@@ -105,9 +105,9 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
       }
       const std::size_t stored = entry ? entry->stored_bytes(segment.version) : kSegmentEntryBytes;
       if (stored > segment.bytes - place.position) return unexpected(does_not_fit(path, place.position));
-      if (entry && segment.has_gaps() && entry->header.index <= segment.last)
-        place.index = std::max(place.index, entry->header.index);
-      if (entry && entry->header.index != place.index) {
+      const bool may_be_later = entry && segment.has_gaps() && entry->header.index <= segment.last;
+      if (entry && entry->header.index != place.index &&
+          !(may_be_later && entry->header.index > place.index)) {
         return unexpected(damaged(path, place.position,
                                   fmt::format("entry {} stands where entry {} belongs",
                                               entry->header.index.value, place.index.value)));
@@ -125,7 +125,7 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
         place.entry_bytes += kept_at->hole_bytes;
         if (place.entry_bytes > segment.bytes - place.position)
           return unexpected(does_not_fit(path, place.position));
-        auto kept = read_kept(*kept_at, entry->payload_bytes, how.wait);
+        auto kept = read_kept_as(how, *kept_at, entry->payload_bytes);
         if (!kept) return unexpected(std::move(kept.error()));
         payload = std::move(*kept);
         wanted = std::min(how.chunk_bytes, kProbeBytes);
@@ -133,6 +133,7 @@ Result<void, Error> Segments::scan(const Log& log, const Segment& segment, const
       if (!is_intact(log.id, rest.bytes(), payload)) {
         return unexpected(damaged(path, place.position, "an entry does not match its checksum"));
       }
+      place.index = entry->header.index;
       if (!visit(entry->header, payload)) return {};
       at += place.entry_bytes;
       place.position += place.entry_bytes;
@@ -156,6 +157,7 @@ Result<void, Error> Segments::scan_after(Log& log, Segment& segment, const Befor
       return visit(header, payload);
     });
     if (scanned || reached || scanned.error().code != ErrorCode::kDamaged) return scanned;
+    if (place.index != block->index || leads_to_damage(log, segment, *block, how)) return scanned;
   }
   const auto rebuilt = rebuild_index(log, segment);
   if (!rebuilt) return unexpected(rebuilt.error());
@@ -221,12 +223,8 @@ Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, S
   fresh.index_entries = 0;
   fresh.bytes_since_index = 0;
   Indexer indexer(fresh, options_.index_interval_bytes, segment.prev.term);
-  Place place{segment.first(), kSegmentHeaderBytes};
-  const auto visit = [&](const EntryHeader& header, const Slice& payload) {
-    indexer.add(header, payload.size(), place.entry_bytes);
-    return true;
-  };
-  const auto scanned = scan(log, segment, {.chunk_bytes = std::size_t{1} << 20}, place, visit);
+  const auto scanned =
+      add_to_index(log, segment, {segment.first(), kSegmentHeaderBytes}, segment.prev.next_offset, indexer);
   if (!scanned) return unexpected(scanned.error());
   segment = fresh;
   if (auto written = write_new_index(log.id, segment, indexer); !written) return unexpected(written.error());

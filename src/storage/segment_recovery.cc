@@ -12,8 +12,6 @@
 namespace kontiki::storage {
 namespace {
 
-constexpr std::size_t kScanBytes = 1u << 20;
-
 // The terms and configurations of a segment, from its blocks or its summary.
 void adopt(Log& log, const std::vector<IndexEntry>& entries, Index last,
            std::vector<EntryHeader>& configurations) {
@@ -99,7 +97,10 @@ Result<std::vector<Index>, Error> Segments::list_live(const Log& log) {
   const bool replaced = std::ranges::any_of(firsts, [&](Index first) { return !indexed.contains(first); });
   // For good, or a power loss could bring them back among newer ones.
   if (removed || replaced) require(disk_.sync_dir(folder), "sync the folder", folder);
-  std::ranges::sort(firsts);
+  // The index of a missing file still says what it held.
+  std::set<Index> named(firsts.begin(), firsts.end());
+  named.merge(indexed);
+  firsts.assign(named.begin(), named.end());
   if (log.durable.last.index <= log.start.index) return firsts;
   if (firsts.empty() || firsts.front() != log.start.index + 1) {
     return unexpected(damaged(path_of(log.id, log.start.index + 1), 0, "the first segment is missing"));
@@ -117,26 +118,25 @@ Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& co
   LogStart prev = log.start;
   for (std::size_t i = 0; i < firsts->size(); ++i) {
     const std::string path = path_of(log.id, (*firsts)[i]);
-    const auto bytes = read_at(path, 0, kSegmentHeaderBytes);
-    if (!bytes) return unexpected(bytes.error());
-    const auto header = decode_segment_header(bytes->bytes());
-    if (!header) return unexpected(damaged(path, 0, "the file header does not match its checksum"));
-    if (!is_known_segment(header->version))
-      return unexpected(other_format(path, header->version, kHeldVersion));
-    if (header->log_id != log.id || header->prev != prev) {
+    Segment segment;
+    segment.prev = prev;
+    const auto read = read_header(log, segment);
+    if (!read) return unexpected(read.error());
+    const SegmentHeader header = read->value_or(SegmentHeader{.log_id = log.id, .prev = prev});
+    if (!is_known_segment(header.version))
+      return unexpected(other_format(path, header.version, kHeldVersion));
+    if (header.log_id != log.id || header.prev != prev) {
       return unexpected(damaged(
           path, 16,
           fmt::format("the segment does not follow on entry {}, or is another group's", prev.index.value)));
     }
-    Segment segment;
-    segment.prev = prev;
-    segment.version = header->version;
-    segment.compacted_ms = header->compacted_ms;
+    segment.version = header.version;
+    segment.compacted_ms = header.compacted_ms;
     const bool newest = i + 1 == firsts->size();
     const Index last = newest ? log.durable.last.index : (*firsts)[i + 1] - 1;
     // The newest one may have become shorter since its length was recorded, if it was compacted.
-    const auto found =
-        newest && !segment.is_compacted() ? recover_active(log, segment) : recover_sealed(log, segment, last);
+    const bool grows = newest && read->has_value() && !segment.is_compacted();
+    const auto found = grows ? recover_active(log, segment) : recover_sealed(log, segment, last);
     if (!found) return unexpected(found.error());
     adopt(log, *found, segment.last, configurations);
     log.segments.push_back(segment);
@@ -154,8 +154,9 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Log& log, 
   segment.sealed = true;
   const std::string path = path_of(log.id, segment);
   const auto opened = files_.get(path, env::OpenMode::kRead);
-  if (!opened) return unexpected(io_error("open", path, opened.error()));
-  const auto size = (*opened)->size();
+  if (!opened && opened.error() != env::DiskError::kNotFound)
+    return unexpected(io_error("open", path, opened.error()));
+  const auto size = opened ? (*opened)->size() : 0;
   if (!size) return unexpected(io_error("read", path, size.error()));
   // It may be longer than it was: what was cut off comes back if the power fails before that is durable.
   segment.bytes = *size;
@@ -181,8 +182,10 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Log& log, 
     }
     if (summary.size() >= 2 && summary.back().type == IndexEntryType::kFooter) {
       const IndexEntry& footer = summary.back();
-      if (footer.index == last && footer.position <= segment.bytes &&
-          summary.front().index == segment.first() && summary.size() < count && in_order(summary)) {
+      if (footer.index == last && summary.front().index == segment.first() && summary.size() < count &&
+          in_order(summary)) {
+        if (footer.position > segment.bytes)
+          suspect_whole(log, segment, damaged(path, *size, "the file ends too early"));
         segment.bytes = footer.position;
         segment.command_bytes = command_bytes_before(footer);
         segment.next_offset = footer.offset;
@@ -239,12 +242,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Log& log, 
     segment.bytes_since_index = options_.index_interval_bytes;  // so that its block comes again
     blocks.pop_back();
     Indexer indexer(segment, options_.index_interval_bytes, blocks.empty() ? Term(0) : blocks.back().term);
-    Place place{from.index, from.position};
-    const auto scanned = scan(log, known, {.chunk_bytes = kScanBytes}, place,
-                              [&](const EntryHeader& header, const Slice& payload) {
-                                indexer.add(header, payload.size(), place.entry_bytes);
-                                return true;
-                              });
+    const auto scanned = add_to_index(log, known, {from.index, from.position}, from.offset, indexer);
     const auto added = indexer.take();
     blocks.insert(blocks.end(), added.begin(), added.end());
     // Else the index is wrong (or the segment: then the next step finds it).

@@ -323,7 +323,9 @@ void Segments::replace(Log& log, Segment& segment, const Segment& copy, const In
   const std::string copy_path = copy_path_of(log.id, segment.first());
   require(disk_.rename(copy_path, path), "rename", copy_path);
   require(disk_.sync_dir(folder), "sync the folder", folder);
+  const std::uint32_t rewrites = segment.rewrites + 1;
   segment = copy;
+  segment.rewrites = rewrites;
   read_cache_.forget(log.id);
   log.hint = {};
   (void)write_new_index(log.id, segment, indexer);  // without one, the next read makes it

@@ -11,6 +11,7 @@
 #include "storage/loaded.h"
 #include "storage/log.h"
 #include "storage/read_cache.h"
+#include "storage/segment_damage.h"
 #include "storage/segment_format.h"
 #include "storage/store_types.h"
 
@@ -24,6 +25,8 @@
 #include <vector>
 
 namespace kontiki::storage {
+
+class FileWindow;
 
 // Files and folders that were written and wait for a sync. Holds the files open.
 struct Unsynced {
@@ -112,6 +115,9 @@ class Segments {
     bool reads_on = true;  // a load also brings the bytes that follow
     // Asked before the visitor, so that what it does not want is not read. The header is not checked yet.
     std::function<bool(const EntryHeader&, std::size_t payload_bytes)> stops = nullptr;
+    // Whether the reader can do without damaged entries. Only a reader that has this gets their sound copies.
+    std::function<bool(const LostEntries&)> passes = nullptr;
+    FileWindow* window = nullptr;  // the only source of bytes, if any; `wait` does not count then
   };
   // Visits entries from the one at `place` on, to the end of the segment. `place` moves to the first that is
   // not visited, also on an Error.
@@ -123,13 +129,42 @@ class Segments {
   Result<void, Error> scan_after(Log& log, Segment& segment, const Before& before, const How& how,
                                  Place& place, const Visitor& visit);
 
+  // ---- damage: segment_gaps.cc
+  // Each read that meets damage which is not known yet reports it.
+  void on_damage(std::function<void(Suspicion)> suspect) { suspect_ = std::move(suspect); }
+  // As scan, but it knows no gaps and reports nothing.
+  Result<void, Error> scan_sound(const Log& log, const Segment& segment, const How& how, Place& place,
+                                 const Visitor& visit);
+  struct Remains {  // of a damaged entry
+    Place place;
+    Offset offset;                 // behind the entry before
+    std::uint64_t limit = 0;       // it ends at this byte or before
+    const Entry* known = nullptr;  // a sound copy
+  };
+  struct Identified {
+    SegmentEntry entry;
+    std::uint64_t entry_bytes = 0;                // up to the next entry
+    std::optional<Slice> payload = std::nullopt;  // if it matches the checksum, with that header
+  };
+  // None if the header is destroyed. No error is damage.
+  Result<std::optional<Identified>, Error> identify(const Log& log, const Segment& segment, const How& how,
+                                                    const Remains& remains);
+  struct Blocks {
+    std::vector<IndexEntry> sound{};
+    std::optional<std::string> damage = std::nullopt;  // of any part of the index
+  };
+  Result<Blocks, Error> read_blocks(const Log& log, const Segment& segment, const How& how);  // likewise
+  // `indexer` has counted all entries of the segment in `counted`.
+  Result<void, Error> replace_index(const Log& log, Segment& segment, const Segment& counted,
+                                    const Indexer& indexer);
+
   Loaded& loaded() { return loaded_; }
   ReadCache& read_cache() { return read_cache_; }
 
   // ---- recovery
   // Builds log.segments from the folder according to log.start and log.durable, puts their terms into
   // the log and configuration entries into `configurations`, and removes what is left over. Sets the
-  // log's damage when acknowledged entries are damaged or missing; any other trouble is an Error.
+  // log's damage if it cannot tell the terms or kinds of acknowledged entries; any other trouble is an Error.
   Result<void, Error> recover(Log& log, std::vector<EntryHeader>& configurations);
 
  private:
@@ -160,6 +195,22 @@ class Segments {
   // Makes the index anew from the segment; an Error if that is damaged.
   Result<std::vector<IndexEntry>, Error> rebuild_index(const Log& log, Segment& segment);
 
+  // segment_gaps.cc
+  Result<Slice, Error> read_as(const How& how, const std::string& path, std::uint64_t at, std::size_t bytes,
+                               std::size_t bytes_min);
+  Result<Slice, Error> read_kept_as(const How& how, const KeptPlace& place, std::size_t bytes);
+  Result<void, Error> noted(const Log& log, Index index, Result<void, Error> read);
+  void suspect_whole(const Log& log, const Segment& segment, const Error& error);
+  Result<std::optional<Slice>, Error> payload_of(const Log& log, const Segment& segment, const How& how,
+                                                 const Remains& remains, const SegmentEntry& entry,
+                                                 const std::optional<KeptPlace>& kept);
+  bool leads_to_damage(const Log& log, const Segment& segment, const IndexEntry& block, const How& how);
+  // Adds the entries from `place` to the segment's end. An Error if the header of one is destroyed.
+  Result<void, Error> add_to_index(const Log& log, const Segment& segment, Place place, Offset offset,
+                                   Indexer& indexer);
+  // None if it is destroyed.
+  Result<std::optional<SegmentHeader>, Error> read_header(const Log& log, const Segment& segment);
+
   Result<std::vector<Index>, Error> list_live(const Log& log);
   Result<std::vector<IndexEntry>, Error> recover_sealed(const Log& log, Segment& segment, Index last);
   Result<std::vector<IndexEntry>, Error> recover_active(const Log& log, Segment& segment);
@@ -174,6 +225,7 @@ class Segments {
   Discarded& discarded_;
   const std::string dir_;
   const Options& options_;
+  std::function<void(Suspicion)> suspect_ = [](const Suspicion&) {};
   Loaded loaded_;
   ReadCache read_cache_{options_};
 };

@@ -109,6 +109,9 @@ void Snapshots::written(LogId log_id, std::uint64_t number, bool new_folder) {
   require(disk_.rename(path + ".tmp", path), "rename", path + ".tmp");
   if (new_folder) require(disk_.sync_dir(dir_), "sync the folder", dir_);
   require(disk_.sync_dir(folder), "sync the folder", folder);
+  Log& owner = *logs_.at(log_id);
+  ++owner.snapshots_saved;
+  owner.snapshot_bytes = kSnapshotHeaderBytes + requests.front().state.size();
   auto done = std::move(requests.front().done);
   requests.erase(requests.begin());
   if (requests.empty()) {
@@ -121,7 +124,11 @@ void Snapshots::written(LogId log_id, std::uint64_t number, bool new_folder) {
 
 Result<std::optional<Store::Snapshot>, Error> Snapshots::load(LogId log_id) {
   if (!logs_.at(log_id)->folder) return std::nullopt;
-  return read_snapshot_file(disk_, folder_of(log_id) + "/snapshot", log_id);
+  auto read = read_snapshot_file(disk_, folder_of(log_id) + "/snapshot", log_id);
+  // The scrub has a damaged one written anew.
+  if (read ? read->has_value() : read.error().is_damage())
+    logs_.at(log_id)->snapshot_bytes = kSnapshotHeaderBytes + (read ? (*read)->state.size() : 0);
+  return read;
 }
 
 Result<std::optional<Store::Snapshot>, Error> read_snapshot_file(env::Disk& disk, const std::string& path,

@@ -2,6 +2,8 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
+#include "storage/mender.h"
+#include "storage/scrubber.h"
 #include "storage/store_parts.h"
 
 #include <algorithm>
@@ -254,6 +256,8 @@ void Store::upkeep() {
   parts_->segments.read_cache().drop_old();
   parts_->mover.go_on_idle(parts_->holds_too_much() || parts_->is_emptying_wal());
   parts_->move_if_due();
+  parts_->mender->upkeep();
+  parts_->scrubber->upkeep();
   if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->mover.start_if_due(0, 0);
 }
 
@@ -275,6 +279,8 @@ void Store::close() {
   parts_->closed = true;
   parts_->compactor.stop();
   parts_->cleaner.stop();
+  parts_->scrubber->stop();
+  parts_->mender->stop();
   parts_->kept.upkeep(false);
   parts_->executor.cancel(std::exchange(parts_->lengthening, env::TimerId::kNone));
   // What the disk has no room for was not acknowledged.
@@ -305,6 +311,14 @@ Stats Store::stats() const {
           .tail_bytes = parts_->tail_bytes(),
           .tail_memory_bytes = memory,
           .read_cache_bytes = parts_->segments.read_cache().bytes()};
+}
+
+Mender& Store::mender() {
+  return *parts_->mender;
+}
+
+Scrubber& Store::scrubber() {
+  return *parts_->scrubber;
 }
 
 const Uuid& Store::id() const {

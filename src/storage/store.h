@@ -32,6 +32,8 @@
 
 namespace kontiki::storage {
 
+class Mender;
+class Scrubber;
 struct StoreParts;
 
 class Store {
@@ -209,6 +211,10 @@ class Store {
   // the executor does.
   void close();
   Stats stats() const;
+
+  // ---- damage
+  Mender& mender();
+  Scrubber& scrubber();
 
  private:
   explicit Store(std::unique_ptr<StoreParts> parts);

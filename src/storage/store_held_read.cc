@@ -45,7 +45,11 @@ Result<HeldPiece, Error> Store::read_held(LogId log_id, Index first, Index last,
     bytes += kSegmentEntryBytes + payload.size();
     return header.index < piece.reached;
   };
-  const Segments::How how{.chunk_bytes = held_chunk_bytes(bytes_max), .wait = wait, .stops = stops};
+  const auto passes = [&](const LostEntries& lost) {
+    return lost.last < first || lost.first > piece.reached;
+  };
+  const Segments::How how{
+      .chunk_bytes = held_chunk_bytes(bytes_max), .wait = wait, .stops = stops, .passes = passes};
   const std::span<Segment> held = log.held_below_start();
   parts_->note_cold_read(log);
   for (auto segment = std::ranges::lower_bound(held, first, {}, &Segment::last);
@@ -53,7 +57,7 @@ Result<HeldPiece, Error> Store::read_held(LogId log_id, Index first, Index last,
     Segments::Place place;
     const auto scanned = parts_->segments.scan_after(
         log, *segment, [&](const IndexEntry& block) { return block.index <= first; }, how, place, visit);
-    if (!scanned && (scanned.error().code != ErrorCode::kNotCached || piece.entries.empty()))
+    if (!scanned && (!scanned.error().may_end_read() || piece.entries.empty()))
       return unexpected(scanned.error());
     if (scanned && !is_full) continue;
     piece.reached = piece.entries.back().header.index;
@@ -87,7 +91,9 @@ Result<HeldRecords, Error> Store::read_held_records(LogId log_id, Offset from, s
     found.end = std::max(found.end, header.next_offset());
     return true;
   };
-  const Segments::How how{.chunk_bytes = held_chunk_bytes(bytes_max), .wait = wait, .stops = stops};
+  const auto passes = [&](const LostEntries& lost) { return !lost.has_offsets() || lost.to <= from; };
+  const Segments::How how{
+      .chunk_bytes = held_chunk_bytes(bytes_max), .wait = wait, .stops = stops, .passes = passes};
   const std::span<Segment> held = log.held_below_start();
   parts_->note_cold_read(log);
   for (auto segment = std::ranges::upper_bound(held, from, {}, &Segment::next_offset); segment != held.end();
@@ -98,7 +104,7 @@ Result<HeldRecords, Error> Store::read_held_records(LogId log_id, Offset from, s
     const auto scanned = parts_->segments.scan_after(
         log, *segment, [at = found.end](const IndexEntry& block) { return block.offset <= at; }, how, place,
         visit);
-    if (!scanned && (scanned.error().code != ErrorCode::kNotCached || found.end == from))
+    if (!scanned && (!scanned.error().may_end_read() || found.end == from))
       return unexpected(scanned.error());
     if (!scanned || is_full) return found;
   }

@@ -1,6 +1,8 @@
 // Store: opens a folder, recovers its logs, and sets damaged data aside.
 #include "storage/codec.h"
+#include "storage/mender.h"
 #include "storage/salvage.h"
+#include "storage/scrubber.h"
 #include "storage/store_parts.h"
 #include "storage/wal_scan.h"
 
@@ -103,6 +105,8 @@ void Store::drop_set_aside() {
 }
 
 Result<void, Error> StoreParts::recover() {
+  mender = std::make_shared<Mender>(*this);
+  scrubber = std::make_shared<Scrubber>(*this);
   discarded.start();
   Replay replayed;
   std::map<std::uint64_t, WalFile> seen;
@@ -144,6 +148,7 @@ Result<void, Error> StoreParts::recover() {
     if (auto done = recover_log(id, from, has_folder); !done) return done;
   }
   kept.settle();
+  scrubber->start();
   remove_stale_damaged();
   for (const auto& name : folders) {
     const bool number = !name.empty() && name.find_first_not_of("0123456789") == std::string::npos;
@@ -246,6 +251,7 @@ void Store::discard(LogId log_id, const HardState& state) {
       move_aside(parts_->disk, folder, aside);
     }
     to.folder = false;
+    to.snapshot_bytes = 0;
   }
   if (is_fullest) keep_tail(*parts_, to, state);
   to.hard = state;

@@ -44,7 +44,7 @@ struct StoreParts {
     std::size_t bytes = 0;
     bool is_full(const EntryHeader& header, std::size_t payload_bytes) const;  // for this entry
     bool add(Entry entry);                                                     // false if it is
-    // Only the device has the next entry, and the read has others to return.
+    // The next entry is damaged or only on the device, and the read has others to return.
     bool ends_before(const Result<void, Error>& read) const;
   };
   Log& find(LogId log_id) const;
@@ -137,6 +137,9 @@ struct StoreParts {
   Mover mover{executor, logs, wal, segments, kept, options, mover_hooks()};
   Compactor compactor{disk, executor, clock, options, logs, segments, compactor_hooks()};
   HeldCleaner cleaner{disk, executor, clock, logs, segments, cleaner_hooks()};
+  // Both work on all other parts. recover() makes them.
+  std::shared_ptr<Mender> mender{};
+  std::shared_ptr<Scrubber> scrubber{};
   std::vector<RecoveredLog> recovered{};
   std::optional<std::string> set_aside_reason{};
   std::vector<LogId> notes_due{};  // until the next flush or seal

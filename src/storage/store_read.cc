@@ -56,7 +56,10 @@ StoreParts::Span span_of(Offset from, Index last, const SearchProgress* progress
 }
 
 Segments::How searching(const StoreParts::Span& span) {
-  return {.chunk_bytes = kSearchChunkBytes, .wait = span.wait, .reads_on = false};
+  const auto passes = [span](const LostEntries& lost) {
+    return !lost.has_offsets() || lost.to <= span.from || lost.first > span.last;
+  };
+  return {.chunk_bytes = kSearchChunkBytes, .wait = span.wait, .reads_on = false, .passes = passes};
 }
 
 }  // namespace
@@ -73,7 +76,7 @@ bool StoreParts::Collect::add(Entry entry) {
 }
 
 bool StoreParts::Collect::ends_before(const Result<void, Error>& read) const {
-  return !read && read.error().code == ErrorCode::kNotCached && !entries.empty();
+  return !read && read.error().may_end_read() && !entries.empty();
 }
 
 void StoreParts::note_cold_read(Log& log) {
@@ -99,7 +102,12 @@ Result<bool, Error> StoreParts::read_segments(Log& log, Index first, Collect& ou
     const auto stops = [&](const EntryHeader& header, std::size_t payload_bytes) {
       return full = header.index >= first && out.is_full(header, payload_bytes);
     };
-    const Segments::How how{.chunk_bytes = chunk_for(out.bytes_max), .wait = out.wait, .stops = stops};
+    const auto passes = [&](const LostEntries& lost) {
+      if (lost.last < first) next_offset = lost.to;
+      return lost.last < first;
+    };
+    const Segments::How how{
+        .chunk_bytes = chunk_for(out.bytes_max), .wait = out.wait, .stops = stops, .passes = passes};
     Segments::Place end{hint.next, hint.position};
     const auto read = hinted
                           ? segments.scan(log, *segment, how, end, visit)
@@ -182,7 +190,14 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
         return full = header.index > out.last || (wanted(header) && out.is_full(header, payload_bytes)) ||
                       passes_too_much(header, payload_bytes);
       };
-      const Segments::How how{.chunk_bytes = chunk_for(bytes_max), .wait = wait, .stops = stops};
+      // The hint must not lead a later read past lost offsets.
+      const auto passes = [&](const LostEntries& lost) {
+        if (lost.has_offsets() && lost.to > from) return false;
+        next_offset = lost.to;
+        return true;
+      };
+      const Segments::How how{
+          .chunk_bytes = chunk_for(bytes_max), .wait = wait, .stops = stops, .passes = passes};
       Segments::Place place{hint.next, hint.position};
       const auto read =
           hinted ? parts_->segments.scan(log, *segment, how, place, visit)

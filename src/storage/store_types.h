@@ -65,6 +65,8 @@ struct Error {
 
   // To who starts, and has tried twice: what is there is of no use, and the other replicas have it.
   bool is_damage() const { return code == ErrorCode::kDamaged || code == ErrorCode::kUnreadable; }
+  // A read that has entries returns these, and the next read gets the error.
+  bool may_end_read() const { return code == ErrorCode::kNotCached || is_damage(); }
 };
 enum class Wait : bool { kNo, kForDevice };
 

@@ -304,6 +304,7 @@ void Wal::flush(env::Task done) {
   CHECK(!busy_, "one flush at a time");
   CHECK(has_staged(), "nothing to flush");
   busy_ = true;
+  before_flush_ = {.file = file_number_, .bytes = file_end_};
   write_and_sync(std::move(done));
 }
 
@@ -354,6 +355,11 @@ bool Wal::flush_now() {
   ++syncs_;
   synced(sequence_);
   return true;
+}
+
+std::uint64_t Wal::written_bytes_of(std::uint64_t number) const {
+  if (busy_ && number >= before_flush_.file) return number == before_flush_.file ? before_flush_.bytes : 0;
+  return files_.at(number).bytes;
 }
 
 void Wal::synced(std::uint64_t sequence) {

@@ -114,6 +114,8 @@ class Wal {
   void roll();
 
   const std::map<std::uint64_t, WalFile>& files() const { return files_; }
+  // The length of a file without the flush that is under way. 0 if another File may see none of it yet.
+  std::uint64_t written_bytes_of(std::uint64_t number) const;
   std::uint64_t bytes() const { return bytes_ + staged_bytes_; }
   // The bytes, and the memory that the entries take beside them. At least what the tails take in memory.
   std::uint64_t backlog() const { return bytes() + entries_ * entry_memory_bytes_; }
@@ -194,7 +196,8 @@ class Wal {
   std::uint32_t previous_crc_ = 0;
   bool sealed_ = true;
   bool busy_ = false;
-  int syncs_left_ = 0;  // of the flush under way
+  WalPosition before_flush_;  // its file and its bytes, while busy_
+  int syncs_left_ = 0;        // of the flush under way
   env::Task flush_done_;
   std::uint64_t syncs_ = 0;
   std::uint64_t synced_bytes_ = 0;

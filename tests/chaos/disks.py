@@ -40,11 +40,13 @@ class Disks(ChaosTest):
         # A clean stop moves to segments what is worth it.
         wait_until("there are enough messages", lambda: min(self.ends(self.brokers, "t")) > 600, REPAIR_SECONDS_MAX)
         victim = self.leader()
+        victim.options += ["--scrub-every", "5s"]
         with self.flipped(victim, ".seg", cleanly=True):
             self.assertTrue(self.files(victim, ".seg"))
             self.wait_progress("without it")
         self.repaired(victim)
-        self.assertIn("is set aside", victim.log_text())
+        wait_until("the segment is written anew", lambda: self.gauges(victim).get("kontiki_repairs_total", "0") != "0", REPAIR_SECONDS_MAX)
+        self.assertNotIn("is set aside", victim.log_text())
         self.check_all()
 
 

@@ -52,6 +52,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kReplicaSizes = 33,
   kProbe = 45,
   kLinks = 46,
+  kEntryCopies = 40,
   kClock = 48,
   kTellStall = 34,
   kHealth = 53,

@@ -113,6 +113,13 @@ void PartitionHost::finish(Commanded command, kafka::ErrorCode error) {
   command.done(error);
 }
 
+// While a transaction is open, the lost batch may be its end. The producer's next commit would then make aborted records
+// visible.
+std::optional<Slice> PartitionHost::stand_in(const EntryHeader& lost) const {
+  if (partition_.transactions().first_undecided()) return std::nullopt;
+  return empty_batch(lost.base_offset, lost.offset_count, static_cast<std::int32_t>(lost.term.value));
+}
+
 std::optional<multiraft::CompactionRule> PartitionHost::compaction_rule() const {
   if (!compacted_) return std::nullopt;
   multiraft::CompactionRule rule = compacted_->rule;

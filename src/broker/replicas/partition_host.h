@@ -148,6 +148,7 @@ class PartitionHost final : public ReplicaHost {
   std::optional<multiraft::CompactionRule> compaction_rule() const override;
   std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms) override;
   void log_compacted(Offset below) override { partition_.log_compacted(below); }
+  std::optional<Slice> stand_in(const EntryHeader& lost) const override;
   bool holds_messages() const override { return true; }
   void log_start_moved(const LogStart& start) override;
 

@@ -113,6 +113,13 @@ std::vector<LiveSetting> healing_settings() {
         0,
         {"auto", "false", "true"}},
        KONTIKI_FIELD(balance)},
+      {ranged(
+           "scrub.every.ms", 0, kYearMs,
+           "Reads and verifies all stored data once in this time, and repairs what is damaged. 0 turns that off."),
+       KONTIKI_FIELD(scrub_every_ms)},
+      {ranged("scrub.bytes.per.second", 1 << 20, kLearnerRateMax,
+              "The fastest that a scrub reads on one broker."),
+       KONTIKI_FIELD(scrub_bytes_per_second)},
   };
 }
 

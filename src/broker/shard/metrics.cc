@@ -81,8 +81,14 @@ void Metrics::add(const Metrics& other) {
                                 &Metrics::wal_flushed_bytes,
                                 &Metrics::open_files,
                                 &Metrics::tail_bytes,
+                                &Metrics::repairs_pending,
+                                &Metrics::repairs,
+                                &Metrics::repair_fetched_bytes,
+                                &Metrics::scrubbed_bytes,
                                 &Metrics::read_cache_bytes})
     this->*counter += other.*counter;
+  if (other.scrub_completed_ms && (!scrub_completed_ms || other.scrub_completed_ms < scrub_completed_ms))
+    scrub_completed_ms = other.scrub_completed_ms;
   share.add(other.share);
   flush_times.add(other.flush_times);
   commit_times.add(other.commit_times);

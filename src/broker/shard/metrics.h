@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -162,6 +163,11 @@ struct Metrics {
   std::uint64_t open_files = 0;
   std::uint64_t tail_bytes = 0;  // of entries held in memory
   std::uint64_t read_cache_bytes = 0;
+  std::uint64_t repairs_pending = 0;
+  std::uint64_t repairs = 0;
+  std::uint64_t repair_fetched_bytes = 0;
+  std::uint64_t scrubbed_bytes = 0;
+  std::optional<std::int64_t> scrub_completed_ms;  // the earliest of all shards, by the wall clock; 0: never
   Histogram flush_times;
   Histogram commit_times;
 

@@ -112,6 +112,9 @@ struct BrokerOptions {
   std::int64_t heal_after_ms = 900'000;  // 0: it moves nothing
   Balance balance = Balance::kAuto;
 
+  std::int64_t scrub_every_ms = 7 * 86'400'000LL;  // 0: never
+  std::int64_t scrub_bytes_per_second = 64 << 20;  // at most, all shards together
+
   std::size_t metrics_topics_max = 500;
   std::size_t metrics_groups_max = 1000;
   LogLevel log_level = LogLevel::kInfo;

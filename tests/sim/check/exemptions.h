@@ -12,8 +12,7 @@ namespace kontiki::sim {
 enum class Exemption : std::uint8_t {
   kSampleOfDamagedLog,  // log agreement: a log cannot be read in a run with damage. The audit reads it again.
   kReplayOfDamagedWal,  // replay: a spare file of the WAL has lost a sector, so a start would set the shard aside
-  kReplayOfDamagedLog,  // replay: the metadata's log or a coordinator's has damage that no peer has asked for
-  kStartWithDamage,     // start: a broker refuses its damaged data, and gets an empty disk
+  kStartWithDamage,      // start: a broker refuses its damaged data, and gets an empty disk
   kDelayWithWrongClock,  // delays: "not early" is not judged while clocks jump or drift
   kPowerLossOnFullDisk,  // full disks: they lose their fixed size before the last loss of power
   kIdWithWrongClock,     // uniqueness: an id may end early while clocks jump, drift or begin ahead
@@ -30,9 +29,9 @@ class Exemptions {
 
   // " name=count" for each exemption that was used.
   std::string text() const {
-    static constexpr auto kNames = std::to_array(
-        {"sample_of_damaged_log", "replay_of_damaged_wal", "replay_of_damaged_log", "start_with_damage",
-         "delay_with_wrong_clock", "power_loss_on_full_disk", "id_with_wrong_clock"});
+    static constexpr auto kNames =
+        std::to_array({"sample_of_damaged_log", "replay_of_damaged_wal", "start_with_damage",
+                       "delay_with_wrong_clock", "power_loss_on_full_disk", "id_with_wrong_clock"});
     static_assert(kNames.size() == kKinds);
     std::string out;
     for (std::size_t i = 0; i < kKinds; ++i)

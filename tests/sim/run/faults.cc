@@ -1,7 +1,6 @@
 #include "sim/run/faults.h"
 
 #include "multiraft/replica.h"
-#include "storage/wal_scan.h"
 
 #include <fmt/format.h>
 
@@ -120,6 +119,8 @@ bool Faults::strike(FaultKind kind) {
       return strike_data(kind);
     case FaultKind::kDeath:
       return strike_death();
+    case FaultKind::kRot:
+      return strike_rot();
     case FaultKind::kClockAtStart:
       return strike_start();
     case FaultKind::kOtherFlags:
@@ -333,30 +334,6 @@ bool Faults::strike_data(FaultKind kind) {
   }
   after(span_us(5 * kSecond), [this] { restart(victim_); });
   return true;
-}
-
-// Where damage can be told from a write that was never finished: in the newest file of a WAL up to the last
-// batch that is known to have been synced (docs/format/wal.md, "The ambiguous case"), elsewhere anywhere.
-std::uint64_t Faults::detectable(SimDisk& disk, const std::vector<std::string>& files,
-                                 const std::string& path) {
-  const Slice bytes = *disk.contents(path);
-  const auto slash = path.rfind('/');
-  const bool newer = std::any_of(files.begin(), files.end(), [&](const std::string& other) {
-    return other > path && other.ends_with(".wal") && other.compare(0, slash, path, 0, slash) == 0;
-  });
-  if (!path.ends_with(".wal") || newer) return bytes.size();
-  const auto header = storage::decode_file_header(bytes.bytes());
-  if (!header) return 0;
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> batches;  // sequence, place
-  std::uint64_t synced_below = header->first_sequence;
-  storage::follow_chain(bytes, *header,
-                        [&](const storage::WalBatchHeader& batch, const Slice&, std::uint64_t at) {
-                          batches.emplace_back(batch.sequence, at);
-                          synced_below = std::max(synced_below, batch.synced_below);
-                        });
-  for (const auto& [sequence, at] : batches)
-    if (sequence >= synced_below) return at;
-  return 0;
 }
 
 void Faults::damage_file(SimDisk& disk) {

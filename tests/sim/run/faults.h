@@ -12,7 +12,9 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +39,8 @@ class Faults {
   bool refused_copy() const { return !nodes_[victim_].has_old_copy && all_running(); }
   // Starts a broker that is down, now or whenever that works.
   void restart(std::size_t node);
+
+  std::uint64_t pending_repairs(std::size_t node);  // of a broker that runs
 
   void count(FaultKind kind) {
     ++counts_[static_cast<std::size_t>(kind)];
@@ -78,6 +82,12 @@ class Faults {
   static std::uint64_t detectable(SimDisk& disk, const std::vector<std::string>& files,
                                   const std::string& path);
   void damage_file(SimDisk& disk);
+  // faults_rot.cc
+  bool strike_rot();
+  std::vector<std::size_t> sound_replicas(LogId id, Index& safe);
+  bool rot(std::size_t node, LogId id, Index safe, Index& near);
+  void stalk_repair(std::size_t node, std::int64_t until_us);
+
   const metadata::Topic* any_topic();
   bool transfer();
   bool reassign();
@@ -112,6 +122,8 @@ class Faults {
   const std::size_t victim_;
   DiskCopy copy_;  // of the victim's disk
   std::uint64_t twins_ = 0;
+  std::set<std::pair<LogId, Index>> rotten_;  // entries with a flipped bit, on any node
+  std::map<LogId, std::size_t> rotting_;      // of a compacted log, the one node whose bits flip
   bool healed_ = false;
 };
 

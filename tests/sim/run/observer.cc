@@ -230,23 +230,6 @@ std::string Observer::read_log(std::size_t i, const Partition& group, Log& log) 
   return read(i, group, from, log.end, &log);
 }
 
-bool Observer::can_read_all(std::size_t i, const Partition& group) {
-  broker::PartitionHost* host = cluster_.host(i, group.id);
-  if (host == nullptr || host->replica() == nullptr) return false;
-  for (Index after; after < host->replica()->log_start().index;) {
-    const auto piece =
-        host->replica()->read_held(after + 1, host->replica()->log_start().index, kObservedBytes);
-    if (!piece) return false;
-    after = piece->reached;
-  }
-  for (Offset from = host->replica()->log_start().next_offset; from < host->partition().high_watermark();) {
-    const auto entries = host->replica()->read_from_offset(from, kObservedBytes);
-    if (!entries || entries->empty()) return false;
-    from = entries->back().header.next_offset();
-  }
-  return true;
-}
-
 std::string Observer::replay(std::size_t i) {
   const auto disk = cluster_.node(i).disk().clone(sim_.prng().next());
   disk->power_loss();
@@ -277,9 +260,6 @@ std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& s
     std::string what;
     const auto log = found_log(store, group.id, what);
     const auto* coordinator = cluster_.coordinator(i, group.id);
-    // A broker finds damage below its snapshot only when a peer needs those entries.
-    const bool is_damaged = !log && damage_expected_ && (group.id == kMetadataLog || coordinator != nullptr);
-    if (watch_.exemptions.grant(Exemption::kReplayOfDamagedLog, is_damaged)) continue;
     if (log && group.id == kMetadataLog) {
       what = replay_metadata(*log, broker.shard(0).cluster());
     } else if (log && coordinator != nullptr) {

@@ -210,6 +210,15 @@ void draw_healing(Plan& plan) {
         one_of<std::int64_t>(prng, {4'000'000, 10'000'000});
 }
 
+// The scrub has dice of its own.
+void draw_scrub(Plan& plan) {
+  Prng prng(plan.seed ^ 0x7363727562ULL);
+  plan.scrub_every_ms = one_of<std::int64_t>(prng, {3'000, 10'000, 30'000, 600'000});
+  if (plan.nodes >= 3 && prng.chance(1, 3))
+    plan.every_us[static_cast<std::size_t>(FaultKind::kRot)] =
+        one_of<std::int64_t>(prng, {1'000'000, 4'000'000});
+}
+
 }  // namespace
 
 const char* name_of(FaultKind kind) {
@@ -247,6 +256,7 @@ Plan draw_plan(std::uint64_t seed) {
   draw_read_cache(plan);
   draw_half_alive(plan);
   draw_healing(plan);
+  draw_scrub(plan);
   plan.settle();
   return plan;
 }
@@ -261,6 +271,8 @@ bool Plan::set_fault(std::string_view name, std::int64_t every_s) {
 }
 
 void Plan::settle() {
+  if (has_damage())
+    scrub_every_ms = std::min<std::int64_t>(scrub_every_ms, 6'000);  // the audit waits for two rounds
   // A twin takes the data of a node, as a replaced disk does.
   if (has(FaultKind::kTwin) && !has(FaultKind::kReplaceDisk))
     every_us[static_cast<std::size_t>(FaultKind::kReplaceDisk)] = safety_us;

@@ -42,6 +42,7 @@ namespace kontiki::sim {
   F(kReassign, "reassign", true)           \
   F(kDamage, "damage", true)               \
   F(kReplaceDisk, "replace-disk", true)    \
+  F(kRot, "rot", true)                     \
   F(kLostName, "lost-name", true)          \
   F(kClockAtStart, "clock-at-start", true) \
   F(kOtherFlags, "other-flags", true)      \
@@ -117,6 +118,7 @@ struct Plan {
   std::int64_t heal_after_ms = 0;  // while the faults strike; 0: the default, which no run reaches
   // Mean time between two faults of a kind; 0: the kind is off.
   std::array<std::int64_t, kFaultKinds> every_us{};
+  std::int64_t scrub_every_ms = 0;
   std::size_t replication_min = 1;  // also of topics that admins create
   // As many nodes as this may be down, paused or cut off at once by faults of one node. Never more than all.
   std::size_t ill_max = 1;
@@ -126,6 +128,7 @@ struct Plan {
   // False if there is no such kind.
   bool set_fault(std::string_view name, std::int64_t every_s);
   bool has(FaultKind kind) const { return every_us[static_cast<std::size_t>(kind)] > 0; }
+  bool has_damage() const { return has(FaultKind::kDamage) || has(FaultKind::kRot); }
   // After the last change of the faults: what data damage takes away must stand on two other nodes.
   void settle();
   // Brokers that vote on the metadata, once the cluster stands.

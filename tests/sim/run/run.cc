@@ -24,7 +24,9 @@ void to_log(LogLevel level, std::string_view line) {
   g_trace->note("  log: " + std::string(line));
   const bool damage =
       line.find("damaged") != std::string_view::npos || line.find("aside") != std::string_view::npos;
-  if (level == LogLevel::kError && damage && !g_damage_expected)
+  // A loss of power may tear an index.
+  const bool is_alarm = line.contains("damaged at byte") && !line.contains("idx") && !line.contains(".list");
+  if (((level == LogLevel::kError && damage) || is_alarm) && !g_damage_expected)
     g_verdicts->unsafe("own damage",
                        "a broker finds damage, though nothing was done to its data: " + std::string(line));
 }
@@ -65,6 +67,7 @@ Run::Run(Plan plan, bool print_trace)
                       .racks = plan_.racks,
                       .seed = plan_.seed,
                       .limits = limits_of(plan_),
+                      .scrub_every_ms = plan_.scrub_every_ms,
                       .old_brokers = plan_.old_brokers,
                       .node = plan_.node,
                       .replication = plan_.has(FaultKind::kDeath) ? 3 : 0}),
@@ -73,7 +76,7 @@ Run::Run(Plan plan, bool print_trace)
   for (const std::string& host : client_hosts(plan_)) client_nodes_.push_back(&sim_.add_node(host));
   g_trace = &trace_;
   g_verdicts = &watch_.verdicts;
-  g_damage_expected = plan_.has(FaultKind::kDamage);
+  g_damage_expected = plan_.has_damage();
   if (g_damage_expected) observer_.expect_damage();
   set_log_sink(&to_log, LogLevel::kInfo);
 }
@@ -369,6 +372,8 @@ std::string Run::what_is_missing() {
   if (auto what = what_is_missing_in_metadata(); !what.empty()) return what;
   for (const Observer::Partition& group : observer_.groups())
     if (auto what = what_is_missing(group); !what.empty()) return what;
+  for (std::size_t i = 0; i < cluster_.size(); ++i)
+    if (faults_.pending_repairs(i) > 0) return fmt::format("n{} has damage that is not repaired", i);
   if (full_disks() > 0) return fmt::format("{} disks are still nearly full", full_disks());
   for (const auto& producer : producers_)
     if (!producer->finished()) return producer->state() + " has not finished";

@@ -132,7 +132,7 @@ class Run {
   bool put_old_copy_back();
   void begin_share_members(Prng& prng, std::vector<SimNode*>::iterator host);
   bool settle();
-  bool bring_damage_to_light();
+  bool await_scrubs();  // run_scrub.cc
   bool audit();
   bool audit(const Observer::Partition& group);
   bool audit_metadata();

@@ -45,30 +45,9 @@ bool Run::audit_metadata() {
   return watch_.verdicts.clean();
 }
 
-// Damage in a file that nobody has read since shows when it is read, and is repaired then. That includes
-// records that were deleted and still stand in their segments: replay() reads those, too.
-bool Run::bring_damage_to_light() {
-  for (const Observer::Partition& group : observer_.groups())
-    for (const std::size_t i : group.replicas) {
-      if (cluster_.host(i, group.id) == nullptr) continue;  // holds no messages
-      if (observer_.can_read_all(i, group)) continue;
-      // What the device refuses counts as damaged if it is refused again ten seconds later.
-      if (!run_for(11 * kSecond)) return false;
-      if (!observer_.can_read_all(i, group) && !run_for(kSecond)) return false;
-      if (!run_until([this] { return what_is_missing().empty(); }, kLivenessUs)) {
-        if (watch_.verdicts.clean())
-          watch_.verdicts.stuck("liveness",
-                                "damage that was found late is not repaired: " + what_is_missing());
-        return false;
-      }
-    }
-  return true;
-}
-
 bool Run::audit() {
   observer_.sample_cores();
-  ++audits_;
-  if (plan_.has(FaultKind::kDamage) && !bring_damage_to_light()) return false;
+  if (++audits_ == 1 && plan_.has_damage() && !await_scrubs()) return false;
   watch_.transactions.forget_logs();
   for (const Observer::Partition& group : observer_.groups())
     if (!audit(group)) return false;

@@ -51,6 +51,8 @@ class MetadataDamage : public testing::TestWithParam<std::string> {
     // No batch lists the logs of a whole file, so the metadata may be among them.
     if (is_log())
       ASSERT_TRUE(disk.remove(damaged));
+    else if (GetParam() == ".seg")  // one flipped bit would cost one entry at most
+      ASSERT_TRUE(disk.truncate_file(damaged, disk.contents(damaged)->size() / 2));
     else
       ASSERT_TRUE(disk.flip_bit(damaged, disk.contents(damaged)->size() / 2, 3));
   }

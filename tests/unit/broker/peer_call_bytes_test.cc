@@ -5,6 +5,7 @@
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
+#include "broker/cluster/entry_copies_call.h"
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/follower_calls.h"
 #include "broker/cluster/hand_over_call.h"
@@ -165,6 +166,19 @@ TEST(PeerCallBytes, OfChangesToTheMetadata) {
 
 TEST(PeerCallBytes, OfTheQuestionForTheTime) {
   expect_peer_bytes(ClockCall{}, "0130", {1, 2, 3}, "0100010000000000000002000000000000000300000000000000");
+}
+
+TEST(PeerCallBytes, OfCopiesOfEntries) {
+  const Entry entry{{Index(2), Term(3), Offset(4), 5, 6, EntryKind::kData}, Slice::copy_of("a")};
+  const std::string of_entry =
+      "0200000000000000030000000000000004000000000000000500000006000000000000000101000000"
+      "61";
+  expect_peer_bytes(EntryCopiesCall{LogId(7), Index(1), Index(2), true},
+                    "012807000000000000000100000000000000020000000000000001",
+                    {{multiraft::CopyState::kSound, true, false, true, Index(2), {entry}}},
+                    "010000010001020000000000000001000000" + of_entry);
+  EXPECT_FALSE(decode_answer<EntryCopiesCall>(peer_bytes("010000010001010000000000000001000000" + of_entry)))
+      << "an entry beyond the end of the piece";
 }
 
 TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {

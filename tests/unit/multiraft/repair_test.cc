@@ -101,8 +101,8 @@ TEST_F(Repair, WhatTheDeviceOfAFollowerDoesNotGiveAnyMoreIsRepairedByThePeers) {
     world.crash(victim);
     ASSERT_TRUE(world.machine_of(victim).disk().make_unreadable(file(victim, part), 20, 1));
     world.restart(victim);
-    // The headers of the write-ahead log name the store, too.
-    EXPECT_EQ(world.host(victim).replicas.at(kLog)->core().in_doubt(), part != std::string("/store"));
+    // The headers of the write-ahead log name the store, too. A segment can do without its header.
+    EXPECT_EQ(world.host(victim).replicas.at(kLog)->core().in_doubt(), part == std::string(".wal"));
     expect_whole();
     // A store that replaced another is not given up for this.
     world.host(victim).node->shard(kLog.value % 2).replicas_complete();

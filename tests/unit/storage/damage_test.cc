@@ -5,6 +5,7 @@
 #include "base/bytes_io.h"
 #include "base/crc32c.h"
 #include "storage/dump.h"
+#include "storage/mender.h"
 #include "storage/snapshots.h"
 #include "storage/wal_format.h"
 #include "storage/wal_scan.h"
@@ -55,7 +56,9 @@ class DamageFound : public DamageTest {
       EXPECT_EQ(recovered[0].last, Index(entries.size())) << "acknowledged entries are gone";
       EXPECT_EQ(recovered[0].hard_state, hard);
     }
-    bool found = marked;
+    // A header with one flipped bit is corrected, and its segment waits for a copy.
+    store.mender().survey_now(kLog);
+    bool found = marked || store.mender().damage_of(kLog);
     for (Index next(1); next <= Index(entries.size());) {
       const auto got = store.read(kLog, next, Index(entries.size()), 1000);
       if (!got) {
@@ -157,7 +160,8 @@ TEST_F(DamageFound, WhatTheDeviceDoesNotGiveIsDamageIfItIsRefusedTwice) {
   for (const auto& path : world.disk().files()) {
     const auto disk = world.disk().clone(1);
     ASSERT_TRUE(disk->make_unreadable(path, 10, 1));
-    EXPECT_EQ(is_whole(*disk), path.ends_with(".idx") || path.ends_with("/spare")) << path;
+    // The header of a segment says nothing that is not known without it.
+    EXPECT_EQ(is_whole(*disk), !path.ends_with(".wal") && !path.ends_with("/store")) << path;
   }
   std::uint64_t reads = 1;
   for (std::uint64_t nth = 1; nth <= reads; ++nth) {

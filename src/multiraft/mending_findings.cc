@@ -1,0 +1,135 @@
+// Mending: the findings and log lines about damage.
+#include "base/check.h"
+#include "base/log.h"
+#include "multiraft/mending.h"
+#include "multiraft/shard_parts.h"
+#include "storage/mender.h"
+#include "storage/recover_advice.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+
+namespace kontiki::multiraft {
+namespace {
+
+constexpr std::size_t kRangesOfFinding = 8;
+constexpr std::size_t kRangesOfLogLine = 50;
+
+// Such as "offsets 17 to 19, offset 40 and 3 more places".
+std::string name_lost(const std::vector<storage::LostEntries>& all, std::size_t ranges_max) {
+  std::vector<storage::LostEntries> joined;
+  for (const storage::LostEntries& lost : all) {
+    if (joined.empty() || joined.back().last + 1 != lost.first) joined.push_back(lost);
+    joined.back().last = lost.last;
+    joined.back().to = lost.to;
+  }
+  std::string text;
+  for (std::size_t i = 0; i < std::min(joined.size(), ranges_max); ++i) {
+    const storage::LostEntries& lost = joined[i];
+    if (i != 0) text += ", ";
+    if (!lost.has_offsets()) {
+      text += fmt::format("entry {} (no message) before offset {}", lost.first.value, lost.from.value);
+    } else if (lost.from.value + 1 == lost.to.value) {
+      text += fmt::format("offset {}", lost.from.value);
+    } else {
+      text += fmt::format("offsets {} to {}", lost.from.value, lost.to.value - 1);
+    }
+  }
+  if (joined.size() > ranges_max) text += fmt::format(" and {} more places", joined.size() - ranges_max);
+  return text;
+}
+
+}  // namespace
+
+void Mending::report(LogId id) {
+  const NodeId self = shard_.options.self;
+  const Replica* replica = shard_.find(id);
+  const auto repair = repairs_.find(id);
+  const bool is_lost = replica != nullptr && repair != repairs_.end() && repair->second.is_lost_for_sure;
+  if (is_lost) {
+    const auto& lost = repair->second.lost;
+    shard_.findings.raise(
+        {.kind = FindingKind::kLostOffsets,
+         .broker = self,
+         .log = id,
+         .text = fmt::format("no broker has a sound copy of {}", name_lost(lost, kRangesOfFinding)),
+         .advice = advice_for_lost(*replica, lost)});
+    named_lost_.insert(id);
+  } else if (named_lost_.erase(id) != 0) {
+    shard_.findings.clear(FindingKind::kLostOffsets, self, id);
+  }
+
+  Finding finding{.kind = FindingKind::kDamagedCopy,
+                  .broker = self,
+                  .log = id,
+                  .text = fmt::format("the copy on broker {} is damaged", self.value)};
+  if (const auto damage = shard_.store->mender().damage_of(id)) {
+    if (!damage->missing.empty()) finding.text += " at " + name_lost(damage->missing, kRangesOfFinding);
+    finding.advice =
+        is_lost                    ? "No other broker can repair it. Check this broker's disk."
+        : !damage->missing.empty() ? "Kontiki fetches the damaged entries from the other replicas. Start "
+                                     "those that are down, and check this broker's disk."
+        : damage->lacks_room
+            ? "The repair needs free space for twice the segment. Free some on this broker's disk."
+            : "Kontiki writes the segment anew. Check this broker's disk.";
+  } else if (set_aside_.contains(id)) {
+    finding.advice =
+        "Kontiki refills it from the other replicas, which need a majority. Check this broker's disk.";
+  } else if (snapshots_.contains(id)) {
+    finding.advice = "Kontiki writes its snapshot anew. Check this broker's disk.";
+  } else {
+    return shard_.findings.clear(FindingKind::kDamagedCopy, self, id);
+  }
+  shard_.findings.raise(std::move(finding));
+}
+
+std::string Mending::advice_for_lost(const Replica& replica,
+                                     const std::vector<storage::LostEntries>& lost) const {
+  const auto next = std::ranges::find(lost, replica.applied() + 1, &storage::LostEntries::first);
+  const bool is_stopped = next != lost.end() && !stand_in(replica, next->first);
+  return fmt::format("{} {}",
+                     is_stopped ? "The partition stops there, because its state depends on the lost data."
+                                : "Readers get an error there. The other messages are served.",
+                     storage::recover_advice(shard_.options.dir));
+}
+
+void Mending::log_lost(const Replica& replica, const Repair& repair) const {
+  // Such a broker can serve nothing, and no other one will come.
+  if (replica.id() == kMetadataLog && !shard_.options.listen && replica.applied() < repair.lost.back().last)
+    fatal(
+        Reason::kDataDamaged,
+        fmt::format(
+            "The cluster's metadata in {}/shard-0/groups/0 is damaged, and no other broker has it. Nothing was "
+            "deleted. {}",
+            shard_.options.dir, storage::recover_advice(shard_.options.dir)));
+  log(LogLevel::kError, "{}: no broker has a sound copy of {}. {}", replica.state.machine.log_name(),
+      name_lost(repair.lost, kRangesOfLogLine), advice_for_lost(replica, repair.lost));
+}
+
+void Mending::report_scrub() {
+  const NodeId self = shard_.options.self;
+  const storage::ScrubStatus status = shard_.store->scrubber().status();
+  if (status.is_late) {
+    shard_.findings.raise(
+        {.kind = FindingKind::kLateScrub,
+         .broker = self,
+         .text = fmt::format("broker {} has not verified all of its data within scrub-every", self.value),
+         .advice = "The scrub goes on. Raise scrub-bytes-per-second, or lengthen scrub-every."});
+  } else {
+    shard_.findings.clear(FindingKind::kLateScrub, self);
+  }
+  if (status.damaged_wal) {
+    shard_.findings.raise(
+        {.kind = FindingKind::kDamagedCopy,
+         .broker = self,
+         .text = fmt::format("{} on broker {} is damaged", *status.damaged_wal, self.value),
+         .advice = "Kontiki writes its entries anew from memory. Do not stop the broker before that "
+                   "ends, and check its disk."});
+  } else {
+    shard_.findings.clear(FindingKind::kDamagedCopy, self);
+  }
+}
+
+}  // namespace kontiki::multiraft
