@@ -61,7 +61,7 @@ help:
 	@echo 'make beside-kafka        the same requests to Kafka itself and to Kontiki, and Kafka Streams (needs Java)'
 	@echo 'make kafka-support       write docs/kafka-support.md anew'
 	@echo 'make bench               measure the machine and Kontiki on it (ARGS="--scenario latency --seconds 5", ARGS=--list)'
-	@echo 'make demo                show what Kontiki does'
+	@echo 'make demo                show what Kontiki does (ARGS=healing: a cluster outlives all its brokers)'
 	@echo 'make build PRESET=p TARGETS=...   just build (release, debug, tsan, fuzz)'
 	@echo 'make check               formatting, layers and house rules;   make tidy: clang-tidy, flake8, mypy'
 	@echo 'make format FILES=...    reformat;   make clean: remove build/'
@@ -196,7 +196,7 @@ bench: setup-test setup-bench $(PACKED)
 
 demo: setup-build
 	@$(call build,release,kontiki kontiki_demo)
-	@build/release/kontiki_demo build/release/kontiki
+	@build/release/kontiki_demo build/release/kontiki $(ARGS)
 
 format: setup-test
 	@tools/format.sh write $(FILES)

@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <csignal>
+#include <cstddef>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/time.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -20,6 +22,19 @@ namespace {
 // Below those that the system gives to outgoing connections.
 constexpr int kPortMin = 10'000;
 constexpr int kPortMax = 32'000;
+
+// Keeps the port from other demos and from tests, for as long as this process runs (tests/process/_cluster.py).
+bool claim(int port) {
+  const std::string name = fmt::format("kontiki-test-port-{}", port);
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  name.copy(address.sun_path + 1, name.size());
+  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
+  const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd >= 0 && ::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) == 0) return true;
+  if (fd >= 0) ::close(fd);
+  return false;
+}
 
 // Ports that nobody uses now.
 std::vector<std::string> free_addresses(std::size_t count) {
@@ -32,7 +47,7 @@ std::vector<std::string> free_addresses(std::size_t count) {
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     address.sin_port = htons(static_cast<std::uint16_t>(port));
     if (fd < 0) break;
-    if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
+    if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 && claim(port))
       addresses.push_back(fmt::format("127.0.0.1:{}", port));
     ::close(fd);
   }
@@ -54,7 +69,7 @@ int connect_to(const std::string& address) {
 }
 
 // In the child, between fork and exec: only calls that are safe there.
-[[noreturn]] void become_broker(const std::vector<char*>& arguments, const char* log, pid_t parent) {
+[[noreturn]] void become(const std::vector<char*>& arguments, const char* log, pid_t parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
   ::setpgid(0, 0);  // Ctrl-C is the demo's to handle
@@ -67,7 +82,28 @@ int connect_to(const std::string& address) {
   ::_exit(127);
 }
 
+// The id of the new process, or -1.
+pid_t spawn(std::vector<std::string> words, const std::string& log) {
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  const pid_t parent = ::getpid();
+  const pid_t child = ::fork();
+  if (child == 0) become(arguments, log.c_str(), parent);
+  return child;
+}
+
 }  // namespace
+
+int run_quietly(std::vector<std::string> words) {
+  const pid_t child = spawn(std::move(words), "/dev/null");
+  int status = 0;
+  return child > 0 && ::waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+std::string BrokerProcess::data_path() const {
+  return fmt::format("{}/data-{}", plan_.folder, plan_.node_id);
+}
 
 std::string BrokerProcess::log_path() const {
   return fmt::format("{}/broker-{}.log", plan_.folder, plan_.node_id);
@@ -77,18 +113,13 @@ bool BrokerProcess::start() {
   std::vector<std::string> words{plan_.binary,
                                  "server",
                                  fmt::format("--node-id={}", plan_.node_id),
-                                 fmt::format("--data={}/data-{}", plan_.folder, plan_.node_id),
+                                 "--data=" + data_path(),
                                  "--kafka=" + plan_.kafka,
                                  "--peer=" + plan_.peer,
                                  "--http=" + plan_.http,
-                                 "--seeds=" + plan_.seeds};
-  std::vector<char*> arguments;
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  const std::string log = log_path();
-  const pid_t parent = ::getpid();
-  pid_ = ::fork();
-  if (pid_ == 0) become_broker(arguments, log.c_str(), parent);
+                                 (plan_.joins ? "--join=" : "--seeds=") + plan_.seeds};
+  words.insert(words.end(), plan_.flags.begin(), plan_.flags.end());
+  pid_ = spawn(std::move(words), log_path());
   return pid_ > 0;
 }
 

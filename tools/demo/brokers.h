@@ -18,6 +18,8 @@ struct BrokerPlan {
   std::string peer;
   std::string http;
   std::string seeds;
+  bool joins = false;                   // the seeds are given with --join
+  std::vector<std::string> flags = {};  // further ones
 };
 
 class BrokerProcess {
@@ -29,6 +31,7 @@ class BrokerProcess {
 
   const BrokerPlan& plan() const { return plan_; }
   std::string log_path() const;
+  std::string data_path() const;
   bool start();       // false if no process could be made
   bool is_running();  // false also when it has ended by itself
   bool is_ready();    // its health page says that it serves clients
@@ -38,6 +41,9 @@ class BrokerProcess {
   BrokerPlan plan_;
   pid_t pid_ = -1;
 };
+
+// The exit code of a program, whose output is dropped; -1 if it cannot run, or is killed.
+int run_quietly(std::vector<std::string> words);
 
 // Plans for `count` brokers with ids 1, 2, ... on free ports of this machine.
 std::vector<BrokerPlan> plan_brokers(const std::string& binary, const std::string& folder, int count);

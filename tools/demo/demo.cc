@@ -1,12 +1,14 @@
 // The demo: three brokers on this machine take the real text of the Debian package index while one of them is
 // killed, and everything is read back and compared.
 //
-//   kontiki_demo [path of kontiki]      exit code 0 only if nothing was lost, duplicated, reordered or
-//   altered
+//   kontiki_demo [path of kontiki] [healing]
+//
+// The exit code is 0 only if nothing was lost, duplicated, reordered or altered. healing.h describes the other demo.
 #include "brokers.h"
 #include "cli/command.h"
 #include "client/commands/cluster_command.h"
 #include "client/connection/session.h"
+#include "healing.h"
 #include "packages.h"
 #include "receiving.h"
 #include "remote/settings.h"
@@ -176,11 +178,7 @@ class Demo {
     fmt::print("\n");
     fmt::print("messages sent            {:>9}\n", packages.size());
     fmt::print("messages acknowledged    {:>9}\n", sent.delivered);
-    fmt::print("messages received        {:>9}\n", received.received);
-    fmt::print("lost                     {:>9}\n", received.lost);
-    fmt::print("duplicated               {:>9}\n", received.duplicated);
-    fmt::print("out of order             {:>9}\n", received.out_of_order);
-    fmt::print("altered                  {:>9}\n", received.altered);
+    print_counts(received);
     fmt::print(
         "producing stood still    {:>9.0f} ms  (longest pause of one partition: {:.0f} ms; "
         "longest pause before the kill: {:.0f} ms)\n",
@@ -199,14 +197,19 @@ class Demo {
   BrokerProcess* victim_ = nullptr;
 };
 
-int run(const std::string& binary) {
+int run(const std::string& binary, const std::vector<std::string>& words) {
+  const bool heals = words == std::vector<std::string>{"healing"};
+  if (!heals && !words.empty()) {
+    fmt::print(stderr, "demo: ARGS must be empty or `healing`\n");
+    return 2;
+  }
   cli::catch_interrupts();
   if (!std::filesystem::exists(binary)) {
     fmt::print(stderr, "demo: there is no {}; build it with `make build TARGETS=kontiki`\n", binary);
     return 2;
   }
-  const auto packages = read_packages();
-  if (packages.empty()) {
+  const auto packages = heals ? std::vector<Package>() : read_packages();
+  if (!heals && packages.empty()) {
     fmt::print(
         stderr,
         "demo: this machine has no Debian package lists to send; run `apt-get update` as root first\n");
@@ -217,7 +220,7 @@ int run(const std::string& binary) {
     fmt::print(stderr, "demo: cannot make a temporary folder; is there space left?\n");
     return 1;
   }
-  const auto is_perfect = Demo(binary, folder).run(packages);
+  const auto is_perfect = heals ? show_healing(binary, folder.path()) : Demo(binary, folder).run(packages);
   if (is_perfect && *is_perfect) return 0;
   if (cli::interrupted()) {
     fmt::print(stderr, "demo: interrupted\n");
@@ -234,5 +237,5 @@ int run(const std::string& binary) {
 
 int main(int argc, char** argv) {
   const auto beside = std::filesystem::path(argv[0]).parent_path() / "kontiki";
-  return kontiki::demo::run(argc > 1 ? argv[1] : beside.string());
+  return kontiki::demo::run(argc > 1 ? argv[1] : beside.string(), {argv + std::min(argc, 2), argv + argc});
 }

@@ -68,6 +68,14 @@ class Comparison {
 
 }  // namespace
 
+void print_counts(const ReceiveResult& received) {
+  fmt::print("messages received        {:>9}\n", received.received);
+  fmt::print("lost                     {:>9}\n", received.lost);
+  fmt::print("duplicated               {:>9}\n", received.duplicated);
+  fmt::print("out of order             {:>9}\n", received.out_of_order);
+  fmt::print("altered                  {:>9}\n", received.altered);
+}
+
 cli::Outcome<ReceiveResult> receive(const std::string& brokers, const std::string& topic,
                                     std::size_t partitions, const std::vector<Package>& packages,
                                     const std::function<bool()>& stop) {

@@ -22,6 +22,8 @@ struct ReceiveResult {
   bool is_perfect() const { return lost + duplicated + out_of_order + altered == 0; }
 };
 
+void print_counts(const ReceiveResult& received);
+
 // Stops early when `stop` says so; an error if the end is not reached in time.
 cli::Outcome<ReceiveResult> receive(const std::string& brokers, const std::string& topic,
                                     std::size_t partitions, const std::vector<Package>& packages,

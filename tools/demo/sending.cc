@@ -38,7 +38,8 @@ rd_kafka_resp_err_t hand_over(client::Client& client, const std::string& topic, 
 
 cli::Outcome<SendResult> send(const std::string& brokers, const std::string& topic, std::size_t partitions,
                               const std::vector<Package>& packages,
-                              const std::function<void()>& in_the_middle, const std::function<bool()>& stop) {
+                              const std::function<void()>& in_the_middle, const std::function<bool()>& stop,
+                              const Pace& pace) {
   Reports reports{Pauses(partitions), {}};
   auto client = client::Client::connect(RD_KAFKA_PRODUCER, brokers,
                                         {{"enable.idempotence", "true"},
@@ -54,16 +55,20 @@ cli::Outcome<SendResult> send(const std::string& brokers, const std::string& top
   bool is_past_middle = false;
   const auto poll = [&](int wait_ms) {
     rd_kafka_poll((*client)->handle(), wait_ms);
-    if (is_past_middle || reports.result.delivered < packages.size() / 2) return;
+    if (!in_the_middle || is_past_middle || reports.result.delivered < packages.size() / 2) return;
     is_past_middle = true;
     reports.result.pause_before = reports.pauses.longest();
     reports.pauses.forget();
     in_the_middle();
   };
   for (std::size_t number = 0; number < packages.size() && !stop();) {
+    if (pace.is_enough && pace.is_enough()) break;
+    const bool is_early =
+        pace.per_second > 0 && 1000.0 * static_cast<double>(number) >
+                                   to_ms(Clock::now() - begin) * static_cast<double>(pace.per_second);
     const bool is_full = static_cast<std::size_t>(rd_kafka_outq_len((*client)->handle())) >= kInFlightMax;
-    const auto error = is_full ? RD_KAFKA_RESP_ERR__QUEUE_FULL
-                               : hand_over(**client, topic, packages[number], number, reports);
+    const auto error = is_full || is_early ? RD_KAFKA_RESP_ERR__QUEUE_FULL
+                                           : hand_over(**client, topic, packages[number], number, reports);
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
       ++number;
     } else if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) {

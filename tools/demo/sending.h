@@ -26,9 +26,16 @@ struct SendResult {
   Clock::duration pause_before{};        // the longest without any delivery before the middle, for comparison
 };
 
-// Calls `in_the_middle` when half of the messages are delivered. Stops early when `stop` says so.
+// For a stream that lasts as long as something else does.
+struct Pace {
+  std::size_t per_second = 0;            // 0: as fast as possible
+  std::function<bool()> is_enough = {};  // no further package is sent, and those under way are waited for
+};
+
+// Calls `in_the_middle`, unless it is null, when half of the messages are delivered. Stops early when `stop` says so.
 cli::Outcome<SendResult> send(const std::string& brokers, const std::string& topic, std::size_t partitions,
                               const std::vector<Package>& packages,
-                              const std::function<void()>& in_the_middle, const std::function<bool()>& stop);
+                              const std::function<void()>& in_the_middle, const std::function<bool()>& stop,
+                              const Pace& pace = {});
 
 }  // namespace kontiki::demo
