@@ -70,8 +70,16 @@ Result<metadata::Seeds, Problem> apply_seeds(BrokerOptions& options) {
   return std::move(*seeds);
 }
 
+bool has_company(const multiraft::Roster& roster, NodeId self) {
+  return std::ranges::any_of(roster.members, [&](const auto& one) { return one.broker != self; });
+}
+
+bool is_only_founder(const multiraft::NodeOptions& node) {
+  return node.roster->seeds == 1 && node.self_slot != node.self;
+}
+
 // The roster of the folder takes the place of the flags. The value is the role that claim_folder() has to check.
-Result<std::uint16_t, Problem> apply_roster(BrokerOptions& options, const multiraft::SharedRoster& roster) {
+std::uint16_t apply_roster(BrokerOptions& options, const multiraft::SharedRoster& roster) {
   multiraft::NodeOptions& node = options.node;
   const auto by_flags =
       node.self_slot == node.self ? kJoined : static_cast<std::uint16_t>(options.seeds.size());
@@ -80,20 +88,23 @@ Result<std::uint16_t, Problem> apply_roster(BrokerOptions& options, const multir
   node.self_slot = roster->slot_for(node.self, options.peer);
   node.seeds_hash = roster->seeds_hash;
   node.peers.clear();
-  const bool is_first_broker = roster->seeds == 1 && node.self_slot != node.self;
-  const bool has_company =
-      std::ranges::any_of(roster->members, [&](const auto& one) { return one.broker != node.self; });
-  if (options.is_alone && has_company && !is_first_broker)
-    return unexpected(
-        Problem{Reason::kDataMismatch,
-                fmt::format("The data folder {} belongs to a cluster with other brokers. Start it with "
-                            "--peer, and with --join and the address of any of them.",
-                            options.data_dir)});
   // Single brokers that are given each other's addresses would stay separate clusters, and nobody would notice.
   const bool was_always_alone =
-      is_first_broker && !has_company &&
+      is_only_founder(node) && !has_company(*roster, node.self) &&
       std::ranges::none_of(roster->retired, [](const auto& one) { return one.is_removed; });
   return was_always_alone ? by_flags : kAnySeeds;
+}
+
+Result<void, Problem> check_company(const BrokerOptions& options) {
+  const multiraft::NodeOptions& node = options.node;
+  if (!options.is_alone || node.roster == nullptr || is_only_founder(node) ||
+      !has_company(*node.roster, node.self))
+    return {};
+  return unexpected(
+      Problem{Reason::kDataMismatch,
+              fmt::format("The data folder {} belongs to a cluster with other brokers. Start it with "
+                          "--peer, and with --join and the address of any of them.",
+                          options.data_dir)});
 }
 
 }  // namespace
@@ -146,12 +157,12 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
   if (!seeds) return unexpected(seeds.error());
   seeds_ = std::move(*seeds);
   known_cluster_ = read_known_cluster(disk_, options_.data_dir);
-  const auto role = apply_roster(options_, known_cluster_.roster);
-  if (!role) return unexpected(role.error());
+  const std::uint16_t role = apply_roster(options_, known_cluster_.roster);
   const Identity wanted{
-      .node_id = options_.node_id, .shards = static_cast<std::uint16_t>(executors.size()), .seeds = *role};
+      .node_id = options_.node_id, .shards = static_cast<std::uint16_t>(executors.size()), .seeds = role};
   const auto identity = claim_folder(disk_, options_.data_dir, wanted, Prng(options_.seed));
   if (!identity) return unexpected(Problem{identity.error().reason, identity.error().message});
+  if (auto checked = check_company(options_); !checked) return checked;
   identity_ = *identity;
   folder_age_.open(identity_.incarnation);
   options_.node.known_time_ms = read_known_time(disk_, options_.data_dir, kSettledTimeName);

@@ -80,6 +80,22 @@ class MoreShards(ProcessTest):
         self.assertEqual(self.kontiki(*consume, broker.kafka), "second\n")
         self.kontiki("topic", "create", "new", "-b", broker.kafka)
 
+    def test_a_single_broker_moves_to_a_second_one(self):
+        old, = self.make_brokers(1, options=("--shards", "1"))
+        old.has_company = True
+        old.start()
+        old.wait_ready()
+        self.kontiki("produce", "t", "-b", old.kafka, stdin="from before\n")
+        new, = self.join([old], 2, options=("--shards", "2"))
+        self.spread([old, new], "--without", 1)
+        self.assertEqual(old.stop(), 0)
+        wait_until("it is removed", lambda: self.try_kontiki("cluster", "remove", "1", "-b", new.kafka)[0] == 0)
+        self.assertEqual(new.stop(), 0)
+        new.start()
+        new.wait_ready()
+        self.assertEqual(self.kontiki("consume", "t", "-e", "-b", new.kafka), "from before\n")
+        self.kontiki("topic", "create", "new", "-b", new.kafka)
+
     def test_another_number_for_a_folder_is_refused_with_the_way_to_it(self):
         broker = self.one_broker("--shards", "1")
         self.assertEqual(broker.stop(), 0)

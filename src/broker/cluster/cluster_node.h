@@ -108,6 +108,7 @@ class ClusterNode : public multiraft::NodeEvents {
   void write_cluster();
   // cluster_node_roster.cc
   bool belongs_to(const multiraft::Roster& roster, multiraft::RosterSource source);
+  bool comes_from_copy(const multiraft::Roster& roster);
   void take_roster(const multiraft::SharedRoster& roster);
   void renew_folder(const multiraft::Roster::Retired& retired);
   [[noreturn]] void end_for_restart(const multiraft::SharedRoster& roster);

@@ -7,8 +7,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace kontiki::broker {
 namespace {
@@ -53,14 +56,28 @@ void ClusterNode::follow_roster(Metadata state) {
 }
 
 void ClusterNode::roster_offered(const multiraft::SharedRoster& roster, multiraft::RosterSource source) {
-  if (!belongs_to(*roster, source)) return;
-  // A registered folder leaves only by its retirement. So this roster is that of an old copy, which went its own way.
-  const multiraft::SharedRoster& known = node_->admission().roster();
+  if (belongs_to(*roster, source) && !comes_from_copy(*roster)) take_roster(roster);
+}
+
+// Copies of folders have the cluster's id, and may have gone on with a history of their own.
+bool ClusterNode::comes_from_copy(const Roster& roster) {
+  const auto& admitted = node_->admission().admitted();
+  if (admitted == nullptr || roster.index <= admitted->roster->index) return false;
+  // A registered folder leaves only by its retirement.
   const Uuid& folder = node_->incarnation();
-  if (known != nullptr && known->lists(options_.node_id, folder) &&
-      !roster->lists(options_.node_id, folder) && roster->retirement(folder) == nullptr)
-    return;
-  take_roster(roster);
+  if (admitted->roster->lists(options_.node_id, folder) && !roster.lists(options_.node_id, folder) &&
+      roster.retirement(folder) == nullptr)
+    return true;
+  // A folder does not move while it runs.
+  const std::vector<NodeId> alive = node_->alive();
+  return std::ranges::any_of(admitted->roster->members, [&](const Roster::Member& one) {
+    const bool runs_there = one.broker == options_.node_id
+                                ? one.address == options_.peer && one.folder == folder
+                                : std::ranges::binary_search(alive, one.broker) &&
+                                      admitted->has(one.slot, one.address, one.folder);
+    return runs_there && roster.lists(one.broker, one.folder) &&
+           roster.member(one.broker)->address != one.address;
+  });
 }
 
 bool ClusterNode::belongs_to(const Roster& roster, multiraft::RosterSource source) {

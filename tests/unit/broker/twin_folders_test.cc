@@ -150,5 +150,20 @@ TEST_F(TwinFolders, TheRosterOfAnOldCopyThatWentItsOwnWayIsIgnored) {
   EXPECT_EQ(admission("b").roster()->members.size(), 3u);
 }
 
+TEST_F(TwinFolders, TheRosterOfCopiesDoesNotMoveABrokerThatRuns) {
+  found(3);
+  auto other = std::make_shared<multiraft::Roster>(*admission("b").roster());
+  other->index = other->index + 100;
+  other->members.front().address.host = "x";
+  const auto address_after_offer = [&] {
+    fleet.broker("b").roster_offered(other, multiraft::RosterSource::kCaller);
+    return admission("b").roster()->member(NodeId(1))->address.host;
+  };
+  EXPECT_EQ(address_after_offer(), "a");
+  fleet.kill("a");
+  fleet.run_for(kSecond);
+  EXPECT_EQ(address_after_offer(), "x");
+}
+
 }  // namespace
 }  // namespace kontiki::broker
