@@ -95,7 +95,7 @@ void Transport::introduce(const Introduction& self) {
     if (is_renamed) {
       broke(*link, "this broker has learned of the cluster's brokers");
     } else if (retires) {
-      link->connection->send(encode_frame(NewRoster{self.roster}));
+      transmit(*link, NewRoster{self.roster});
     }
   }
 }

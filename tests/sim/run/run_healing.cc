@@ -65,6 +65,12 @@ std::string Run::what_is_not_healed() {
     if (newest.has_replicas_on(id)) return fmt::format("the dead broker {} has replicas", id.value);
     if (!newest.is_gone(id)) return fmt::format("the dead broker {} does not count as gone", id.value);
   }
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    const std::vector<NodeId>& voters = cluster_.broker(i).shard(0).quorum().voters;
+    const auto runs = [this](NodeId voter) { return cluster_.node_of(voter).has_value(); };
+    if (voters.size() != plan_.votes() || !std::ranges::all_of(voters, runs))
+      return fmt::format("n{} does not know of {} running voters of the metadata", i, plan_.votes());
+  }
   return {};
 }
 
