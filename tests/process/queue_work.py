@@ -101,7 +101,7 @@ class Commands(WorkTest):
         worker = self.spawn("queue work jobs -e --exec ./work")
         self.await_line(worker, "exited with 126")
         script.chmod(0o755)
-        self.assertEqual(self.finish(worker).split(), ["a1", "b1"])
+        self.assertEqual(self.finish(worker).split(), ["b1", "a1"])  # the first worker gave a back
 
     def test_queues_are_served_in_their_order_or_by_weight(self):
         self.start(1)

@@ -42,8 +42,8 @@ class WaitingJobs(CommandTest):
         shown = JsonSqs(self.broker.http)
         url = shown("GetQueueUrl", QueueName="jobs")["QueueUrl"]
         attributes = shown("GetQueueAttributes", QueueUrl=url, AttributeNames=["All"])["Attributes"]
-        self.assertEqual([int(attributes["ApproximateNumberOfMessages" + kind]) for kind in ("", "NotVisible", "Delayed")],
-                         [MANY + 1, 0, MANY + 1])
+        counts = [int(attributes["ApproximateNumberOfMessages" + kind]) for kind in ("", "NotVisible", "Delayed")]
+        self.assertEqual(counts, [MANY + 1, 0, MANY + 1])
         self.assertEqual([job["key"] for job in self.take()], ["hot", "other"])
         self.do("topic delayed jobs --cancel reminder -y")
         self.assertEqual(self.counts(), (0, 2, 2 * MANY - 1))

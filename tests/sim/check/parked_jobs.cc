@@ -85,9 +85,10 @@ class ParkingReplay {
         job.state == kBackingOff && part.state == kAvailable && change.lock.member.empty();
     if (ends_by_time && !losses_.is_committed_after(index, job.earliest_ms)) return "ends its back-off early";
     const std::int64_t ends_ms = change.decided_ms == 0 ? 0 : change.decided_ms + part.wait_ms;
-    // Clocks drift by up to 5 %.
-    job = {part.state, part.deliveries, false, ends_ms,
-           has_row ? job.earliest_ms : ends_ms - part.wait_ms / 10 - 10};
+    // Clocks drift by up to 5 %. A broker whose clock was ahead at its start has written a time that says nothing.
+    const bool is_dated = ends_ms != 0 && losses_.is_committed_after(index, change.decided_ms - 10);
+    const std::int64_t earliest_ms = is_dated ? ends_ms - part.wait_ms / 10 - 10 : 0;
+    job = {part.state, part.deliveries, false, ends_ms, has_row ? job.earliest_ms : earliest_ms};
     return {};
   }
 

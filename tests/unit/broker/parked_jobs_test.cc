@@ -228,6 +228,52 @@ TEST_F(ParkedJobsTest, UnfinishedJobsAreListedAndSetWithTriesAndTimes) {
   EXPECT_THAT(counts(), testing::ElementsAre(0, 0, 92, 0));
 }
 
+TEST_F(ParkedJobsTest, AnEmptyFollowerIsFilledFromHeldSegmentsAndLeadsEveryWaitingJob) {
+  set_topic("queue.ordered", "true");
+  set_topic("retention.finished.ms", "1");
+  for (std::size_t i = 0; i < world.size(); ++i)
+    world.host(i, "t", 0)->replica()->set_segment_bytes(64u << 10);
+  const std::string large(5'000, 'x');
+  std::vector<NewRecord> jobs(12, NewRecord(now_ms(), std::nullopt, as_bytes(large)));
+  jobs[0] = jobs[1] = job("slow", 150'000);
+  jobs[2] = job(std::nullopt, 150'000);
+  for (int round = 0; round < 30; ++round) {
+    send(jobs);
+    say(share::VerdictKind::kAccept, take());
+  }
+  const auto is_cut = [&] {
+    const auto& pages = host().partition().share_groups().find("t")->parked().pages();
+    return !pages.empty() && pages.begin()->first < host().replica()->log_start().index;
+  };
+  for (int i = 0; i < 13 && !is_cut(); ++i) run(10);
+  ASSERT_TRUE(is_cut()) << "a page stands in a held segment";
+  const std::size_t away = other_than(leader());
+  world.crash(away);
+  world.node(away).disk().wipe();
+  world.is_founded();
+  world.start(away);
+  ASSERT_TRUE(world.wait([&] {
+    const PartitionHost* filled = world.host(away, "t", 0);
+    return filled != nullptr && filled->replica() != nullptr && !filled->replica()->core().in_doubt() &&
+           filled->partition().high_watermark() == Offset(360);
+  }));
+  run(5);
+  // The others lose their copies, so all jobs come from what this one has fetched.
+  for (const std::size_t i : {other_than(away), other_than(other_than(away))}) {
+    world.crash(i);
+    world.node(i).disk().wipe();
+    run(3);
+    if (leader() != away) host().replica()->transfer_leader(World::node_id(away));
+    ASSERT_TRUE(world.wait([&] { return world.leader("t", 0) == away; }));
+    world.start(i);
+    run(10);
+  }
+  for (int i = 0; i < 16 && counts().back() > 0; ++i) run(10);
+  run(1);
+  EXPECT_THAT(counts(), testing::ElementsAre(31, 59, 0, 0));
+  EXPECT_THAT(drain(), testing::SizeIs(90));
+}
+
 class ParkedJobsUpgradeTest : public ParkedJobsTest {
  protected:
   ParkedJobsUpgradeTest() : ParkedJobsTest(with_small_budget(before_parking())) {}
