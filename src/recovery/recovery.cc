@@ -85,6 +85,8 @@ Outcome<void> change_folder(env::Disk& disk, const std::string& dir, const Plan&
   if (plan.is_local) return {};
   broker::KnownCluster known = broker::read_known_cluster(disk, dir);
   known.id = plan.metadata.cluster_id();
+  // The surviving metadata ends before it kept the seeds. It would never renew this roster, so the flags count again.
+  if (plan.metadata.seeds().empty()) known.roster = nullptr;
   if (auto written = broker::write_known_cluster(disk, dir, known); !written)
     return failed(Problem::Kind::kDisk, written.error().message);
   return {};
