@@ -101,7 +101,8 @@ void Scrubber::begin_round(std::int64_t now_us) {
               .is_under_way = true};
   }
   ScrubRound::Damaged reports{std::bind_front(&Scrubber::identity_damaged, this),
-                              std::bind_front(&Scrubber::wal_damaged, this), std::ref(snapshot_damaged_)};
+                              std::bind_front(&Scrubber::wal_damaged, this),
+                              [this](LogId id, const Error& error) { snapshot_damaged_(id, error); }};
   round_ = std::make_unique<ScrubRound>(store_, std::move(reports), marks_.log_id, marks_.next);
   debt_bytes_ = 0;
   paid_us_ = now_us;

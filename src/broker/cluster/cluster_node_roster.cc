@@ -141,7 +141,7 @@ void ClusterNode::renew_folder(const Roster::Retired& retired) {
     fatal(written.error().reason, written.error().message);
   Uuid incarnation = node_->incarnation();  // the stores' ids are mixed into it
   for (std::size_t i = 0; i < incarnation.bytes.size(); ++i)
-    incarnation.bytes[i] ^= before.bytes[i] ^ identity_.incarnation.bytes[i];
+    incarnation.bytes[i] ^= static_cast<std::uint8_t>(before.bytes[i] ^ identity_.incarnation.bytes[i]);
   node_->set_incarnation(incarnation);
   log(LogLevel::kWarning, "The data folder {} was {}. It joins the cluster again, as {} allows.",
       options_.data_dir, retired.is_removed ? "removed" : "replaced",
