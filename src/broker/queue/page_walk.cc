@@ -29,11 +29,12 @@ void await_known_jobs(ShardContext& shard, LogId partition, std::string group, O
 
 PageRead read_page(const PartitionHost& host, Index index, const share::Page& page, WakeUp* wake_up) {
   const PartitionLog::FoundEntry found = host.partition_log().entry_at(index, wake_up);
-  if (found.pending || !found.entry || found.entry->header.kind != EntryKind::kCommand)
-    return {found.pending};
+  if (found.pending || found.error != kafka::ErrorCode::kNone) return {found.pending};
+  if (!found.entry || found.entry->header.kind != EntryKind::kCommand) return {.is_lost = true};
   auto command = partition::decode(found.entry->payload.bytes());
   auto* change = command ? std::get_if<share::Change>(&*command) : nullptr;
-  if (change == nullptr || !change->page || change->page->rows.size() != page.written) return {};
+  if (change == nullptr || !change->page || change->page->rows.size() != page.written)
+    return {.is_lost = true};
   return {std::nullopt, std::move(change->page->rows)};
 }
 
@@ -75,6 +76,7 @@ void walk_pages(ShardContext& shard, LogId partition, PageWalk walk) {
     }
     const PageRead read = read_page(*host, index, page);
     if (read.pending) return host->partition_log().await(*read.pending, later());
+    if (read.is_lost && walk.passes_lost) continue;
     if (read.rows.empty()) return walk.done(nullptr, ErrorCode::kKafkaStorageError);
     const bool may_be_dead = parked.may_have_dead_rows(page);
     for (std::size_t i = 0; i < read.rows.size(); ++i)

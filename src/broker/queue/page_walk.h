@@ -19,6 +19,7 @@ namespace kontiki::broker {
 struct PageRead {
   std::optional<ReadPlace> pending = {};  // only the disk has it
   std::vector<share::Row> rows = {};      // empty: it is pending, or cannot be read
+  bool is_lost = false;                   // the log has no such entry, and no repair will bring it
 };
 PageRead read_page(const PartitionHost& host, Index index, const share::Page& page,
                    WakeUp* wake_up = nullptr);
@@ -38,6 +39,7 @@ struct PageWalk {
   // Runs once, perhaps before walk_pages() returns. The host is null exactly if there is an error.
   std::move_only_function<void(PartitionHost*, kafka::ErrorCode)> done;
 
+  bool passes_lost = false;  // otherwise a lost page is an error
   Index after{0};
   std::shared_ptr<void> pause =
       {};  // of the parking, once the walk has reached the pages that are not committed

@@ -248,6 +248,7 @@ class ShareHost {
   // Each does a bounded step, and has tend() come again if there is more.
   void unpark(const share::Pager::Turn& turn);
   void park(const share::Pager::Turn& turn);
+  void replace_lost_page(const std::string& group, Index page);
   bool propose_paging(share::Change change);  // false: it is empty
   // share_host_index.cc
   void tend_in(std::int64_t delay_ms);  // at the latest
@@ -294,6 +295,8 @@ class ShareHost {
   std::unique_ptr<JobIndexes> indexes_;
   std::vector<AwaitingRows> awaiting_rows_;  // bounded by the requests under way
   std::weak_ptr<void> parking_pause_;
+  std::weak_ptr<share::OffsetBitmap>
+      beside_lost_page_;                    // it lives while replace_lost_page() reads the other pages
   std::multiset<std::int64_t> cancelling_;  // tokens; bounded as proposed_ is
   AgedJobs aged_;
   bool awaits_clock_ = false;  // the locks that it has taken over may be shorter than the due clock says yet

@@ -7,6 +7,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
+#include "share/lost_page.h"
 
 #include <algorithm>
 #include <iterator>
@@ -18,6 +19,7 @@ namespace {
 
 constexpr int kPagesAtOnce = 16;  // that are read before the shard serves others
 constexpr std::int64_t kAwaitRowsMs = 3'000;
+constexpr std::int64_t kBesideLostPageUs = 600'000'000;
 constexpr std::int64_t kParkingPausedMs = 20;
 constexpr std::int64_t kUnreadablePageWarningMs = 60'000;
 
@@ -40,6 +42,10 @@ void ShareHost::unpark(const share::Pager::Turn& turn) {
     if (read.pending || !host_.serves()) return;
     if (read.rows.empty()) {
       pager.cannot_read(*next, turn.now);
+      if (read.is_lost) {
+        replace_lost_page(turn.group, *next);
+        continue;
+      }
       if (warned_ms_ && now_ms() - *warned_ms_ < kUnreadablePageWarningMs) continue;
       warned_ms_ = now_ms();
       log(LogLevel::kWarning,
@@ -51,6 +57,39 @@ void ShareHost::unpark(const share::Pager::Turn& turn) {
     rows += change.edit ? change.edit->rows.size() : read.rows.size() / 8;
     propose_paging(std::move(change));
   }
+}
+
+// The walk begins in a task of its own, since its end drops the index.
+void ShareHost::replace_lost_page(const std::string& group, Index page) {
+  if (!beside_lost_page_.expired()) return;
+  const auto elsewhere = std::make_shared<share::OffsetBitmap>();
+  beside_lost_page_ = elsewhere;
+  const share::PageSummary lost = window(group)->parked().pages().at(page).summary;
+  const auto wants = [lost](const share::Page& other) {
+    return other.summary.lowest <= lost.highest && other.summary.highest >= lost.lowest;
+  };
+  const auto visit = [elsewhere](const share::Page&, const share::Row& row) {
+    elsewhere->insert(row.offset);
+  };
+  const auto done = [group, page, elsewhere](PartitionHost* host, kafka::ErrorCode) {
+    ShareHost* self = host == nullptr ? nullptr : host->share_if_any();
+    // Another lead may have begun meanwhile.
+    if (self == nullptr || self->beside_lost_page_.lock() != elsewhere) return;
+    if (self->window(group) == nullptr || !self->may_decide()) return;
+    share::Change change = share::without_page(group, *self->window(group), page, *elsewhere);
+    if (change.is_empty()) return;
+    log(LogLevel::kWarning,
+        "Partition {}-{} has lost entry {}. The share group {:?} gets {} waiting jobs without their tries and back-offs.",
+        host->name().topic, host->name().partition, page.value, group, share::records_in(change.parts));
+    self->leader_.drop_index(group);
+    self->leader_.proposed(change);
+    self->propose_paging(std::move(change));
+    self->tend_in(0);
+  };
+  PageWalk walk{group, shard_.clock().monotonic_us() + kBesideLostPageUs, wants, visit, done, true};
+  shard_.executor().post([&shard = shard_, id = host_.id(), rest = std::move(walk)]() mutable {
+    if (!shard.is_stopped()) walk_pages(shard, id, std::move(rest));
+  });
 }
 
 void ShareHost::park(const share::Pager::Turn& turn) {

@@ -1,6 +1,7 @@
 // Jobs that leave the memory keep their order, tries and times, count exactly, and hold up no other job.
 
 #include "base/prng.h"
+#include "share/lost_page.h"
 #include "unit/share/parking_world.h"
 
 #include <gmock/gmock.h>
@@ -286,6 +287,31 @@ TEST(PagerTest, AWantedJobComesBackAndADeletionEndsWholePages) {
   world.commit();
   EXPECT_EQ(world.replicated.live_pages_in(Index(1), Index(world.log.size())), 0);
   EXPECT_EQ(world.pages_read, pages_read);
+}
+
+TEST(PagerTest, TheJobsOfALostPageComeBackFromTheirRecords) {
+  ParkingWorld world;
+  for (int i = 0; i < 40; ++i) world.records.push_back({.key = i % 2 == 0 ? "a" : "b"});
+  world.settle_down();
+  const auto pages = world.window().parked().pages();
+  const Index lost = std::next(pages.begin(), 3)->first;
+  OffsetBitmap elsewhere;
+  for (const auto& [index, page] : pages) {
+    const Change written = world.change_at(index);
+    for (const Row& row : written.page.value().rows)
+      if (index != lost) elsewhere.insert(row.offset);
+  }
+  const Change change = without_page("g", world.window(), lost, elsewhere);
+  EXPECT_EQ(records_in(change.parts), pages.at(lost).summary.rows);
+  world.leader.drop_index("g");
+  world.propose(change);
+  EXPECT_FALSE(world.window().parked().pages().contains(lost));
+  for (std::int64_t job = 0; job < 40; job += 2) {
+    world.settle_down();
+    const std::vector<Part> got = world.take(9);
+    ASSERT_THAT(offsets_in(got), testing::ElementsAre(job, job + 1));
+    world.accept(got);
+  }
 }
 
 TEST(PagerTest, AJobThatIsGivenBackGoesBehindTheOthers) {
