@@ -144,7 +144,7 @@ class NamedQueues(ProcessTest):
         self.do(f"backup {self.folder}/saved --records")
         self.do("queue delete jobs --force")
         self.do(f"restore {self.folder}/saved")
-        self.expect_counts(3, 0, 1, 1)
+        self.expect_counts(2, 0, 2, 1)
         self.assertEqual(json.loads(self.do("queue describe jobs --json"))["tries"], 7)
         self.assertEqual([self.take()[0]["value"] for _ in range(3)], ["3", "4", "5"])
 

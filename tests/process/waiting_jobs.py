@@ -4,7 +4,7 @@ import unittest
 from _cluster import wait_until
 from _commands import USAGE, CommandTest
 from _http import Http
-from _sqs import JsonSqs
+from _sqs import JsonSqs, SqsError
 
 MANY = 40_000
 
@@ -49,6 +49,22 @@ class WaitingJobs(CommandTest):
         self.assertEqual(self.counts(), (0, 2, 2 * MANY - 1))
         self.do("queue purge jobs -y")
         self.assertEqual(self.counts(), (0, 0, 0))
+
+    def test_a_take_beyond_the_bound_on_locks_gets_an_error(self):
+        self.do("produce jobs", stdin="job\n" * 270_000)
+        take, locked = "/queues/jobs/jobs/take?max=1000&wait=20s", []
+        while (answer := Http(self.broker).ask("POST", take))[0] == 200:
+            jobs = answer[1]["messages"]
+            self.assertTrue(jobs)
+            self.settle("accept", jobs[1::2])
+            locked += jobs[0::2]
+        self.assertEqual(answer[0], 429)
+        self.assertGreaterEqual(len(locked), 131_072)
+        sqs = JsonSqs(self.broker.http)
+        with self.assertRaisesRegex(SqsError, "OverLimit"):
+            sqs("ReceiveMessage", QueueUrl=sqs("GetQueueUrl", QueueName="jobs")["QueueUrl"])
+        self.settle("accept", locked[:1000])
+        self.assertTrue(self.take("wait=20s"))
 
     def test_a_job_that_is_given_back_goes_behind_the_others(self):
         self.do("produce jobs", stdin="a\nb\nc\n")
