@@ -33,10 +33,13 @@ std::string Run::what_takes_too_much_room(const Observer::Partition& group, std:
   const partition::Partition& state = watch_.held_jobs.state(group.key, log);
   const share::Window* window = state.share_groups().find(topic.groups.front());
   // A letter may wait for room on the disk.
-  for (Offset at(1); at < state.high_watermark(); ++at)
-    if (window == nullptr || (!ShareMember::waits(at.value, waits_every) &&
-                              window->part_from(at).state != share::State::kFinished))
+  for (Offset at(1); at < state.high_watermark(); ++at) {
+    const share::State now = window == nullptr ? share::State::kAvailable : window->part_from(at).state;
+    // A job also backs off if its lock ends, because a leader has died with its answer or its verdict.
+    if (now != share::State::kFinished && now != share::State::kBackingOff &&
+        (window == nullptr || !ShareMember::waits(at.value, waits_every)))
       return fmt::format("offset {} is not finished", at.value);
+  }
   std::size_t entry_bytes_max = 0;
   for (const Entry& entry : log.entries) entry_bytes_max = std::max(entry_bytes_max, entry.payload.size());
   const std::uint64_t unfinished = watch_.held_jobs.unfinished_bytes(group.key, log);
