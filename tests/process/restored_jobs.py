@@ -45,8 +45,7 @@ class RestoredJobs(CommandTest):
                                ("open-letter", "reject"), ("released", "release?wait=0s")):
             self.settle(verdict, [jobs[value]])
         self.do("produce jobs --delay 5h", stdin="delayed\n")
-        self.send("jobs", {"value": "cancelled", "headers": {"x-opt-delivery-delay": "36000000",
-                                                             "x-opt-delivery-id": "gone"}})
+        self.do("produce jobs --delay 10h -H x-opt-delivery-id=gone", stdin="cancelled\n")
         self.do("produce jobs", stdin="fresh\n")
         wait_until("the jobs have their states", lambda: self.counts() == [2, 1, 3, 2])
         self.do("topic delayed jobs --cancel gone")

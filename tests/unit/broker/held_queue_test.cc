@@ -209,9 +209,11 @@ TEST_F(HeldQueueTest, OneJobOfEachBatchWaitsCompressedOrNotAndInTransactions) {
     const Slice records = only(response).records.value().whole();
     ASSERT_FALSE(records.empty()) << at.value;
     read.merge(jobs_in(records.bytes()));
-    for (Bytes rest = records.bytes(); const auto batch = RecordBatchView::parse(rest);
-         rest = rest.subspan(batch->size()))
-      at = batch->base_offset() + batch->last_offset_delta() + 1;
+    for (Bytes rest = records.bytes(); !rest.empty();) {
+      const RecordBatchView batch = RecordBatchView::parse(rest).value();
+      at = batch.base_offset() + batch.last_offset_delta() + 1;
+      rest = rest.subspan(batch.size());
+    }
   }
   EXPECT_TRUE(std::ranges::includes(read, sent));
 

@@ -126,7 +126,7 @@ TEST_F(QueueRequestsTest, ACancelThatRacesWithTheMoveSaysWhichOneWon) {
       world.broker(lead)
           .shard(world.broker(lead).node().shard_of(at.id()))
           .queues()
-          .cancel_waiting(at, cancellation, world.sim().now_us() + kSecond,
+          .cancel_waiting(at, cancellation, {}, world.sim().now_us() + kSecond,
                           [&](ErrorCode, std::size_t count) { cancelled = count; });
     };
     for (const std::size_t i : {other_than(lead), other_than(lead + 1)}) world.node(i).pause();
