@@ -230,7 +230,10 @@ TEST_F(ParkedJobsTest, UnfinishedJobsAreListedAndSetWithTriesAndTimes) {
 
 TEST_F(ParkedJobsTest, AnEmptyFollowerIsFilledFromHeldSegmentsAndLeadsEveryWaitingJob) {
   set_topic("queue.ordered", "true");
-  set_topic("retention.finished.ms", "1");
+  // A new data folder lets nothing expire by time for five minutes.
+  const TopicId topic = world.broker(0).shard(0).cluster().topic("t")->id;
+  ASSERT_TRUE(world.submit(0, metadata::SetTopicConfigs{topic, {{"retention.bytes", "0"}}, {}}));
+  run(1);
   for (std::size_t i = 0; i < world.size(); ++i)
     world.host(i, "t", 0)->replica()->set_segment_bytes(64u << 10);
   const std::string large(5'000, 'x');
