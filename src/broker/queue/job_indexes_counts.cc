@@ -1,11 +1,14 @@
 // JobIndexes: how many jobs of a group wait, and for what. It reads no page, and two records at most.
 
+#include "base/limits.h"
 #include "broker/queue/job_indexes.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace kontiki::broker {
 namespace {
@@ -75,12 +78,20 @@ void JobIndexes::look_at(
   const Stretch stretch = read_log(at.reading.rules, offset, kLookedAtBytes);
   if (stretch.batches.empty()) return;
   const RecordBatchView batch = *RecordBatchView::parse(stretch.batches.front().payload.bytes());
-  visit_chosen(batch, std::max(offset, batch.base_offset()),
-               [&](Offset found, const RecordBatchView::Record& record) {
-                 if (found < offset) return offset;
-                 visit(batch, record);
-                 return offset_behind(batch);
-               });
+  const auto visit_first = [&](Offset found, const RecordBatchView::Record& record) {
+    if (found < offset) return offset;
+    visit(batch, record);
+    return offset_behind(batch);
+  };
+  if (batch.codec() == Codec::kNone) {
+    visit_chosen(batch, std::max(offset, batch.base_offset()), visit_first);
+    return;
+  }
+  const auto wants_more = [&](const RecordBatchView::Record& record) {
+    return visit_first(batch.base_offset() + record.offset_delta, record) < offset_behind(batch);
+  };
+  // A batch that cannot be unpacked has nothing to show.
+  std::ignore = shard_.replicas().recent_batches().unpack_each(batch, limits::kRequestBytesMax, wants_more);
 }
 
 }  // namespace kontiki::broker
