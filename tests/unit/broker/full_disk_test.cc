@@ -126,7 +126,7 @@ TEST_F(FullDiskTest, ALetterThatFreesNothingWaitsUntilItDoes) {
   EXPECT_EQ(moved(), Offset(0));
   make_queue();
   EXPECT_TRUE(all_have_room());
-  EXPECT_EQ(moved(), Offset(1));
+  EXPECT_TRUE(world.wait([&] { return moved() == Offset(1); }));
 }
 
 TEST_F(FullDiskTest, DueRecordsUseTheReserveOnlyIfTheyHoldBackRetention) {
@@ -142,7 +142,7 @@ TEST_F(FullDiskTest, DueRecordsUseTheReserveOnlyIfTheyHoldBackRetention) {
   EXPECT_EQ(moved(), Offset(kJobs));
   configure({{"retention.bytes", "0"}});
   EXPECT_TRUE(all_have_room());
-  EXPECT_EQ(moved(), Offset(kJobs + 1));
+  EXPECT_TRUE(world.wait([&] { return moved() == Offset(kJobs + 1); }));
 }
 
 // The marker is a record. Every acknowledgement and deletion of the partition stands behind it.
