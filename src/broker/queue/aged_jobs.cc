@@ -9,6 +9,10 @@
 #include "partition/record_times.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <ranges>
 #include <utility>
 
 namespace kontiki::broker {
@@ -17,7 +21,8 @@ namespace {
 constexpr std::size_t kAgedReadBytes = 16u << 10;
 constexpr std::size_t kAgedStepBytes = 256u << 10;
 constexpr std::int64_t kAgedPauseMs = 500;         // between two searches
-constexpr std::int64_t kAgedLongPauseMs = 60'000;  // at most; and after one that has passed long delays
+constexpr std::int64_t kAgedLongPauseMs = 60'000;  // at most
+constexpr std::ptrdiff_t kAgedRangesSeen = 1024;   // between two searches
 
 bool is_free(share::State state) {
   return state == share::State::kAvailable || state == share::State::kBackingOff;
@@ -30,6 +35,41 @@ Offset next_free(const share::Window& window, Offset from) {
   return from;
 }
 
+// Whether a job below `end` is ready again after a delivery. A search passes the jobs that workers hold.
+bool has_returned_job(const share::Window& window, Offset end) {
+  for (const auto& [first, range] : window.ranges() | std::views::take(kAgedRangesSeen)) {
+    if (first >= end) break;
+    if (range.state == share::State::kAvailable && range.deliveries > 0) return true;
+  }
+  return false;
+}
+
+// Their due times by offset. A batch that cannot be unpacked has no delays.
+std::map<Offset, std::int64_t> long_delays_in(const PartitionHost& host, const RecordBatchView& batch) {
+  std::map<Offset, std::int64_t> delays;
+  const auto visit = [&](const RecordBatchView::Record& record) {
+    const auto times = partition::JobTimes::of(host.id(), batch, record, partition::RecordTimes::of(record));
+    if (times.has_long_delay) delays.emplace(batch.base_offset() + record.offset_delta, times.due_ms);
+    return true;
+  };
+  if (!kafka::unpack_each(batch, limits::kRequestBytesMax, visit)) delays.clear();
+  return delays;
+}
+
+// If all free jobs of the batch have long delays, the first of their due times.
+std::optional<std::int64_t> due_of_only_delays(const PartitionHost& host, const share::Window& window,
+                                               const RecordBatchView& batch) {
+  const auto delays = long_delays_in(host, batch);
+  std::int64_t first_ms = share::kNoDeadline;
+  for (Offset at = next_free(window, batch.base_offset()); at < offset_behind(batch);
+       at = next_free(window, at + 1)) {
+    const auto delay = delays.find(at);
+    if (delay == delays.end()) return std::nullopt;
+    first_ms = std::min(first_ms, delay->second);
+  }
+  return first_ms;
+}
+
 }  // namespace
 
 std::int64_t AgedJobs::left_ms(std::int64_t timestamp_ms) const {
@@ -40,17 +80,10 @@ std::int64_t AgedJobs::left_ms(std::int64_t timestamp_ms) const {
          shard_.clock().due_ms();
 }
 
-// A batch that cannot be unpacked has no delays.
 std::vector<Offset> AgedJobs::young_jobs_of(const RecordBatchView& old_batch) const {
   std::vector<Offset> young;
-  const auto visit = [&](const RecordBatchView::Record& record) {
-    const auto times =
-        partition::JobTimes::of(host_.id(), old_batch, record, partition::RecordTimes::of(record));
-    if (times.has_long_delay && !is_old(times.due_ms))
-      young.push_back(old_batch.base_offset() + record.offset_delta);
-    return true;
-  };
-  if (!kafka::unpack_each(old_batch, limits::kRequestBytesMax, visit)) young.clear();
+  for (const auto& [offset, due_ms] : long_delays_in(host_, old_batch))
+    if (!is_old(due_ms)) young.push_back(offset);
   return young;
 }
 
@@ -58,16 +91,21 @@ void AgedJobs::add_parts(const share::Window& window, const RecordBatchView& bat
                          Found& found) const {
   const Offset end = offset_behind(batch);
   if (!host_.partition().has_committed_records(batch)) return;
-  const std::vector<Offset> young = young_jobs_of(batch);
+  auto young = long_delays_in(host_, batch);
+  std::erase_if(young, [this](const auto& delay) { return is_old(delay.second); });
+  for (const auto& [offset, due_ms] : young) search.young_ms = std::min(search.young_ms, due_ms);
   search.has_passed_young |= !young.empty();
   for (Offset at = next_free(window, std::max(search.from, batch.base_offset())); at < end;) {
-    const auto next = std::ranges::lower_bound(young, at);
-    const Offset to = std::min(window.part_from(at).last + 1, next == young.end() ? end : *next);
+    const auto next = young.lower_bound(at);
+    const Offset to = std::min(window.part_from(at).last + 1, next == young.end() ? end : next->first);
     if (to > at) share::append(found.parts, {at, to - 1, share::State::kFinished});
     at = next_free(window, std::max(to, at + 1));
   }
 }
 
+// A search passes long delays, and ends at the first other young job. `young_ms` is the earliest time from which a job
+// that it has left ages. `again_ms` is 0 while it runs. Afterwards `from` is its end, and `has_passed_young` stays set
+// only if that was the log's end.
 AgedJobs::Found AgedJobs::find(const std::string& group, const share::Window& window, WakeUp& wake_up) {
   Found found;
   if (left_ms(0) == share::kNoDeadline) return found;
@@ -75,11 +113,19 @@ AgedJobs::Found AgedJobs::find(const std::string& group, const share::Window& wi
   const std::int64_t steady_ms = shard_.clock().monotonic_us() / 1000;
   const Offset end = host_.partition().last_stable_offset();
   if (window.start() >= end) return found;
-  found.again_in_ms =
-      std::max(search.again_ms - steady_ms, search.young_ms < 0 ? 0 : left_ms(search.young_ms) + 1);
-  found.again_in_ms = std::clamp<std::int64_t>(found.again_in_ms, 0, kAgedLongPauseMs);
-  if (found.again_in_ms > 0) return found;
-  search.young_ms = -1;
+  if (search.again_ms > steady_ms) return {{}, search.again_ms - steady_ms};
+  if (search.again_ms != 0) {
+    std::int64_t wait_ms = search.young_ms < 0 ? 0 : left_ms(search.young_ms) + 1;
+    if (!window.parked().pages().empty())
+      wait_ms = std::min(wait_ms, search.again_ms + kAgedLongPauseMs - steady_ms);
+    if (wait_ms <= 0 || has_returned_job(window, search.from))
+      search = {};
+    else if (!search.has_passed_young || next_free(window, search.from) >= end)
+      return {{}, std::min(wait_ms, kAgedLongPauseMs)};
+    search.again_ms = 0;
+  }
+  // The jobs that are written or due later age from now on at the earliest.
+  if (search.young_ms < 0) search.young_ms = std::max<std::int64_t>(shard_.clock().due_ms(), 0);
   for (std::size_t bytes = 0; bytes < kAgedStepBytes; bytes += kAgedReadBytes / 4) {
     search.from = next_free(window, std::max(search.from, host_.log_start()));
     Stretch read;
@@ -87,27 +133,33 @@ AgedJobs::Found AgedJobs::find(const std::string& group, const share::Window& wi
       read = Cursor(host_.partition_log(), search.from, Isolation::kReadCommitted, &wake_up)
                  .next({kAgedReadBytes});
     if (read.pending) return {std::move(found.parts), share::kNoDeadline};
+    bool has_met_young = false;
     for (const Entry& entry : read.batches) {
-      if (!is_old(entry.header.max_timestamp)) {
-        search.young_ms = entry.header.max_timestamp;
-        read.end = kNoOffset;
-        break;
-      }
-      add_parts(window, *RecordBatchView::parse(entry.payload.bytes()), search, found);
+      const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
       bytes += entry.payload.size();
+      if (is_old(entry.header.max_timestamp)) {
+        add_parts(window, batch, search, found);
+        continue;
+      }
+      const auto due_ms = due_of_only_delays(host_, window, batch);
+      search.young_ms = std::min(search.young_ms, due_ms.value_or(entry.header.max_timestamp));
+      search.has_passed_young = due_ms.has_value();
+      has_met_young = !due_ms;
+      if (!has_met_young) continue;
+      search.from = std::max(search.from, batch.base_offset());
+      break;
     }
-    if (read.was_read() && read.end > search.from) {
+    if (!has_met_young && read.was_read() && read.end > search.from) {
       search.from = read.end;
       continue;
     }
     // Parked jobs may come back at once in place of those that were finished.
-    if (!found.parts.empty()) search.young_ms = -1;
-    const bool is_idle = found.parts.empty() && (search.has_passed_young || search.young_ms < 0);
-    found.again_in_ms = is_idle ? kAgedLongPauseMs : kAgedPauseMs;
-    search = {.young_ms = search.young_ms,
-              .again_ms = steady_ms + (search.has_passed_young ? found.again_in_ms : kAgedPauseMs)};
-    break;
+    if (!found.parts.empty() || !(has_met_young || search.has_passed_young)) search.young_ms = -1;
+    search.again_ms = steady_ms + kAgedPauseMs;
+    found.again_in_ms = found.parts.empty() && search.young_ms < 0 ? kAgedLongPauseMs : kAgedPauseMs;
+    return found;
   }
+  found.again_in_ms = 0;
   return found;
 }
 

@@ -207,6 +207,30 @@ TEST_F(ParkedJobsTest, AJobOlderThanTheRetentionNeverComesUnlessItsLongDelayIsYo
   EXPECT_THAT(drain(), testing::ElementsAre(1));
 }
 
+TEST_F(ParkedJobsTest, JobsBehindALongDelayLeaveTheCountsWhenTheyAreOld) {
+  set_topic("retention.unfinished", "false");
+  set_topic("retention.ms", "20000");
+  send({job(std::nullopt, 100'000)});
+  run(2);
+  send({job(std::nullopt)});
+  const Deliveries held = take();
+  run(2);
+  send({job(std::nullopt), job(std::nullopt)});
+  run(19);
+  EXPECT_THAT(counts(), testing::ElementsAre(2, 0, 0, 1));
+  run(2);
+  EXPECT_THAT(counts(), testing::ElementsAre(0, 0, 0, 1));
+  run(2);
+  EXPECT_THAT(say(share::VerdictKind::kRelease, held, 0), testing::SizeIs(1));
+  send({NewRecord(now_ms() - 21'000, std::nullopt, as_bytes("old"))});
+  run(1);
+  EXPECT_THAT(counts(), testing::ElementsAre(0, 0, 0, 1));
+  run(91);
+  EXPECT_THAT(counts(), testing::ElementsAre(1, 0, 0, 0));
+  run(2);
+  EXPECT_THAT(counts(), testing::ElementsAre(0, 0, 0, 0));
+}
+
 TEST_F(ParkedJobsTest, UnfinishedJobsAreListedAndSetWithTriesAndTimes) {
   back_off_every_second(600'000);
   std::vector<UnfinishedRun> runs;
