@@ -79,7 +79,9 @@ class WaitingJobs(CommandTest):
     def test_a_worker_that_ends_does_not_wait_for_a_long_delay(self):
         self.do("produce jobs --delay 1d", stdin="tomorrow\n")
         self.do("produce jobs --delay 1s", stdin="soon\n")
-        self.assertEqual(self.do("queue work jobs -e --exec cat").split(), ["soon"])
+        code, out, err = self.attempt("queue work jobs -e --exec cat")
+        self.assertEqual((code, out.split()), (0, ["soon"]))
+        self.assertIn("not waiting for 1 delayed job of 'jobs'", err)
 
 
 if __name__ == "__main__":

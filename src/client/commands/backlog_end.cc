@@ -48,12 +48,18 @@ tasks::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
   for (const auto& one : backlog.ends) partitions.push_back(one.first);
   const remote::ShareRecords found =
       co_await remote::describe_share_records(client_, backlog.queue.group, partitions, 0);
+  std::int64_t left = 0;
   for (const auto& [partition, shown] : found) {
     const auto end = backlog.ends.find(partition);
     const bool has_letters = shown.moving_offset >= 0;
-    if (end != backlog.ends.end() && shown.near_offset >= end->second && !has_letters)
-      backlog.ends.erase(end);
+    if (end == backlog.ends.end() || shown.near_offset < end->second || has_letters) continue;
+    backlog.ends.erase(end);
+    left += shown.delayed;
   }
+  if (left > 0)
+    fmt::print(
+        err_, "kontiki: not waiting for {} delayed job{} of '{}'; `kontiki topic delayed {}` shows {}\n",
+        left, left == 1 ? "" : "s", backlog.queue.topic, backlog.queue.topic, left == 1 ? "it" : "them");
 }
 
 tasks::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {

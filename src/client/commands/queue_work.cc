@@ -76,7 +76,7 @@ void add_queue_work_command(Syntax queue) {
   command.number("-n,--count N", options.work.count, 1, Syntax::kLongMax,
                  "stop after this many runs of the command");
   command.boolean("-e,--exit-at-end", options.work.exit_at_end,
-                  "stop when the jobs that exist at the start are finished");
+                  "stop when the jobs that exist at the start are finished, except those with a long delay");
   command.text("-f,--format FORMAT", options.work.format, kFormatHelp);
   command.json(options.work.json);
 }
