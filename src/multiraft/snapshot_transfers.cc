@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
+#include "multiraft/forgetful_sieve.h"
 #include "multiraft/saved_members.h"
 #include "multiraft/shard_parts.h"
 
@@ -28,6 +29,33 @@ SnapshotTransfer joined(const std::vector<SnapshotTransfer>& pieces) {
   SnapshotTransfer whole = pieces.front();
   whole.state = Slice(state);
   return whole;
+}
+
+// The replica will have its own held entries and the leader's, but only one of the two states. That state must know the
+// aborted records of both.
+enum class StateFit : std::uint8_t {
+  kFits,
+  kUnreadable,
+  kOwnStateGoes,  // the log is empty, and the own state cannot judge the leader's records
+  kOwnEntriesGo,  // neither state can judge all records
+};
+
+StateFit fit_of(const storage::Store& store, const Replica& replica, const SnapshotTransfer& offer) {
+  // A fetch ends with an offer whose state is restored already.
+  if (!offer.has_held || offer.state.empty()) return StateFit::kFits;
+  const auto holding = replica.state.machine.holding();
+  const auto* sieve = holding ? dynamic_cast<const ForgetfulSieve*>(holding->sieve.get()) : nullptr;
+  if (sieve == nullptr) return StateFit::kFits;
+  const Offset own = sieve->forgotten_below();
+  const std::optional<Offset> offered = sieve->forgotten_in(offer.state);
+  if (!offered) return StateFit::kUnreadable;
+  const LogId id = replica.id();
+  const bool has_entries = store.last(id) > Index(0) || store.fetched_to(id) > Index(0);
+  if (offer.applied > replica.state.applied)
+    return has_entries && *offered > std::max(own, store.clean_below(id)) ? StateFit::kOwnEntriesGo
+                                                                          : StateFit::kFits;
+  if (own <= *offered) return StateFit::kFits;
+  return has_entries ? StateFit::kOwnEntriesGo : StateFit::kOwnStateGoes;
 }
 
 }  // namespace
@@ -153,6 +181,19 @@ void SnapshotTransfers::install(Replica& replica, const SnapshotTransfer& snapsh
   // What cannot be read must not take the place of what can.
   if (newer && !replica.state.machine.can_restore(snapshot.state)) return answer(snapshot, false);
   replica.state.snapshot_under_way = true;
+  const StateFit fit = fit_of(*shard_.store, replica, snapshot);
+  if (fit == StateFit::kOwnEntriesGo)
+    shard_.repairs.refill(replica, {storage::ErrorCode::kDamaged,
+                                    "it is too far behind to tell its aborted records from committed ones"});
+  if (fit == StateFit::kOwnEntriesGo || fit == StateFit::kUnreadable) {
+    replica.state.snapshot_under_way = false;
+    return answer(snapshot, false);
+  }
+  fetches_.erase(snapshot.log_id);  // no piece of an earlier offer may follow that verdict
+  if (fit == StateFit::kOwnStateGoes) {
+    CHECK(replica.state.machine.restore(snapshot.state), "the sieve has read it");
+    replica.state.applied = snapshot.applied;
+  }
   // The state is durable before the log is dropped: a crash in between leaves the old log with a newer state,
   // which skips what it has. After such a crash our own state may be newer than what is offered: then it
   // stays.
@@ -177,7 +218,6 @@ void SnapshotTransfers::installed(const SnapshotTransfer& snapshot) {
     CHECK(replica->state.machine.restore(snapshot.state), "it was tried before it was saved");
   replica->state.applied = std::max(replica->state.applied, snapshot.applied);
   if (snapshot.has_held && begin_fetch(*replica, snapshot)) return;
-  fetches_.erase(snapshot.log_id);
   shard_.store->reset(snapshot.log_id, snapshot.start, snapshot.has_held);
   shard_.loop.step(
       *replica, raft::SnapshotInstalled{snapshot.start.index, snapshot.start.term, snapshot.configuration});

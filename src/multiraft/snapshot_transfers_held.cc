@@ -101,7 +101,7 @@ void SnapshotTransfers::receive_held(const HeldEntries& held) {
   const LogId id = held.log_id;
   if (fetching_replica(id) == nullptr) return;
   const SnapshotTransfer& offer = fetches_.at(id).offer;
-  if (held.to != offer.to || held.piece.reached > offer.start.index) return;
+  if (held.to != offer.to || held.from != offer.from || held.piece.reached > offer.start.index) return;
   shard_.store->add_fetched(
       id, held.piece, held.piece.reached == offer.start.index,
       [this, id](const Result<void, storage::Error>& added) {

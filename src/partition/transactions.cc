@@ -1,10 +1,13 @@
 #include "partition/transactions.h"
 
 #include "model/record_batch.h"
+#include "partition/forgotten_aborts.h"
 
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <limits>
+#include <numeric>
 #include <utility>
 
 namespace kontiki::partition {
@@ -72,20 +75,40 @@ std::vector<AbortedRecords> Transactions::aborted_among(std::span<const Slice> b
 
 std::size_t Transactions::fates_bytes() const {
   constexpr std::size_t kOfProducer = 100;  // a node of the map and a small array
-  return fates_.size() * kOfProducer + changes_ * sizeof(Offset);
+  const std::size_t marks = fates_.count(kNoProducer);
+  return (fates_.size() - marks) * kOfProducer + (changes_ - 2 * marks) * sizeof(Offset);
 }
 
+// One fate stands for all that are forgotten. It is that of kNoProducer, which writes no transaction.
 void Transactions::forget_below(Offset end, std::size_t bytes_kept) {
   if (fates_bytes() <= bytes_kept) return;
+  Offset forgotten = aborts_forgotten_below(*this);
+  if (const auto mark = fates_.extract(kNoProducer)) changes_ -= mark.mapped().changes.size();
   for (auto it = fates_.begin(); it != fates_.end();) {
     auto& [changes, last_end] = it->second;
     const std::size_t before = changes.size();
     std::size_t gone = last_end < end ? before : 0;
     while (gone + 1 < before && changes[gone + 1] <= end) gone += 2;
+    if (gone > 0) forgotten = std::max(forgotten, gone % 2 == 0 ? changes[gone - 1] : last_end);
     changes.erase(changes.begin(), changes.begin() + static_cast<std::ptrdiff_t>(gone));
     changes_ -= gone;
     it = changes.empty() ? fates_.erase(it) : std::next(it);
   }
+  if (forgotten == Offset(0)) return;
+  fates_[kNoProducer] = {{Offset(0), forgotten}, forgotten + 1};
+  changes_ += 2;
+}
+
+Offset aborts_forgotten_below(const Transactions& transactions) {
+  std::int64_t low = 0, high = std::numeric_limits<std::int64_t>::max();
+  while (low < high) {
+    const std::int64_t middle = std::midpoint(low, high);
+    if (transactions.is_aborted(kNoProducer, Offset(middle)))
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return Offset(low);
 }
 
 void Transactions::write(ByteWriter& out) const {

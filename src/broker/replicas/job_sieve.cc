@@ -1,6 +1,7 @@
 #include "broker/replicas/job_sieve.h"
 
 #include "broker/replicas/fewer_records.h"
+#include "partition/forgotten_aborts.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -39,6 +40,16 @@ JobSieve::Left JobSieve::sift(const Entry& entry, bool has_expired) const {
   Left left = has_expired || may_be_aborted ? needed_records(entry, *batch) : left_whole(entry);
   left.may_be_aborted = may_be_aborted && left.payload;
   return left;
+}
+
+Offset JobSieve::forgotten_below() const {
+  return partition::aborts_forgotten_below(partition_.transactions());
+}
+
+std::optional<Offset> JobSieve::forgotten_in(const Slice& snapshot) const {
+  partition::Partition offered(partition_.config());
+  if (!offered.restore(snapshot.bytes())) return std::nullopt;
+  return partition::aborts_forgotten_below(offered.transactions());
 }
 
 // A batch that cannot be unpacked or packed again stays whole.

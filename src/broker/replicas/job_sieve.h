@@ -5,17 +5,18 @@
 #pragma once
 
 #include "model/record_batch.h"
-#include "multiraft/state_machine.h"
+#include "multiraft/forgetful_sieve.h"
 #include "partition/needed_offsets.h"
 #include "partition/partition.h"
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <utility>
 
 namespace kontiki::broker {
 
-class JobSieve final : public storage::Sieve {
+class JobSieve final : public multiraft::ForgetfulSieve {
  public:
   using Rules = std::function<partition::NeededOffsets::Rules()>;
   JobSieve(const partition::Partition& partition, Rules rules, std::size_t unpacked_bytes_max)
@@ -23,6 +24,8 @@ class JobSieve final : public storage::Sieve {
 
   Needed needed_in(const storage::EntrySpan& span) const override;
   Left sift(const Entry& entry, bool has_expired) const override;
+  Offset forgotten_below() const override;
+  std::optional<Offset> forgotten_in(const Slice& snapshot) const override;
 
  private:
   Left needed_records(const Entry& entry, const RecordBatchView& batch) const;

@@ -112,7 +112,8 @@ void PartitionHost::adjust(storage::Retention& retention) const {
 
 std::optional<storage::Holding> PartitionHost::holding() const {
   const bool takes_more = (keeps_unfinished() || !rare_->queue.delivery_topic.empty()) && holds_segments();
-  if (!takes_more && !replica_->has_held()) return std::nullopt;
+  // A leader's snapshot may bring held segments, whatever this broker knows of the topic's settings.
+  if (!takes_more && !replica_->has_held() && !replica_->state.snapshot_under_way) return std::nullopt;
   const auto rules = [this] {
     return partition::NeededOffsets::Rules{.keeps_unfinished = keeps_unfinished(),
                                            .awaits_group = awaits_group(),
