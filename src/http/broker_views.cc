@@ -31,7 +31,8 @@ Readiness readiness_of(broker::Broker& broker) {
                                "empty folder. Otherwise stop those brokers.",
                                former.text())};
   if (broker.shard(0).raft().hangs())
-    return {false, "Not ready: the disk of this broker hangs. A flush or a shard has been stuck for 10 s."};
+    return {false,
+            "Not ready: the disk of this broker hangs. A file operation or a shard has been stuck for 10 s."};
   if (const std::string hindrance = broker.link_watch().hindrance(); !hindrance.empty())
     return {false, "Not ready: " + hindrance};
   if (broker.ready() && broker.has_caught_up()) return {true, "Ready: this broker serves clients."};

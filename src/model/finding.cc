@@ -62,7 +62,7 @@ Finding hanging_disk(NodeId broker) {
       broker,
       {},
       "the disk of broker " + std::to_string(broker.value) +
-          " hangs: a flush or a shard has been stuck for 5 s",
+          " hangs: a file operation or a shard has been stuck for 5 s",
       "After 10 s, other brokers lead its partitions. Check the disk and the kernel's log. The broker goes on when "
       "the disk does."};
 }

@@ -61,6 +61,7 @@ Result<std::unique_ptr<Node>, storage::Error> Node::open(env::Clock& clock, env:
   for (std::size_t i = 0; i < stores.size(); ++i)
     node->shards_.push_back(
         std::make_unique<Shard>(*node, i, clock, *node->executors_[i], std::move(stores[i])));
+  node->shard(0).parts().stalls.watch_disk(dynamic_cast<const env::BackgroundDisk*>(&disk));
   return node;
 }
 

@@ -8,6 +8,7 @@ namespace kontiki::multiraft {
 // Only time in which this shard runs counts. A pause of the whole process is no stall of one of its parts.
 void StallWatch::look(std::int64_t now_us, std::int64_t period_us, std::int64_t flush_us) {
   const std::int64_t step_us = std::min(now_us - std::exchange(looked_us_, now_us), 2 * period_us);
+  if (disk_ != nullptr) flush_us = std::max(flush_us, disk_->stuck_us());
   flush_us_ = std::min(flush_us, flush_us_ + step_us);
   for (auto& [shard, watched] : watched_)
     if (!std::exchange(watched.has_pulse, false)) watched.silent_us += step_us;

@@ -1,7 +1,9 @@
-// StallWatch: measures for how long a flush or a shard of this broker has been stuck. A blocked shard can notice nothing, so
+// StallWatch: measures for how long a file operation or a shard of this broker has been stuck. A blocked shard can notice nothing, so
 // shard 0 watches the others, and they watch shard 0. Shard::watch_stalls() carries the pulses, and acts on the result. See
 // docs/design/health.md. One of the ShardParts.
 #pragma once
+
+#include "env/background_disk.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +23,8 @@ class StallWatch {
   };
 
   void watch(std::size_t shard) { watched_[shard]; }
+  // On one shard. Work that is stuck in the background then counts like a flush. `disk` may be null.
+  void watch_disk(const env::BackgroundDisk* disk) { disk_ = disk; }
   void heard(std::size_t shard, Pulse pulse) { watched_[shard] = {.has_pulse = true, .pulse = pulse}; }
   bool has_pulse(std::size_t shard) const { return watched_.at(shard).has_pulse; }  // since the last look
   // Once in `period_us`. `flush_us`: the age of this shard's running flush.
@@ -40,6 +44,7 @@ class StallWatch {
   };
 
   std::map<std::size_t, Watched> watched_;  // by shard
+  const env::BackgroundDisk* disk_ = nullptr;
   std::int64_t looked_us_ = 0;
   std::int64_t flush_us_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "posix/direct_writes.h"
 
+#include "posix/disk_calls.h"
 #include "posix/disk_error.h"
 
 #include <algorithm>
@@ -160,6 +161,7 @@ env::DiskResult<void> DirectWrites::finish() {
     // The blocks of this device are larger than a page.
     if (error == EINVAL) error = write_whole(file_, pages.at, pages.bytes.bytes());
     if (error != 0) error_ = disk_error_of(error);
+    DiskCalls::step_here();
   }
   // A lack of room is no longer of the kind that a caller may wait out.
   if (error_) return unexpected(*error_ == env::DiskError::kNoSpace ? env::DiskError::kIo : *error_);

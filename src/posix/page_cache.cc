@@ -3,6 +3,7 @@
 #include "posix/call_filter.h"
 #include "posix/descriptor.h"
 #include "posix/direct_io.h"
+#include "posix/disk_calls.h"
 #include "posix/posix_clock.h"
 
 #include <algorithm>
@@ -68,6 +69,7 @@ auto paced(LoadPacer& pacer, auto request) {
   std::this_thread::sleep_for(std::chrono::microseconds(pacer.rest_us(PosixClock().monotonic_us())));
   const std::int64_t begun_us = PosixClock().monotonic_us();
   auto result = request();
+  DiskCalls::step_here();
   pacer.worked(begun_us, PosixClock().monotonic_us());
   return result;
 }

@@ -71,10 +71,13 @@ struct Sync {
   LoadPacer& pacer;
   env::Executor& executor;
   std::move_only_function<void(DiskResult<void>)> done;
+  std::shared_ptr<DiskCalls> calls;
+  std::uint64_t cached_bytes = 0;  // that it has to write from the page cache
 };
 
 void sync_on_thread(const std::shared_ptr<Sync>& sync) {
   sync->threads.add([sync] {
+    const DiskCalls::CallHere call(sync->calls, sync->cached_bytes);
     const auto result = flush(*sync->file, sync->direct.get());
     sync->pacer.flushes(PosixClock().monotonic_us());
     sync->executor.post([result, done = std::move(sync->done)]() mutable { done(result); });
@@ -86,7 +89,8 @@ void sync_on_thread(const std::shared_ptr<Sync>& sync) {
 // Requires: the waiting direct write is the only change of the file that is not durable.
 bool sync_on_loop(const std::shared_ptr<Sync>& sync) {
   DurableWrites* writes = durable_writes_of(sync->executor);
-  return writes != nullptr && sync->direct->submit(*writes, [sync](bool is_durable) {
+  auto call = std::make_unique<DiskCalls::Call>(sync->calls);
+  return writes != nullptr && sync->direct->submit(*writes, [sync, call = std::move(call)](bool is_durable) {
     if (!is_durable) return sync_on_thread(sync);
     --sync->file->open_syncs;
     sync->pacer.flushes(PosixClock().monotonic_us());
@@ -123,12 +127,14 @@ DiskResult<Slice> load_and_read(OpenFile& file, env::ByteRange range, LoadPacer&
 
 class PosixFile : public env::File {
  public:
-  PosixFile(int descriptor, Workers& syncs, Workers& loads, LoadPacer& pacer, SlowRemoval& removal)
+  PosixFile(int descriptor, Workers& syncs, Workers& loads, LoadPacer& pacer, SlowRemoval& removal,
+            std::shared_ptr<DiskCalls> calls)
       : file_(std::make_shared<OpenFile>(descriptor)),
         syncs_(syncs),
         loads_(loads),
         pacer_(pacer),
-        removal_(removal) {}
+        removal_(removal),
+        calls_(std::move(calls)) {}
 
   DiskResult<void> write(std::uint64_t at, std::span<const Slice> pieces) override {
     if (auto ready = before_change(at); !ready) return ready;
@@ -142,6 +148,7 @@ class PosixFile : public env::File {
       const auto n = write_some(at, pieces, skip);
       if (!n) return unexpected(n.error());
       at += *n;
+      cached_bytes_ += *n;
       for (std::size_t left = *n + std::exchange(skip, 0); left > 0;) {
         if (left < pieces.front().size()) {
           skip = left;
@@ -211,8 +218,9 @@ class PosixFile : public env::File {
 
   void read_async(env::ByteRange range, env::Executor& executor,
                   std::move_only_function<void(DiskResult<Slice>)> done) override {
-    loads_.add([file = file_, range, ready = before_read(), &pacer = pacer_, &executor,
+    loads_.add([file = file_, range, ready = before_read(), &pacer = pacer_, &executor, calls = calls_,
                 done = std::move(done)]() mutable {
+      const DiskCalls::CallHere call(calls);
       DiskResult<Slice> got = ready ? load_and_read(*file, range, pacer) : unexpected(ready.error());
       executor.post([got = std::move(got), done = std::move(done)]() mutable { done(std::move(got)); });
     });
@@ -251,8 +259,8 @@ class PosixFile : public env::File {
 
   void sync_async(env::Executor& executor, std::move_only_function<void(DiskResult<void>)> done) override {
     pacer_.flushes(PosixClock().monotonic_us());
-    const auto sync =
-        std::make_shared<Sync>(Sync{file_, direct_, {}, syncs_, pacer_, executor, std::move(done)});
+    const auto sync = std::make_shared<Sync>(
+        Sync{file_, direct_, {}, syncs_, pacer_, executor, std::move(done), calls_, cached_bytes_});
     if (has_direct_changes_) sync->uncached_from = direct_->added_end();
     const bool is_lone = has_direct_changes_ && changes_ == 1 && file_->open_syncs == 0;
     begin_sync();
@@ -268,7 +276,8 @@ class PosixFile : public env::File {
   void load_async(env::Executor& executor, std::move_only_function<void(Slice)> done,
                   std::move_only_function<Slice()> load) {
     static_cast<void>(before_read());  // the next read reports a failure
-    loads_.add([&executor, done = std::move(done), load = std::move(load)]() mutable {
+    loads_.add([&executor, done = std::move(done), load = std::move(load), calls = calls_]() mutable {
+      const DiskCalls::CallHere call(calls);
       executor.post([got = load(), done = std::move(done)]() mutable { done(std::move(got)); });
     });
   }
@@ -277,6 +286,7 @@ class PosixFile : public env::File {
     if (direct_ != nullptr) direct_->settle();
     ++file_->open_syncs;
     changes_ = 0;
+    cached_bytes_ = 0;
     has_direct_changes_ = false;
   }
 
@@ -315,10 +325,12 @@ class PosixFile : public env::File {
   bool has_tried_direct_ = false;
   std::uint64_t changes_ = 1;        // since the last sync began; a file may have some when it is opened
   bool has_direct_changes_ = false;  // among them
+  std::uint64_t cached_bytes_ = 0;   // that they have put into the page cache
   Workers& syncs_;
   Workers& loads_;
   LoadPacer& pacer_;
   SlowRemoval& removal_;
+  const std::shared_ptr<DiskCalls> calls_;
   bool read_ahead_ = true;
 };
 
@@ -354,7 +366,7 @@ DiskResult<std::unique_ptr<env::File>> PosixDisk::open(const std::string& path, 
   }
   const int descriptor = retried([&] { return ::open(path.c_str(), flags, 0644); });
   if (descriptor < 0) return failed();
-  return std::make_unique<PosixFile>(descriptor, syncs_, loads_, pacer_, removal_);
+  return std::make_unique<PosixFile>(descriptor, syncs_, loads_, pacer_, removal_, calls_);
 }
 
 DiskResult<void> PosixDisk::remove(const std::string& path) {

@@ -3,9 +3,12 @@
 // syncs answer on.
 #pragma once
 
+#include "env/background_disk.h"
 #include "env/disk.h"
+#include "posix/disk_calls.h"
 #include "posix/disk_error.h"
 #include "posix/load_pacer.h"
+#include "posix/posix_clock.h"
 #include "posix/slow_removal.h"
 #include "posix/workers.h"
 
@@ -16,7 +19,7 @@
 
 namespace kontiki::posix {
 
-class PosixDisk : public env::Disk {
+class PosixDisk : public env::Disk, public env::BackgroundDisk {
  public:
   // Each sync gets a thread at once, so the flush of one shard waits neither for another shard nor for segments.
   explicit PosixDisk(std::size_t sync_threads_max = 256) : syncs_(sync_threads_max, "disk-sync") {}
@@ -35,12 +38,14 @@ class PosixDisk : public env::Disk {
   env::DiskResult<std::vector<std::string>> list(const std::string& dir) override;
   env::DiskResult<void> sync_dir(const std::string& dir) override;
   env::DiskResult<env::DiskSpace> space(const std::string& dir) override;
+  std::int64_t stuck_us() const override { return calls_->stuck_us(); }
 
  private:
+  const std::shared_ptr<DiskCalls> calls_ = std::make_shared<DiskCalls>(std::make_shared<PosixClock>());
   LoadPacer pacer_;
   Workers syncs_;
   Workers loads_{1, "disk-load"};  // apart, since a flush must not wait for what somebody reads
-  SlowRemoval removal_;
+  SlowRemoval removal_{calls_};
 };
 
 }  // namespace kontiki::posix

@@ -61,7 +61,8 @@ int SlowRemoval::punch_now(int file, const std::vector<env::ByteRange>& holes) c
       return ::fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(hole.at),
                          static_cast<off_t>(hole.bytes));
     };
-    if (retried(call) != 0) return errno == EOPNOTSUPP || errno == ENOSYS ? 0 : errno;
+    if (watched([&] { return retried(call); }) != 0)
+      return errno == EOPNOTSUPP || errno == ENOSYS ? 0 : errno;
     rest(begun_us);
   }
   return 0;
@@ -69,14 +70,15 @@ int SlowRemoval::punch_now(int file, const std::vector<env::ByteRange>& holes) c
 
 // Down to what can be removed in one go. If that fails it goes as a whole. Returns the bytes that are left.
 off_t SlowRemoval::shrink(const std::string& path) const {
-  const Descriptor file(::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC));
+  const Descriptor file(watched([&] { return ::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC); }));
   struct stat info{};
   if (file.number() < 0 || ::fstat(file.number(), &info) != 0) return 0;
   off_t size = info.st_size;
   while (size > kPieceBytes && !is_over_) {
     const std::int64_t begun_us = PosixClock().monotonic_us();
     size -= kPieceBytes;
-    if (retried([&] { return ::ftruncate(file.number(), size); }) != 0) break;
+    const auto cut = [&] { return ::ftruncate(file.number(), size); };
+    if (watched([&] { return retried(cut); }) != 0) break;
     rest(begun_us);
   }
   return size;
@@ -85,20 +87,21 @@ off_t SlowRemoval::shrink(const std::string& path) const {
 void SlowRemoval::empty_now(const std::string& dir) const {
   std::error_code error;
   std::vector<std::filesystem::directory_entry> entries;
-  for (auto it = std::filesystem::directory_iterator(dir, error);
-       !error && it != std::filesystem::directory_iterator(); it.increment(error))
+  for (auto it = watched([&] { return std::filesystem::directory_iterator(dir, error); });
+       !error && it != std::filesystem::directory_iterator(); watched([&] { it.increment(error); }))
     entries.push_back(*it);
   for (const auto& entry : entries) {
     const std::string path = entry.path().string();
     off_t bytes_left = 0;
-    if (entry.symlink_status(error).type() == std::filesystem::file_type::directory) {
+    if (watched([&] { return entry.symlink_status(error).type(); }) ==
+        std::filesystem::file_type::directory) {
       empty_now(path);
     } else {
       bytes_left = shrink(path);
     }
     if (is_over_) return;
     const std::int64_t begun_us = PosixClock().monotonic_us();
-    if (std::remove(path.c_str()) != 0 && errno != ENOENT)
+    if (watched([&] { return std::remove(path.c_str()); }) != 0 && errno != ENOENT)
       log(LogLevel::kWarning, "cannot remove the unused file {}: {}", path,
           std::generic_category().message(errno));
     if (bytes_left >= kSmallFileBytes) rest(begun_us);

@@ -5,6 +5,7 @@
 
 #include "env/disk.h"
 #include "posix/descriptor.h"
+#include "posix/disk_calls.h"
 #include "posix/removal_pacer.h"
 #include "posix/workers.h"
 
@@ -14,13 +15,14 @@
 #include <memory>
 #include <string>
 #include <sys/types.h>
+#include <utility>
 #include <vector>
 
 namespace kontiki::posix {
 
 class SlowRemoval {
  public:
-  SlowRemoval() = default;
+  explicit SlowRemoval(std::shared_ptr<DiskCalls> calls) : calls_(std::move(calls)) {}
   SlowRemoval(const SlowRemoval&) = delete;
   SlowRemoval& operator=(const SlowRemoval&) = delete;
   ~SlowRemoval();
@@ -38,6 +40,13 @@ class SlowRemoval {
   void empty_now(const std::string& dir) const;
   int punch_now(int file, const std::vector<env::ByteRange>& holes) const;
 
+  // Runs one call to the system. The rests between them are no work of the disk.
+  auto watched(auto call) const {
+    const DiskCalls::Call under_way(calls_);
+    return call();
+  }
+
+  const std::shared_ptr<DiskCalls> calls_;
   std::atomic<bool> is_over_ = false;
   RemovalPacer pacer_;
   Workers thread_{1, "disk-remove"};
