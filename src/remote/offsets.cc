@@ -146,10 +146,21 @@ Task<Offsets> offsets_at(Client& client, const std::vector<TopicPartition>& part
 
 Task<Offsets> known_offsets_at(Client& client, const std::vector<TopicPartition>& partitions,
                                std::int64_t time_ms, Isolation isolation) {
+  constexpr int kLeadersAskedMax = 3;
   Offsets found;
-  const Task<> asked = complete_offsets(client, partitions, time_ms, isolation, found);
-  const Outcome<> outcome = co_await attempt(asked);
-  if (!outcome) client.forget_topics();
+  std::map<std::int32_t, std::vector<TopicPartition>> failed_with;
+  // It asks again only if a leader has changed meanwhile.
+  for (int tries = 0; tries < kLeadersAskedMax; ++tries) {
+    const auto finding = client.by_leader(partitions);
+    auto led = co_await attempt(finding);
+    if (!led || *led == failed_with) break;
+    failed_with = std::move(*led);
+    const Task<> asked = complete_offsets(client, partitions, time_ms, isolation, found);
+    const Outcome<> outcome = co_await attempt(asked);
+    if (outcome) co_return found;
+    client.forget_topics();
+  }
+  client.forget_topics();
   co_return found;
 }
 

@@ -46,6 +46,9 @@ DescribedTopic describe_topic(Session& session, TopicInfo info) {
         .value_or(remote::Offsets());
   };
   DescribedTopic described{std::move(info), offsets(remote::kBeginning), offsets(remote::kEnd)};
+  // A leader may have changed while its answer was awaited. The client has the newest that it knows at hand.
+  if (const auto now = session.wait(session.client().topic(described.info.name)))
+    described.info = info_of(**now);
   if (const auto settings = session.wait(
           remote::read_settings(session.client(), remote::SettingsOf::kTopic, described.info.name)))
     described.configs = remote::own_values_of(*settings);

@@ -1,6 +1,7 @@
 #include "client/connection/client.h"
 
 #include "client/connection/client_config.h"
+#include "client/connection/gone_brokers.h"
 #include "client/connection/token_source.h"
 #include "client/terminal/times.h"
 #include "env/network.h"
@@ -57,7 +58,17 @@ struct Client::Log {
   bool was_throttled = false;           // only the thread that polls uses it
   Prepare prepare;                      // keeps what its callbacks use
   std::shared_ptr<TokenSource> tokens;  // of OAUTHBEARER
+  GoneBrokers gone;
 
+  void watch_sockets(rd_kafka_conf_t* conf) {
+    gone.listen(conf);
+    rd_kafka_conf_set_connect_cb(conf,
+                                 [](int socket, const sockaddr* to, int length, const char* name, void* log) {
+                                   return static_cast<Log*>(log)->gone.connect(socket, to, length, name);
+                                 });
+    rd_kafka_conf_set_closesocket_cb(
+        conf, [](int socket, void* log) { return static_cast<Log*>(log)->gone.close(socket); });
+  }
   static void throttled(rd_kafka_t*, const char*, std::int32_t, int ms, void* log) {
     if (ms > 0) static_cast<Log*>(log)->was_throttled = true;
   }
@@ -97,6 +108,7 @@ Client::Client(std::unique_ptr<Session> session)
 // librdkafka does not end where a topic was deleted that it has read. Then its threads stay until the process ends.
 Client::~Client() {
   if (!handle_) return;
+  log_->gone.stop();
   std::promise<void> ended;
   std::future<void> end = ended.get_future();
   std::thread ending(
@@ -155,6 +167,11 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
     rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf.get(), &Log::renew_token);
     rd_kafka_conf_enable_sasl_queue(conf.get(), 1);
   }
+  // Without idempotence, a batch that is sent again may be written twice. A user's own timeout wins.
+  const bool leaves_gone_brokers =
+      std::ranges::none_of(settings, turns_off) &&
+      std::ranges::none_of(all, [](const auto& one) { return one.first == "socket.timeout.ms"; });
+  if (leaves_gone_brokers) client->log_->watch_sockets(conf.get());
   if (prepare) prepare(conf.get());
   client->log_->prepare = std::move(prepare);
   client->handle_.reset(rd_kafka_new(type, conf.get(), error, sizeof error));
@@ -169,6 +186,7 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
         Failure{ExitCode::kUsage, fmt::format("--brokers must be HOST:PORT,..., not '{}'", brokers)});
   }
   if (auto reached = client->reach(); !reached) return unexpected(reached.error());
+  if (leaves_gone_brokers) client->log_->gone.start(brokers, client->known_);
   return client;
 }
 
