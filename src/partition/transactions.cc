@@ -1,13 +1,10 @@
 #include "partition/transactions.h"
 
 #include "model/record_batch.h"
-#include "partition/forgotten_aborts.h"
 
 #include <algorithm>
 #include <functional>
 #include <iterator>
-#include <limits>
-#include <numeric>
 #include <utility>
 
 namespace kontiki::partition {
@@ -82,8 +79,11 @@ std::size_t Transactions::fates_bytes() const {
 // One fate stands for all that are forgotten. It is that of kNoProducer, which writes no transaction.
 void Transactions::forget_below(Offset end, std::size_t bytes_kept) {
   if (fates_bytes() <= bytes_kept) return;
-  Offset forgotten = aborts_forgotten_below(*this);
-  if (const auto mark = fates_.extract(kNoProducer)) changes_ -= mark.mapped().changes.size();
+  Offset forgotten(0);
+  if (const auto mark = fates_.extract(kNoProducer)) {
+    forgotten = mark.mapped().changes.back();
+    changes_ -= mark.mapped().changes.size();
+  }
   for (auto it = fates_.begin(); it != fates_.end();) {
     auto& [changes, last_end] = it->second;
     const std::size_t before = changes.size();
@@ -97,18 +97,6 @@ void Transactions::forget_below(Offset end, std::size_t bytes_kept) {
   if (forgotten == Offset(0)) return;
   fates_[kNoProducer] = {{Offset(0), forgotten}, forgotten + 1};
   changes_ += 2;
-}
-
-Offset aborts_forgotten_below(const Transactions& transactions) {
-  std::int64_t low = 0, high = std::numeric_limits<std::int64_t>::max();
-  while (low < high) {
-    const std::int64_t middle = std::midpoint(low, high);
-    if (transactions.is_aborted(kNoProducer, Offset(middle)))
-      low = middle + 1;
-    else
-      high = middle;
-  }
-  return Offset(low);
 }
 
 void Transactions::write(ByteWriter& out) const {
