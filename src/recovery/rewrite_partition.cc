@@ -4,6 +4,7 @@
 #include "metadata/levels.h"
 #include "model/record_batch.h"
 #include "partition/command.h"
+#include "recovery/finished_gaps.h"
 #include "recovery/held_files.h"
 #include "recovery/partition_copy.h"
 #include "storage/codec.h"
@@ -191,6 +192,10 @@ Outcome<storage::FoundLog> rewrite_partition(LogSource source, const Plan& plan,
   add_entry(last, EntryKind::kConfiguration, multiraft::encode_configuration(members), append);
   if (forced.may_lose() && plan.metadata.level() >= metadata::kLevelOfShareGroups)
     skip_move_numbers(*copy, last, append);
+  const auto finished = finish_gaps(*copy, log->tail, plan.metadata);
+  if (!finished) return unexpected(finished.error());
+  for (const share::Change& change : *finished)
+    add_entry(last, EntryKind::kCommand, partition::encode(change), append);
   if (!plan.is_local || !forced.may_lose()) return log;
   // The coordinators are on other brokers, and may have told the ends already.
   for (TransactionEvent event : open_transactions(copy->state.transactions().known())) {

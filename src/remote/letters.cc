@@ -261,6 +261,7 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
     co_await check(response.error_code, action, reason);
   };
   co_await client_.insist(step);
+  pass(request.validate_from);  // the leader finishes a gap as a whole
 }
 
 Outcome<> Letters::refuse_letter(const kafka::RedriveDeadLettersResponse& response) {

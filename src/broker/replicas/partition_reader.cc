@@ -196,7 +196,8 @@ void PartitionReader::read(const kafka::FetchRequest::Partition& want, std::int8
   Cursor cursor(partition_log(), Offset(want.fetch_offset), isolation_of(isolation_level != 0));
   Stretch stretch =
       cursor.next({limits.step_bytes, std::min(of_partition, limits.bytes_max), limits.whole_first});
-  if (const LogStart start = replica()->log_start(); Offset(want.fetch_offset) < start.next_offset)
+  if (const LogStart start = replica()->log_start();
+      Offset(want.fetch_offset) < start.next_offset || stretch.batches.empty())
     add_held_markers(stretch, Offset(want.fetch_offset), isolation_of(isolation_level != 0), start,
                      partition_);
   answer.data.error_code = stretch.error;

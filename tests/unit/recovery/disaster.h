@@ -49,6 +49,10 @@ class Disaster {
       EXPECT_EQ(broker::only(answer).error_code, kafka::ErrorCode::kNone);
       const Messages got = broker::records_of(broker::only(answer));
       if (got.empty()) return all;
+      // A gap at the log's end comes as a marker without a producer.
+      const Slice batches = broker::only(answer).records.value_or(kafka::Pieces()).whole();
+      const auto first = RecordBatchView::parse(batches.bytes());
+      if (first && first->is_control() && first->producer_id() == kNoProducer) return all;
       for (const auto& [offset, value] : got) see(topic, partition, offset, value);
       all.insert(all.end(), got.begin(), got.end());
       from = got.back().first + 1;

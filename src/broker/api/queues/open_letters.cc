@@ -1,6 +1,8 @@
 #include "broker/api/queues/open_letters.h"
 
+#include "broker/log/cursor.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
 #include "share/open_offsets.h"
 
 #include <algorithm>
@@ -22,6 +24,16 @@ std::vector<Offset> open_letters(const share::Window* window, const RecordsToRea
   return open;
 }
 
+// The offset `at` has no record. The gap of a recovery is too long to be finished offset by offset.
+Offset end_of_open_gap(const PartitionHost* host, const std::string& group, Offset at) {
+  if (host == nullptr || !host->serves()) return at + 1;
+  const Stretch stretch = Cursor(host->partition_log(), at, Isolation::kReadCommitted).next({1});
+  if (!stretch.was_read()) return at + 1;
+  const Offset end = stretch.batches.empty() ? stretch.end : stretch.batches.front().header.base_offset;
+  const auto runs = share::open_runs(host->partition().share_groups().find(group), at, end, 1);
+  return (!runs.empty() && runs.front().first == at ? runs.front().last : at) + 1;
+}
+
 }  // namespace
 
 void read_open_letters(ShardContext& shard, LogId partition, std::string group,
@@ -34,11 +46,15 @@ void read_open_letters(ShardContext& shard, LogId partition, std::string group,
     wanted.end = std::min(wanted.end, host->partition().last_stable_offset());
     wanted.only = open_letters(host->partition().share_groups().find(group), wanted, chosen);
     if (wanted.only.empty()) return done(OpenLetters{kafka::ErrorCode::kNone, wanted.from, wanted.end});
-    read_records(
-        shard, partition, wanted,
-        [wanted, done = std::move(done)](kafka::ErrorCode error, std::vector<ReadRecord> records) mutable {
-          done(OpenLetters{error, wanted.from, wanted.end, std::move(wanted.only), std::move(records)});
-        });
+    read_records(shard, partition, wanted,
+                 [&shard, partition, group, wanted, done = std::move(done)](
+                     kafka::ErrorCode error, std::vector<ReadRecord> records) mutable {
+                   const bool is_gap = error == kafka::ErrorCode::kNone && records.empty();
+                   const Offset gap_end =
+                       is_gap ? end_of_open_gap(shard.host(partition), group, wanted.only.back()) : kNoOffset;
+                   done(OpenLetters{error, wanted.from, wanted.end, std::move(wanted.only),
+                                    std::move(records), gap_end});
+                 });
   };
   with_confirmed_lead(shard, partition, std::move(read));
 }

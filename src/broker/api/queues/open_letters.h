@@ -16,6 +16,8 @@ struct OpenLetters {
   Offset end = kNoOffset;
   std::vector<Offset> open = {};  // that were read; some may have no record
   std::vector<ReadRecord> records = {};
+  // Only without records: the offsets from the last of `open` to before this one are open, and have no record.
+  Offset gap_end = kNoOffset;
 };
 
 // `group` notes the finished letters. If `chosen` is not empty, only those offsets count; they rise.

@@ -128,7 +128,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (read.open.empty()) return finish(ErrorCode::kNone);
     open_ = std::move(read.open);
     if (read.records.empty()) {
-      gathered_end_ = open_.back() + 1;
+      gathered_end_ = read.gap_end;
       return commit();
     }
     for (ReadRecord& record : read.records) {
@@ -356,6 +356,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     for (const Offset offset : open_)
       if (offset.value >= response_.next_offset && offset < gathered_end_)
         share::append(plan.sent_back, {offset, offset, share::State::kFinished});
+    plan.sent_back.back().last = gathered_end_ - 1;  // a gap may reach beyond the offsets that were read
     first_gathered_ = plan.sent_back.front().first;
     if (!records_.empty()) plan.batch = kafka::compressed(batch_from(std::exchange(records_, {})), codec_);
     auto done = then(&RedriveRun::committed);
