@@ -15,7 +15,7 @@ std::size_t clocks_near(const std::vector<std::int64_t>& offsets, std::int64_t o
 }  // namespace
 
 std::optional<std::int64_t> agreed_offset_ms(const ClockSample& own, const std::vector<ClockSample>& others,
-                                             std::size_t voters) {
+                                             std::size_t voters, std::optional<std::int64_t> least_ms) {
   std::vector<std::int64_t> offsets{own.machine_ms};
   for (const ClockSample& other : others) offsets.push_back(other.machine_ms);
   std::ranges::sort(offsets);
@@ -34,7 +34,10 @@ std::optional<std::int64_t> agreed_offset_ms(const ClockSample& own, const std::
     return own.agreed_ms;
   for (const ClockSample& other : others)
     if (other.agreed_ms && clocks_near(offsets, *other.agreed_ms, kClocksAgreeMs) > 0) return other.agreed_ms;
-  return std::nullopt;
+  if (others.empty() || !least_ms) return std::nullopt;
+  // After a power cut no broker has a result. The earliest clock that can be right deletes least.
+  const auto earliest = std::ranges::lower_bound(offsets, *least_ms - kClocksAgreeMs);
+  return earliest == offsets.end() ? std::nullopt : std::optional(*earliest);
 }
 
 }  // namespace kontiki::broker

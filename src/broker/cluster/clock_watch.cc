@@ -41,6 +41,7 @@ void ClockWatch::open() {
   // In its first minutes a released folder has a settled time that counts from 1970.
   constexpr std::int64_t kNoTimeKnownMs = 365 * std::int64_t{86'400'000};
   const std::int64_t known_ms = std::max(due_ms, options.node.known_time_ms);
+  if (known_ms >= kNoTimeKnownMs) least_offset_ms_ = known_ms - broker_.clock().steady_ms();
   broker_.clock().begin(known_ms < kNoTimeKnownMs ? 0 : known_ms, options.node.clock_window_ms);
 }
 
@@ -130,7 +131,8 @@ void ClockWatch::decide() {
   const ClockSample own{clock.machine_offset_ms(), clock.agreed_offset_ms()};
   const bool is_alone = samples_.empty() && shard.cluster().nodes().size() <= 1;
   const auto agreed_ms =
-      is_alone ? std::nullopt : agreed_offset_ms(own, samples_, shard.quorum().voters.size());
+      is_alone ? std::nullopt
+               : agreed_offset_ms(own, samples_, shard.quorum().voters.size(), least_offset_ms_);
   clock.set_agreed_offset_ms(agreed_ms);
   for (const std::int64_t due_ms : std::exchange(due_times_, {})) clock.trust_if_near(due_ms);
   report(own, agreed_ms);

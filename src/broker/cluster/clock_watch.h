@@ -51,6 +51,7 @@ class ClockWatch {
   void remember();
 
   ClusterNode& broker_;
+  std::optional<std::int64_t> least_offset_ms_;  // by the time that the folder remembers
   bool has_begun_ = false;
   std::size_t open_ = 0;  // answers that are awaited
   bool is_wanted_again_ = false;

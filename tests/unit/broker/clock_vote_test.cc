@@ -32,6 +32,14 @@ TEST(ClockVote, WithoutAMajorityTheEarlierResultStays) {
   EXPECT_EQ(agreed_offset_ms({-600'000}, {{0}}, 3), std::nullopt);
 }
 
+TEST(ClockVote, AfterAPowerCutTheEarliestPossibleClockCounts) {
+  constexpr std::int64_t kRememberedMs = -3'000'000;
+  for (const std::int64_t wrong_ms : {-7'200'000L, 2'592'000'000L}) {
+    EXPECT_EQ(agreed_offset_ms({wrong_ms}, {{0}}, 3, kRememberedMs), 0);
+    EXPECT_EQ(agreed_offset_ms({0}, {{wrong_ms}}, 3, kRememberedMs), 0);
+  }
+}
+
 TEST(ClockVote, ALoneBrokerTakesTheEarlierOfTheTwoTimes) {
   EXPECT_EQ(agreed_offset_ms({600'000, 0}, {}, 3), 0);
   EXPECT_EQ(agreed_offset_ms({-600'000, 0}, {}, 3), std::nullopt);

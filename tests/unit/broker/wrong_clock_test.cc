@@ -53,6 +53,17 @@ TEST_F(WrongClockTest, ThatStaysAheadDeletesNothing) {
   EXPECT_EQ(world.host(wrong, "t", 0)->log_start(), Offset(0));
 }
 
+TEST_F(WrongClockTest, OfOneOfTwoSurvivorsOfAPowerCutDeletesNothing) {
+  send({record("a")});
+  for (std::size_t i = 0; i < world.size(); ++i) world.crash(i);
+  world.node(0).clock().jump_wall_ms(720 * kClockHourMs);
+  world.start(0);
+  world.start(1);
+  run(700);
+  EXPECT_TRUE(is_blamed(0));
+  EXPECT_EQ(world.host(0, "t", 0)->log_start(), Offset(0));
+}
+
 TEST_F(WrongClockTest, ThatIsBehindBeginsNoDelay) {
   set_topic("delivery.topic", kOut);
   const std::size_t wrong = leader();
