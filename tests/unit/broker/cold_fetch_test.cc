@@ -256,7 +256,7 @@ TEST(LostSector, AConsumerGetsPastWhatTheDeviceOfTheLeaderDoesNotGiveAnyMore) {
     if (values.empty()) world.sim().run_for(kSecond / 2);
   }
   EXPECT_THAT(got, ElementsAreArray(expected));
-  EXPECT_NE(world.leader("t", 0), first);
+  EXPECT_EQ(world.leader("t", 0), first) << "it has fetched the entries from a peer";
 }
 
 }  // namespace

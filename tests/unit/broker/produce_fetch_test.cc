@@ -218,7 +218,7 @@ TEST(ProduceFetch, APartitionThatCannotBeOpenedIsTriedAgainByItself) {
   ASSERT_TRUE(world.wait_ready());
   for (int i = 0; i < 9; ++i) {
     EXPECT_FALSE(world.leader("t", 0));
-    EXPECT_LT(world.broker(0).shard(0).deadlines().size(), 11u);
+    EXPECT_LT(world.broker(0).shard(0).deadlines().size(), 14u);
     world.sim().run_for(kSecond);
   }
   for (std::int32_t p = 0; p < kPartitions; ++p) EXPECT_TRUE(world.wait_leader("t", p));

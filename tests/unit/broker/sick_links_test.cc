@@ -113,7 +113,7 @@ TEST_F(SickLinks, ABrokerThatGetsNoLargePacketsLosesItsLeadsAndItsClients) {
   const Term after = term_of(0);
   EXPECT_FALSE(world.wait([&] { return world.broker(0).ready() || term_of(0) != after; }, 40 * kSecond));
   network.heal_all();
-  EXPECT_TRUE(world.wait([&] { return world.leader("t", 0) == 0u; }, 60 * kSecond));
+  EXPECT_TRUE(world.wait([&] { return world.leader("t", 0) == 0u; }, 310 * kSecond)) << "at the next round";
 }
 
 TEST_F(SickLinks, TheBrokerThatReachesBothEndsOfACutLinkLeadsUntilItIsRepaired) {

@@ -136,12 +136,14 @@ TEST_F(HeldTest, APowerLossAtAnyMomentLosesNoNeededEntry) {
   EXPECT_GT(losses, 50u);
 }
 
+// With its index, the entries would be fetched one by one.
 TEST_F(HeldTest, AMissingHeldSegmentIsDamageAtEveryStart) {
   fill(1000);
   need_every(10, 1000);
   upkeep(4);
   world.stop();
-  ASSERT_TRUE(world.disk().remove(files(".held").front()));
+  for (const char* suffix : {".held", ".hidx"}) ASSERT_TRUE(world.disk().remove(files(suffix).front()));
+  ASSERT_TRUE(world.disk().sync_dir("data/shard-0/groups/7"));
   world.open();
   EXPECT_TRUE(world.found(kLog.value)->damage);
   store().create(LogId(8));
