@@ -17,10 +17,12 @@ void LinkPicture::told(NodeId from, LinkView view, std::int64_t now_us) {
 
 void LinkPicture::update(std::map<NodeId, LinkState> own, std::int64_t now_us) {
   own_ = std::move(own);
-  // A complaint does not end by its age, because the next one may wait in the slow link.
+  // A complaint does not end by its age, because the next one may wait in the slow link. A slow link also breaks
+  // now and then, so the complaint outlasts that.
   std::erase_if(told_, [&](const auto& one) {
     const auto link = own_.find(one.first);
-    return link == own_.end() || (link->second == LinkState::kDown && now_us - one.second.at_us > kFreshUs);
+    const std::int64_t kept_us = complains(one.first) ? kRecoveryUs : kFreshUs;
+    return link == own_.end() || (link->second == LinkState::kDown && now_us - one.second.at_us > kept_us);
   });
   std::erase_if(witnessed_us_,
                 [&](const auto& one) { return is_sound(one.first) || now_us - one.second > kRecoveryUs; });
@@ -76,11 +78,16 @@ void LinkPicture::find_sickness() {
   std::size_t against = 0;
   for (const auto& link : own_) {
     const auto vouches = [&](const auto& other) {
-      return complains(other.first) && other.second.view.state_of(link.first) == LinkState::kGood;
+      return other.first != link.first && complains(other.first) &&
+             other.second.view.state_of(link.first) == LinkState::kGood;
     };
+    const auto misses = [&](const auto& other) {
+      return other.second.view.state_of(link.first) == LinkState::kDown;
+    };
+    const bool is_dead = link.second == LinkState::kDown && std::ranges::any_of(told_, misses);
     if (is_sound(link.first))
       ++sound;
-    else if (complains(link.first) || std::ranges::any_of(told_, vouches))
+    else if ((complains(link.first) && !is_dead) || std::ranges::any_of(told_, vouches))
       ++against;
   }
   is_sick_ = against >= 2 && against > sound;
