@@ -167,7 +167,7 @@ fuzz: setup-build setup-test
 
 chaos: setup-build setup-test
 	@$(call build,release,kontiki kontiki_verifier)
-	@for test in links disks workers mix; do \
+	@for test in links slow_health disks workers mix; do \
 	  KONTIKI=build/release/kontiki CHAOS_SECONDS=$(SECONDS) python3 -B tests/chaos/$$test.py || exit; done
 	@KONTIKI=build/release/kontiki CHAOS_FIGURES=1 /usr/bin/python3 -B tests/chaos/gaps.py
 	@KONTIKI=build/release/kontiki python3 -B tests/chaos/overload.py --seconds $(SECONDS) --beside "$(BESIDE)"

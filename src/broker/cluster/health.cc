@@ -14,6 +14,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <tuple>
 #include <utility>
 
 namespace kontiki::broker {
@@ -29,6 +30,14 @@ CurrentStatuses statuses_since(const StatusBoard& board, std::int64_t since_us) 
   for (const auto& [id, report] : board.reports())
     if (report.received_us >= since_us) current[id] = &report.status;
   return current;
+}
+
+std::int64_t brokers_that_find(const CurrentStatuses& current, FindingKind kind, NodeId about) {
+  return std::ranges::count_if(current, [&](const auto& one) {
+    return std::ranges::any_of(one.second->findings, [&](const ReportedFinding& finding) {
+      return finding.broker == about && finding.kind == name_of(kind);
+    });
+  });
 }
 
 bool is_among(std::span<const NodeId> ids, NodeId id) {
@@ -79,6 +88,8 @@ class HealthJudge {
     reached.alive = own_.reaches;
     if (reached.is_cut_off()) {
       judge_minority();
+    } else if (is_slow_itself()) {
+      return judge_only_itself();
     } else {
       judge_brokers();
       judge_links();
@@ -95,6 +106,30 @@ class HealthJudge {
     ReportedFinding finding = reported(kind, broker, std::move(text), std::move(advice));
     finding.examples = std::move(examples);
     add_finding(found_, std::move(finding));
+  }
+
+  bool is_overdue(NodeId id) const {
+    return id != view_.self && view_.cluster.level() >= metadata::kLevelOfStatus &&
+           is_among(own_.reaches, id) && view_.cluster.node(id) != nullptr && !board_.was_stalled(id) &&
+           board_.fresh_report(id) == nullptr;
+  }
+
+  // When most answers are late, the fault is more likely here than with each of the others.
+  bool is_slow_itself() const {
+    if (brokers_that_find(current_, FindingKind::kSickLeader, view_.self) > 0) return true;
+    const auto late = std::ranges::count_if(
+        own_.reaches, [&](NodeId id) { return !current_.contains(id) && !board_.was_stalled(id); });
+    return late >= 2 && late >= std::ssize(current_) &&
+           std::ranges::any_of(own_.reaches, [&](NodeId id) { return is_overdue(id); });
+  }
+
+  // Its view of brokers and leaders may be old, so it only passes on what the brokers report.
+  std::vector<ReportedFinding> judge_only_itself() {
+    add_reports();
+    add(FindingKind::kSlowLink, view_.self,
+        fmt::format("broker {} gets the state of the others too late to judge the cluster", view_.self.value),
+        "Check its network and its load. Ask another broker for the health.");
+    return worst_first(found_);
   }
 
   // It cannot tell a broker that is down from one that it does not reach.
@@ -172,8 +207,7 @@ class HealthJudge {
         continue;
       }
       if (auto finding = disk_finding(id, {.room = room})) add_finding(found_, std::move(*finding));
-      if (view_.cluster.level() >= metadata::kLevelOfStatus && is_among(own_.reaches, id) &&
-          !board_.was_stalled(id))
+      if (is_overdue(id) && !is_slow_itself())
         add(FindingKind::kSlowLink, id, fmt::format("broker {} does not report its state in time", id.value),
             "Check its network and its load.");
     }
@@ -240,17 +274,19 @@ class HealthJudge {
   std::vector<ReportedFinding> found_;
 };
 
-// Leaders announce themselves over their links, so the broker with most links knows most of them.
+// Leaders announce themselves over their links, so the broker with most sound links knows most of them.
 NodeId best_witness(ShardContext& first, std::int64_t since_us) {
   const StatusBoard& board = first.broker().status_board();
-  NodeId best = first.self();
-  std::size_t most = board.reached().size();
-  for (const auto& [id, status] : statuses_since(board, since_us)) {
-    if (status->reaches.size() <= most) continue;
-    best = id;
-    most = status->reaches.size();
-  }
-  return best;
+  const BrokerStatus own = board.own_status();
+  CurrentStatuses current = statuses_since(board, since_us);
+  current[first.self()] = &own;
+  const auto rank = [&](const auto& one) {
+    return std::tuple(
+        brokers_that_find(current, FindingKind::kSickLeader, one.first) == 0,
+        std::ssize(one.second->reaches) - brokers_that_find(current, FindingKind::kSlowLink, one.first),
+        one.first == first.self());
+  };
+  return std::ranges::max_element(current, {}, rank)->first;
 }
 
 }  // namespace

@@ -19,39 +19,69 @@ using kafka::ErrorCode;
 using Descriptions =
     std::map<std::int32_t, kafka::DescribeClusterResponse>;  // by the broker that has answered
 using FindingScope = kafka::DescribeClusterRequest::Scope;
+using AnswerDelays = std::map<std::int32_t, std::int64_t>;  // by broker, in steps of kAnswerDelayStepUs
+
+constexpr std::int64_t kAnswerDelayStepUs = 250 * tasks::kMillisecondUs;
+
+// The number of brokers that have such a finding about broker `id`.
+std::int64_t finders_of(const Descriptions& all, FindingKind kind, std::int32_t id) {
+  return std::ranges::count_if(all, [&](const auto& one) {
+    return std::ranges::any_of(one.second.findings, [&](const HealthFinding& finding) {
+      return finding.broker_id == id && finding.kind == name_of(kind);
+    });
+  });
+}
+
+bool is_found_slow(const Descriptions& all, std::int32_t id) {
+  return finders_of(all, FindingKind::kSickLeader, id) > 0;
+}
 
 // A broker without a majority closes the connection of a request for Metadata, but it still describes the cluster. A broker
-// that any other one hears is asked, too.
-Descriptions describe_all(Session& session, Survey& survey) {
+// that any other one hears is asked, too. The command does not wait for a broker that the others find slow.
+Descriptions describe_all(Session& session, Survey& survey, AnswerDelays& delays) {
   const kafka::DescribeClusterRequest request{
       .include_fenced_brokers = true, .include_feature_level = true, .findings = FindingScope::kOwnFindings};
   Descriptions all;
-  std::set<std::int32_t> asked;
-  for (const BrokerInfo& broker : survey.cluster.brokers) asked.insert(broker.id);
-  for (std::set<std::int32_t> next = asked; !next.empty();) {
-    std::map<std::int32_t, tasks::Task<kafka::DescribeClusterResponse>> asking;
-    for (const std::int32_t id : std::exchange(next, {})) asking[id] = session.client().call(id, request);
-    for (const auto& [id, task] : asking) {
-      auto answer = session.wait(task);
-      if (!answer && remote::is_unanswered(answer.error())) {
-        survey.down.insert(id);
-        survey.silences[id] = session.dialer().trouble_with(id).value_or(Trouble{.text = "Timed out"}).text;
-        continue;
-      }
-      all[id] =
-          std::move(answer).value_or(kafka::DescribeClusterResponse());  // an old Kafka lacks the request
-      for (const auto& broker : all[id].brokers) {
-        if (broker.is_fenced || !asked.insert(broker.broker_id).second) continue;
-        session.dialer().learn(broker.broker_id, {broker.host, static_cast<std::uint16_t>(broker.port)});
-        next.insert(broker.broker_id);
-      }
+  tasks::Signal ended(session.loop());
+  std::map<std::int32_t, std::int64_t> asked_us;
+  std::map<std::int32_t, tasks::Task<kafka::DescribeClusterResponse>> asking;
+  const auto ask = [&](std::int32_t id) {
+    asked_us[id] = session.loop().now_us();
+    asking[id] = session.client().call(id, request);
+    asking[id].when_done([&ended] { ended.notify(); });
+  };
+  for (const BrokerInfo& broker : survey.cluster.brokers) ask(broker.id);
+  while (!std::ranges::all_of(asking, [&](const auto& one) { return is_found_slow(all, one.first); })) {
+    const auto next = std::ranges::find_if(asking, [](const auto& one) { return one.second.is_done(); });
+    if (next == asking.end()) {
+      static_cast<void>(session.wait(ended.wait()));
+      continue;
+    }
+    const std::int32_t id = next->first;
+    auto answer = next->second.outcome();
+    asking.erase(next);
+    if (!answer && remote::is_unanswered(answer.error())) {
+      survey.down.insert(id);
+      survey.silences[id] = session.dialer().trouble_with(id).value_or(Trouble{.text = "Timed out"}).text;
+      continue;
+    }
+    all[id] = std::move(answer).value_or(kafka::DescribeClusterResponse());  // an old Kafka lacks the request
+    delays[id] = (session.loop().now_us() - asked_us[id]) / kAnswerDelayStepUs;
+    for (const auto& broker : all[id].brokers) {
+      if (broker.is_fenced || asked_us.contains(broker.broker_id)) continue;
+      session.dialer().learn(broker.broker_id, {broker.host, static_cast<std::uint16_t>(broker.port)});
+      ask(broker.broker_id);
     }
   }
   return all;
 }
 
-std::int64_t reach_of(const kafka::DescribeClusterResponse& described) {
-  if (described.reached_brokers >= 0) return described.reached_brokers;
+// A slow link does not count, and a slow broker comes last.
+std::int64_t reach_of(const Descriptions& all, std::int32_t id) {
+  if (is_found_slow(all, id)) return -1;
+  const kafka::DescribeClusterResponse& described = all.at(id);
+  if (described.reached_brokers >= 0)
+    return described.reached_brokers - finders_of(all, FindingKind::kSlowLink, id);
   return std::ranges::count(described.brokers, false, &kafka::DescribeClusterResponse::Broker::is_fenced);
 }
 
@@ -81,8 +111,7 @@ void add_views(Session& session, const Descriptions& all, Survey& survey) {
   const kafka::MetadataRequest request{std::nullopt};
   std::map<std::int32_t, tasks::Task<kafka::MetadataResponse>> views;
   for (const auto& [id, described] : all)
-    if (reach_of(described) == reach_of(all.at(survey.witness)))
-      views[id] = session.client().call(id, request);
+    if (reach_of(all, id) == reach_of(all, survey.witness)) views[id] = session.client().call(id, request);
   if (const auto view = session.wait(views.extract(survey.witness).mapped()))
     survey.cluster = sorted_info_of(*view);
   for (const auto& [id, task] : views)
@@ -91,7 +120,7 @@ void add_views(Session& session, const Descriptions& all, Survey& survey) {
 
 void add_down(const Descriptions& all, Survey& survey) {
   const auto add_if_silent = [&](std::int32_t id) {
-    if (!all.contains(id)) survey.down.insert(id);
+    if (!all.contains(id) && !is_found_slow(all, id)) survey.down.insert(id);
   };
   for (const BrokerInfo& broker : survey.cluster.brokers) add_if_silent(broker.id);
   for (const TopicInfo& topic : survey.cluster.topics)
@@ -167,11 +196,14 @@ Outcome<Survey> survey_cluster(Session& session) {
   auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());
   Survey survey{std::move(*cluster), {}, {0, -1, {}, {}}, {}};
-  const Descriptions all = describe_all(session, survey);
+  AnswerDelays delays;
+  const Descriptions all = describe_all(session, survey, delays);
   if (all.empty()) return unexpected(session.failure(remote::unanswered(-1).error()));
-  survey.witness = std::ranges::max_element(all, {}, [](const auto& one) {
-                     return std::tuple(reach_of(one.second), one.second.reached_brokers >= 0);
-                   })->first;
+  // The brokers need some seconds to find one of them slow. Its late answer shows that at once.
+  const auto rank = [&](const auto& one) {
+    return std::tuple(reach_of(all, one.first), one.second.reached_brokers >= 0, -delays.at(one.first));
+  };
+  survey.witness = std::ranges::max_element(all, {}, rank)->first;
   add_views(session, all, survey);
   add_down(all, survey);
   if (const auto added = add_quorum(session, survey); !added) return unexpected(added.error());
