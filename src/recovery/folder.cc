@@ -45,9 +45,7 @@ Copy copy_of(const LogSource& source, const Scan& scan) {
             .known_end =
                 source.known_end == kNoOffset ? kNoOffset : std::max(source.known_end, scan.last.next_offset),
             .unsure_from = scan.last.next_offset};
-  for (const Hole& hole : scan.holes)
-    copy.lost.push_back(
-        {hole.before.index + 1, hole.last.index, hole.before.next_offset, hole.last.next_offset});
+  copy.lost = lost_in(scan);
   copy.is_broken =
       copy.lacks_state || std::ranges::any_of(source.segments, [](const auto& file) { return !file.header; });
   return copy;
@@ -147,7 +145,14 @@ Outcome<Folder> Folder::open(env::Disk& disk, const std::string& dir) {
 Outcome<LogSource> Folder::source(LogId log_id) const {
   const auto ref = metadata.cluster.partition(log_id);
   const bool has_one_replica = ref ? ref->info().replicas == metadata::Replicas{identity.node_id} : is_alone;
-  return LogSource::open(*disk, shards[log_id.value % shards.size()], log_id, has_one_replica);
+  auto opened = LogSource::open(*disk, shards[log_id.value % shards.size()], log_id, has_one_replica);
+  if (const auto lent = borrowed.find(log_id); opened && lent != borrowed.end())
+    opened->borrowed = lent->second;
+  return opened;
+}
+
+Outcome<Copy> Folder::report(LogId log_id) const {
+  return report_log(*this, log_id);
 }
 
 Outcome<Report> Folder::report() const {

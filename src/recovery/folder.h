@@ -9,6 +9,7 @@
 #include "recovery/states.h"
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct Folder {
   Outcome<LogSource> source(LogId log_id) const;
   // Reads every entry of every log.
   Outcome<Report> report() const;
+  Outcome<Copy> report(LogId log_id) const;
 
   env::Disk* disk = nullptr;
   std::string dir = {};
@@ -31,6 +33,7 @@ struct Folder {
   std::vector<Shard> shards = {};
   bool is_alone = false;  // the cluster has no other broker
   MetadataState metadata = {};
+  std::map<LogId, std::vector<Entry>> borrowed = {};  // source() adds these
 };
 
 }  // namespace kontiki::recovery

@@ -168,6 +168,14 @@ Outcome<Scan> scan_log(const LogSource& source, const partition::Partition* save
   return scan;
 }
 
+std::vector<Lost> lost_in(const Scan& scan) {
+  std::vector<Lost> lost;
+  lost.reserve(scan.holes.size());
+  for (const Hole& hole : scan.holes)
+    lost.push_back({hole.before.index + 1, hole.last.index, hole.before.next_offset, hole.last.next_offset});
+  return lost;
+}
+
 Outcome<void> walk_mended(const LogSource& source, const std::vector<Hole>& holes, Index from,
                           const EntryVisitor& visit) {
   auto hole = std::ranges::find_if(holes, [&](const Hole& one) { return one.last.index >= from; });

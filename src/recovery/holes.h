@@ -7,6 +7,7 @@
 #include "model/transaction.h"
 #include "partition/partition.h"
 #include "recovery/log_source.h"
+#include "recovery/report.h"
 
 #include <functional>
 #include <optional>
@@ -28,6 +29,7 @@ struct Scan {
 };
 // Reads the whole log. `saved` is the state of its snapshot if the log is a partition, and else null.
 Outcome<Scan> scan_log(const LogSource& source, const partition::Partition* saved);
+std::vector<Lost> lost_in(const Scan& scan);
 
 using EntryVisitor = std::function<void(const Entry&)>;
 // Visits every entry of a partition from `from` on: the sound ones, and the stand-ins.

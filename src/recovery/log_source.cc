@@ -96,18 +96,25 @@ Outcome<LogSource> LogSource::open(env::Disk& disk, const Shard& shard, LogId lo
 }
 
 Outcome<void> LogSource::walk(Index from, const Visitor& visit) const {
+  auto lent = std::ranges::lower_bound(borrowed, from, {}, [](const Entry& one) { return one.header.index; });
+  const auto visit_own = [&](const Entry& entry, bool is_kept) {
+    for (; lent != borrowed.end() && lent->header.index <= entry.header.index; ++lent)
+      if (lent->header.index < entry.header.index) visit(*lent, false);
+    visit(entry, is_kept);
+  };
   for (std::size_t i = 0; i < segments.size(); ++i) {
     const Index end = i + 1 < segments.size() ? segments[i + 1].first - 1 : state.end.last.index;
     if (end < from) continue;
     const auto take = [&](const storage::SoundEntry& sound) {
-      if (sound.entry.header.index >= from) visit(sound.entry, sound.is_kept);
+      if (sound.entry.header.index >= from) visit_own(sound.entry, sound.is_kept);
     };
     const auto done = storage::walk_segment(*disk, wal_dir(), log_id, segments[i],
                                             {.first = segments[i].first, .last = end}, take);
     if (!done) return failed(done.error());
   }
   for (const Entry& entry : entries)
-    if (entry.header.index >= from) visit(entry, false);
+    if (entry.header.index >= from) visit_own(entry, false);
+  for (; lent != borrowed.end(); ++lent) visit(*lent, false);
   return {};
 }
 

@@ -36,7 +36,7 @@ struct LogSource {
   // `is_alone`: the log has no other replica, so nobody has ever replaced an entry of it. A log that the shard
   // lacks is empty and in doubt.
   static Outcome<LogSource> open(env::Disk& disk, const Shard& shard, LogId log_id, bool is_alone);
-  // Visits the sound entries from `from` on, in rising order.
+  // Visits the sound and the borrowed entries from `from` on, in rising order.
   Outcome<void> walk(Index from, const Visitor& visit) const;
   // The last entry that is there, or that the state says was there.
   LogStart last() const {
@@ -53,6 +53,7 @@ struct LogSource {
   storage::LogState state = {};
   std::vector<storage::SegmentFile> segments = {};  // between the start and the end of `state`
   std::vector<Entry> entries = {};                  // behind that end; rising, perhaps with gaps
+  std::vector<Entry> borrowed = {};                 // from other survivors, for the holes; rising
   Index committed = {};
   Offset known_end = kNoOffset;  // as in Copy
   std::optional<Snapshot> snapshot = {};

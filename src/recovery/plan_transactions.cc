@@ -127,7 +127,8 @@ Outcome<TransactionPlan> TransactionPlanner::run() {
       const bool counts =
           forced == plan_.forced.end() ? !copy.in_doubt : forced->second.keeper == report.broker;
       if (!counts || plan_.orphans.contains(log_id)) continue;
-      for (const TransactionEvent& begun : copy.open) decide(begun, log_id);
+      const Copy& kept = forced != plan_.forced.end() && forced->second.copy ? *forced->second.copy : copy;
+      for (const TransactionEvent& begun : kept.open) decide(begun, log_id);
     }
 
   const LogId teller = changed_.empty() ? topic->partitions.front().log_id : *changed_.begin();

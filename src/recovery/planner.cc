@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <tuple>
 #include <utility>
 
 namespace kontiki::recovery {
@@ -62,6 +63,12 @@ Outcome<void> Planner::choose_metadata() {
     const LogStart& last = found->second.last;
     if (best == nullptr || std::pair(last.term, last.index) > std::pair(best->last.term, best->last.index))
       best = &found->second;
+  }
+  if (const auto filled = case_.filled.find(kMetadataLog); filled != case_.filled.end() && best != nullptr) {
+    const Copy& copy = filled->second.copy;
+    if (std::tuple(copy.last.term, copy.last.index, copy.lost.empty()) >
+        std::tuple(best->last.term, best->last.index, best->lost.empty()))
+      best = &copy;
   }
   if (best == nullptr || !plan_.metadata.restore(best->state.bytes()) || plan_.metadata.nodes().empty())
     return failed(
@@ -158,7 +165,9 @@ void Planner::force(const metadata::PartitionRef& ref) {
   } else {
     const auto [keeper, copy] = copies.best(!forced.is_end_lost);
     forced.keeper = keeper;
-    forced.copy = *copy;
+    const auto filled = case_.filled.find(info.log_id);
+    forced.copy =
+        filled != case_.filled.end() && filled->second.keeper == keeper ? filled->second.copy : *copy;
   }
   if (forced.kind == LogKind::kPartition) plan_skip(info, members, forced);
   plan_.forced.emplace(info.log_id, std::move(forced));

@@ -1,5 +1,7 @@
 #include "recovery/recovery.h"
 
+#include "recovery/borrow.h"
+#include "recovery/copies.h"
 #include "recovery/folder.h"
 #include "recovery/planner.h"
 #include "recovery/rewrite_folder.h"
@@ -74,12 +76,47 @@ Outcome<Recovery> resume(env::Disk& disk, const std::vector<std::string>& folder
   return Recovery{.the_case = std::move(the_case), .plan = std::move(*plan), .is_resumed = true};
 }
 
-Outcome<void> change_folder(env::Disk& disk, const std::string& dir, const Plan& plan) {
+Outcome<Plan> plan_from_folders(env::Disk& disk, const std::vector<std::string>& folders, Case& the_case) {
+  const bool has_holes = std::ranges::any_of(the_case.reports, [](const Report& one) {
+    return std::ranges::any_of(one.copies, [](const auto& copy) { return !copy.second.lost.empty(); });
+  });
+  if (!has_holes || folders.size() < 2) return make_plan(the_case);
+  std::vector<Folder> opened;
+  for (const std::string& dir : folders) {
+    auto folder = Folder::open(disk, dir);
+    if (!folder) return unexpected(folder.error());
+    opened.push_back(std::move(*folder));
+  }
+  return plan_with_borrowing(std::move(opened), the_case);
+}
+
+bool is_lost_only_here(const Case& the_case, LogId log_id, const Lost& lost) {
+  const Copies copies(the_case, log_id);
+  return std::ranges::any_of(copies.all(), [&](const Copies::Held& held) {
+    const Copy& copy = *held.second;
+    return copy.start < lost.last && copy.last.index >= lost.first &&
+           std::ranges::none_of(
+               copy.lost, [&](const Lost& its) { return its.first <= lost.first && its.last >= lost.last; });
+  });
+}
+
+bool could_borrow(const Case& the_case, const Plan& plan) {
+  return std::ranges::any_of(plan.forced, [&](const auto& one) {
+    return one.second.copy && std::ranges::any_of(one.second.copy->lost, [&](const Lost& lost) {
+             return is_lost_only_here(the_case, one.first, lost);
+           });
+  });
+}
+
+Outcome<void> change_folder(env::Disk& disk, const std::string& dir, const Recovery& recovery) {
+  const Plan& plan = recovery.plan;
   if (auto finished = storage::FileSwap::finish(disk, staging_in(dir)); !finished)
     return failed(finished.error());
   if (!storage::FileSwap::is_complete(disk, aside_in(dir, plan.id))) {
-    const auto folder = Folder::open(disk, dir);
+    auto folder = Folder::open(disk, dir);
     if (!folder) return unexpected(folder.error());
+    for (const auto& [log_id, filled] : recovery.the_case.filled)
+      if (filled.keeper == folder->identity.node_id) folder->borrowed[log_id] = filled.entries;
     if (auto rewritten = rewrite_folder(*folder, plan); !rewritten) return rewritten;
   }
   if (plan.is_local) return {};
@@ -122,13 +159,16 @@ Outcome<Recovery> prepare(env::Disk& disk, const std::vector<std::string>& folde
   if (std::ranges::all_of(folders, is_done))
     return Recovery{.the_case = std::move(given), .plan = {.id = given_id}, .is_done = true};
 
+  // Survivors that exchange reports must all work out the same plan, so none of them borrows.
+  const bool has_reports = !given.reports.empty();
   auto own = report(disk, folders);
   if (!own) return unexpected(own.error());
   for (Report& one : *own) given.reports.push_back(std::move(one));
   if (auto ordered = put_in_order(given); !ordered) return unexpected(ordered.error());
-  auto plan = make_plan(given);
+  auto plan = has_reports ? make_plan(given) : plan_from_folders(disk, folders, given);
   if (!plan) return unexpected(plan.error());
-  return Recovery{.the_case = std::move(given), .plan = std::move(*plan)};
+  const bool may_save_more = has_reports && could_borrow(given, *plan);
+  return Recovery{.the_case = std::move(given), .plan = std::move(*plan), .could_borrow = may_save_more};
 }
 
 // No folder changes before all have the case, and none loses it before all have changed. So a further run finds the
@@ -144,7 +184,7 @@ Outcome<void> carry_out(env::Disk& disk, const std::vector<std::string>& folders
     storage::require(disk.sync_dir(dir), "sync the folder", dir);
   }
   for (const std::string& dir : folders) {
-    if (auto changed = change_folder(disk, dir, plan); !changed) return changed;
+    if (auto changed = change_folder(disk, dir, recovery); !changed) return changed;
   }
   for (const std::string& dir : folders) {
     const std::string aside = aside_in(dir, plan.id);

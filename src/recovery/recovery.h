@@ -19,6 +19,8 @@ struct Recovery {
   Plan plan;
   bool is_resumed = false;  // an earlier run was interrupted, and its case counts
   bool is_done = false;     // an earlier run has carried this case out in these folders
+  bool could_borrow =
+      false;  // a copy that is known only by its report may have entries that a keeper has lost
 };
 
 // These two change nothing. `given` has the options, and the reports of other survivors.

@@ -58,6 +58,39 @@ bool read_copy(ByteReader& in, Copy& copy) {
   return in.ok() && storage::is_plausible(copy.last);
 }
 
+void write_filled(ByteWriter& out, const Filled& filled) {
+  out.fixed(filled.keeper.value);
+  write_copy(out, filled.copy);
+  out.fixed(static_cast<std::uint32_t>(filled.entries.size()));
+  for (const Entry& entry : filled.entries) {
+    out.fixed(entry.header.index.value);
+    out.fixed(entry.header.term.value);
+    out.fixed(entry.header.base_offset.value);
+    out.fixed(entry.header.offset_count);
+    out.fixed(entry.header.max_timestamp);
+    out.fixed(std::to_underlying(entry.header.kind));
+    out.sized(entry.payload.bytes());
+  }
+}
+
+bool read_filled(ByteReader& in, Filled& filled) {
+  filled.keeper = NodeId(in.fixed<std::int32_t>());
+  if (!read_copy(in, filled.copy)) return false;
+  filled.entries.resize(in.count(8 + 8 + 8 + 4 + 8 + 1 + 4));
+  for (Entry& entry : filled.entries) {
+    entry.header.index = Index(in.fixed<std::uint64_t>());
+    entry.header.term = Term(in.fixed<std::uint64_t>());
+    entry.header.base_offset = Offset(in.fixed<std::int64_t>());
+    entry.header.offset_count = in.fixed<std::uint32_t>();
+    entry.header.max_timestamp = in.fixed<std::int64_t>();
+    const auto kind = in.fixed<std::uint8_t>();
+    if (kind > std::to_underlying(EntryKind::kConfiguration)) return false;
+    entry.header.kind = static_cast<EntryKind>(kind);
+    entry.payload = Slice::copy_of(in.sized());
+  }
+  return in.ok();
+}
+
 }  // namespace
 
 Uuid id_of(const Case& the_case) {
@@ -80,6 +113,10 @@ Slice encode(const Case& the_case) {
       write_copy(out, copy);
     }
   }
+  for (const auto& [log_id, filled] : the_case.filled) {
+    out.fixed(log_id.value);
+    write_filled(out, filled);
+  }
   return end_saved_state(std::move(out));
 }
 
@@ -99,6 +136,10 @@ std::optional<Case> decode_case(Bytes bytes) {
       const auto [at, is_new] = report.copies.try_emplace(LogId(in.fixed<std::uint64_t>()));
       if (!is_new || !read_copy(in, at->second)) return std::nullopt;
     }
+  }
+  while (in.ok() && !in.at_end()) {
+    const auto [at, is_new] = the_case.filled.try_emplace(LogId(in.fixed<std::uint64_t>()));
+    if (!is_new || !read_filled(in, at->second)) return std::nullopt;
   }
   return in.at_end() ? std::optional(std::move(the_case)) : std::nullopt;
 }

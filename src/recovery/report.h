@@ -50,11 +50,20 @@ struct Report {
   friend bool operator==(const Report&, const Report&) = default;
 };
 
+// A chosen copy whose holes other survivors have filled (borrow.h). Of the metadata, only the copy counts.
+struct Filled {
+  NodeId keeper = kNoNode;
+  Copy copy = {};                   // with these entries
+  std::vector<Entry> entries = {};  // rising
+  friend bool operator==(const Filled&, const Filled&) = default;
+};
+
 // All that a plan depends on.
 struct Case {
   bool abandons = false;             // the brokers without a report are lost for good
   std::int64_t skipped_offsets = 0;  // by a partition whose end is not known
   std::vector<Report> reports = {};  // by broker
+  std::map<LogId, Filled> filled = {};
   friend bool operator==(const Case&, const Case&) = default;
 };
 

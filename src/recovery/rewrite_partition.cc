@@ -58,7 +58,10 @@ class SegmentRewriter {
     const bool has_hole = std::ranges::any_of(copy_.scan.holes, [&](const Hole& hole) {
       return hole.before.index < last && hole.last.index >= first_;
     });
-    if (!has_hole && old != nullptr && old->header && old->header->prev == last_) return;
+    const bool has_borrowed = std::ranges::any_of(copy_.source.borrowed, [&](const Entry& entry) {
+      return entry.header.index >= first_ && entry.header.index <= last;
+    });
+    if (!has_hole && !has_borrowed && old != nullptr && old->header && old->header->prev == last_) return;
     storage::SegmentHeader header{.log_id = copy_.source.log_id, .prev = last_};
     if (old != nullptr && old->is_compacted()) {
       header.version = storage::kCompactedVersion;
@@ -86,6 +89,7 @@ Outcome<storage::FoundLog> mend_holes(const PartitionCopy& copy, const std::stri
   const Index in_segments = source.state.end.last.index;
   const bool are_segments_sound =
       (copy.scan.holes.empty() || copy.scan.holes.front().before.index >= in_segments) &&
+      (source.borrowed.empty() || source.borrowed.front().header.index > in_segments) &&
       std::ranges::all_of(source.segments,
                           [](const storage::SegmentFile& file) { return file.header.has_value(); });
   storage::FoundLog log{.state = source.state, .tail = {}, .committed = {}};

@@ -169,6 +169,7 @@ void add_recover_command(CLI::App& app, cli::Command& selected) {
               "The last resort: go on from stopped brokers that have lost their majority or their only sound copy",
               "kontiki recover --data /var/lib/kontiki\n"
               "kontiki recover --data /var/lib/kontiki --abandon --yes\n"
+              "kontiki recover --data /mnt/broker-1 --data /mnt/broker-2 --data /mnt/broker-3\n"
               "kontiki recover --data /var/lib/kontiki --write-report 1.report\n"
               "kontiki recover --data /var/lib/kontiki --report 1.report --report 2.report --abandon");
   auto options = std::make_shared<RecoverOptions>();

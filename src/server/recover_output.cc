@@ -118,6 +118,10 @@ std::string plan_as_text(const recovery::Recovery& recovery) {
     text += fmt::format("{}-{} goes on {} broker {}: {}.\n", forced.name.topic, forced.name.partition,
                         forced.copy ? "from the copy of" : "without a copy on", forced.keeper.value,
                         losses_of(forced));
+  if (recovery.could_borrow)
+    text +=
+        "Other survivors may still have lost entries, but reports carry none. To save them, do not go on: bring all "
+        "folders to one machine, and name each with --data and none with --report.\n";
   if (!plan.orphans.empty())
     text += fmt::format("Partitions of no known topic are set aside: {}.\n", plan.orphans.size());
   if (plan.ended_transactions > 0)
@@ -143,6 +147,7 @@ std::string plan_as_json(const recovery::Recovery& recovery, bool is_applied) {
                           {"single_replicas_only", plan.is_local},
                           {"new_cluster_id", nullptr},
                           {"metadata_may_lose", plan.may_lose_metadata},
+                          {"folders_may_save_more", recovery.could_borrow},
                           {"aborted_transactions", plan.ended_transactions}};
   if (plan.has_new_cluster_id) all["new_cluster_id"] = plan.metadata.cluster_id().text();
   all["partitions"] = std::move(partitions);

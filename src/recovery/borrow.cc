@@ -1,0 +1,167 @@
+#include "recovery/borrow.h"
+
+#include "recovery/partition_copy.h"
+#include "recovery/planner.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace kontiki::recovery {
+namespace {
+
+// A repaired segment looks like a compacted one, so the topic decides. A damaged header tells nothing.
+Index compacted_end_of(const LogSource& source, const metadata::Topic& topic) {
+  const auto policy = topic.configs.find("cleanup.policy");
+  if (policy == topic.configs.end() || !policy->second.contains("compact")) return Index(0);
+  const std::vector<storage::SegmentFile>& files = source.segments;
+  Index end;
+  for (std::size_t i = 0; i < files.size(); ++i)
+    if (files[i].is_compacted() || !files[i].header)
+      end = i + 1 < files.size() ? files[i + 1].first - 1 : source.state.end.last.index;
+  return end;
+}
+
+Outcome<std::vector<Entry>> borrow_for(const LogSource& keeper, const std::vector<Lost>& holes,
+                                       Index compacted, const std::vector<Folder>& folders,
+                                       std::size_t& room) {
+  auto borrower = Borrower::open(keeper, holes, compacted, room);
+  if (!borrower) return unexpected(borrower.error());
+  const std::map<Index, Entry> no_remains;
+  for (const Folder& folder : folders) {
+    const Shard& shard = folder.shards[keeper.log_id.value % folder.shards.size()];
+    if (shard.dir == keeper.store_dir) continue;
+    const auto lender = folder.source(keeper.log_id);
+    if (!lender) return unexpected(lender.error());
+    const auto remains = shard.found.remains.find(keeper.log_id);
+    const auto taken = borrower->take_from(
+        *lender, remains == shard.found.remains.end() ? no_remains : remains->second.entries);
+    if (!taken) return unexpected(taken.error());
+  }
+  return borrower->entries();
+}
+
+// A copy of the metadata ends at its first hole. So any of them may reach furthest once it is filled.
+Outcome<void> fill_metadata(const std::vector<Folder>& folders, Case& the_case) {
+  for (const Folder& folder : folders) {
+    const Report& own = *std::ranges::find(the_case.reports, folder.identity.node_id, &Report::broker);
+    const auto copy = own.copies.find(kMetadataLog);
+    if (copy == own.copies.end() || copy->second.lost.empty() || copy->second.lacks_state) continue;
+    auto source = folder.source(kMetadataLog);
+    if (!source) return unexpected(source.error());
+    std::size_t room = kBorrowedBytesMax;
+    auto entries = borrow_for(*source, copy->second.lost, Index(0), folders, room);
+    if (!entries) return unexpected(entries.error());
+    if (entries->empty()) continue;
+    source->borrowed = std::move(*entries);
+    source->is_alone = false;
+    const auto scan = scan_log(*source, nullptr);
+    const auto replayed = scan ? replay_metadata(*source, {}) : unexpected(scan.error());
+    if (!replayed) return unexpected(replayed.error());
+    Copy filled = copy->second;
+    filled.lost = lost_in(*scan);
+    filled.last = replayed->last;
+    filled.state = replayed->cluster.snapshot();
+    Copy& best = the_case.filled[kMetadataLog].copy;
+    if (std::tuple(filled.last.term, filled.last.index, filled.lost.empty()) >=
+            std::tuple(best.last.term, best.last.index, best.lost.empty()) ||
+        best.state.empty())
+      best = std::move(filled);
+  }
+  return {};
+}
+
+// A partition's snapshot may have replaced the end of its log, and that end then proves nothing.
+Outcome<LogSource> source_that_goes_on(const Folder& folder, LogId log_id, LogKind kind) {
+  auto source = folder.source(log_id);
+  if (!source || kind != LogKind::kPartition) return source;
+  auto examined = PartitionCopy::examine(std::move(*source));
+  if (!examined) return unexpected(examined.error());
+  return std::move(examined->source);
+}
+
+}  // namespace
+
+Outcome<Borrower::TermEnds> Borrower::term_ends_of(const LogSource& source) {
+  TermEnds ends;
+  const auto note = [&](Term term, Index index) { ends[term] = std::max(ends[term], index); };
+  note(source.state.end.last.term, source.state.end.last.index);
+  const auto walked =
+      source.walk(Index(0), [&](const Entry& entry, bool) { note(entry.header.term, entry.header.index); });
+  if (!walked) return unexpected(walked.error());
+  return ends;
+}
+
+Outcome<Borrower> Borrower::open(const LogSource& keeper, const std::vector<Lost>& holes, Index compacted,
+                                 std::size_t& room) {
+  auto ends = term_ends_of(keeper);
+  if (!ends) return unexpected(ends.error());
+  Borrower made(keeper, holes, room);
+  made.ends_ = std::move(*ends);
+  made.compacted_ = compacted;
+  return made;
+}
+
+// Two logs with entries of one term are the same up to the earlier of these entries, since one leader had both. They are
+// also the same as far as both are committed.
+Outcome<void> Borrower::take_from(const LogSource& lender, const std::map<Index, Entry>& remains) {
+  const auto its_ends = term_ends_of(lender);
+  if (!its_ends) return unexpected(its_ends.error());
+  const Index committed =
+      std::max(keeper_.state.end.last.index, keeper_.snapshot ? keeper_.snapshot->applied : Index(0));
+  Index matched = std::min(committed, lender.state.end.last.index);
+  for (const auto& [term, index] : *its_ends)
+    if (const auto own = ends_.find(term); own != ends_.end())
+      matched = std::max(matched, std::min(index, own->second));
+  for (const auto& [index, entry] : remains)
+    if (const auto own = ends_.find(entry.header.term); own != ends_.end() && index <= own->second)
+      take(entry);
+  return lender.walk(Index(0), [&](const Entry& entry, bool) {
+    if (entry.header.index <= matched) take(entry);
+  });
+}
+
+void Borrower::take(const Entry& entry) {
+  const EntryHeader& header = entry.header;
+  const auto hole = std::ranges::lower_bound(holes_, header.index, {}, &Lost::last);
+  if (hole == holes_.end() || header.index < hole->first || header.index <= keeper_.state.start.index) return;
+  if (header.base_offset < hole->from || header.next_offset() > hole->to) return;
+  // The batch may have a value whose tombstone the keeper has dropped.
+  if (header.kind == EntryKind::kData && header.index <= compacted_) return;
+  const std::size_t bytes = sizeof(Entry) + entry.payload.size();
+  if (bytes > room_ || taken_.contains(header.index)) return;
+  room_ -= bytes;
+  taken_.emplace(header.index, Entry{header, Slice::copy_of(entry.payload.bytes())});
+}
+
+std::vector<Entry> Borrower::entries() const {
+  std::vector<Entry> all;
+  all.reserve(taken_.size());
+  for (const auto& [index, entry] : taken_) all.push_back(entry);
+  return all;
+}
+
+Outcome<Plan> plan_with_borrowing(std::vector<Folder> folders, Case& the_case) {
+  if (auto filled = fill_metadata(folders, the_case); !filled) return unexpected(filled.error());
+  auto plan = make_plan(the_case);
+  if (!plan) return plan;
+  std::size_t room = kBorrowedBytesMax;
+  for (const auto& [log_id, forced] : plan->forced) {
+    if (!forced.copy || forced.copy->lost.empty()) continue;
+    Folder& keeper =
+        *std::ranges::find(folders, forced.keeper, [](const Folder& one) { return one.identity.node_id; });
+    const auto source = source_that_goes_on(keeper, log_id, forced.kind);
+    if (!source) return unexpected(source.error());
+    const Index compacted = compacted_end_of(*source, *plan->metadata.partition(log_id)->topic);
+    auto entries = borrow_for(*source, forced.copy->lost, compacted, folders, room);
+    if (!entries) return unexpected(entries.error());
+    if (entries->empty()) continue;
+    keeper.borrowed[log_id] = *entries;
+    auto copy = keeper.report(log_id);
+    if (!copy) return unexpected(copy.error());
+    the_case.filled[log_id] = {forced.keeper, std::move(*copy), std::move(*entries)};
+  }
+  return make_plan(the_case);
+}
+
+}  // namespace kontiki::recovery
