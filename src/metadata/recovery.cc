@@ -11,6 +11,11 @@ void Cluster::recover(const Recovery& recovery) {
   if (!recovery.cluster_id.is_zero()) cluster_id_ = recovery.cluster_id;
   next_log_id_ = std::max(next_log_id_, recovery.next_log_id);
   next_producer_id_ = next_producer_id_ + recovery.skipped_producer_ids;
+  // An abandoned broker stays registered with a retired folder, until an empty one takes its place.
+  for (const auto& [id, one] : nodes_)
+    if (!recovery.survivors.empty() && !has(recovery.survivors, id) &&
+        std::ranges::count(retired_, one.incarnation, &RetiredFolder::folder) == 0)
+      retire(one.incarnation, false);
   for (const Recovery::Kept& kept : recovery.kept) {
     const PartitionRef ref = *partition(kept.log_id);
     const TopicId topic_id = ref.topic->id;

@@ -1,11 +1,14 @@
 #include "multiraft/last_resort.h"
 
 #include "base/log.h"
+#include "multiraft/recover_all_advice.h"
 #include "storage/recover_advice.h"
 
 #include <fmt/format.h>
 
+#include <string_view>
 #include <utility>
+#include <vector>
 
 namespace kontiki::multiraft {
 namespace {
@@ -13,6 +16,7 @@ namespace {
 constexpr std::int64_t kLeaderlessUs = 20'000'000;
 constexpr std::int64_t kLeaderSearchUs = 30'000'000;  // each search looks at all replicas
 constexpr std::int64_t kAdviceAgainUs = 600'000'000;
+constexpr std::string_view kOnlyCopy = "its only copy";
 
 // The seeds of a new cluster wait for each other before their first term.
 bool lacks_leader(const Replica& replica) {
@@ -20,10 +24,34 @@ bool lacks_leader(const Replica& replica) {
   return has_begun && replica.leader() == kNoNode;
 }
 
+bool is_only_voter(const Replica& replica) {
+  const std::vector<NodeId>& voters = replica.core().configuration().voters;
+  return voters.size() == 1 && voters.front() == replica.core().self();
+}
+
+Finding copy_without_vote(NodeId self, LogId id) {
+  return {
+      .kind = FindingKind::kDamagedCopy,
+      .broker = self,
+      .log = id,
+      .text = fmt::format("the copy on broker {} is damaged or incomplete, and does not vote", self.value),
+      .advice = "Kontiki refills it once the sound copies have elected a leader. Check this broker's disk."};
+}
+
+// Mending raises findings of the same kinds, and ends its own.
+void clear_doubt(Findings& findings, NodeId self, LogId id) {
+  for (const FindingKind kind : {FindingKind::kLostOffsets, FindingKind::kDamagedCopy}) {
+    const auto raised = findings.all().find({kind, self, id});
+    if (raised != findings.all().end() &&
+        (raised->second == copy_without_vote(self, id) || raised->second.text.starts_with(kOnlyCopy)))
+      findings.clear(kind, self, id);
+  }
+}
+
 }  // namespace
 
 void LastResort::began_in_doubt(LogId id, std::string loss) {
-  doubted_[id].loss = loss.empty() ? "its offsets may be lost" : std::move(loss);
+  doubted_[id].loss = std::move(loss);
 }
 
 void LastResort::look(std::int64_t now_us) {
@@ -42,20 +70,27 @@ void LastResort::look_at_doubts() {
     auto& [id, doubted] = *at;
     const Replica* replica = find(id);
     // A leader settles the doubt, also that of a log whose first configuration has only this voter.
-    if (replica == nullptr || !replica->core().in_doubt() || replica->leader() != kNoNode ||
-        replica->core().configuration().voters != std::vector{replica->core().self()}) {
-      if (doubted.is_raised) findings_.clear(FindingKind::kLostOffsets, self, id);
+    if (replica == nullptr || !replica->core().in_doubt() || replica->leader() != kNoNode) {
+      if (doubted.is_raised) clear_doubt(findings_, self, id);
       at = doubted_.erase(at);
       continue;
     }
-    if (id != kMetadataLog && !std::exchange(doubted.is_raised, true))
-      findings_.raise({.kind = FindingKind::kLostOffsets,
-                       .broker = self,
-                       .log = id,
-                       .text = fmt::format("its only copy, on broker {}, is damaged and out of service: {}",
-                                           self.value, doubted.loss),
-                       .advice = storage::recover_advice(options_.dir)});
     ++at;
+    if (id == kMetadataLog) continue;
+    if (!is_only_voter(*replica)) {
+      // A replica that starts without data is usually a new one, whose leader comes at once.
+      if (doubted.loss.empty() || findings_.all().contains({FindingKind::kDamagedCopy, self, id})) continue;
+      doubted.is_raised = true;
+      findings_.raise(copy_without_vote(self, id));
+    } else if (!std::exchange(doubted.is_raised, true)) {
+      findings_.raise(
+          {.kind = FindingKind::kLostOffsets,
+           .broker = self,
+           .log = id,
+           .text = fmt::format("{}, on broker {}, is damaged and out of service: {}", kOnlyCopy, self.value,
+                               doubted.loss.empty() ? "its offsets may be lost" : doubted.loss),
+           .advice = storage::recover_advice(options_.dir)});
+    }
   }
 }
 
@@ -69,7 +104,8 @@ void LastResort::look_for_leaders(std::int64_t now_us) {
   if (!watched_ && now_us >= next_search_us_) {
     next_search_us_ = now_us + kLeaderSearchUs;
     for (const auto& [id, replica] : replicas_)
-      if (lacks_leader(*replica) && !doubted_.contains(id) && (!watched_ || id < watched_->id))
+      if (lacks_leader(*replica) && !(doubted_.contains(id) && is_only_voter(*replica)) &&
+          (!watched_ || id < watched_->id))
         watched_ = {id, now_us};
   }
   if (!watched_ || now_us - watched_->since_us < kLeaderlessUs) return;
@@ -79,10 +115,9 @@ void LastResort::look_for_leaders(std::int64_t now_us) {
   if (watched_->id != kMetadataLog)
     return log(
         LogLevel::kWarning,
-        "{} has no leader, since most of its replicas are away or damaged. Bring them back if you can. If they "
-        "are lost for good, stop all brokers: `{}` shows what would be lost. Give it the folders or reports of "
-        "all surviving brokers",
-        name, command);
+        "{} has no leader, since most of its replicas are away or damaged. Bring them back if you can. "
+        "Otherwise only a recovery helps, with --abandon for brokers that are lost for good. {}",
+        name, recover_all_advice(command + " --data DIR ..."));
   log(LogLevel::kWarning,
       "{} has no leader, since most of its voters are away or damaged. Bring them back if you can. If they are lost for "
       "good, make sure that they never start again, and stop the brokers that are left. If this is the only one, "

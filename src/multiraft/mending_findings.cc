@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "multiraft/mending.h"
+#include "multiraft/recover_all_advice.h"
 #include "multiraft/shard_parts.h"
 #include "storage/mender.h"
 #include "storage/recover_advice.h"
@@ -89,10 +90,15 @@ std::string Mending::advice_for_lost(const Replica& replica,
                                      const std::vector<storage::LostEntries>& lost) const {
   const auto next = std::ranges::find(lost, replica.applied() + 1, &storage::LostEntries::first);
   const bool is_stopped = next != lost.end() && !stand_in(replica, next->first);
+  const bool is_out_of_service = replica.core().in_doubt() && replica.leader() == kNoNode;
+  const std::string& dir = shard_.options.dir;
   return fmt::format("{} {}",
                      is_stopped ? "The partition stops there, because its state depends on the lost data."
-                                : "Readers get an error there. The other messages are served.",
-                     storage::recover_advice(shard_.options.dir));
+                     : is_out_of_service ? "The partition serves nothing while it has no leader."
+                                         : "Readers get an error there. The other messages are served.",
+                     replica.core().configuration().voters.size() > 1
+                         ? recover_all_advice(storage::recover_command(dir) + " --data DIR ...")
+                         : storage::recover_advice(dir));
 }
 
 void Mending::log_lost(const Replica& replica, const Repair& repair) const {

@@ -5,6 +5,7 @@
 #include "broker/cluster/disk_watch.h"
 #include "broker/cluster/status_board.h"
 #include "metadata/names.h"
+#include "multiraft/recover_all_advice.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -71,6 +72,18 @@ struct AffectedPartitions {
   }
 };
 
+// Why partitions have no leader.
+struct LeaderlessCauses {
+  bool has_stopped = false;  // the broker of a replica
+  std::set<NodeId> damaged;  // copies without which a partition has no majority
+  bool needs_all = false;    // the recovery of one of these partitions needs the folders of all brokers
+};
+
+bool tells_of_damage(const ReportedFinding& finding) {
+  return finding.kind == name_of(FindingKind::kDamagedCopy) ||
+         finding.kind == name_of(FindingKind::kLostOffsets);
+}
+
 class HealthJudge {
  public:
   HealthJudge(ShardContext& first, std::int64_t since_us)
@@ -96,6 +109,7 @@ class HealthJudge {
       judge_metadata();
     }
     add_reports();
+    if (!reached.is_cut_off()) advise_on_lost_offsets();
     judge_partitions(!reached.is_cut_off());
     return worst_first(found_);
   }
@@ -132,6 +146,77 @@ class HealthJudge {
     return worst_first(found_);
   }
 
+  // `kontiki recover` retires the folders of the brokers that it leaves out.
+  bool is_abandoned(NodeId id) const {
+    const metadata::Node* node = view_.cluster.node(id);
+    return node != nullptr && !heard_.contains(id) &&
+           std::ranges::count(view_.cluster.retired_folders(), node->incarnation,
+                              &metadata::RetiredFolder::folder) > 0;
+  }
+
+  bool has_leader(const metadata::PartitionInfo& info) const {
+    const multiraft::Leadership* known = view_.leaders.find(info.log_id);
+    return known != nullptr && heard_.contains(known->leader);
+  }
+
+  bool needs_all_folders(std::string_view topic, const metadata::PartitionInfo& info) const {
+    return view_.cluster.nodes().size() > 1 &&
+           (info.replicas.size() > 1 || metadata::is_internal_topic(topic));
+  }
+
+  std::string advice_to_recover() const {
+    std::string command = "kontiki recover";
+    bool abandons = false;
+    for (const auto& [id, node] : view_.cluster.nodes()) {
+      if (view_.cluster.is_gone(id)) continue;
+      if (is_abandoned(id))
+        abandons = true;
+      else
+        command += fmt::format(" --data DIR{}", id.value);
+    }
+    return multiraft::recover_all_advice(abandons ? command + " --abandon" : command);
+  }
+
+  // A replica knows neither all brokers, nor whether another one still leads.
+  void advise_on_lost_offsets() {
+    for (ReportedFinding& finding : found_) {
+      if (finding.kind != name_of(FindingKind::kLostOffsets)) continue;
+      const TopicPartition& place = finding.partition;
+      const metadata::PartitionInfo* info = view_.cluster.partition(place.topic, place.partition);
+      if (info == nullptr || !needs_all_folders(place.topic, *info)) continue;
+      finding.advice = (has_leader(*info) ? "Readers get an error there. The other messages are served. "
+                                          : "The partition serves nothing while it has no leader. ") +
+                       advice_to_recover();
+    }
+  }
+
+  void add_causes(std::string_view topic, std::int32_t partition, const metadata::PartitionInfo& info,
+                  LeaderlessCauses& causes) const {
+    std::set<NodeId> damaged;
+    if (const auto at = damaged_.find({std::string(topic), partition}); at != damaged_.end())
+      damaged = at->second;
+    const auto is_stopped = [&](NodeId id) { return !heard_.contains(id) && !is_abandoned(id); };
+    const auto is_sound = [&](NodeId id) { return !is_stopped(id) && !damaged.contains(id); };
+    causes.has_stopped = causes.has_stopped || std::ranges::any_of(info.replicas, is_stopped);
+    if (damaged.empty() || 2 * std::ranges::count_if(info.replicas, is_sound) > std::ssize(info.replicas))
+      return;
+    causes.damaged.merge(damaged);
+    causes.needs_all |= needs_all_folders(topic, info);
+  }
+
+  // A minority must not advise a recovery: the majority may serve elsewhere.
+  std::string advice_for_leaderless(const LeaderlessCauses& causes, bool has_majority) const {
+    if (!has_majority) return "Start the stopped brokers.";
+    const std::string damage =
+        causes.damaged.empty() ? "" : fmt::format("Copies on {} are damaged. ", brokers_text(causes.damaged));
+    if (causes.has_stopped)
+      return damage + "Start the stopped brokers. If they are lost for good, see `kontiki recover --help`.";
+    if (damage.empty()) return "Their brokers run. If no leader is elected soon, read their logs.";
+    return damage + (causes.needs_all ? "If no leader is elected within a minute, only a recovery helps. " +
+                                            advice_to_recover()
+                                      : "The finding about each copy says what to do.");
+  }
+
   // It cannot tell a broker that is down from one that it does not reach.
   void judge_minority() {
     std::set<NodeId> missing;
@@ -146,13 +231,18 @@ class HealthJudge {
   void judge_brokers() {
     for (const auto& [id, node] : view_.cluster.nodes()) {
       if (heard_.contains(id)) continue;
-      if (view_.cluster.is_gone(id))
+      if (is_abandoned(id))
+        add(view_.cluster.is_gone(id) ? FindingKind::kBrokerGone : FindingKind::kBrokerDown, id,
+            fmt::format("broker {} was abandoned by `kontiki recover`", id.value),
+            "Never start it with its old folder: it could serve clients the old history. Start it with an empty "
+            "folder, or remove it with `kontiki cluster remove` once it holds no replica.");
+      else if (view_.cluster.is_gone(id))
         add(FindingKind::kBrokerGone, id,
             fmt::format("broker {} is gone, and holds no replica and no vote", id.value),
             fmt::format("Start it again, or run `kontiki cluster remove {}`.", id.value));
       else
         add(FindingKind::kBrokerDown, id, fmt::format("broker {} is down", id.value),
-            "Start it again, and stop no other broker meanwhile. If it runs, check its disk and its network.");
+            "Start it again, and stop no other broker meanwhile. If it runs, check its disk, its network and its log.");
     }
   }
 
@@ -183,8 +273,16 @@ class HealthJudge {
 
   void judge_metadata() {
     if (!heard_.contains(view_.metadata_leader)) {
-      ReportedFinding finding = reported(FindingKind::kNoLeader, kNoNode, "it has no leader",
-                                         "Start a majority of the brokers that vote on the metadata.");
+      const bool do_all_run = std::ranges::all_of(view_.cluster.nodes(), [&](const auto& one) {
+        return heard_.contains(one.first) || view_.cluster.is_gone(one.first) || is_abandoned(one.first);
+      });
+      ReportedFinding finding = reported(
+          FindingKind::kNoLeader, kNoNode, "it has no leader",
+          do_all_run
+              ? "All brokers run. If no leader is elected soon, read their logs. If most copies are damaged, "
+                "only a recovery helps. " +
+                    advice_to_recover()
+              : "Start a majority of the brokers that vote on the metadata.");
       finding.partition = {std::string(metadata::kMetadataTopic), 0};
       return add_finding(found_, std::move(finding));
     }
@@ -203,7 +301,11 @@ class HealthJudge {
       const multiraft::DiskRoom room = status != nullptr ? status->room : disks_.room_of(id);
       if (room != multiraft::DiskRoom::kEnough) full_.insert(id);
       if (status != nullptr) {
-        for (const ReportedFinding& finding : status->findings) add_finding(found_, finding);
+        for (const ReportedFinding& finding : status->findings) {
+          if (tells_of_damage(finding))
+            damaged_[{finding.partition.topic, finding.partition.partition}].insert(id);
+          add_finding(found_, finding);
+        }
         continue;
       }
       if (auto finding = disk_finding(id, {.room = room})) add_finding(found_, std::move(*finding));
@@ -230,26 +332,26 @@ class HealthJudge {
 
   void judge_partitions(bool has_majority) {
     AffectedPartitions leaderless, refusing;
+    LeaderlessCauses causes;
     for (const auto& [name, topic] : view_.cluster.topics()) {
       const bool holds_messages = !full_.empty() && !metadata::is_internal_topic(name);
       std::int32_t number = -1;
       for (const metadata::PartitionInfo& info : topic.partitions) {
         ++number;
-        const multiraft::Leadership* known = view_.leaders.find(info.log_id);
-        if (known == nullptr || !heard_.contains(known->leader)) {
+        if (!has_leader(info)) {
           leaderless.add(name, number);
+          add_causes(name, number, info, causes);
           continue;
         }
+        const multiraft::Leadership* known = view_.leaders.find(info.log_id);
         if (!is_whole_while_balanced(info, *known)) count_behind(*known, info.replicas, name, number);
         if (holds_messages && lacks_room(info)) refusing.add(name, number);
       }
     }
-    // A minority must not advise a recovery: the majority may serve elsewhere.
     if (leaderless.count > 0)
       add(FindingKind::kNoLeader, kNoNode,
           leaderless.counted("partition has", "partitions have") + " no leader",
-          fmt::format("A partition needs a majority of its replicas. Start the stopped brokers.{}",
-                      has_majority ? " If they are lost for good, see `kontiki recover --help`." : ""),
+          "A partition needs a majority of its replicas. " + advice_for_leaderless(causes, has_majority),
           leaderless.examples);
     if (refusing.count > 0)
       add(FindingKind::kNoRoom, kNoNode,
@@ -270,6 +372,7 @@ class HealthJudge {
   CurrentStatuses current_;
   std::set<NodeId> heard_;  // by any broker that has answered
   std::set<NodeId> full_;
+  std::map<std::pair<std::string, std::int32_t>, std::set<NodeId>> damaged_;  // by topic and partition
   std::map<NodeId, AffectedPartitions> behind_;
   std::vector<ReportedFinding> found_;
 };
