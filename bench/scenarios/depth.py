@@ -46,7 +46,7 @@ def take(broker: Any, queue: str, query: str) -> list[Any]:
 
 
 def work_off(servers: Kontiki, queue: str, count: int, **options: Any) -> Run:
-    return dict(servers.load(topic=queue, no_create=True, producers=0, consumers=4, take=min(BATCH, count // 4),
+    return dict(servers.load(topic=queue, no_create=True, producers=0, consumers=4, take=min(BATCH, count // 40),
                              warmup=0, read_bytes=count * SMALL_BYTES, seconds=FILL_SECONDS_MAX, **options))
 
 
@@ -135,8 +135,8 @@ def costs_of(servers: Kontiki, queue: str, pause_ms: float) -> Costs:
 
 def other_jobs(bench: Any, result: Result, servers: Kontiki, kind: str) -> None:
     servers.create_queue("empty", *(["--ordered"] if kind == "behind one key" else []))
-    sides = {f"{kind}, {queue}": partial(servers.load_by_http, topic=queue, size=SMALL_BYTES, window=6, rounds=True,
-                                         consumers=6, take=1, set=["batch=1"], **short(bench))
+    sides = {f"{kind}, {queue}": partial(servers.load_by_http, topic=queue, size=SMALL_BYTES, window=1, rounds=True,
+                                         consumers=1, take=1, set=["batch=1"], **short(bench))
              for queue in ("deep", "empty")}
     turns = take_turns(bench, TURNS, sides)
     turns.add_to(result)

@@ -94,7 +94,7 @@ def backlog(bench: Any) -> Result:
             if waiting:
                 fill(servers, queue, waiting, SMALL_BYTES, due_at_ms=int(time.time() + 365 * 86_400) * 1000,
                      due_within_ms=3_600_000)
-                wait_until("the jobs wait", lambda: servers.metric("kontiki_delayed_records_waiting") == waiting, 120)
+                wait_until("the jobs wait", lambda: servers.metric("kontiki_queue_waiting_jobs") == waiting, 120)
             fill(servers, queue, ready, SMALL_BYTES)
             bench.settle(2)
             costs = []

@@ -33,7 +33,7 @@ class Disks(ChaosTest):
         with self.flipped(victim):
             self.wait_progress("without it")
         self.repaired(victim)
-        self.assertIn("setting all of", victim.log_text())
+        self.assertIn("What is damaged is set aside", victim.log_text())
         self.check_all()
 
     def test_bits_flipped_in_segments_are_repaired(self):
