@@ -86,7 +86,9 @@ class Healing(ProcessTest):
         first.wait_ready()
         second, = self.join([first], 2, options=("--shards", "1"))
         (disk / "other").write_bytes(bytes(46 << 20))
-        wait_until("broker 1 knows of the full disk", lambda: "disk" in self.health([first])[1], PATIENCE)
+        wait_until("broker 1 knows of the full disk",
+                   lambda: '"disk_full"' in self.try_kontiki("cluster", "health", "--json", "-b", first.kafka)[1],
+                   PATIENCE)
         self.create_topic([first], "t", partitions=4)
         self.assertEqual([one["replicas"] for one in self.describe([first], "t")], [[1]] * 4)
         self.assertIn("where it should be", self.kontiki("cluster", "spread", "-b", second.kafka))

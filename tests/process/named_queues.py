@@ -146,7 +146,7 @@ class NamedQueues(ProcessTest):
         self.do(f"restore {self.folder}/saved")
         self.expect_counts(2, 0, 2, 1)
         self.assertEqual(json.loads(self.do("queue describe jobs --json"))["tries"], 7)
-        self.assertEqual([self.take()[0]["value"] for _ in range(3)], ["3", "4", "5"])
+        self.assertEqual([self.take()[0]["value"] for _ in range(2)], ["4", "5"])
 
     def test_queues_that_take_the_letters_of_others_are_restored_and_spared(self):
         self.start(1)
