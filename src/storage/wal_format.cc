@@ -159,7 +159,9 @@ std::size_t BatchBuilder::append(RecordType type, LogId log_id, const Entry& ent
   const auto length = static_cast<std::uint32_t>(payload.size());
   std::memcpy(head.data() + 9 + kEntryHeaderBytes, &length, 4);
   body_.copy(head);
-  touch(touched_, {log_id, entry.header.next_offset()});
+  // The reader judges a header, so the builder takes any. The sum may wrap.
+  const auto end = static_cast<std::uint64_t>(entry.header.base_offset.value) + entry.header.offset_count;
+  touch(touched_, {log_id, Offset(static_cast<std::int64_t>(end))});
   ++records_;
   const std::size_t at = body_.bytes();
   body_.add(payload, entry.payload_crc);
