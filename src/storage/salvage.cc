@@ -37,6 +37,7 @@ class StoreSurveyor {
   void take_record(WalRecord&& record, bool has_notes);
   Result<void, Error> add_logs_of_folders();
   std::vector<Entry> tail_after(const LogStart& end, std::uint64_t end_era, const ReplayedLog& from) const;
+  bool was_set_aside(LogId id) const;
   Result<FoundLog, Error> rescue(LogId id, const ReplayedLog& from, Prng& prng);
   std::uint64_t era_of(LogId id) { return unlisted_holes_ + eras_[id].listed_holes; }
 
@@ -115,6 +116,11 @@ std::vector<Entry> StoreSurveyor::tail_after(const LogStart& end, std::uint64_t 
   return tail;
 }
 
+bool StoreSurveyor::was_set_aside(LogId id) const {
+  const std::string aside = fmt::format("{}/damaged/{}", dir_, id.value);
+  return disk_.list(aside) || disk_.list(aside + kRefilledSuffix);
+}
+
 Result<FoundLog, Error> StoreSurveyor::rescue(LogId id, const ReplayedLog& from, Prng& prng) {
   const LogEras& eras = eras_[id];
   FoundLog found{.state = from.state, .tail = {}, .committed = from.committed};
@@ -130,9 +136,7 @@ Result<FoundLog, Error> StoreSurveyor::rescue(LogId id, const ReplayedLog& from,
                            out_.wal.version >= kWalVersionOfNotes, found.state);
   if (!unsynced) return unexpected(unsynced.error());
   // The hole may have begun the log anew. Then no retention has removed the files, and the start must miss them.
-  if (found.state.end.last.index == found.state.start.index &&
-      disk_.list(fmt::format("{}/damaged/{}", dir_, id.value)))
-    found.state = known;
+  if (found.state.end.last.index == found.state.start.index && was_set_aside(id)) found.state = known;
   out_.unsynced.insert(out_.unsynced.end(), unsynced->begin(), unsynced->end());
   found.tail = tail_of(found.state.end);
   const LogStart last = found.last();

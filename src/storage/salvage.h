@@ -43,6 +43,10 @@ Result<FoundStore, Error> survey_store(env::Disk& disk, const std::string& dir, 
 // Adds to `swap` the files that make the logs of `found` the content of the store.
 void restate_store(env::Disk& disk, const std::string& dir, const FoundStore& found, FileSwap& swap);
 
+// An empty folder with this suffix takes the place of the files that a log has set aside. It tells a salvage that the
+// log was begun anew.
+inline constexpr const char* kRefilledSuffix = ".refilled";
+
 // The staging folder of a salvage.
 inline std::string salvage_of(const std::string& dir) {
   return dir + ".salvage";

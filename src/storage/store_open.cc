@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <unordered_set>
 #include <utility>
 
@@ -46,6 +47,15 @@ void keep_tail(StoreParts& store, const Log& log, const HardState& state) {
   write_remains(NewFile(store.disk, path + ".new"), {{log.id, remains}});
   require(store.disk.rename(path + ".new", path), "rename", path + ".new");
   require(store.disk.sync_dir(aside), "sync the folder", aside);
+}
+
+// Returns whether the files in `aside` may go. Without the mark they stay until the next start.
+bool mark_refilled(env::Disk& disk, const std::string& aside) {
+  if (!disk.list(aside)) return true;
+  const auto made = disk.make_dirs(aside + kRefilledSuffix);
+  if (!made && made.error() == env::DiskError::kNoSpace) return false;
+  require(made, "create", aside + kRefilledSuffix);
+  return true;
 }
 
 Result<void, Error> describe_losses(StoreParts& store) {
@@ -162,14 +172,14 @@ Result<void, Error> StoreParts::recover() {
 void StoreParts::remove_stale_damaged() {
   const auto names = disk.list(dir + "/damaged");
   if (!names) return;
-  for (const auto& name : *names) {
-    const auto wanted = [&](const auto& entry) {
-      return std::to_string(entry.first.value) == name &&
-             (entry.second->hard.doubt.open || entry.second->damage);
-    };
-    if (std::ranges::any_of(logs, wanted)) continue;
-    discarded.take(dir + "/damaged/" + name);
+  std::set<std::string> stale(names->begin(), names->end());
+  for (const auto& [id, log] : logs) {
+    const std::string name = std::to_string(id.value);
+    stale.erase(name + kRefilledSuffix);
+    if (!stale.contains(name)) continue;
+    if (log->hard.doubt.open || log->damage || !mark_refilled(disk, damaged_folder_of(id))) stale.erase(name);
   }
+  for (const std::string& name : stale) discarded.take(dir + "/damaged/" + name);
 }
 
 Result<void, Error> StoreParts::recover_log(LogId id, ReplayedLog& from, bool folder) {
@@ -225,7 +235,8 @@ void StoreParts::drop_damaged(LogId log_id) {
     const auto it = logs.find(log_id);
     const bool in_doubt_again = it != logs.end() && it->second->hard.doubt.open;
     if (in_doubt_again) return;
-    drop_aside(damaged_folder_of(log_id));
+    const std::string aside = damaged_folder_of(log_id);
+    if (it == logs.end() || mark_refilled(disk, aside)) drop_aside(aside);
     if (it != logs.end()) kept.release_files(log_id, it->second->begun_in);
   });
 }

@@ -20,6 +20,13 @@ class LostStates : public HeldTest {
     store().upkeep();
     world.settle();
   }
+  // Only the write-ahead log has the new entries.
+  void refill() {
+    store().discard(kLog, {.term = Term(1), .doubt = {.token = 1, .open = true}});
+    fill(2);
+    store().set_hard_state(kLog, {.term = Term(1), .doubt = {.token = 1, .open = false}});
+    world.flush();
+  }
   std::map<std::string, Slice> wal_files() {
     std::map<std::string, Slice> contents;
     for (const std::string& path : files(".wal")) contents.emplace(path, *world.disk().contents(path));
@@ -41,6 +48,8 @@ class LostStates : public HeldTest {
   }
 
   static constexpr LogId kOther{8};
+  const std::string aside = std::string(World::kDir) + "/damaged/7";
+  const std::string mark = aside + ".refilled";
 };
 
 TEST_F(LostStates, ALogThatWasSetAsideDoesNotBeginBehindItsSegments) {
@@ -51,6 +60,35 @@ TEST_F(LostStates, ALogThatWasSetAsideDoesNotBeginBehindItsSegments) {
   lose_since(before);
   EXPECT_EQ(world.found(kLog.value)->start.index, Index(0));
   EXPECT_NE(world.found(kLog.value)->damage, std::nullopt);
+}
+
+TEST_F(LostStates, ARefilledLogDoesNotBeginBehindItsFormerSegments) {
+  fill_segments();
+  const auto before = wal_files();
+  refill();
+  ASSERT_FALSE(world.disk().list(aside).has_value());
+  lose_since(before);
+  EXPECT_EQ(world.found(kLog.value)->start.index, Index(0));
+  EXPECT_NE(world.found(kLog.value)->damage, std::nullopt);
+}
+
+TEST_F(LostStates, TheMarkOfARefillLastsAsLongAsItsLog) {
+  fill_segments();
+  refill();
+  world.restart_machine();
+  EXPECT_TRUE(world.disk().list(mark).has_value());
+  store().remove(kLog);
+  world.flush();
+  world.restart_machine();
+  EXPECT_FALSE(world.disk().list(mark).has_value());
+}
+
+TEST_F(LostStates, AStartMarksARefillThatACrashHasLeftUnmarked) {
+  fill_segments();
+  ASSERT_TRUE(world.disk().make_dirs(aside).has_value());
+  world.restart_machine();
+  EXPECT_FALSE(world.disk().list(aside).has_value());
+  EXPECT_TRUE(world.disk().list(mark).has_value());
 }
 
 TEST_F(LostStates, ALogDoesNotBeginWithinAJoinedHeldSegment) {
