@@ -42,7 +42,7 @@ class JobProtocol {
 
   // Comes before the first request of a take. It refuses a choice that the protocol cannot obey.
   virtual Task<> prepare(Client&, const Wanted&) { co_return; }
-  // `request` has no member yet.
+  // `request` has a new member. ShareSessions uses its lasting one.
   virtual Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
                             kafka::TakeJobsRequest request) = 0;
   // Asks once, and sets the outcome of each verdict. If the Task fails, its Problem is the outcome of all.

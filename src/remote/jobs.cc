@@ -11,6 +11,7 @@
 #include "remote/job_protocol.h"
 #include "remote/job_watch.h"
 #include "remote/joined_calls.h"
+#include "remote/lost_takes.h"
 #include "remote/new_group.h"
 #include "remote/riding_verdicts.h"
 #include "remote/taken.h"
@@ -110,7 +111,7 @@ class Takers::State {
   explicit State(const Loop& loop)
       : loop_(loop),
         prng_(static_cast<std::uint64_t>(loop.now_us())),
-        joined_(loop, [this](Client& client, const JobCall& call) { return send(client, call); }) {}
+        joined_(loop, [this](const ClientRef& client, const JobCall& call) { return send(client, call); }) {}
 
   Task<Rulings> settle_joined(ClientRef client, const QueueName& queue,
                               const std::vector<Verdict>& verdicts) {
@@ -160,7 +161,7 @@ class Takers::State {
     }
     JobProtocol& protocol = protocol_for(wanted);
     co_await protocol.prepare(*client, wanted);
-    if (!protocol.can_watch()) co_return co_await take_in_turns(*client, wanted, deadline_us);
+    if (!protocol.can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
 
     const std::optional<std::int32_t> idle_lock_ms = lock_while_idle(*client, wanted);
     Taken taken(idle_lock_ms.value_or(0));
@@ -174,7 +175,7 @@ class Takers::State {
       const auto watches = watches_of(*client, wanted);
       JobWatch::Woken woken = co_await JobWatch::wait(client, watches, deadline_us);
       if (woken.summons == nullptr) break;
-      const Task<Taken> taking = take_from(*client, wanted, woken.watch, woken.summons->leader, 0);
+      const Task<Taken> taking = take_from(client, wanted, woken.watch, woken.summons->leader, 0);
       Outcome<Taken> outcome = co_await attempt(taking);
       if (outcome && outcome->has_more()) ++woken.summons->served;
       woken.summons.reset();
@@ -192,17 +193,17 @@ class Takers::State {
   }
 
   // The first round of a take, or a settlement, or both.
-  Task<Settled> send(Client& client, const JobCall& call) {
+  Task<Settled> send(const ClientRef& client, const JobCall& call) {
     Settled settled;
     if (call.wanted == nullptr) {
-      settled.rulings = co_await remote::settle(client, call.queue, call.verdicts);
+      settled.rulings = co_await remote::settle(*client, call.queue, call.verdicts);
       co_return settled;
     }
-    RidingVerdicts riding(client, call.queue, call.verdicts);
+    RidingVerdicts riding(*client, call.queue, call.verdicts);
     Wanted wanted = *call.wanted;
     if (!call.verdicts.empty()) wanted.riding = &riding;
     auto round = [&] { return take_first(client, wanted, call.deadline_us); };
-    const Task<Taken> taking = client.insist(round);
+    const Task<Taken> taking = client->insist(round);
     settled.taken = co_await attempt(taking);
     if (call.verdicts.empty()) co_return settled;
     std::optional<std::int64_t> patience_us;
@@ -214,9 +215,9 @@ class Takers::State {
   }
 
   // One take of a client and queue waits at the leader, and only if it passes no take that came before it.
-  Task<Taken> take_first(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
-    const WatchKey key(&client, wanted.queues.front().name);
-    const TopicRef topic = co_await client.topic(key.second.topic);
+  Task<Taken> take_first(const ClientRef& client, const Wanted& wanted, std::int64_t deadline_us) {
+    const WatchKey key(client.get(), wanted.queues.front().name);
+    const TopicRef topic = co_await client->topic(key.second.topic);
     const std::int64_t wait_ms = std::min((deadline_us - loop_.now_us()) / kMillisecondUs, kAtLeaderMs);
     const auto watch = watches_.find(key);
     const bool waits = wait_ms > 0 && wanted.queues.size() == 1 && leaders_in_turn(*topic, 0).size() == 1 &&
@@ -267,17 +268,17 @@ class Takers::State {
     return all;
   }
 
-  Task<Taken> take_in_turns(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
+  Task<Taken> take_in_turns(const ClientRef& client, const Wanted& wanted, std::int64_t deadline_us) {
     std::int64_t wait_ms = 0;
     auto round = [&] { return take_from_any(client, wanted, wait_ms); };
     while (true) {
-      Taken taken = co_await client.insist(round);
+      Taken taken = co_await client->insist(round);
       wait_ms = std::min((deadline_us - loop_.now_us()) / kMillisecondUs, kSessionTurnMs);
       if (taken.has_more() || wait_ms <= 0) co_return taken;
     }
   }
 
-  Task<Taken> take_from_any(Client& client, const Wanted& wanted, std::int64_t wait_ms) {
+  Task<Taken> take_from_any(const ClientRef& client, const Wanted& wanted, std::int64_t wait_ms) {
     const std::vector<std::size_t> order = order_of(wanted.queues, prng_);
     Search search;
     for (const std::size_t queue : order) {
@@ -290,10 +291,10 @@ class Takers::State {
   }
 
   // `only_leader`: -1 for all of them.
-  Task<Taken> take_from(Client& client, const Wanted& wanted, std::size_t queue, std::int32_t only_leader,
-                        std::int64_t wait_ms) {
+  Task<Taken> take_from(const ClientRef& client, const Wanted& wanted, std::size_t queue,
+                        std::int32_t only_leader, std::int64_t wait_ms) {
     const QueueName& name = wanted.queues[queue].name;
-    const TopicRef topic = co_await client.topic(name.topic);
+    const TopicRef topic = co_await client->topic(name.topic);
     if (turns_.size() >= kTurnsMax) turns_.clear();
     const Led led = leaders_in_turn(*topic, turns_.try_emplace(name, prng_.below(kTurnsMax)).first->second++);
     Search search;
@@ -312,37 +313,42 @@ class Takers::State {
           .isolates_suspects = wanted.isolates_suspects};
       const Task<Taken> taking = take_at(client, wanted, queue, *topic, one.first, request);
       Outcome<Taken> taken = co_await attempt(taking);
-      if (!taken) client.forget_topics();
+      if (!taken) client->forget_topics();
       if (search.ends_with(std::move(taken))) break;
     }
     Outcome<Taken> result = std::move(search).result();
     co_return co_await std::move(result);
   }
 
-  Task<Taken> take_at(Client& client, const Wanted& wanted, std::size_t queue,
+  Task<Taken> take_at(const ClientRef& client, const Wanted& wanted, std::size_t queue,
                       const kafka::MetadataResponse::Topic& topic, std::int32_t leader,
                       const kafka::TakeJobsRequest& first) {
     const QueueName& name = wanted.queues[queue].name;
     const std::int64_t since_us = loop_.now_us();
     kafka::TakeJobsRequest request = first;
     while (true) {
-      co_await client.answers().wait_while_overdrawn();
+      co_await client->answers().wait_while_overdrawn();
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
+      sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
+                              name.group, topic.topic_id);
       if (wanted.riding != nullptr) wanted.riding->board(topic, leader, sent);
-      const Task<JobProtocol::Answer> asking = protocol.take(client, leader, wanted, std::move(sent));
+      std::optional<LostTakes::Open> open;
+      if (protocol.gives_back()) open.emplace(lost_, client, name, sent);
+      const Task<JobProtocol::Answer> asking = protocol.take(*client, leader, wanted, std::move(sent));
       const JobProtocol::Answer answer = co_await asking;
       const kafka::TakeJobsResponse& response = answer.response;
+      if (open) open->answered(response);
       if (wanted.riding != nullptr) wanted.riding->alight(response);
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
-        co_await prepare_group(client, name);
+        co_await prepare_group(*client, name);
         request.may_begin = true;
         continue;
       }
       Taken taken(queue, name, protocol, answer);
       if (taken.has_more()) co_return taken;
       const bool had_gaps = taken.has_leftovers();
-      co_await taken.settle_leftovers(client);
+      co_await taken.settle_leftovers(*client);
       co_await check_take(first_error(response), fmt::format("take jobs of the topic '{}'", name.topic));
       const std::int64_t spent_us = loop_.now_us() - since_us;
       if (spent_us >= (had_gaps ? kGapsUs : response.has_jobs ? kBacklogUs : 0)) co_return taken;
@@ -358,6 +364,7 @@ class Takers::State {
   std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
   std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
   const std::vector<Verdict> no_verdicts_;
+  LostTakes lost_;
   JoinedCalls joined_;
 };
 

@@ -42,8 +42,8 @@ class Takers {
   explicit Takers(const Loop& loop);
   ~Takers();  // after all its takes
 
-  // A group that does not exist is made, and begins with the topic's first record. A take that is cancelled while it
-  // waits costs no job a try. It fails if a topic does not exist, or is deleted meanwhile.
+  // A group that does not exist is made, and begins with the topic's first record. A request that is cancelled or
+  // loses its leader costs no job a try (lost_takes.h). It fails if a topic does not exist, or is deleted meanwhile.
   Task<Jobs> take(ClientRef client, const Wanted& wanted);
   // The same, for a caller that unpacks the jobs piece by piece (taken.h).
   Task<Taken> take_packed(ClientRef client, const Wanted& wanted);

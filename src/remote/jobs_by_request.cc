@@ -28,8 +28,6 @@ class OwnRequests final : public JobProtocol {
   Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
                     kafka::TakeJobsRequest request) override {
     if (wanted.tether != nullptr) co_await wanted.tether->tie(leader, request);
-    request.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
-                               request.group_id, request.topic_id);
     Answer answer;
     answer.take.member = request.member_id;
     answer.response = co_await client.call(leader, request, Wait(request.max_wait_ms));
@@ -58,7 +56,8 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
           static_cast<std::int8_t>(one.kind),
           one.ms.value_or(-1),
           one.reason.substr(0, kafka::SettleJobsRequest::kReasonBytesMax),
-          one.output.substr(0, kafka::SettleJobsRequest::kOutputBytesMax)};
+          one.output.substr(0, kafka::SettleJobsRequest::kOutputBytesMax),
+          one.keeps_place};
 }
 
 JobProtocol& own_requests() {

@@ -128,7 +128,6 @@ class ShortSessions final : public JobProtocol {
 
   Task<Answer> take(Client& client, std::int32_t leader, const Wanted&,
                     kafka::TakeJobsRequest request) override {
-    request.member_id = marked(new_taker("http-"), request.group_id, request.topic_id);
     Answer answer{.take = {.member = request.member_id, .is_of_session = true}};
     answer.response = co_await take_by_session(client, leader, request);
     co_return answer;

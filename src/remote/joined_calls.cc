@@ -160,7 +160,7 @@ Task<> JoinedCalls::serve(Party& party) {
   wanted.isolates_suspects = false;
   const JobCall call{kind.queue, party.verdicts, kind.takes ? &wanted : nullptr};
   const UnderWay counted(line, party.members.size());
-  const Task<Settled> sending = send_(*party.client, call);
+  const Task<Settled> sending = send_(party.client, call);
   Outcome<Settled> settled = co_await attempt(sending);
   if (settled) co_return party.deal(std::move(*settled));
   for (const Member* member : party.members) member->wake(true);
@@ -168,7 +168,7 @@ Task<> JoinedCalls::serve(Party& party) {
 
 Task<Settled> JoinedCalls::run(ClientRef client, const JobCall& call) {
   std::optional<Kind> kind = kind_of(*client, call);
-  if (!kind) co_return co_await send_(*client, call);
+  if (!kind) co_return co_await send_(client, call);
   const std::shared_ptr<Line> line = line_of(std::move(*kind));
   while (line->under_way > 0 || !line->gathering.expired()) {
     Future<bool> woken(loop_.executor);
@@ -180,7 +180,7 @@ Task<Settled> JoinedCalls::run(ClientRef client, const JobCall& call) {
     if (!member.is_passed_over || !call.verdicts.empty()) co_return std::move(*member.result);
   }
   const UnderWay counted(*line, 1);
-  const Task<Settled> sending = send_(*client, call);
+  const Task<Settled> sending = send_(client, call);
   co_return co_await sending;
 }
 

@@ -33,7 +33,7 @@ class JoinedCalls {
   static constexpr std::size_t kVerdictsMax = 10;  // a call with more goes alone
 
   // `send` makes one round of requests for a call, which may stand for several.
-  using Send = std::function<Task<Settled>(Client&, const JobCall&)>;
+  using Send = std::function<Task<Settled>(const ClientRef&, const JobCall&)>;
   JoinedCalls(const Loop& loop, Send send) : loop_(loop), send_(std::move(send)) {}
 
   // The result is that of `send`. `call` outlives the Task.

@@ -127,12 +127,12 @@ Outcome<> check(Ruling ruling) {
 }
 
 Task<Rulings> settle(Client& client, const QueueName& queue, const std::vector<Verdict>& verdicts,
-                     JobProtocol* protocol) {
+                     JobProtocol* protocol, std::optional<std::int64_t> patience_us) {
   if (std::ssize(verdicts) > kJobsAtOnceMax)
     co_await refuse(Code::kBadRequest, fmt::format("Settle at most {} jobs at once.", kJobsAtOnceMax));
   Settlement settlement(client, queue, verdicts, protocol);
   auto round = [&] { return settlement.round(); };
-  const Task<> settling = client.insist(round);
+  const Task<> settling = client.insist(round, patience_us);
   // The Problem of the last round stands in the outcomes.
   [[maybe_unused]] const Outcome<> last = co_await attempt(settling);
   co_return std::move(settlement.outcomes);

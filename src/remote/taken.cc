@@ -66,7 +66,9 @@ void Taken::find_gaps(Part& part) {
 
 void Taken::close_through(Part& part, std::int64_t last, Verdict::Kind kind) {
   for (auto at = part.open.begin(); at != part.open.end() && at->first <= last; at = part.open.erase(at))
-    leftovers_.push_back({receipt_of(part, at->first, at->second), kind});
+    leftovers_.push_back({.receipt = receipt_of(part, at->first, at->second),
+                          .kind = kind,
+                          .keeps_place = kind == Verdict::Kind::kGiveBack});
 }
 
 Taken Taken::split_off(bool is_last) {

@@ -161,7 +161,10 @@ class JobWorker {
     }
     if (local_outcome_) local_outcome_ = writer_.flush();
     if (is_late || !local_outcome_)
-      for (remote::Verdict& verdict : verdicts) verdict.kind = Kind::kGiveBack;
+      for (remote::Verdict& verdict : verdicts) {
+        verdict.kind = Kind::kGiveBack;
+        verdict.keeps_place = true;
+      }
     co_await settle(taken.queue, taken.lock_ms, verdicts);
   }
 

@@ -18,16 +18,19 @@ struct SettleJobsRequest {
   static constexpr std::size_t kVerdictsMax = 10'000;
   static constexpr std::size_t kReasonBytesMax = 1024;
   static constexpr std::size_t kOutputBytesMax = 4096;
+  // The offset of a verdict of kind 5 for all records that its member holds in the partition.
+  static constexpr std::int64_t kWholeTake = -1;
 
   struct Verdict {
     std::int32_t partition_index = 0;
     std::int64_t offset = 0;
     std::int16_t delivery_count = 0;
     std::string member_id = {};
-    std::int8_t kind = 1;     // 1 accept, 2 release, 3 reject, 4 extend, 5 release at no cost of a try
-    std::int32_t ms = -1;     // the new lock, or the wait of a release; -1: as the group or the queue says
-    std::string reason = {};  // for a dead letter
-    std::string output = {};  // likewise: the end of the worker's; dropped below feature level 7
+    std::int8_t kind = 1;      // 1 accept, 2 release, 3 reject, 4 extend, 5 release at no cost of a try
+    std::int32_t ms = -1;      // the new lock, or the wait of a release; -1: as the group or the queue says
+    std::string reason = {};   // for a dead letter
+    std::string output = {};   // likewise: the end of the worker's; dropped below feature level 7
+    bool keeps_place = false;  // kind 5: the record does not go behind the other ready ones
 
     friend bool operator==(const Verdict&, const Verdict&) = default;
     template <class V>
@@ -40,6 +43,7 @@ struct SettleJobsRequest {
       v("ms", ms);
       v("reason", reason);
       v.tagged("output", output, 0, since(0));
+      v.tagged("keeps_place", keeps_place, 1, since(0), false);
     }
   };
 

@@ -100,7 +100,7 @@ class JoinedCallsTest : public ::testing::Test {
   std::int32_t jobs_at_once_ = 100;
   bool is_denied_ = false;
   bool isolates_suspects_ = false;
-  JoinedCalls joined_{loop_, [this](Client&, const JobCall& call) { return lead(call); }};
+  JoinedCalls joined_{loop_, [this](const ClientRef&, const JobCall& call) { return lead(call); }};
   std::list<Caller> callers_;
 };
 

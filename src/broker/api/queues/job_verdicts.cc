@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -27,6 +28,7 @@ struct VerdictResults {
 struct PartitionVerdicts {
   struct Command {
     share::Verdicts verdicts = {};
+    bool is_whole_take = false;            // the partition fills in the records
     std::vector<std::size_t> places = {};  // in the request
     ErrorCode error = ErrorCode::kNone;
     std::vector<share::Ruling> rulings = {};
@@ -39,13 +41,19 @@ struct PartitionVerdicts {
   std::size_t open = 0;
 };
 
+bool names_whole_take(const SentVerdict& verdict) {
+  return verdict.offset == kafka::SettleJobsRequest::kWholeTake &&
+         verdict.kind == static_cast<std::int8_t>(share::VerdictKind::kGiveBack);
+}
+
 ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict) {
   if (verdict.partition_index < 0 || verdict.partition_index >= std::ssize(topic.partitions))
     return ErrorCode::kUnknownTopicOrPartition;
+  const bool names_delivery =
+      verdict.offset >= 0 && verdict.offset <= share::kOffsetMax.value && verdict.delivery_count > 0;
   const bool is_sound = verdict.kind >= static_cast<std::int8_t>(share::VerdictKind::kAccept) &&
                         verdict.kind <= static_cast<std::int8_t>(share::VerdictKind::kGiveBack) &&
-                        verdict.offset >= 0 && verdict.offset <= share::kOffsetMax.value &&
-                        verdict.delivery_count > 0 && is_taker(verdict.member_id) &&
+                        (names_delivery || names_whole_take(verdict)) && is_taker(verdict.member_id) &&
                         is_job_time(verdict.ms) &&
                         verdict.reason.size() <= kafka::SettleJobsRequest::kReasonBytesMax &&
                         verdict.output.size() <= kafka::SettleJobsRequest::kOutputBytesMax;
@@ -53,7 +61,20 @@ ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict
 }
 
 auto command_key(const SentVerdict& verdict) {
-  return std::tie(verdict.partition_index, verdict.member_id, verdict.kind, verdict.ms);
+  return std::tuple(verdict.partition_index, std::string_view(verdict.member_id), verdict.kind, verdict.ms,
+                    verdict.keeps_place, names_whole_take(verdict));
+}
+
+std::vector<share::Verdicts::Record> records_held_by(const share::Window* window, const std::string& member) {
+  std::vector<share::Verdicts::Record> records;
+  const share::Window::Held* held = window == nullptr ? nullptr : window->held_by(member);
+  if (held == nullptr) return records;
+  for (const Offset first : held->ranges) {
+    const share::Window::Range& range = window->ranges().at(first);
+    for (Offset offset = first; offset <= range.last; offset = offset + 1)
+      records.push_back({offset, range.deliveries});
+  }
+  return records;
 }
 
 void report_rulings(PartitionVerdicts& ruled) {
@@ -62,7 +83,8 @@ void report_rulings(PartitionVerdicts& ruled) {
     for (std::size_t i = 0; i < command.places.size(); ++i) {
       auto& result = all->results[command.places[i]];
       result.error_code = command.error;
-      if (command.error == ErrorCode::kNone) result.ruling = static_cast<std::int8_t>(command.rulings[i]);
+      if (command.error == ErrorCode::kNone && !command.is_whole_take)
+        result.ruling = static_cast<std::int8_t>(command.rulings[i]);
     }
   if (--all->open_partitions == 0) all->done(std::move(all->results));
 }
@@ -76,10 +98,15 @@ void rule_in_partition(ShardContext& at, const std::shared_ptr<PartitionVerdicts
       if (--own->open == 0) at.post_to_shard(own->home, [own](ShardContext&) { report_rulings(*own); });
     };
     PartitionHost* host = at.host(own->log_id);
-    if (ShareHost* share = host == nullptr ? nullptr : host->share())
-      share->rule(own->group, std::move(own->commands[i].verdicts), std::move(done));
-    else
+    ShareHost* share = host == nullptr ? nullptr : host->share();
+    if (share == nullptr) {
       done(ErrorCode::kNotLeaderOrFollower, {});
+      continue;
+    }
+    share::Verdicts verdicts = std::move(own->commands[i].verdicts);
+    if (own->commands[i].is_whole_take)
+      verdicts.records = records_held_by(share->window(own->group), verdicts.member);
+    share->rule(own->group, std::move(verdicts), std::move(done));
   }
 }
 
@@ -117,7 +144,11 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
       tasks[one.partition_index] = [own](ShardContext& at) { rule_in_partition(at, own); };
     }
     if (last == nullptr || command_key(*last) != command_key(one))
-      own->commands.push_back({{one.member_id, static_cast<share::VerdictKind>(one.kind), job_time(one.ms)}});
+      own->commands.push_back({.verdicts = {.member = one.member_id,
+                                            .kind = static_cast<share::VerdictKind>(one.kind),
+                                            .ms = job_time(one.ms),
+                                            .keeps_place = one.keeps_place},
+                               .is_whole_take = names_whole_take(one)});
     PartitionVerdicts::Command& command = own->commands.back();
     command.places.push_back(place);
     command.verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason),

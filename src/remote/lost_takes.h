@@ -1,0 +1,57 @@
+// LostTakes: gives back the jobs of takes whose answers did not arrive. A leader may commit a take and then die or hand
+// over, and a caller may leave. No worker has such jobs, so they cost no try and keep their places. Owned by Takers, and
+// used on its thread.
+#pragma once
+
+#include "kafka/messages/take_jobs.h"
+#include "remote/client.h"
+#include "remote/job.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kontiki::remote {
+
+class LostTakes {
+ public:
+  // A take counts once for each partition. The locks of further ones end by themselves.
+  static constexpr std::size_t kWaitingMax = 100'000;
+
+  // A request under way. The take is lost in each partition that has not answered when this ends.
+  class Open {
+   public:
+    Open(LostTakes& owner, ClientRef client, QueueName queue, const kafka::TakeJobsRequest& request);
+    ~Open();
+    Open(const Open&) = delete;
+    Open& operator=(const Open&) = delete;
+    void answered(const kafka::TakeJobsResponse& response);
+
+   private:
+    LostTakes& owner_;
+    const ClientRef client_;
+    const QueueName queue_;
+    const std::string member_;
+    std::vector<std::int32_t> unanswered_;
+  };
+
+ private:
+  struct OfQueue {
+    std::deque<Verdict> verdicts;
+    Task<> giving_back;
+  };
+  void add(const ClientRef& client, const QueueName& queue, const std::string& member,
+           const std::vector<std::int32_t>& partitions);
+  Task<> give_back(ClientRef client, QueueName queue, std::deque<Verdict>& verdicts);
+  Task<> ask_once(Client& client, const QueueName& queue, std::deque<Verdict>& verdicts);
+
+  // An entry keeps its client while it runs. Those that have ended go with the next lost take.
+  std::map<std::pair<const Client*, QueueName>, OfQueue> queues_;
+  std::size_t waiting_ = 0;  // Invariant: counts the verdicts of all queues
+};
+
+}  // namespace kontiki::remote

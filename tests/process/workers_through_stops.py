@@ -1,0 +1,89 @@
+"""Workers outlast the stop of a broker. A job that no worker has begun loses neither a try nor its place."""
+import re
+import subprocess
+import unittest
+from pathlib import Path
+
+from _cluster import HANG_SECONDS, die_with_parent, wait_until
+from _commands import CommandTest
+from _http import Http
+
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+JOBS = [str(number) for number in range(600)]
+
+
+class WorkersThroughStops(CommandTest):
+    def done(self):
+        file = self.home / "done"
+        return file.read_text().split() if file.exists() else []
+
+    def counts(self):
+        shown = self.ask("queue describe jobs")
+        return [shown[name] for name in ("ready", "locked", "waiting", "dead")]
+
+    def fill(self, flags):
+        self.do(f"queue create jobs {flags}")
+        self.do("produce jobs", stdin="\n".join(JOBS) + "\n")
+
+    def work(self):
+        worker = self.spawn("queue work jobs -j 16 --exec", 'echo "$KONTIKI_OFFSET" >>done')
+        wait_until("jobs are done", lambda: len(self.done()) >= 50, HANG_SECONDS)
+        return worker
+
+    def each_job_runs_once_through(self, end):
+        brokers = self.use(*self.cluster(1, 2, 3))
+        self.fill("--tries 1 --lock 1h")
+        leader = self.leader_of(brokers, "jobs")
+        self.use(*(one for one in brokers if one is not leader))
+        self.work()
+        end(leader)
+        wait_until("all jobs are done", lambda: len(self.done()) >= len(JOBS), HANG_SECONDS)
+        wait_until("all jobs are accepted", lambda: self.counts() == [0, 0, 0, 0], HANG_SECONDS)
+        self.assertCountEqual(self.done(), JOBS)
+
+    def test_the_leader_is_killed(self):
+        self.each_job_runs_once_through(lambda leader: leader.kill())
+
+    def test_the_leader_is_stopped(self):
+        self.each_job_runs_once_through(lambda leader: leader.stop())
+
+    def test_a_worker_that_stops_leaves_the_oldest_jobs_first(self):
+        broker, = self.use(self.one_broker())
+        self.fill("--lock 1h --backoff 0")
+        worker = self.work()
+        worker.terminate()
+        worker.wait(HANG_SECONDS)
+        wait_until("no job is locked", lambda: self.counts()[1] == 0)
+        done = self.done()
+        oldest = [job for job in JOBS if job not in done][:20]
+        taken = [Http(broker).post("/queues/jobs/jobs/take?wait=20s")["messages"][0]["value"] for _ in oldest]
+        self.assertEqual(taken, oldest)
+
+    def outlasts_a_restart(self, page, language, *command):
+        broker, = self.use(self.one_broker())
+        self.do("queue create jobs")
+        blocks = re.findall(f"```{language}\n(.*?)```", (DOCS / page).read_text(), re.S)
+        text, = (block for block in blocks if "next?" in block)
+        text = text.replace("localhost:9094", broker.http).replace("orders/packers", "jobs/jobs")
+        with open(self.home / "done", "w") as done:
+            worker = subprocess.Popen([*command, text.replace("./work.sh", "xargs")], stdout=done,
+                                      preexec_fn=die_with_parent)
+        self.addCleanup(worker.wait)
+        self.addCleanup(worker.kill)
+        self.do("produce jobs", stdin="before\n")
+        wait_until("the first job is accepted", lambda: self.counts() == [0, 0, 0, 0])
+        broker.kill()
+        broker.start()
+        broker.wait_ready()
+        self.do("produce jobs", stdin="after\n")
+        wait_until("the second job is done", lambda: self.done() == ["before", "after"], HANG_SECONDS)
+
+    def test_the_shell_worker_of_the_manual_outlasts_a_restart(self):
+        self.outlasts_a_restart("http.md", "sh", "bash", "-c")
+
+    def test_the_node_worker_of_the_manual_outlasts_a_restart(self):
+        self.outlasts_a_restart("start/workers.md", "javascript", "node", "--input-type=module", "-e")
+
+
+if __name__ == "__main__":
+    unittest.main()
