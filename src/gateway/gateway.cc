@@ -77,7 +77,7 @@ class Gateway::Parts {
     stop_consumers_ = add_consumer_routes(routes_, services_);
     add_stream_route(routes_, services_);
     add_search_route(routes_);
-    add_queue_routes(routes_, services_);
+    add_queue_routes(routes_, takers_);
     add_cluster_routes(routes_, history_);
     add_topic_routes(routes_);
     add_group_routes(routes_, history_);
@@ -142,7 +142,12 @@ class Gateway::Parts {
     Signal left(services_.loop);
     Task<> leaving = stop_consumers_();
     leaving.when_done([&left] { left.notify(); });
-    if (!leaving.is_done()) co_await left.wait_until(services_.loop.now_us() + kStopUs);
+    const std::int64_t deadline_us = services_.loop.now_us() + kStopUs;
+    const bool has_ended_takes = co_await takers_.stop(deadline_us);
+    if (!has_ended_takes)
+      log(LogLevel::kWarning,
+          "Some takes did not end in time. Their jobs stay locked until their locks end.");
+    if (!leaving.is_done()) co_await left.wait_until(deadline_us);
     if (!leaving.is_done())
       log(LogLevel::kWarning, "Some HTTP consumers could not leave their groups in time.");
   }
@@ -235,10 +240,11 @@ class Gateway::Parts {
 
   Services services_;
   const http::Serve others_;
+  remote::Takers takers_{services_.loop};
   Routes routes_;
   Access access_{services_, routes_};
   History history_{services_};
-  sqs::Front sqs_{services_, access_};
+  sqs::Front sqs_{services_, access_, takers_};
   StopConsumers stop_consumers_;
   Task<> stopping_;
   RateLimit refusals_{10'000'000, 5};  // lines of the log

@@ -26,8 +26,8 @@ class Gateway {
 
   // The broker has begun. From any thread, once.
   void open(broker::Broker& broker);
-  // The v2 consumers commit and leave their groups; the broker must still serve. Then `done` runs on the gateway's
-  // executor, after three seconds at most. From any thread, once.
+  // The v2 consumers commit and leave their groups, and the takes under way end; the broker must still serve. Then `done`
+  // runs on the gateway's executor, after three seconds at most. From any thread, once.
   void stop(env::Task done);
   void serve(const http::Request& request, http::Exchange exchange);
 

@@ -184,6 +184,15 @@ class Takers::State {
     co_return taken;
   }
 
+  Task<bool> stop(std::int64_t deadline_us) {
+    is_stopped_ = true;
+    while (under_way_ > 0 || !lost_.is_empty()) {
+      if (loop_.now_us() >= deadline_us) co_return false;
+      co_await loop_.pause(kMillisecondUs);
+    }
+    co_return true;
+  }
+
  private:
   using WatchKey = std::pair<const Client*, QueueName>;
 
@@ -207,8 +216,11 @@ class Takers::State {
     settled.taken = co_await attempt(taking);
     if (call.verdicts.empty()) co_return settled;
     std::optional<std::int64_t> patience_us;
-    if (settled.taken && settled.taken->has_more())
+    std::optional<tasks::Counted> held_back;
+    if (settled.taken && settled.taken->has_more()) {
       patience_us = std::max<std::int64_t>(settled.taken->lock_ms() / 4, kHeldBackMsMin) * kMillisecondUs;
+      held_back.emplace(under_way_);
+    }
     const Task<Rulings> ruling = riding.rulings(patience_us);
     settled.rulings = co_await ruling;
     co_return settled;
@@ -328,6 +340,9 @@ class Takers::State {
     kafka::TakeJobsRequest request = first;
     while (true) {
       co_await client->answers().wait_while_overdrawn();
+      if (is_stopped_)
+        co_await refuse(Code::kUnavailable, "This broker is stopping. Try again, or use another broker.");
+      const tasks::Counted counted(under_way_);
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
       sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
@@ -358,6 +373,8 @@ class Takers::State {
 
   const Loop& loop_;
   Prng prng_;
+  bool is_stopped_ = false;
+  std::size_t under_way_ = 0;               // takes that may have locked jobs
   bool is_served_ = false;                  // a cluster's level never falls
   std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
@@ -390,6 +407,10 @@ Task<Rulings> Takers::settle(ClientRef client, const QueueName& queue, const std
 Task<Settled> Takers::settle_and_take(ClientRef client, const QueueName& queue,
                                       const std::vector<Verdict>& verdicts, const Wanted& wanted) {
   return state_->settle_and_take(std::move(client), queue, verdicts, wanted);
+}
+
+Task<bool> Takers::stop(std::int64_t deadline_us) {
+  return state_->stop(deadline_us);
 }
 
 Task<Jobs> unpack_jobs(Client& client, Taken taken) {

@@ -53,6 +53,9 @@ class Takers {
   // it holds jobs back for such a verdict for a quarter of their lock at most.
   Task<Settled> settle_and_take(ClientRef client, const QueueName& queue,
                                 const std::vector<Verdict>& verdicts, const Wanted& wanted);
+  // For a broker that stops: further takes are refused, and verdicts go on. It waits until the requests under way are
+  // answered and the lost ones are given back. False: the deadline came first.
+  Task<bool> stop(std::int64_t deadline_us);
 
  private:
   class State;

@@ -39,6 +39,8 @@ class LostTakes {
     std::vector<std::int32_t> unanswered_;
   };
 
+  bool is_empty() const { return waiting_ == 0; }
+
  private:
   struct OfQueue {
     std::deque<Verdict> verdicts;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "gateway/calls/routes.h"
+#include "remote/jobs.h"
 
 namespace kontiki::gateway {
 
@@ -14,6 +15,6 @@ void add_proxy_topic_routes(Routes& routes);
 StopConsumers add_consumer_routes(Routes& routes, Services& services);
 void add_stream_route(Routes& routes, Services& services);
 void add_search_route(Routes& routes);
-void add_queue_routes(Routes& routes, Services& services);
+void add_queue_routes(Routes& routes, remote::Takers& takers);
 
 }  // namespace kontiki::gateway

@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <memory>
 #include <set>
 
 namespace kontiki::gateway {
@@ -148,17 +147,16 @@ Task<Answer> settle_and_take(Call& call, remote::Takers& takers) {
 
 }  // namespace
 
-void add_queue_routes(Routes& routes, Services& services) {
-  const auto takers = std::make_shared<remote::Takers>(services.loop);
-  const auto taking = [takers](Call& call) { return take(call, *takers); };
+void add_queue_routes(Routes& routes, remote::Takers& takers) {
+  const auto taking = [&takers](Call& call) { return take(call, takers); };
   routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock", taking, true});
   routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock", taking, true});
   routes.add({"POST", "/queues/{}/{}/next", Effect::kMessages,
               "max wait lock accept release give_back reject extend reason",
-              [takers](Call& call) { return settle_and_take(call, *takers); }, true, false, kVerdictFields});
+              [&takers](Call& call) { return settle_and_take(call, takers); }, true, false, kVerdictFields});
   const auto add = [&](std::string_view path, std::string_view parameters, Verdict::Kind kind) {
     routes.add({"POST", path, Effect::kMessages, parameters,
-                [takers, kind](Call& call) { return settle_receipts(call, *takers, kind); }});
+                [&takers, kind](Call& call) { return settle_receipts(call, takers, kind); }});
   };
   add("/queues/{}/{}/accept", "receipt", Verdict::Kind::kAccept);
   add("/queues/{}/{}/release", "receipt wait reason", Verdict::Kind::kRelease);

@@ -20,8 +20,8 @@ Answer refusal(const Call& call, const Problem& problem);
 
 class Front {
  public:
-  Front(Services& services, Access& access)
-      : services_(services), access_(access), takers_(services.loop), unenforced_(services) {}
+  Front(Services& services, Access& access, remote::Takers& takers)
+      : services_(services), access_(access), takers_(takers), unenforced_(services) {}
 
   void begin() { unenforced_.begin(); }  // once the broker is open
 
@@ -36,7 +36,7 @@ class Front {
 
   Services& services_;
   Access& access_;
-  remote::Takers takers_;
+  remote::Takers& takers_;
   MoveTasks move_tasks_;
   Unenforced unenforced_;
   RecentQueues recent_queues_;

@@ -96,5 +96,24 @@ TEST_F(LostTakesTest, TheMajorityIsAwayForLongerThanTheTakeLasts) {
   });
 }
 
+TEST_F(LostTakesTest, AGatewayThatStopsAnswersItsTakeAndBeginsNoOther) {
+  ask("POST /topics/q", R"({"records":[{"value":"a"},{"value":"b"}]})");
+  for (int id = 0; id < 3; ++id) machine(id).disk().hold_syncs();
+  const auto take = begin(kTake);
+  world_.run_for(sim::kSecond / 10);
+  bool has_stopped = false;
+  gateway_->stop([&] { has_stopped = true; });
+  world_.run_for(sim::kSecond / 10);
+  EXPECT_FALSE(has_stopped);
+  for (int id = 0; id < 3; ++id) machine(id).disk().release_syncs();
+  EXPECT_TRUE(world_.run_until([&] { return has_stopped; }, sim::kSecond));
+  finish(*take);
+  const std::string receipt(
+      records::parse_json(take->body()).value().at_pointer("/messages/0/receipt").as_string());
+  const std::string refused = ask("POST /queues/q/q/next?accept=" + receipt);
+  for (const char* part : {"503 Service", "is stopping", R"("done":1)"})
+    EXPECT_THAT(refused, ::testing::HasSubstr(part));
+}
+
 }  // namespace
 }  // namespace kontiki::gateway
