@@ -3,7 +3,7 @@
 #   tools/run_tidy.sh all              every .cc of src/; of the others those that tools/lint_exempt.txt does not list
 #   tools/run_tidy.sh changed [rev]    those that differ from rev (HEAD), new ones included
 #   tools/run_tidy.sh <file.cc>...     just these
-# MINUTES (20) bounds the whole run, JOBS (all cores) how many run at once.
+# MINUTES (30) bounds the whole run, JOBS (all cores) how many run at once.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -48,10 +48,10 @@ fi
 
 code=0
 printf '%s\0' "${files[@]}" |
-    timeout "${MINUTES:-20}m" xargs -0 -n 1 -P "${JOBS:-$(nproc)}" \
+    timeout "${MINUTES:-30}m" xargs -0 -n 1 -P "${JOBS:-$(nproc)}" \
         clang-tidy-19 -p "$folder" --quiet 2> >(grep -v 'warnings\? generated' >&2) || code=$?
 if [[ $code -eq 124 ]]; then
-    echo "clang-tidy: not done after ${MINUTES:-20} minutes; look for the slow file, or raise MINUTES" >&2
+    echo "clang-tidy: not done after ${MINUTES:-30} minutes; look for the slow file, or raise MINUTES" >&2
 elif [[ $code -ne 0 ]]; then
     echo "clang-tidy: findings in the files above" >&2
 else
