@@ -41,11 +41,10 @@ class LostTakesTest : public GatewayTest {
       values.emplace_back(job.at("value").as_string());
     }
   }
-  // Broker 1 leads when `fault` begins.
   void at_every_moment(const std::function<void()>& fault) {
     for (int us = 0; us < 5000 && !HasFailure(); us += 200) {
       SCOPED_TRACE(fmt::format("{} us into the take", us));
-      hand_over_to(1);
+      hand_over_to(leader_);
       world_.run_for(sim::kSecond);
       ask("POST /topics/q", R"({"records":[{"value":"a"},{"value":"b"},{"value":"backlog"}]})");
       const auto take = begin(kTake);
@@ -59,6 +58,8 @@ class LostTakesTest : public GatewayTest {
       EXPECT_EQ(values.back(), "backlog");
     }
   }
+
+  int leader_ = 1;  // when a fault begins
 };
 
 TEST_F(LostTakesTest, TheLeaderIsKilled) {
@@ -84,6 +85,16 @@ TEST_F(LostTakesTest, TheLeaderIsPausedAndReplaced) {
     machine(1).pause();
     world_.run_for(2 * sim::kSecond);
     machine(1).resume();
+  });
+}
+
+// The leader answers with an error, and its entry is committed later.
+TEST_F(LostTakesTest, TheLeaderStepsDownWhileItsFollowersArePaused) {
+  leader_ = 0;
+  at_every_moment([&] {
+    for (const int id : {1, 2}) machine(id).pause();
+    world_.run_for(5 * sim::kSecond);
+    for (const int id : {1, 2}) machine(id).resume();
   });
 }
 
