@@ -22,14 +22,15 @@ TEST(ShareRoomTest, GroupsThatAreFullStopNoOtherGroup) {
   world.settings.partition_max_record_locks = 1'000'000;
   world.batch = 1000;
   world.end = Offset(1'000'000);
-  for (const char* group : {"first", "second", "third"}) {
+  // The bound on locks stops a group too, so it takes four to reach the bound on ranges.
+  for (const char* group : {"first", "second", "third", "fourth"}) {
     world.begin(group, Offset(0));
     while (accept_every_second(world, group)) {
     }
     EXPECT_GT(world.replicated.find(group)->end(), Offset(10'000)) << group;
     EXPECT_LE(world.replicated.room_of(group), 0) << group;
   }
-  EXPECT_GT(world.replicated.room_of("fourth"), 1000);
+  EXPECT_GT(world.replicated.room_of("fifth"), 1000);
 }
 
 }  // namespace
