@@ -286,6 +286,7 @@ DiskResult<void> SimDisk::make_dirs(const std::string& path) {
   const std::string name = DiskImage::normal(path);
   for (std::string dir = name; dir != "." && dir != "/"; dir = DiskImage::parent(dir))
     if (image_.find(dir) != nullptr) return unexpected(DiskError::kExists);
+  if (auto error = fault(DiskOp::kMakeDirs, name)) return unexpected(*error);
   image_.make_dirs(name);
   return {};
 }

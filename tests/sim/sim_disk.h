@@ -19,7 +19,17 @@
 
 namespace kontiki::sim {
 
-enum class DiskOp : std::uint8_t { kOpen, kRead, kWrite, kTruncate, kSync, kSyncDir, kRename, kRemove };
+enum class DiskOp : std::uint8_t {
+  kOpen,
+  kRead,
+  kWrite,
+  kTruncate,
+  kSync,
+  kSyncDir,
+  kRename,
+  kRemove,
+  kMakeDirs
+};
 
 class SimDisk : public env::Disk {
  public:
@@ -125,7 +135,7 @@ class SimDisk : public env::Disk {
 
   std::list<Fault> faults_;
   bool faults_suspended_ = false;
-  std::array<Chance, 8> chances_;  // by DiskOp
+  std::array<Chance, 9> chances_;  // by DiskOp
   Chance cold_;
   std::optional<std::uint64_t> capacity_;
   std::int64_t sync_delay_min_us_ = 100, sync_delay_max_us_ = 300;

@@ -83,6 +83,17 @@ TEST_F(LostStates, TheMarkOfARefillLastsAsLongAsItsLog) {
   EXPECT_FALSE(world.disk().list(mark).has_value());
 }
 
+TEST_F(LostStates, TheFilesOfARefilledLogStayWhileTheMarkFindsNoRoom) {
+  fill_segments();
+  world.disk().fail_nth(sim::DiskOp::kMakeDirs, 1, env::DiskError::kNoSpace, mark);
+  refill();
+  EXPECT_TRUE(world.disk().list(aside).has_value());
+  EXPECT_FALSE(world.disk().list(mark).has_value());
+  world.restart_machine();
+  EXPECT_FALSE(world.disk().list(aside).has_value());
+  EXPECT_TRUE(world.disk().list(mark).has_value());
+}
+
 TEST_F(LostStates, AStartMarksARefillThatACrashHasLeftUnmarked) {
   fill_segments();
   ASSERT_TRUE(world.disk().make_dirs(aside).has_value());
