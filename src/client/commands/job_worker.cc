@@ -68,9 +68,11 @@ class JobWorker {
     const tasks::Task<> taking = take_until_stopped();
     const auto taken = co_await attempt(taking);
     is_stopped_ = true;
-    if (interrupted() && running_ > 0)
-      fmt::print(io_.err, "kontiki: waiting for {} running job{}; a second signal kills {}\n", running_,
-                 running_ == 1 ? "" : "s", running_ == 1 ? "it" : "them");
+    // A settled job counts for a moment beside the next job of its command.
+    const auto shown = std::min(running_, static_cast<std::uint64_t>(options_.jobs));
+    if (interrupted() && shown > 0)
+      fmt::print(io_.err, "kontiki: waiting for {} running job{}; a second signal kills {}\n", shown,
+                 shown == 1 ? "" : "s", shown == 1 ? "it" : "them");
     while (running_ > 0) co_await changed_.wait();
     co_await source_.close();
     if (!taken) co_await unexpected(taken.error());
