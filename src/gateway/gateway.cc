@@ -14,14 +14,18 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <functional>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace kontiki::gateway {
 namespace {
 
 constexpr std::size_t kLoggedBytesMax = 2000;
 constexpr std::int64_t kStopUs = 3 * kSecondUs;
+constexpr std::int64_t kLastAnswersUs = 20 * kSecondUs;  // Kubernetes kills after 30 s by default
 
 Answer answer_to(const Call& call, const Problem& problem) {
   if (sqs::is_request(call.request)) return sqs::refusal(call, problem);
@@ -101,9 +105,9 @@ class Gateway::Parts {
     });
   }
 
-  void stop(env::Task done) {
-    services_.loop.executor.post([this, done = std::move(done)]() mutable {
-      stopping_ = stop_in_time();
+  void stop(const http::Server& server, env::Task done) {
+    services_.loop.executor.post([this, &server, done = std::move(done)]() mutable {
+      stopping_ = stop_in_time(server);
       stopping_.when_done(std::move(done));
     });
   }
@@ -130,6 +134,11 @@ class Gateway::Parts {
   struct Running {
     Running(Services& services, const http::Request& request, http::Exchange exchange)
         : call(services, request, std::move(exchange)) {}
+    // A take, or the poll of a v2 consumer.
+    bool hands_out_messages() const {
+      return route != nullptr && route->effect == Effect::kMessages && route->ends_with_client;
+    }
+
     Call call;
     const Route* route = nullptr;
     Route route_of_sqs = {};  // its call is known only from its body
@@ -138,18 +147,38 @@ class Gateway::Parts {
     Task<> task;
   };
 
-  Task<> stop_in_time() {
-    Signal left(services_.loop);
-    Task<> leaving = stop_consumers_();
-    leaving.when_done([&left] { left.notify(); });
-    const std::int64_t deadline_us = services_.loop.now_us() + kStopUs;
-    const bool has_ended_takes = co_await takers_.stop(deadline_us);
-    if (!has_ended_takes)
+  Task<> stop_in_time(const http::Server& server) {
+    const std::int64_t since_us = services_.loop.now_us();
+    const std::uint64_t first_refused = next_call_;
+    const Task<> leaving = stop_consumers_();
+    takers_.stop();
+    const auto owes_answer = [&](const auto& one) {
+      return one.first < first_refused && one.second.hands_out_messages();
+    };
+    const std::function<bool()> have_ended = [&] {
+      return leaving.is_done() && takers_.is_idle() && std::ranges::none_of(running_, owes_answer);
+    };
+    co_await poll_until(have_ended, since_us + kStopUs);
+
+    std::vector<http::Exchange> last = server.unsent_answers();
+    for (const auto& one : running_)
+      if (owes_answer(one)) last.push_back(one.second.call.exchange);
+    const std::function<bool()> are_sent = [&] {
+      return std::ranges::none_of(last, &http::Exchange::is_answering);
+    };
+    co_await poll_until(are_sent, since_us + kLastAnswersUs);
+
+    if (!takers_.is_idle())
       log(LogLevel::kWarning,
           "Some takes did not end in time. Their jobs stay locked until their locks end.");
-    if (!leaving.is_done()) co_await left.wait_until(deadline_us);
     if (!leaving.is_done())
       log(LogLevel::kWarning, "Some HTTP consumers could not leave their groups in time.");
+    if (!are_sent()) log(LogLevel::kWarning, "Some HTTP clients did not read their answers in time.");
+  }
+
+  Task<> poll_until(const std::function<bool()>& holds, std::int64_t deadline_us) {
+    while (!holds() && services_.loop.now_us() < deadline_us)
+      co_await services_.loop.pause(5 * kMillisecondUs);
   }
 
   void end_later(std::uint64_t number) {
@@ -262,8 +291,8 @@ void Gateway::open(broker::Broker& broker) {
   parts_->open(broker);
 }
 
-void Gateway::stop(env::Task done) {
-  parts_->stop(std::move(done));
+void Gateway::stop(const http::Server& server, env::Task done) {
+  parts_->stop(server, std::move(done));
 }
 
 void Gateway::serve(const http::Request& request, http::Exchange exchange) {

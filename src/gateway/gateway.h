@@ -8,6 +8,7 @@
 #include "env/network.h"
 #include "gateway/calls/options.h"
 #include "http/exchange.h"
+#include "http/server.h"
 
 #include <memory>
 
@@ -26,9 +27,9 @@ class Gateway {
 
   // The broker has begun. From any thread, once.
   void open(broker::Broker& broker);
-  // The v2 consumers commit and leave their groups, and the takes under way end; the broker must still serve. Then `done`
-  // runs on the gateway's executor, after three seconds at most. From any thread, once.
-  void stop(env::Task done);
+  // The v2 consumers commit and leave their groups, and the takes under way end; the broker must still serve. That gets three
+  // seconds, and the answers that `server` is sending get twenty. Then `done` runs on the gateway's executor. From any thread, once.
+  void stop(const http::Server& server, env::Task done);
   void serve(const http::Request& request, http::Exchange exchange);
 
  private:

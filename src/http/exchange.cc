@@ -47,6 +47,11 @@ void Exchange::when_sent(SentDone done) const {
   open ? open->when_sent(std::move(done)) : done(false);
 }
 
+bool Exchange::is_answering() const {
+  const auto open = session_.lock();
+  return open != nullptr && open->answers(number_);
+}
+
 void Exchange::when_gone(env::Task gone) const {
   const auto open = session();
   open ? open->when_gone(std::move(gone)) : gone();

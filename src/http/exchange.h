@@ -45,6 +45,8 @@ class Exchange {
   std::size_t unsent_bytes() const;
   // Waits until the client has taken all that was written. A client that takes too long is disconnected.
   void when_sent(SentDone done) const;
+  // The answer has begun, and the connection has not yet taken its last byte.
+  bool is_answering() const;
 
   // Runs `gone` if the client closes the connection before the answer ends. The body must have been read. A client
   // that has only ended its sending is not gone.

@@ -32,6 +32,13 @@ Server::~Server() {
   sessions_->clear();  // before the handler that they use
 }
 
+std::vector<Exchange> Server::unsent_answers() const {
+  std::vector<Exchange> unsent;
+  for (const auto& [number, session] : *sessions_)
+    if (session->is_sending()) unsent.push_back(session->exchange());
+  return unsent;
+}
+
 // Pools of idle connections must not keep a probe out. A client that has yet to take its answer is the last choice.
 bool Server::make_room() {
   auto found = std::ranges::find_if(

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <vector>
 
 namespace kontiki::http {
 
@@ -36,6 +37,7 @@ class Server {
 
   env::Address address() const { return listener_->address(); }  // as bound
   std::size_t connections() const { return sessions_->size(); }
+  std::vector<Exchange> unsent_answers() const;  // that their handlers have completed
 
  private:
   using Sessions = std::map<std::uint64_t, std::shared_ptr<Session>>;  // the oldest first

@@ -99,7 +99,7 @@ void Session::serve_next() {
   owes_continue_ = request.expects_continue && parser_.is_inside_body();
   stream_framing_ = request.is_http_1_0 ? Framing::kUntilClose : Framing::kChunks;
   wait_for_handler();
-  serve_(request, Exchange(weak_from_this(), number_));
+  serve_(request, exchange());
 }
 
 void Session::read_body(std::optional<std::size_t> bytes_max, Exchange::BodyDone done) {
@@ -167,6 +167,10 @@ void Session::when_gone(env::Task gone) {
 
 bool Session::serves(std::uint64_t number) const {
   return number == number_ && (state_ == State::kServing || state_ == State::kStreaming);
+}
+
+bool Session::answers(std::uint64_t number) const {
+  return number == number_ && (state_ == State::kStreaming || state_ == State::kSending);
 }
 
 Slice Session::head_of(const Response& response, Framing framing) {

@@ -37,6 +37,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Whether it has no request in a handler's hands, so that closing it cancels nothing.
   bool is_idle() const { return state_ != State::kServing && state_ != State::kStreaming; }
   bool is_sending() const { return state_ == State::kSending; }
+  Exchange exchange() { return {weak_from_this(), number_}; }  // of its newest request
 
  private:
   friend class Exchange;
@@ -51,6 +52,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // For the Exchange.
   bool serves(std::uint64_t number) const;
+  bool answers(std::uint64_t number) const;
   void read_body(std::optional<std::size_t> bytes_max, Exchange::BodyDone done);  // none: all of it
   void answer(const Response& response);
   void begin_stream(const Response& head);

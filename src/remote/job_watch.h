@@ -40,6 +40,7 @@ class JobWatch {
   // Waits at all these watches. Fails if a topic is deleted, or a right is revoked.
   static Task<Woken> wait(const ClientRef& client, const std::vector<std::shared_ptr<JobWatch>>& watches,
                           std::int64_t deadline_us);
+  void fail_all(const Problem& problem);  // the takes that wait now
   bool is_running() const { return is_running_; }
   bool has_waiters() const { return !waiters_.empty(); }
   // Takes wait here, and for a while no leader has had a job or failed.
@@ -66,7 +67,6 @@ class JobWatch {
   Task<bool> follow_leaders(Client& client, Leaders& leaders);
   Task<> watch_at(Client& client, std::int32_t leader, const kafka::TakeJobsRequest& request);
   std::size_t summon(const std::shared_ptr<Summons>& summons, std::size_t count_max);
-  void fail_all(const Problem& problem);
 
   const QueueName name_;
   std::list<Place> waiters_;     // the oldest first; bounded by the takes under way

@@ -37,6 +37,10 @@ constexpr std::int64_t kAtLeaderMs =
 constexpr std::int64_t kHeldBackMsMin = 250;  // for which jobs wait for the verdicts of their call
 constexpr std::size_t kTurnsMax = 10'000;
 
+unexpected<Problem> stopping() {
+  return refuse(Code::kUnavailable, "This broker is stopping. Try again, or use another broker.");
+}
+
 Outcome<> check_wanted(const Wanted& wanted) {
   const auto weighed =
       std::ranges::count_if(wanted.queues, [](const Wanted::Queue& one) { return one.weight > 0; });
@@ -172,6 +176,7 @@ class Takers::State {
       taken = co_await std::move(first.taken);
     }
     while (!taken.has_more() && loop_.now_us() < deadline_us) {
+      if (is_stopped_) co_await stopping();
       const auto watches = watches_of(*client, wanted);
       JobWatch::Woken woken = co_await JobWatch::wait(client, watches, deadline_us);
       if (woken.summons == nullptr) break;
@@ -184,14 +189,11 @@ class Takers::State {
     co_return taken;
   }
 
-  Task<bool> stop(std::int64_t deadline_us) {
+  void stop() {
     is_stopped_ = true;
-    while (under_way_ > 0 || !lost_.is_empty()) {
-      if (loop_.now_us() >= deadline_us) co_return false;
-      co_await loop_.pause(kMillisecondUs);
-    }
-    co_return true;
+    for (const auto& [key, watch] : watches_) watch->fail_all(stopping().error());
   }
+  bool is_idle() const { return under_way_ == 0 && lost_.is_empty(); }
 
  private:
   using WatchKey = std::pair<const Client*, QueueName>;
@@ -340,8 +342,7 @@ class Takers::State {
     kafka::TakeJobsRequest request = first;
     while (true) {
       co_await client->answers().wait_while_overdrawn();
-      if (is_stopped_)
-        co_await refuse(Code::kUnavailable, "This broker is stopping. Try again, or use another broker.");
+      if (is_stopped_) co_await stopping();
       const tasks::Counted counted(under_way_);
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
@@ -409,8 +410,12 @@ Task<Settled> Takers::settle_and_take(ClientRef client, const QueueName& queue,
   return state_->settle_and_take(std::move(client), queue, verdicts, wanted);
 }
 
-Task<bool> Takers::stop(std::int64_t deadline_us) {
-  return state_->stop(deadline_us);
+void Takers::stop() {
+  state_->stop();
+}
+
+bool Takers::is_idle() const {
+  return state_->is_idle();
 }
 
 Task<Jobs> unpack_jobs(Client& client, Taken taken) {

@@ -53,9 +53,10 @@ class Takers {
   // it holds jobs back for such a verdict for a quarter of their lock at most.
   Task<Settled> settle_and_take(ClientRef client, const QueueName& queue,
                                 const std::vector<Verdict>& verdicts, const Wanted& wanted);
-  // For a broker that stops: further takes are refused, and verdicts go on. It waits until the requests under way are
-  // answered and the lost ones are given back. False: the deadline came first.
-  Task<bool> stop(std::int64_t deadline_us);
+  // For a broker that stops: waiting and further takes are refused, and verdicts go on.
+  void stop();
+  // The leaders have answered all takes, and the lost ones are given back.
+  bool is_idle() const;
 
  private:
   class State;

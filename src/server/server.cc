@@ -394,7 +394,7 @@ class Server {
     log(LogLevel::kInfo,
         "stopping; a second signal ends the broker at once, and loses no acknowledged message");
     end_at_signals();
-    gateway_->stop([this] { executors_[0]->post([this] { stop_broker(); }); });
+    gateway_->stop(*http_, [this] { executors_[0]->post([this] { stop_broker(); }); });
   }
 
   void stop_broker() {

@@ -1,4 +1,5 @@
 """Workers outlast the stop of a broker. A job that no worker has begun loses neither a try nor its place."""
+import json
 import re
 import subprocess
 import unittest
@@ -6,7 +7,7 @@ from pathlib import Path
 
 from _cluster import HANG_SECONDS, die_with_parent, wait_until
 from _commands import CommandTest
-from _http import Http
+from _http import Http, b64, v2_type
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 JOBS = [str(number) for number in range(600)]
@@ -59,6 +60,18 @@ class WorkersThroughStops(CommandTest):
         taken = [Http(broker).post("/queues/jobs/jobs/take?wait=20s")["messages"][0]["value"] for _ in oldest]
         self.assertEqual(taken, oldest)
 
+    def test_a_broker_that_stops_sends_all_of_a_large_take(self):
+        broker, = self.use(self.one_broker())
+        self.do("queue create jobs")
+        self.do("produce jobs -z gzip", stdin=("a" * 20_000 + "\n") * 1000)
+        with Http(broker).open("POST", "/queues/jobs/jobs/next?max=1000&wait=20s") as answer:
+            locked = self.counts()[1]
+            broker.process.terminate()
+            with self.assertRaises(subprocess.TimeoutExpired):
+                broker.process.wait(4)
+            self.assertEqual(len(json.load(answer)["messages"]), locked)
+        self.assertEqual(broker.process.wait(HANG_SECONDS), 0)
+
     def outlasts_a_restart(self, page, language, *command):
         broker, = self.use(self.one_broker())
         self.do("queue create jobs")
@@ -77,12 +90,15 @@ class WorkersThroughStops(CommandTest):
         broker.wait_ready()
         self.do("produce jobs", stdin="after\n")
         wait_until("the second job is done", lambda: self.done() == ["before", "after"], HANG_SECONDS)
+        return broker
 
     def test_the_shell_worker_of_the_manual_outlasts_a_restart(self):
         self.outlasts_a_restart("http.md", "sh", "bash", "-c")
 
     def test_the_node_worker_of_the_manual_outlasts_a_restart(self):
-        self.outlasts_a_restart("start/workers.md", "javascript", "node", "--input-type=module", "-e")
+        broker = self.outlasts_a_restart("start/workers.md", "javascript", "node", "--input-type=module", "-e")
+        Http(broker).post("/topics/jobs", {"records": [{"value": b64(b"\xff\xfe")}]}, Content_Type=v2_type("binary"))
+        wait_until("the binary job is done", lambda: self.done()[2:] == ["<Buffer", "ff", "fe>"], HANG_SECONDS)
 
 
 if __name__ == "__main__":

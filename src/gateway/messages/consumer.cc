@@ -283,8 +283,8 @@ Outcome<std::string> Consumer::hand_out(const records::FetchedRecords& fetched, 
 
 Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max) {
   if (trouble_) co_await unexpected(*std::exchange(trouble_, std::nullopt));
-  if (subscription_.empty() && assigned_.empty())
-    co_await refuse(Code::kConflict, "The consumer has no subscription and no assignment.");
+  const auto has_source = [this] { return !subscription_.empty() || !assigned_.empty(); };
+  if (!has_source()) co_await refuse(Code::kConflict, "The consumer has no subscription and no assignment.");
   const std::int64_t deadline_us = client_->loop().now_us() + wait_us;
   std::string text;
   do {
@@ -293,7 +293,7 @@ Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max) {
     const auto fetched =
         co_await reader_.read(std::min(kPollSliceUs, deadline_us - client_->loop().now_us()));
     text = co_await hand_out(fetched, bytes_max);
-  } while (text.empty() && client_->loop().now_us() < deadline_us);
+  } while (text.empty() && has_source() && client_->loop().now_us() < deadline_us);
   co_return "[" + std::move(text) + "]";
 }
 

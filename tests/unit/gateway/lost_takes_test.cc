@@ -113,7 +113,7 @@ TEST_F(LostTakesTest, AGatewayThatStopsAnswersItsTakeAndBeginsNoOther) {
   const auto take = begin(kTake);
   world_.run_for(sim::kSecond / 10);
   bool has_stopped = false;
-  gateway_->stop([&] { has_stopped = true; });
+  gateway_->stop(*server_, [&] { has_stopped = true; });
   world_.run_for(sim::kSecond / 10);
   EXPECT_FALSE(has_stopped);
   for (int id = 0; id < 3; ++id) machine(id).disk().release_syncs();

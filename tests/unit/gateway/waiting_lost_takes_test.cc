@@ -65,7 +65,7 @@ class WaitingLostTakesTest : public GatewayTest {
   }
   // A gateway with a lost take needs three seconds to stop.
   bool stops_at_once() {
-    gateway_->stop([this] { has_stopped_ = true; });
+    gateway_->stop(*server_, [this] { has_stopped_ = true; });
     return world_.run_until([this] { return has_stopped_; }, sim::kSecond);
   }
 
