@@ -28,6 +28,17 @@ Task<std::shared_ptr<void>> lock(std::size_t& users, Signal& freed) {
   });
 }
 
+Offsets starts_of(const records::FetchedRecords& fetched) {
+  Offsets starts;
+  const records::RecordView* before = nullptr;
+  for (const records::RecordView& one : fetched.records) {
+    if (before == nullptr || before->partition != one.partition || before->topic != one.topic)
+      starts.try_emplace({std::string(one.topic), one.partition}, one.offset);
+    before = &one;
+  }
+  return starts;
+}
+
 }  // namespace
 
 Consumer::Consumer(ClientRef client, Settings settings, env::Task expired)
@@ -41,6 +52,7 @@ Consumer::Consumer(ClientRef client, Settings settings, env::Task expired)
 Task<std::shared_ptr<void>> Consumer::take_turn() {
   used_us_ = client_->loop().now_us();
   auto turn = co_await lock(turns_, freed_);
+  last_poll_.reset();
   co_await reader_.leave_replaced_topics(true);
   co_return turn;
 }
@@ -200,8 +212,12 @@ Task<> Consumer::commit_offsets(const GroupOffsets& offsets) {
 }
 
 GroupOffsets Consumer::moved_positions() {
+  Offsets sent = reader_.positions();
+  if (last_poll_ && last_poll_->exchange.is_answering())
+    for (const auto& [partition, start] : last_poll_->starts)
+      if (const auto at = sent.find(partition); at != sent.end()) at->second = std::min(at->second, start);
   GroupOffsets moved;
-  for (const auto& [partition, offset] : reader_.positions())
+  for (const auto& [partition, offset] : sent)
     if (const auto known = committed_.find(partition); known == committed_.end() || known->second != offset)
       moved[partition].offset = offset;
   return moved;
@@ -281,7 +297,7 @@ Outcome<std::string> Consumer::hand_out(const records::FetchedRecords& fetched, 
           next->offset, next->partition, next->topic));
 }
 
-Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max) {
+Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max, http::Exchange exchange) {
   if (trouble_) co_await unexpected(*std::exchange(trouble_, std::nullopt));
   const auto has_source = [this] { return !subscription_.empty() || !assigned_.empty(); };
   if (!has_source()) co_await refuse(Code::kConflict, "The consumer has no subscription and no assignment.");
@@ -293,6 +309,7 @@ Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max) {
     const auto fetched =
         co_await reader_.read(std::min(kPollSliceUs, deadline_us - client_->loop().now_us()));
     text = co_await hand_out(fetched, bytes_max);
+    last_poll_ = LastPoll{exchange, starts_of(fetched)};
   } while (text.empty() && has_source() && client_->loop().now_us() < deadline_us);
   co_return "[" + std::move(text) + "]";
 }

@@ -7,6 +7,7 @@
 #include "gateway/cluster/clients.h"
 #include "gateway/cluster/topic_pattern.h"
 #include "gateway/messages/embedded.h"
+#include "http/exchange.h"
 #include "remote/reader.h"
 
 #include <cstdint>
@@ -53,7 +54,8 @@ class Consumer {
   Task<> unsubscribe();
   Outcome<> seek(const Offsets& offsets);
   // A JSON array of records. It has `bytes_max` of keys and values, or one record. A poll that is cancelled takes none.
-  Task<std::string> poll(std::int64_t wait_us, std::size_t bytes_max);
+  // No automatic commit covers the records while `exchange` is sending them.
+  Task<std::string> poll(std::int64_t wait_us, std::size_t bytes_max, http::Exchange exchange);
   Task<> commit_positions();
   Task<> commit_offsets(const GroupOffsets& offsets);
 
@@ -73,10 +75,15 @@ class Consumer {
   Member member_;
   std::map<Uuid, std::vector<std::int32_t>> owned_;  // the assignment as the coordinator names it
   std::set<TopicPartition> assigned_;
-  Reader reader_;                   // Invariant: it has positions in assigned partitions only
-  Offsets committed_;               // by this consumer
-  std::optional<Problem> trouble_;  // of the upkeep; the next poll reports it
-  Outcome<> may_be_member_;         // by the latest heartbeat; no poll reads while a rule forbids it
+  Reader reader_;  // Invariant: it has positions in assigned partitions only
+  struct LastPoll {
+    http::Exchange exchange;
+    Offsets starts;
+  };
+  std::optional<LastPoll> last_poll_;  // until the client's next request
+  Offsets committed_;                  // by this consumer
+  std::optional<Problem> trouble_;     // of the upkeep; the next poll reports it
+  Outcome<> may_be_member_;            // by the latest heartbeat; no poll reads while a rule forbids it
   std::size_t turns_ = 0;
   std::size_t heartbeats_ = 0;  // under way, leaving included
   Signal freed_;

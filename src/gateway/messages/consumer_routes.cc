@@ -160,7 +160,7 @@ Task<Answer> poll(Call& call, Consumer& consumer) {
   co_await call.hold_for_answer(kPollBytes);
   call.count_answer(0);  // most of a poll is waiting
   std::string text = co_await consumer.poll(std::min(wait_ms, kPollMsMax) * kMillisecondUs,
-                                            static_cast<std::size_t>(bytes_max));
+                                            static_cast<std::size_t>(bytes_max), call.exchange);
   Answer answer = Answer::of_text(std::move(text));
   answer.response.content_type = type;
   co_return answer;
