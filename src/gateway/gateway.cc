@@ -149,6 +149,7 @@ class Gateway::Parts {
 
   Task<> stop_in_time(const http::Server& server) {
     const std::int64_t since_us = services_.loop.now_us();
+    is_stopping_ = true;
     const std::uint64_t first_refused = next_call_;
     const Task<> leaving = stop_consumers_();
     takers_.stop();
@@ -167,6 +168,10 @@ class Gateway::Parts {
       return std::ranges::none_of(last, &http::Exchange::is_answering);
     };
     co_await poll_until(are_sent, since_us + kLastAnswersUs);
+    for (auto& [number, running] : running_)
+      if (!running.is_handled && running.route != nullptr && running.route->has_events)
+        cancel(running, number, remote::stopping().error());
+    co_await services_.loop.pause(0);  // the last lines of these streams leave
 
     if (!takers_.is_idle())
       log(LogLevel::kWarning,
@@ -192,10 +197,14 @@ class Gateway::Parts {
       if (running.is_handled || call.login == nullptr || !call.login->is_ended) continue;
       call.refuse_body(login_ended());
       if (running.route->effect != Effect::kReads && !running.route->ends_with_client) continue;
-      running.task = {};
-      running.task = conclude(running, unexpected(login_ended()));
-      running.task.when_done([this, ended = number] { end_later(ended); });
+      cancel(running, number, login_ended());
     }
+  }
+
+  void cancel(Running& running, std::uint64_t number, Problem problem) {
+    running.task = {};
+    running.task = conclude(running, unexpected(std::move(problem)));
+    running.task.when_done([this, number] { end_later(number); });
   }
 
   Task<Answer> handle_sqs(Running& running, std::uint64_t number) {
@@ -264,6 +273,9 @@ class Gateway::Parts {
     }
     Answer answer = outcome ? std::move(*outcome) : answer_to(call, outcome.error());
     if (running.route == nullptr) answer.response.fields.emplace_back("Allow", running.allowed);
+    // A load balancer gives the next connection to another broker.
+    if (is_stopping_ && answer.response.status == http::Status::kUnavailable)
+      call.exchange.close_after_answer();
     co_await call.answer(answer.response);
   }
 
@@ -275,6 +287,7 @@ class Gateway::Parts {
   History history_{services_};
   sqs::Front sqs_{services_, access_, takers_};
   StopConsumers stop_consumers_;
+  bool is_stopping_ = false;
   Task<> stopping_;
   RateLimit refusals_{10'000'000, 5};  // lines of the log
   std::uint64_t next_call_ = 1;

@@ -61,7 +61,7 @@ Readiness readiness_of(broker::Broker& broker) {
   if (broker.shard(0).cluster().cluster_id().is_zero())
     return {false, "Not ready: the brokers of this new cluster are still registering."};
   if (!broker.shards_open()) return {false, "Not ready: this broker is starting its partitions."};
-  return {false, "Not ready: this broker is stopping."};
+  return while_stopping();
 }
 
 std::vector<broker::FindingCount> counts_of(const std::vector<broker::ReportedFinding>& findings) {

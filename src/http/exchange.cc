@@ -47,6 +47,10 @@ void Exchange::when_sent(SentDone done) const {
   open ? open->when_sent(std::move(done)) : done(false);
 }
 
+void Exchange::close_after_answer() const {
+  if (const auto open = session()) open->close_after_answer();
+}
+
 bool Exchange::is_answering() const {
   const auto open = session_.lock();
   return open != nullptr && open->answers(number_);

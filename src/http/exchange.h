@@ -37,6 +37,7 @@ class Exchange {
   void read_whole_body(BodyDone done) const;
   // The whole answer. So an Exchange is a Respond.
   void operator()(Response response) const;
+  void close_after_answer() const;  // comes before the answer
 
   // An answer of unknown length: its head, then pieces, then its end.
   void begin_stream(const Response& head) const;

@@ -31,6 +31,10 @@ struct Views {
   std::function<ProcessFacts()> process = {};  // optional
 };
 
+inline Readiness while_stopping() {
+  return {false, "Not ready: this broker is stopping."};
+}
+
 // The broker outlives whatever the views are given to.
 Views views_of(broker::Broker& broker);
 

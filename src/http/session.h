@@ -55,6 +55,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool answers(std::uint64_t number) const;
   void read_body(std::optional<std::size_t> bytes_max, Exchange::BodyDone done);  // none: all of it
   void answer(const Response& response);
+  void close_after_answer() { keep_alive_ = false; }
   void begin_stream(const Response& head);
   void write(const Slice& piece);
   void end_stream();

@@ -37,10 +37,6 @@ constexpr std::int64_t kAtLeaderMs =
 constexpr std::int64_t kHeldBackMsMin = 250;  // for which jobs wait for the verdicts of their call
 constexpr std::size_t kTurnsMax = 10'000;
 
-unexpected<Problem> stopping() {
-  return refuse(Code::kUnavailable, "This broker is stopping. Try again, or use another broker.");
-}
-
 Outcome<> check_wanted(const Wanted& wanted) {
   const auto weighed =
       std::ranges::count_if(wanted.queues, [](const Wanted::Queue& one) { return one.weight > 0; });
@@ -108,6 +104,10 @@ Task<bool> serves_jobs(Client& client) {
   const auto is_own = [](const auto& feature) { return feature.name == kafka::kOwnApisFeature; };
   co_return std::ranges::any_of(response.finalized_features, is_own) &&
       response.finalized_features_epoch >= metadata::kLevelOfQueues;
+}
+
+unexpected<Problem> stopping() {
+  return refuse(Code::kUnavailable, "This broker is stopping. Try again, or use another broker.");
 }
 
 class Takers::State {

@@ -63,4 +63,6 @@ class Takers {
   std::unique_ptr<State> state_;
 };
 
+unexpected<Problem> stopping();  // the refusal of a broker that stops
+
 }  // namespace kontiki::remote

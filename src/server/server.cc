@@ -340,6 +340,10 @@ class Server {
           facts.providers.push_back({one.issuer, one.keys, one.failures});
       return facts;
     };
+    // The gateway stops before the broker.
+    views.readiness = [this, of_broker = std::move(views.readiness)] {
+      return stopping_ ? http::while_stopping() : of_broker();
+    };
     pages_.open(*executors_[0], http::pages(std::move(views), clock_));
   }
 

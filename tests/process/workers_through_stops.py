@@ -69,6 +69,9 @@ class WorkersThroughStops(CommandTest):
             broker.process.terminate()
             with self.assertRaises(subprocess.TimeoutExpired):
                 broker.process.wait(4)
+            self.assertEqual(Http(broker).ask("GET", "/ready")[0], 503)
+            with Http(broker).open("POST", "/queues/jobs/jobs/next", Connection="keep-alive") as refused:
+                self.assertEqual((refused.status, refused.headers["Connection"]), (503, "close"))
             self.assertEqual(len(json.load(answer)["messages"]), locked)
         self.assertEqual(broker.process.wait(HANG_SECONDS), 0)
 

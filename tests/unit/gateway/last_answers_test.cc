@@ -56,12 +56,29 @@ TEST_F(LastAnswersTest, ASmallTakeArrivesWhole) {
   EXPECT_TRUE(records::parse_json(take->body()).has_value());
 }
 
-TEST_F(LastAnswersTest, AConsumerGetsAllThatItsLastCommitCovers) {
+TEST_F(LastAnswersTest, APollArrivesWhole) {
   subscribe();
   const auto poll = begin_slowly(kPoll, 20, 8);
   EXPECT_TRUE(stops_within(15));
   EXPECT_EQ(count(finish(*poll), "offset"), 20u);
   EXPECT_TRUE(records::parse_json(poll->body()).has_value());
+}
+
+TEST_F(LastAnswersTest, NoCommitCoversAPollThatTheStopCuts) {
+  subscribe();
+  const auto poll = begin_slowly(kPoll, 20, 200);
+  world_.run_for(15 * sim::kSecond);
+  gateway_->stop(*server_, [] {});
+  world_.run_for(21 * sim::kSecond);
+  EXPECT_EQ(get("/api/group?name=g").at("lag_messages"), 20);
+}
+
+TEST_F(LastAnswersTest, TheLastCommitCoversAPollThatHasArrived) {
+  subscribe();
+  finish(*begin_slowly(kPoll, 20, 1));
+  gateway_->stop(*server_, [] {});
+  world_.run_for(sim::kSecond);
+  EXPECT_EQ(get("/api/group?name=g").at("lag_messages"), 0);
 }
 
 TEST_F(LastAnswersTest, AClientThatHardlyReadsDelaysTheStopByTwentySeconds) {
@@ -95,6 +112,7 @@ TEST_F(LastAnswersTest, AWaitingPollAndAStreamDoNotDelayTheStop) {
   ASSERT_FALSE(stream->is_done) << stream->answer;
   EXPECT_TRUE(stops_within(1));
   EXPECT_THAT(finish(*poll), AllOf(HasSubstr("200 OK"), HasSubstr("[]")));
+  EXPECT_THAT(finish(*stream), HasSubstr("is stopping"));
 }
 
 }  // namespace
