@@ -1,6 +1,7 @@
 // A lost take waits for its leader, and its queue or its user's rights change meanwhile.
 #include "base/log.h"
 #include "broker/shard/shard_context.h"
+#include "sasl/scram.h"
 #include "unit/gateway/gateway_fixture.h"
 
 #include <string>
