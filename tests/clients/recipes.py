@@ -18,8 +18,7 @@ from _cluster import ProcessTest, die_with_parent, wait_until  # noqa: E402
 PAGE = (ROOT / "docs/start/workers.md").read_text()
 JOBS = [f"job-{number:02}" for number in range(20)]
 # The printed work, and the same after 200 ms.
-SLOW_WORK = {"javascript": ("console.log(job.value)",
-                            "(await new Promise((go) => setTimeout(go, 200)), console.log(job.value))"),
+SLOW_WORK = {"javascript": ("console.log(", "await new Promise((go) => setTimeout(go, 200)) ?? console.log("),
              "c": ("printf(", "usleep(200000) == 0 && printf(")}
 
 
