@@ -28,8 +28,7 @@ Result<void, Error> Segments::recover_held(Log& log) {
     found.compacted_ms = header.compacted_ms;
     const auto read = recover_sealed(log, found, segment.last);
     if (!read) return unexpected(read.error());
-    if (read->empty() || found.last != segment.last)
-      return unexpected(damaged(path, 0, "the file has no entries"));
+    if (read->empty()) return unexpected(damaged(path, 0, "the file has no entries"));
     if (!*stored) found.prev = {found.prev.index, read->front().term, read->front().offset};
     segment = found;
   }

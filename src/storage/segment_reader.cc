@@ -213,7 +213,6 @@ Result<IndexEntry, Error> Segments::find_block(const Log& log, const Segment& se
 }
 
 Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, Segment& segment) {
-  const std::string path = index_path_of(log.id, segment);
   Segment fresh = segment;
   fresh.last = segment.prev.index;
   fresh.next_offset = segment.prev.next_offset;
@@ -226,6 +225,11 @@ Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, S
   const auto scanned =
       add_to_index(log, segment, {segment.first(), kSegmentHeaderBytes}, segment.prev.next_offset, indexer);
   if (!scanned) return unexpected(scanned.error());
+  // The damage is reported before any write, because the folder may be gone and the disk full.
+  if (fresh.last != segment.last) {
+    return unexpected(damaged(path_of(log.id, segment), fresh.bytes,
+                              fmt::format("the segment ends before entry {}", segment.last.value)));
+  }
   segment = fresh;
   if (auto written = write_new_index(log.id, segment, indexer); !written) return unexpected(written.error());
   return indexer.take();

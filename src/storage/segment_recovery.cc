@@ -195,12 +195,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_sealed(const Log& log, 
       }
     }
   }
-  auto blocks = rebuild_index(log, segment);
-  if (blocks && segment.last != last) {
-    return unexpected(
-        damaged(path, segment.bytes, fmt::format("the segment ends before entry {}", last.value)));
-  }
-  return blocks;
+  return rebuild_index(log, segment);
 }
 
 Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Log& log, Segment& segment) {
@@ -252,13 +247,7 @@ Result<std::vector<IndexEntry>, Error> Segments::recover_active(const Log& log, 
     }
   }
   segment = known;
-  auto rebuilt = rebuild_index(log, segment);
-  if (rebuilt && segment.last != log.durable.last.index) {
-    return unexpected(damaged(path, segment.bytes,
-                              fmt::format("the segment ends with entry {} and not with entry {}",
-                                          segment.last.value, log.durable.last.index.value)));
-  }
-  return rebuilt;
+  return rebuild_index(log, segment);
 }
 
 }  // namespace kontiki::storage
