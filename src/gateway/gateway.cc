@@ -157,7 +157,7 @@ class Gateway::Parts {
       return one.first < first_refused && one.second.hands_out_messages();
     };
     const std::function<bool()> have_ended = [&] {
-      return leaving.is_done() && takers_.is_idle() && std::ranges::none_of(running_, owes_answer);
+      return leaving.is_done() && !takers_.has_lost_takes() && std::ranges::none_of(running_, owes_answer);
     };
     co_await poll_until(have_ended, since_us + kStopUs);
 
@@ -173,7 +173,8 @@ class Gateway::Parts {
         cancel(running, number, remote::stopping().error());
     co_await services_.loop.pause(0);  // the last lines of these streams leave
 
-    if (!takers_.is_idle())
+    const auto is_unfinished = [&](const auto& one) { return owes_answer(one) && !one.second.is_handled; };
+    if (takers_.has_lost_takes() || std::ranges::any_of(running_, is_unfinished))
       log(LogLevel::kWarning,
           "Some takes did not end in time. Their jobs stay locked until their locks end.");
     if (!leaving.is_done())

@@ -193,7 +193,7 @@ class Takers::State {
     is_stopped_ = true;
     for (const auto& [key, watch] : watches_) watch->fail_all(stopping().error());
   }
-  bool is_idle() const { return under_way_ == 0 && lost_.is_empty(); }
+  bool has_lost_takes() const { return !lost_.is_empty(); }
 
  private:
   using WatchKey = std::pair<const Client*, QueueName>;
@@ -218,11 +218,8 @@ class Takers::State {
     settled.taken = co_await attempt(taking);
     if (call.verdicts.empty()) co_return settled;
     std::optional<std::int64_t> patience_us;
-    std::optional<tasks::Counted> held_back;
-    if (settled.taken && settled.taken->has_more()) {
+    if (settled.taken && settled.taken->has_more())
       patience_us = std::max<std::int64_t>(settled.taken->lock_ms() / 4, kHeldBackMsMin) * kMillisecondUs;
-      held_back.emplace(under_way_);
-    }
     const Task<Rulings> ruling = riding.rulings(patience_us);
     settled.rulings = co_await ruling;
     co_return settled;
@@ -343,7 +340,6 @@ class Takers::State {
     while (true) {
       co_await client->answers().wait_while_overdrawn();
       if (is_stopped_) co_await stopping();
-      const tasks::Counted counted(under_way_);
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
       sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
@@ -375,7 +371,6 @@ class Takers::State {
   const Loop& loop_;
   Prng prng_;
   bool is_stopped_ = false;
-  std::size_t under_way_ = 0;               // takes that may have locked jobs
   bool is_served_ = false;                  // a cluster's level never falls
   std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
@@ -414,8 +409,8 @@ void Takers::stop() {
   state_->stop();
 }
 
-bool Takers::is_idle() const {
-  return state_->is_idle();
+bool Takers::has_lost_takes() const {
+  return state_->has_lost_takes();
 }
 
 Task<Jobs> unpack_jobs(Client& client, Taken taken) {

@@ -55,8 +55,7 @@ class Takers {
                                 const std::vector<Verdict>& verdicts, const Wanted& wanted);
   // For a broker that stops: waiting and further takes are refused, and verdicts go on.
   void stop();
-  // The leaders have answered all takes, and the lost ones are given back.
-  bool is_idle() const;
+  bool has_lost_takes() const;  // that are not given back yet
 
  private:
   class State;
