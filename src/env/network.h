@@ -85,7 +85,7 @@ class Connection {
   virtual bool is_encrypted() const { return false; }
   // Of the peer, once something has been read.
   virtual CertificateNames certificate() const { return {}; }
-  // After a read has got kClosed: whether the peer has only ended its sending, as TCP allows. A peer that has
+  // Whether the stream is unbroken. The peer may have ended its sending, as TCP allows. A peer that has
   // closed the connection shows only in its refusal of the next bytes, a round trip after they were sent.
   virtual bool may_still_receive() const { return false; }
   // The stream, with all that is buffered, as a connection of `executor`; this one is over. Called here, used

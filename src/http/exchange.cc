@@ -56,6 +56,11 @@ bool Exchange::is_answering() const {
   return open != nullptr && open->answers(number_);
 }
 
+std::shared_ptr<const Delivery> Exchange::delivery() const {
+  const auto open = session();
+  return open ? open->delivery() : std::make_shared<Delivery>(Delivery::kCut);
+}
+
 void Exchange::when_gone(env::Task gone) const {
   const auto open = session();
   open ? open->when_gone(std::move(gone)) : gone();

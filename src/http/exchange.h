@@ -22,6 +22,12 @@ struct BodyPiece {
   bool is_last = false;
 };
 
+enum class Delivery : std::uint8_t {
+  kPending,
+  kSent,  // the kernel has taken the last byte of the answer
+  kCut,   // the connection ended before that
+};
+
 class Exchange {
  public:
   using BodyDone = std::move_only_function<void(Result<BodyPiece, Status>)>;
@@ -48,6 +54,8 @@ class Exchange {
   void when_sent(SentDone done) const;
   // The answer has begun, and the connection has not yet taken its last byte.
   bool is_answering() const;
+  // Comes before the answer. The result follows the state of the answer, and may outlive the connection.
+  std::shared_ptr<const Delivery> delivery() const;
 
   // Runs `gone` if the client closes the connection before the answer ends. The body must have been read. A client
   // that has only ended its sending is not gone.

@@ -24,6 +24,7 @@ Session::Session(std::unique_ptr<env::Connection> connection, env::Executor& exe
       connection_(std::move(connection)) {}
 
 Session::~Session() {
+  if (delivery_) *delivery_ = Delivery::kCut;
   executor_.cancel(timer_);
   executor_.cancel(watch_);
 }
@@ -223,6 +224,11 @@ void Session::when_sent(Exchange::SentDone done) {
   });
 }
 
+std::shared_ptr<Delivery> Session::delivery() {
+  if (!delivery_) delivery_ = std::make_shared<Delivery>(Delivery::kPending);
+  return delivery_;
+}
+
 void Session::finish() {
   state_ = State::kSending;
   gone_ = nullptr;
@@ -235,6 +241,9 @@ void Session::finish() {
 // Closing while bytes come in resets the connection, and the peer may never see the answer. So they are read and
 // dropped, for a moment.
 void Session::sent() {
+  // A broken connection drops its unsent bytes. It ends, and the destructor reports the cut.
+  if (delivery_ && !connection_->may_still_receive()) return end();
+  if (delivery_) *std::exchange(delivery_, nullptr) = Delivery::kSent;
   if (has_unread_input_) {
     state_ = State::kLingering;
     wait(options_.linger_us);

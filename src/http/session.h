@@ -62,6 +62,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::size_t unsent_bytes() const { return connection_->unsent_bytes(); }
   void when_sent(Exchange::SentDone done);
   void when_gone(env::Task gone);
+  std::shared_ptr<Delivery> delivery();
 
   void read();
   void received(Result<Slice, env::NetworkError> bytes);
@@ -105,6 +106,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Exchange::BodyDone body_done_;
   Exchange::SentDone sent_done_;
   env::Task gone_;
+  std::shared_ptr<Delivery> delivery_;  // pending; null unless the handler has asked for it
 };
 
 }  // namespace kontiki::http

@@ -28,17 +28,6 @@ Task<std::shared_ptr<void>> lock(std::size_t& users, Signal& freed) {
   });
 }
 
-Offsets starts_of(const records::FetchedRecords& fetched) {
-  Offsets starts;
-  const records::RecordView* before = nullptr;
-  for (const records::RecordView& one : fetched.records) {
-    if (before == nullptr || before->partition != one.partition || before->topic != one.topic)
-      starts.try_emplace({std::string(one.topic), one.partition}, one.offset);
-    before = &one;
-  }
-  return starts;
-}
-
 }  // namespace
 
 Consumer::Consumer(ClientRef client, Settings settings, env::Task expired)
@@ -52,7 +41,6 @@ Consumer::Consumer(ClientRef client, Settings settings, env::Task expired)
 Task<std::shared_ptr<void>> Consumer::take_turn() {
   used_us_ = client_->loop().now_us();
   auto turn = co_await lock(turns_, freed_);
-  last_poll_.reset();
   co_await reader_.leave_replaced_topics(true);
   co_return turn;
 }
@@ -138,7 +126,7 @@ Task<> Consumer::take_assignment(const std::map<Uuid, std::vector<std::int32_t>>
   }
   co_await reader_.leave_replaced_topics(true);
   GroupOffsets revoked;
-  for (const auto& [partition, offset] : reader_.positions())
+  for (const auto& [partition, offset] : unsent_.committable(reader_.positions()))
     if (!partitions.contains(partition)) revoked[partition].offset = offset;
   set_assigned(std::move(partitions));
   owned_ = assignment;
@@ -212,12 +200,8 @@ Task<> Consumer::commit_offsets(const GroupOffsets& offsets) {
 }
 
 GroupOffsets Consumer::moved_positions() {
-  Offsets sent = reader_.positions();
-  if (last_poll_ && last_poll_->exchange.is_answering())
-    for (const auto& [partition, start] : last_poll_->starts)
-      if (const auto at = sent.find(partition); at != sent.end()) at->second = std::min(at->second, start);
   GroupOffsets moved;
-  for (const auto& [partition, offset] : sent)
+  for (const auto& [partition, offset] : unsent_.committable(reader_.positions()))
     if (const auto known = committed_.find(partition); known == committed_.end() || known->second != offset)
       moved[partition].offset = offset;
   return moved;
@@ -236,7 +220,10 @@ Outcome<> Consumer::seek(const Offsets& offsets) {
       return refuse(Code::kConflict,
                     fmt::format("Partition {} of the topic '{}' is not assigned to this consumer.",
                                 one.partition, one.topic));
-  for (const auto& [one, offset] : offsets) reader_.positions()[one] = offset;
+  for (const auto& [one, offset] : offsets) {
+    unsent_.forget(one);
+    reader_.positions()[one] = offset;
+  }
   return {};
 }
 
@@ -256,6 +243,7 @@ Task<> Consumer::find_positions() {
   Offsets starts = co_await offsets_at(*client_, fresh, settings_.reset.value_or(kEnd));
   for (const TopicPartition& one : missing) {
     committed_.erase(one);
+    unsent_.forget(one);
     if (assigned_.contains(one))
       reader_.positions()[one] = starts.contains(one) ? starts[one] : committed[one].offset;
   }
@@ -306,10 +294,11 @@ Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max, ht
   do {
     if (!may_be_member_) co_await unexpected(may_be_member_.error());
     co_await find_positions();
+    unsent_.rewind(reader_.positions());
     const auto fetched =
         co_await reader_.read(std::min(kPollSliceUs, deadline_us - client_->loop().now_us()));
     text = co_await hand_out(fetched, bytes_max);
-    last_poll_ = LastPoll{exchange, starts_of(fetched)};
+    unsent_.add(exchange, fetched);
   } while (text.empty() && has_source() && client_->loop().now_us() < deadline_us);
   co_return "[" + std::move(text) + "]";
 }

@@ -7,6 +7,7 @@
 #include "gateway/cluster/clients.h"
 #include "gateway/cluster/topic_pattern.h"
 #include "gateway/messages/embedded.h"
+#include "gateway/messages/unsent_polls.h"
 #include "http/exchange.h"
 #include "remote/reader.h"
 
@@ -54,7 +55,7 @@ class Consumer {
   Task<> unsubscribe();
   Outcome<> seek(const Offsets& offsets);
   // A JSON array of records. It has `bytes_max` of keys and values, or one record. A poll that is cancelled takes none.
-  // No automatic commit covers the records while `exchange` is sending them.
+  // The records count as consumed once `exchange` has sent them.
   Task<std::string> poll(std::int64_t wait_us, std::size_t bytes_max, http::Exchange exchange);
   Task<> commit_positions();
   Task<> commit_offsets(const GroupOffsets& offsets);
@@ -76,14 +77,10 @@ class Consumer {
   std::map<Uuid, std::vector<std::int32_t>> owned_;  // the assignment as the coordinator names it
   std::set<TopicPartition> assigned_;
   Reader reader_;  // Invariant: it has positions in assigned partitions only
-  struct LastPoll {
-    http::Exchange exchange;
-    Offsets starts;
-  };
-  std::optional<LastPoll> last_poll_;  // until the client's next request
-  Offsets committed_;                  // by this consumer
-  std::optional<Problem> trouble_;     // of the upkeep; the next poll reports it
-  Outcome<> may_be_member_;            // by the latest heartbeat; no poll reads while a rule forbids it
+  UnsentPolls unsent_;
+  Offsets committed_;               // by this consumer
+  std::optional<Problem> trouble_;  // of the upkeep; the next poll reports it
+  Outcome<> may_be_member_;         // by the latest heartbeat; no poll reads while a rule forbids it
   std::size_t turns_ = 0;
   std::size_t heartbeats_ = 0;  // under way, leaving included
   Signal freed_;

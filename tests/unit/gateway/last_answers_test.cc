@@ -1,9 +1,5 @@
 // A gateway that stops answers the requests that hand out messages, also over a slow link.
-#include "unit/gateway/gateway_fixture.h"
-
-#include <cstdint>
-#include <memory>
-#include <string>
+#include "unit/gateway/slow_answers.h"
 
 namespace kontiki::gateway {
 namespace {
@@ -11,30 +7,8 @@ namespace {
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 
-class LastAnswersTest : public GatewayTest {
+class LastAnswersTest : public SlowAnswersTest {
  protected:
-  static constexpr const char* kTake = "POST /queues/t/w/take?max=100&wait=5s";
-  static constexpr const char* kPoll = "GET /consumers/g/instances/c/records?timeout=20000";
-  static constexpr std::int64_t kJobBytes = 10'000;
-
-  void SetUp() override { start(); }
-
-  void subscribe() {
-    ask("POST /consumers/g", R"({"name":"c","auto.offset.reset":"earliest"})");
-    ask("POST /consumers/g/instances/c/subscription", R"({"topics":["t"]})");
-  }
-  // The link needs about `seconds` for the jobs.
-  std::unique_ptr<Asked> begin_slowly(const std::string& line, int jobs, int seconds) {
-    for (int i = 0; i < jobs; ++i)
-      ask("POST /topics/t",
-          fmt::format(R"({{"records":[{{"value":"{}","partition":0}}]}})", std::string(kJobBytes, 'a')));
-    world_.network().set_link(
-        "n0", "localhost",
-        {.fragment_bytes_max = 1000, .bytes_per_second = jobs * kJobBytes / seconds, .window_bytes = 2000});
-    auto asked = begin(line);
-    EXPECT_TRUE(world_.run_until([&] { return !asked->answer.empty(); }, 10 * sim::kSecond));
-    return asked;
-  }
   // The connections close afterwards, as at the end of the process.
   bool stops_within(int seconds) {
     gateway_->stop(*server_, [this] { server_.reset(); });
