@@ -4,6 +4,6 @@
 
 namespace kontiki::cli {
 
-inline constexpr const char* kVersion = "0.3.2";
+inline constexpr const char* kVersion = "0.3.3";
 
 }  // namespace kontiki::cli
