@@ -17,6 +17,7 @@ struct HeldReading {
   std::vector<Lost> lost = {};
   std::optional<LogStart> before = {};  // its first sound entry; none: it has none
   LogStart last = {};                   // its last sound entry
+  std::optional<Offset> end = {};       // behind its last record; none: neither the file nor its index tells
 };
 
 Outcome<HeldReading> read_held(const LogSource& source, const storage::HeldFile& held,
@@ -24,7 +25,8 @@ Outcome<HeldReading> read_held(const LogSource& source, const storage::HeldFile&
   const auto file =
       storage::open_segment_file(*source.disk, source.folder, source.log_id, held.first, held.number);
   if (!file) return failed(file.error());
-  HeldReading reading{.file = *file, .last = {held.first - 1, Term(0), Offset(0)}};
+  HeldReading reading{.file = *file,
+                      .last = {held.first - 1, Term(0), file->first_offset.value_or(Offset(0))}};
   if (file->header) reading.last = file->header->prev;
   const auto take = [&](const storage::SoundEntry& sound) {
     const EntryHeader& header = sound.entry.header;
@@ -40,9 +42,13 @@ Outcome<HeldReading> read_held(const LogSource& source, const storage::HeldFile&
                                               {.first = held.first, .last = held.last}, take);
     if (!walked) return failed(walked.error());
   }
+  if (reading.last.index == held.last)
+    reading.end = reading.last.next_offset;
+  else if (file->footer)
+    reading.end = file->footer->offset;
   if (reading.last.index < held.last || !file->header)
     reading.lost.push_back({reading.last.index + 1, held.last, reading.last.next_offset,
-                            file->footer ? file->footer->offset : source.state.start.next_offset});
+                            reading.end.value_or(source.state.start.next_offset)});
   return reading;
 }
 
@@ -55,12 +61,18 @@ std::vector<storage::HeldFile> held_below_start(const LogSource& source) {
 
 }  // namespace
 
+// The neighbours of a file bound the offsets that it does not tell.
 Outcome<std::vector<Lost>> find_lost_held(const LogSource& source) {
   std::vector<Lost> lost;
+  Offset reached{0};
   for (const storage::HeldFile& held : held_below_start(source)) {
     const auto reading = read_held(source, held, [](const storage::SoundEntry&) {});
     if (!reading) return unexpected(reading.error());
-    lost.insert(lost.end(), reading->lost.begin(), reading->lost.end());
+    const auto first = reading->before ? reading->before->next_offset : reading->file.first_offset;
+    for (auto at = lost.rbegin(); first && at != lost.rend() && at->to > *first; ++at) at->to = *first;
+    for (const Lost& one : reading->lost)
+      lost.push_back({one.first, one.last, std::max(one.from, reached), one.to});
+    reached = std::max(reached, reading->end.value_or(reading->last.next_offset));
   }
   return lost;
 }

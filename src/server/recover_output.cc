@@ -32,8 +32,8 @@ bool knows_end(const Forced& forced) {
 std::vector<std::pair<Offset, Offset>> lost_offsets_of(const Forced& forced) {
   std::vector<std::pair<Offset, Offset>> ranges;
   const auto add = [&](Offset from, Offset to) {
-    if (!ranges.empty() && ranges.back().second == from)
-      ranges.back().second = to;
+    if (!ranges.empty() && ranges.back().first <= from && from <= ranges.back().second)
+      ranges.back().second = std::max(ranges.back().second, to);
     else if (to > from)
       ranges.emplace_back(from, to);
   };

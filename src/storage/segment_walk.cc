@@ -168,6 +168,14 @@ Result<SegmentFile, Error> open_segment_file(env::Disk& disk, const std::string&
   if (header && header->log_id == log_id && header->prev.index + 1 == file.first) file.header = header;
   const auto footer = decode_index_entry(foot->bytes());
   if (footer && footer->type == IndexEntryType::kFooter) file.footer = footer;
+  if (file.header) {
+    file.first_offset = file.header->prev.next_offset;
+    return file;
+  }
+  const auto front = read_if_there(disk, file.index_path, kIndexHeaderBytes, kIndexEntryBytes);
+  if (!front) return unexpected(front.error());
+  const auto block = decode_index_entry(front->bytes());
+  if (block && block->type == IndexEntryType::kBlock) file.first_offset = block->offset;
   return file;
 }
 

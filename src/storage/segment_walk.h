@@ -23,6 +23,7 @@ struct SegmentFile {
   std::optional<SegmentHeader> header = {};  // none: it is damaged
   std::optional<IndexEntry> footer = {};     // of its index, if it is sealed
   std::uint64_t number = 0;                  // as in HeldFile
+  std::optional<Offset> first_offset = {};   // by its header, or else by its index
 
   bool is_compacted() const { return header && header->version == kCompactedVersion; }
 };
