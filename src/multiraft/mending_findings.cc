@@ -77,7 +77,7 @@ void Mending::report(LogId id) {
             : "Kontiki writes the segment anew. Check this broker's disk.";
   } else if (set_aside_.contains(id)) {
     finding.advice =
-        "Kontiki refills it from the other replicas, which need a majority. Check this broker's disk.";
+        "Kontiki refills it if other replicas exist and have a majority. Check this broker's disk.";
   } else if (snapshots_.contains(id)) {
     finding.advice = "Kontiki writes its snapshot anew. Check this broker's disk.";
   } else {
