@@ -85,9 +85,11 @@ class Connection {
   virtual bool is_encrypted() const { return false; }
   // Of the peer, once something has been read.
   virtual CertificateNames certificate() const { return {}; }
-  // Whether the stream is unbroken. The peer may have ended its sending, as TCP allows. A peer that has
+  // After a read has got kClosed: whether the peer has only ended its sending, as TCP allows. A peer that has
   // closed the connection shows only in its refusal of the next bytes, a round trip after they were sent.
   virtual bool may_still_receive() const { return false; }
+  // Whether a socket has ended before the kernel took all bytes of send(). unsent_bytes() no longer counts them.
+  virtual bool has_dropped_bytes() const { return false; }
   // The stream, with all that is buffered, as a connection of `executor`; this one is over. Called here, used
   // there. No read may be pending, and nobody waiting for unsent bytes. An encrypted stream takes along what
   // is unsent only if that is little: an answer or two.

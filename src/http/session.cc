@@ -24,7 +24,7 @@ Session::Session(std::unique_ptr<env::Connection> connection, env::Executor& exe
       connection_(std::move(connection)) {}
 
 Session::~Session() {
-  if (delivery_) *delivery_ = Delivery::kCut;
+  end_delivery();
   executor_.cancel(timer_);
   executor_.cancel(watch_);
 }
@@ -229,6 +229,13 @@ std::shared_ptr<Delivery> Session::delivery() {
   return delivery_;
 }
 
+// A client may reset the connection as soon as it has the answer. So a broken connection alone does not tell of a cut.
+void Session::end_delivery() {
+  if (!delivery_) return;
+  const bool is_sent = is_sending() && unsent_bytes() == 0 && !connection_->has_dropped_bytes();
+  *std::exchange(delivery_, nullptr) = is_sent ? Delivery::kSent : Delivery::kCut;
+}
+
 void Session::finish() {
   state_ = State::kSending;
   gone_ = nullptr;
@@ -241,9 +248,7 @@ void Session::finish() {
 // Closing while bytes come in resets the connection, and the peer may never see the answer. So they are read and
 // dropped, for a moment.
 void Session::sent() {
-  // A broken connection drops its unsent bytes. It ends, and the destructor reports the cut.
-  if (delivery_ && !connection_->may_still_receive()) return end();
-  if (delivery_) *std::exchange(delivery_, nullptr) = Delivery::kSent;
+  end_delivery();
   if (has_unread_input_) {
     state_ = State::kLingering;
     wait(options_.linger_us);
@@ -279,6 +284,7 @@ void Session::timed_out() {
 }
 
 void Session::end() {
+  end_delivery();
   if (std::exchange(state_, State::kEnded) == State::kEnded) return;
   executor_.cancel(std::exchange(timer_, env::TimerId::kNone));
   connection_->close();

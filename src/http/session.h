@@ -77,6 +77,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Slice head_of(const Response& response, Framing framing);
   void finish();
   void sent();
+  void end_delivery();
   void wait(std::int64_t duration_us);  // (re)starts the timer
   void wait_for_handler();
   void timed_out();

@@ -6,11 +6,11 @@
 #include "posix/asio_executor_impl.h"
 #include "posix/descriptor.h"
 #include "posix/read_buffer.h"
+#include "posix/shared_counter.h"
 #include "posix/socket_options.h"
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <netinet/in.h>
@@ -43,29 +43,8 @@ constexpr std::uint32_t kMarks = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI;
 constexpr std::size_t kAnswersInTurnMin = 16;  // in a row, of a client that waits for each answer
 static_assert(SocketCalls::kReceivedBytesMax <= ReadBuffer::kFewBytes);
 
-// A counter of all threads together. Each adds to a cache line of its own.
-class Counter {
- public:
-  void add(std::uint64_t amount) {
-    static std::atomic<std::size_t> threads{0};
-    thread_local const std::size_t thread = threads++;
-    parts_[thread % parts_.size()].sum.fetch_add(amount, std::memory_order_relaxed);
-  }
-  std::uint64_t sum() const {
-    std::uint64_t all = 0;
-    for (const Part& part : parts_) all += part.sum.load(std::memory_order_relaxed);
-    return all;
-  }
-
- private:
-  struct alignas(kCacheLineBytes) Part {
-    std::atomic<std::uint64_t> sum{0};
-  };
-  std::array<Part, 64> parts_;
-};
-
-Counter transferred;
-Counter receives_done;
+SharedCounter transferred;
+SharedCounter receives_done;
 
 std::string text_of(const tcp::socket& socket) {
   error_code error;
@@ -107,6 +86,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   }
 
   void send(std::vector<Slice> pieces) {
+    has_dropped_bytes_ |= over_;
     if (over_) return;
     std::erase_if(pieces, [](const Slice& piece) { return piece.empty(); });
     for (const Slice& piece : pieces) unsent_bytes_ += piece.size();
@@ -118,6 +98,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   }
 
   std::size_t unsent_bytes() const { return unsent_bytes_; }
+  bool has_dropped_bytes() const { return has_dropped_bytes_; }
 
   void when_unsent_at_most(std::size_t bytes, env::Task done) {
     waiters_.push_back({bytes, std::move(done)});
@@ -131,6 +112,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   void end() {
     if (std::exchange(over_, true)) return;
     if (socket_ >= 0) ::close(release_socket());
+    has_dropped_bytes_ = unsent_bytes_ > 0;
     queue_.clear();
     sent_of_first_ = unsent_bytes_ = 0;
     buffer_.release();
@@ -419,6 +401,7 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
   Queue<Slice> queue_;
   std::size_t sent_of_first_ = 0;
   std::size_t unsent_bytes_ = 0;
+  bool has_dropped_bytes_ = false;
   bool writing_ = false;  // write_on is posted or waits for the socket
   std::vector<Waiter> waiters_;
   const std::string remote_;
@@ -480,6 +463,9 @@ std::string AsioConnection::remote() const {
 }
 bool AsioConnection::may_still_receive() const {
   return stream_->may_still_receive();
+}
+bool AsioConnection::has_dropped_bytes() const {
+  return stream_->has_dropped_bytes();
 }
 std::unique_ptr<env::Connection> AsioConnection::move_to(env::Executor& executor) {
   return std::unique_ptr<env::Connection>(new AsioConnection(stream_->move_to(context_of(executor))));

@@ -200,6 +200,7 @@ void TlsConnection::fail() {
 
 void TlsConnection::end() {
   over_ = true;
+  has_dropped_bytes_ |= queued_bytes_ > 0;
   queue_.clear();
   queued_bytes_ = 0;
   // What was just sent leaves first: it says that this is the end, or why.
@@ -296,6 +297,7 @@ void TlsConnection::finish_read(Result<Slice, NetworkError> result) {
 // ---- sending --------------------------------------------------------------------------------------------
 
 void TlsConnection::send(std::vector<Slice> pieces) {
+  has_dropped_bytes_ |= over_;
   if (over_) return;
   for (Slice& piece : pieces) {
     if (piece.empty()) continue;

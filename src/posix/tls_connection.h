@@ -38,6 +38,7 @@ class TlsConnection : public env::Connection {
   bool is_encrypted() const override { return true; }
   env::CertificateNames certificate() const override;
   bool may_still_receive() const override { return !over_ && plain_->may_still_receive(); }
+  bool has_dropped_bytes() const override { return has_dropped_bytes_ || plain_->has_dropped_bytes(); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
 
   const std::string& failure() const { return failure_; }  // of TLS itself; empty: none
@@ -92,6 +93,7 @@ class TlsConnection : public env::Connection {
   std::optional<Read> read_;
   std::deque<Slice> queue_;  // not encrypted yet
   std::size_t queued_bytes_ = 0;
+  bool has_dropped_bytes_ = false;
   std::vector<Waiter> waiters_;                             // for queue_ to shrink, first of all
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // posted tasks look whether we are
 };

@@ -146,6 +146,7 @@ void NetworkWorld::finish_read(const EndpointRef& end) {
 }
 
 void NetworkWorld::send(const EndpointRef& end, std::vector<Slice> pieces) {
+  end->has_dropped_bytes |= end->closed || end->broken;
   if (end->closed || end->broken || end->abandoned) return;
   for (Slice& piece : pieces) {
     if (piece.empty()) continue;
@@ -179,6 +180,7 @@ void NetworkWorld::wake_waiters(const EndpointRef& end) {
 void NetworkWorld::close(const EndpointRef& end) {
   if (end->closed) return;
   end->closed = true;
+  end->has_dropped_bytes |= end->queued_bytes > 0;
   end->queued.clear();
   end->queued_bytes = 0;
   end->end_queued = true;
@@ -303,6 +305,7 @@ void NetworkWorld::stall(Endpoint& end) {
 void NetworkWorld::drop_unsent(Endpoint& end) {
   ++end.flight;
   end.on_the_way.clear();
+  end.has_dropped_bytes |= end.queued_bytes > 0;
   end.queued.clear();
   end.on_the_way_bytes = end.queued_bytes = 0;
 }

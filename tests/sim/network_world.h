@@ -67,6 +67,7 @@ struct Endpoint {
   // Sending.
   std::deque<Slice> queued;
   std::size_t queued_bytes = 0;
+  bool has_dropped_bytes = false;
   std::deque<Fragment> on_the_way;  // in the order of arrival
   std::size_t on_the_way_bytes = 0;
   std::int64_t last_arrival_us = 0;

@@ -1,27 +1,16 @@
 // Connection::read_rest, over TCP and over TLS.
-#include "posix/tls_network.h"
-#include "unit/posix/certificates.h"
-#include "unit/posix/network_test.h"
+#include "unit/posix/plain_or_tls.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <optional>
 #include <string>
 
 namespace kontiki::posix {
 namespace {
 
-class ReadRest : public NetworkTest, public testing::WithParamInterface<bool> {
+class ReadRest : public PlainOrTls {
  public:
-  ReadRest() {
-    if (!GetParam()) return;
-    certificates_.make_authority("server");
-    context_ = std::move(*TlsContext::open(certificates_.of("server", "server")));
-    server_network_ = client_network_ = &tls_.emplace(plain_, *context_);
-  }
-  ~ReadRest() override { stop(); }
-
   Bytesful read_behind(const std::string& start, std::size_t size) {
     Buffer into(start.size() + size);
     std::ranges::copy(as_bytes(start), into.data());
@@ -30,11 +19,6 @@ class ReadRest : public NetworkTest, public testing::WithParamInterface<bool> {
         [&] { client_->read_rest(into, start.size(), [&](Bytesful all) { done.set(std::move(all)); }); });
     return done.wait().value_or(unexpected(NetworkError::kTimedOut));
   }
-
- private:
-  Certificates certificates_;
-  std::unique_ptr<TlsContext> context_;
-  std::optional<TlsNetwork> tls_;
 };
 
 TEST_P(ReadRest, ItTakesTheLackingBytesAndNoMore) {
