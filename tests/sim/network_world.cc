@@ -304,8 +304,8 @@ void NetworkWorld::stall(Endpoint& end) {
 
 void NetworkWorld::drop_unsent(Endpoint& end) {
   ++end.flight;
+  end.has_dropped_bytes |= end.queued_bytes + end.on_the_way_bytes > 0;
   end.on_the_way.clear();
-  end.has_dropped_bytes |= end.queued_bytes > 0;
   end.queued.clear();
   end.on_the_way_bytes = end.queued_bytes = 0;
 }

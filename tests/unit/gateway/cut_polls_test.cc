@@ -17,7 +17,7 @@ class CutPollsTest : public SlowAnswersTest {
   }
   void cut_poll(int messages) {
     const auto poll = begin_slowly(kPoll, messages, 8 * messages);
-    poll->connection->abort();
+    world_.network().break_connections("n0", "localhost");
     world_.run_for(sim::kSecond);
     world_.network().set_link("n0", "localhost", {});
   }
