@@ -21,6 +21,7 @@ build_packages=(
     "libboost1.81-dev|libboost1.83-dev" libssl-dev libfmt-dev libspdlog-dev libcli11-dev libyaml-cpp-dev
     libisal-dev libjemalloc-dev libxxhash-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libre2-dev
     librdkafka-dev prometheus-cpp-dev libpugixml-dev libcurl4-openssl-dev liburing-dev libcctz-dev tzdata
+    libprotobuf-dev libprotoc-dev
 )
 package_packages=(
     dpkg-dev python3 xz-utils

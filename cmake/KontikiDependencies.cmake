@@ -29,6 +29,7 @@ kontiki_external(prometheus LINK prometheus-cpp-core)
 kontiki_external(cli11 PKG CLI11)
 kontiki_external(yaml PKG yaml-cpp)
 kontiki_external(pugixml PKG pugixml)
+kontiki_external(protobuf PKG protobuf)
 kontiki_external(rdkafka PKG rdkafka)
 kontiki_external(rdkafka++ PKG rdkafka++)  # tests/clients only
 kontiki_external(openssl PKG openssl)

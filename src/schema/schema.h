@@ -1,0 +1,86 @@
+// Schemas of Avro, Protobuf and JSON Schema: parsing, printing, comparing, and reading records by them.
+// All functions are pure. A Schema never changes, and any thread may use it. No network or file is ever read.
+#pragma once
+
+#include "base/result.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::schema {
+
+constexpr std::size_t kTextBytesMax = 1 << 20;     // of one schema, as sent and as printed
+constexpr std::size_t kReferencesMax = 1000;       // direct and indirect ones together
+constexpr std::size_t kSourceBytesMax = 8 << 20;   // of a schema with all that it refers to
+constexpr std::size_t kDepthMax = 200;             // of brackets in a schema, of a comparison, and of a record's values
+constexpr std::size_t kStepsMax = 2'000'000;       // of one comparison
+constexpr std::size_t kDecodedBytesMax = 8 << 20;  // of the JSON of one record
+
+enum class Format : std::uint8_t { kAvro, kProtobuf, kJson };
+// "AVRO", "PROTOBUF" and "JSON", as in `schemaType`.
+std::string_view name_of(Format format);
+std::optional<Format> format_named(std::string_view name);
+
+struct Referenced {
+  std::string name;  // of the reference: Avro's type, Protobuf's import, or the text of `$ref`
+  std::string text;
+};
+
+struct Source {
+  Format format = Format::kAvro;
+  std::string text;  // for Protobuf also a FileDescriptorProto in base64
+  // Direct and indirect references, each behind those that it needs. Of two with one name, the first counts.
+  std::vector<Referenced> references;
+};
+
+struct Invalid {
+  std::string message;  // whole; it begins with "line 3, column 7: " if the fault has a place
+  bool too_large = false;
+};
+
+// Avro's names and defaults are checked only in a new schema. A stored or imported one is kKnown.
+enum class Age : std::uint8_t { kNew, kKnown };
+// kLenient lets an open object of JSON Schema gain properties, and a closed one lose them.
+enum class Policy : std::uint8_t { kStrict, kLenient };
+// kBackward: the new schema reads the data of the old one. kForward: the old one reads the data of the new one.
+enum class Direction : std::uint8_t { kBackward, kForward };
+
+class Findings;
+
+class Schema {
+ public:
+  virtual ~Schema() = default;
+
+  virtual Format format() const = 0;
+  // The text to store and serve. Parsing it gives the same text again. The same holds for normalized().
+  virtual std::string canonical() const = 0;
+  virtual std::string normalized() const = 0;
+  // The answer to `format=serialized`: Protobuf's descriptor in base64, and else canonical().
+  virtual std::string serialized() const { return canonical(); }
+  // Equal for two spellings of one schema, such as Avro with references and with their types written out, or a .proto
+  // file and the descriptor of its generated code. A lookup compares it if no text matches. It is never stored.
+  virtual std::string lookup_key() const { return normalized(); }
+
+  // The JSON of a record's `data`, which begins behind the schema's id. The error is the reason, for people.
+  virtual Result<std::string, std::string> decode(std::string_view data) const = 0;
+
+  // For incompatibilities(). `writer` has the same format.
+  virtual void check_reads(const Schema& writer, Findings& findings) const = 0;
+};
+
+using Parsed = std::shared_ptr<const Schema>;
+
+// A byte order mark and CRLF make no difference.
+Result<Parsed, Invalid> parse(const Source& source, Age age);
+
+// Empty if compatible. Else at most 20 lines of "field: reason", which speak of "the new schema" and "the old schema".
+// Different formats are incompatible, and so is a pair whose comparison exceeds kStepsMax or kDepthMax.
+std::vector<std::string> incompatibilities(const Schema& new_schema, const Schema& old_schema, Direction direction,
+                                           Policy policy = Policy::kStrict);
+
+}  // namespace kontiki::schema
