@@ -1,5 +1,6 @@
 #include "recovery/planner.h"
 
+#include "metadata/lineage.h"
 #include "metadata/recovery.h"
 #include "metadata/seeds.h"
 #include "recovery/adoption.h"
@@ -188,7 +189,9 @@ void Planner::force(const metadata::PartitionRef& ref) {
 void Planner::rewrite_metadata() {
   // A survivor that does not carry the plan out must be refused like a broker that is absent.
   plan_.has_new_cluster_id = plan_.metadata.nodes().size() > 1 || case_.abandons || cluster_id_.is_zero();
-  metadata::Recovery recovery{.cluster_id = plan_.has_new_cluster_id ? plan_.id : cluster_id_,
+  metadata::Recovery recovery{.cluster_id = plan_.has_new_cluster_id
+                                                ? metadata::recovered_cluster_id(cluster_id_, plan_.id)
+                                                : cluster_id_,
                               .skipped_producer_ids = kSkippedProducerIds};
   if (!plan_.orphans.empty()) recovery.next_log_id = *plan_.orphans.rbegin() + 1;
   for (const auto& [log_id, forced] : plan_.forced)
