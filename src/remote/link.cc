@@ -13,6 +13,18 @@ namespace {
 
 constexpr std::int64_t kAnswerUs = 5 * kSecondUs;
 
+// Ends when the connection has been silent for too long. A first look does not count a request that the system has taken
+// whole, since the system does that for a dead broker too.
+Task<> silence_of(const Loop& loop, const env::Connection& connection, Wait wait) {
+  for (bool is_first = true;; is_first = false) {
+    const std::uint64_t received = connection.received_bytes();
+    const std::size_t unsent = connection.unsent_bytes();
+    co_await loop.pause(kAnswerUs + (is_first || unsent > 0 ? wait.ms * kMillisecondUs : 0));
+    const bool has_sent = connection.unsent_bytes() < unsent && (!is_first || connection.unsent_bytes() > 0);
+    if (connection.received_bytes() == received && !has_sent) co_return;
+  }
+}
+
 }  // namespace
 
 unexpected<Problem> unanswered(std::int32_t node) {
@@ -86,7 +98,7 @@ Task<Link::Read> Link::read(std::size_t bytes) {
 Task<Slice> Link::read_answer(kafka::ApiKey key, std::int16_t version, Wait wait) {
   // These are locals, so that a cancelled call leaves nothing that would resume it.
   const Task<Read> size_read = std::move(next_size_);
-  Task<bool> late = loop_.pause(kAnswerUs + wait.ms * kMillisecondUs);
+  Task<> late = silence_of(loop_, *connection_, wait);
   const auto give_up = [this] {
     has_timed_out_ = true;
     connection_->close();

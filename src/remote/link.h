@@ -21,7 +21,8 @@ using ResponseTo = typename kafka::MessageOf<Request>::Response;
 
 inline constexpr std::size_t kAnswerBytesMax = 256u << 20;  // more than the largest message with its framing
 
-// The time for which a request itself asks the broker to wait. The client waits five seconds longer.
+// The time for which a request itself asks the broker to wait. The client waits five seconds longer, and then for as
+// long as bytes keep moving.
 struct Wait {
   constexpr explicit Wait(std::int32_t its_ms = 0) : ms(its_ms) {}
   std::int32_t ms;
