@@ -35,17 +35,6 @@ Problem listing_problem(const std::string& topic, ErrorCode error) {
       .error();
 }
 
-// As the copy stores them.
-SettingValues copied_settings(const std::vector<remote::Setting>& settings) {
-  SettingValues all = remote::own_values_of(settings);
-  all.merge(remote::inherited_values_of(settings));
-  for (auto& [name, value] : all) value = metadata::tidy_topic_config(name, value);
-  if (const auto rule = all.find(std::string(metadata::kKeyPartitioner));
-      rule != all.end() && rule->second == metadata::kPerWriter)
-    all.erase(rule);
-  return all;
-}
-
 }  // namespace
 
 std::vector<TopicPartition> partitions_in(const std::string& name, const Followed& topic) {
@@ -92,6 +81,7 @@ Task<FollowedTopics> TopicKeeper::round() {
   everything.topics.reset();
   const auto surveying = work_.source.survey(everything, now.mirror.mirror.source_cluster_id);
   const kafka::MetadataResponse listing = co_await surveying;
+  offers_ = co_await offers_of(work_.source.client());
   if (now.mirror.mirror.source_cluster_id.empty()) co_await pin_cluster(*listing.cluster_id);
   sort_listed(now, listing);
   co_await ask_for_unlisted(now, listing);
@@ -205,6 +195,10 @@ Task<> TopicKeeper::stop_gone(Round& now) {
 }
 
 Task<> TopicKeeper::read_settings(Round& now) {
+  if (!offers_.has_settings) {
+    for (auto& wanted : now.wanted) wanted.second.settings = remote::copied_settings({});
+    co_return;
+  }
   for (auto next = now.wanted.begin(); next != now.wanted.end();) {
     kafka::DescribeConfigsRequest request;
     for (; next != now.wanted.end() && request.resources.size() < kDescribedAtOnce; ++next) {
@@ -220,7 +214,7 @@ Task<> TopicKeeper::read_settings(Round& now) {
           check(result.error_code, fmt::format("read the settings of '{}' at the source", wanted->first),
                 result.error_message);
       if (read) {
-        wanted->second.settings = copied_settings(result.configs);
+        wanted->second.settings = remote::copied_settings(result.configs);
         now.troubles.erase(wanted->first);
       } else {
         now.troubles[wanted->first] = work_.source.trouble_of(read.error());
@@ -229,7 +223,7 @@ Task<> TopicKeeper::read_settings(Round& now) {
   }
 }
 
-// A topic whose settings are unknown gets no copy: this cluster's retention might delete its history.
+// A topic gets no copy while the source refuses to tell its settings. It may be a queue.
 Task<> TopicKeeper::change_copies(Round& now) {
   std::vector<kafka::CopyTopicsRequest::Topic> changed;
   for (const auto& [name, wanted] : now.wanted) {
@@ -310,6 +304,7 @@ std::optional<std::string> TopicKeeper::diverged() const {
 }
 
 void TopicKeeper::report(TopicsProgress& into, std::vector<std::string>& notes) const {
+  notes.insert(notes.end(), offers_.notes.begin(), offers_.notes.end());
   notes.insert(notes.end(), missing_targets_.begin(), missing_targets_.end());
   for (const auto& [name, setback] : setbacks_) {
     if (!setback.is_shown) continue;

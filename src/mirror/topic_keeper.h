@@ -2,6 +2,7 @@
 // gone. Owned by the Steward.
 #pragma once
 
+#include "mirror/source_offers.h"
 #include "mirror/work.h"
 
 #include <cstdint>
@@ -71,6 +72,7 @@ class TopicKeeper {
   void note_troubles(std::map<std::string, Trouble> troubles);
 
   Work& work_;
+  SourceOffers offers_;
   std::vector<std::string> missing_targets_;  // sentences
   // All by topic.
   std::map<std::string, Setback> setbacks_;

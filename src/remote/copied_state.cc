@@ -11,10 +11,6 @@
 namespace kontiki::remote {
 namespace {
 
-constexpr std::string_view kInheritedSettings[] = {"cleanup.policy",         "retention.ms",
-                                                   "retention.bytes",        "max.message.bytes",
-                                                   "message.timestamp.type", "key.partitioner"};
-
 // The leader of each coordinator; -1 if it has none. Empty if there is none yet, or the user may not see them.
 Task<std::vector<std::int32_t>> coordinator_leaders(Client& client) {
   const std::string name(metadata::kGroupsTopic);
@@ -48,14 +44,6 @@ Task<std::int64_t> written_end_of(Client& client, const TopicPartition& partitio
 
 bool is_internal_at_any_cluster(std::string_view topic) {
   return metadata::is_internal_topic(topic) || topic == "__share_group_state";
-}
-
-SettingValues inherited_values_of(const std::vector<Setting>& settings) {
-  SettingValues inherited;
-  for (const Setting& setting : settings)
-    if (!is_own(setting) && std::ranges::count(kInheritedSettings, setting.name) > 0)
-      inherited[setting.name] = setting.value.value_or("");
-  return inherited;
 }
 
 std::string own_share_group(const std::string& topic, const SettingValues& settings) {

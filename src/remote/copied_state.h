@@ -2,8 +2,8 @@
 #pragma once
 
 #include "kafka/messages/list_delayed.h"
+#include "remote/copied_settings.h"
 #include "remote/groups.h"
-#include "remote/settings.h"
 
 #include <cstdint>
 #include <string>
@@ -14,8 +14,6 @@
 namespace kontiki::remote {
 
 bool is_internal_at_any_cluster(std::string_view topic);  // at Kontiki or at Kafka
-// The defaults that must come along with a topic. Others would delete or refuse records that its cluster kept, or move keys.
-SettingValues inherited_values_of(const std::vector<Setting>& settings);
 // The group of a queue, or the one that keeps the position of redrives. A coordinator need not know it.
 std::string own_share_group(const std::string& topic, const SettingValues& settings);
 

@@ -76,6 +76,7 @@ Task<> check_unset_names(Client& client, const std::string& topic, const Setting
 bool is_own(const Setting& setting) {
   constexpr std::int8_t kOfTopic = 1;
   constexpr std::int8_t kOfGroup = 8;
+  if (setting.config_source < 0) return !setting.is_default;  // version 0
   return setting.config_source == kOfTopic || setting.config_source == kOfGroup;
 }
 

@@ -34,10 +34,11 @@ constexpr SpokenVersions kSpoken[] = {
     {ApiKey::kDeleteTopics, {1, 5}},
     {ApiKey::kDeleteRecords, {0, 1}},
     {ApiKey::kInitProducerId, {0, 4}},
+    {ApiKey::kOffsetForLeaderEpoch, {3, 4}},  // older versions need the rights of a broker
     {ApiKey::kDescribeAcls, {1, 3}},
     {ApiKey::kCreateAcls, {1, 3}},
     {ApiKey::kDeleteAcls, {1, 3}},
-    {ApiKey::kDescribeConfigs, {1, 4}},
+    {ApiKey::kDescribeConfigs, {0, 4}},
     {ApiKey::kDescribeLogDirs, {1, 4}},
     {ApiKey::kSaslAuthenticate, {0, 1}},
     {ApiKey::kCreatePartitions, {0, 3}},
