@@ -50,6 +50,41 @@ std::optional<Slice> batch_from_offset(const RecordBatchView& batch, Bytes recor
   return cut;
 }
 
+Slice batch_at_offsets(std::span<const PlacedRecord> records, bool is_log_append_time) {
+  using namespace batch_format;
+  const PlacedRecord& first = records.front();
+  std::vector<std::byte> written;
+  for (const PlacedRecord& record : records) {
+    const auto later_ms = static_cast<std::int64_t>(static_cast<std::uint64_t>(record.timestamp_ms) -
+                                                    static_cast<std::uint64_t>(first.timestamp_ms));
+    const std::int64_t delta = record.offset - first.offset;
+    // The attributes and the count of headers are one zero byte each.
+    const std::size_t bytes = 2 + varint_bytes(later_ms) + varint_bytes(delta) + nullable_bytes(record.key) +
+                              nullable_bytes(record.value);
+    const std::size_t at = written.size();
+    written.resize(at + varint_bytes(static_cast<std::int64_t>(bytes)) + bytes);
+    std::byte* out = put_varint(written.data() + at, static_cast<std::int64_t>(bytes)) + 1;
+    out = put_varint(put_varint(out, later_ms), delta);
+    put_nullable(put_nullable(out, record.key), record.value);
+  }
+  const Slice header = empty_batch(Offset(first.offset),
+                                   static_cast<std::uint32_t>(records.back().offset - first.offset + 1), -1);
+  const std::int64_t newest_ms = std::ranges::max(records, {}, &PlacedRecord::timestamp_ms).timestamp_ms;
+  store(header.writable(), kBaseTimestampAt, first.timestamp_ms);
+  store(header.writable(), kMaxTimestampAt, newest_ms);
+  if (is_log_append_time) stamp_log_append_time(header.writable(), newest_ms);
+  return with_records(*RecordBatchView::parse(header.bytes()), written,
+                      static_cast<std::int32_t>(records.size()), Codec::kNone);
+}
+
+Slice with_max_timestamp(const RecordBatchView& batch, std::int64_t timestamp_ms) {
+  Slice copy = Slice::copy_of(batch.bytes());
+  const std::span<std::byte> out = copy.writable();
+  batch_format::store(out, batch_format::kMaxTimestampAt, timestamp_ms);
+  batch_format::store(out, batch_format::kCrcAt, crc32c(out.subspan(batch_format::kAttributesAt)));
+  return copy;
+}
+
 bool is_abort_marker(const RecordBatchView& batch) {
   constexpr std::size_t kTypeAt = 2;  // in the key, behind its version
   bool is_abort = false;

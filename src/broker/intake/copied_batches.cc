@@ -52,9 +52,9 @@ CopiedBatches::CopiedBatches(kafka::CopyRecordsRequest::Partition fetched, const
 }
 
 std::vector<multiraft::Proposal> CopiedBatches::next() {
-  const std::size_t from_bytes = read_bytes_;
+  const std::size_t from_bytes = read_bytes_ + unpacked_bytes_;
   while (entries_.size() < kCopyStepEntries &&
-         (entries_.empty() || read_bytes_ - from_bytes < kCopyStepBytes)) {
+         (entries_.empty() || read_bytes_ + unpacked_bytes_ - from_bytes < kCopyStepBytes)) {
     if (!batch_) batch_ = read_batch();
     if (!batch_) {
       // Only now, because the start may lie inside the first batch.
@@ -84,7 +84,7 @@ std::optional<RecordBatchView> CopiedBatches::read_batch() {
   const auto batch = RecordBatchView::parse(fetched_.records.bytes().subspan(read_bytes_));
   if (!batch && batch.error() == BatchError::kCut) return std::nullopt;
   if (!batch && batch.error() == BatchError::kBadMagic)
-    refuse(kUnsupportedForMessageFormat, "the source has messages of a format older than that of Kafka 0.11");
+    refuse(kUnsupportedForMessageFormat, "a message of the source is damaged, or has an unknown format");
   else if (!batch || batch->crc() != batch->computed_crc())
     refuse(kCorruptMessage, "a batch of the source does not match its checksum");
   else if (!has_sound_header(*batch))
@@ -139,12 +139,26 @@ void CopiedBatches::add(const RecordBatchView& batch) {
   }
   stamp(stored.writable(), place_.end, place_.leader_epoch);
   const Offset behind = source_offset_behind(batch);
-  // The source has dated a moved batch by its arrival, which no Fetch tells. An earlier date would shorten its retention.
-  entries_.push_back(
-      {.payload = std::move(stored),
-       .offset_count = static_cast<std::uint32_t>(behind - place_.end),
-       .max_timestamp = std::max<std::int64_t>(batch.max_timestamp(), is_moved ? place_.now_ms : -1)});
+  entries_.push_back({.payload = std::move(stored),
+                      .offset_count = static_cast<std::uint32_t>(behind - place_.end),
+                      .max_timestamp = std::max<std::int64_t>(date_of(batch, is_moved), -1)});
   place_.end = behind;
+}
+
+// The time by which the source finds and deletes the batch. Some clients get the header wrong, so the records count.
+std::int64_t CopiedBatches::date_of(const RecordBatchView& batch, bool is_moved) {
+  if (batch.is_log_append_time()) return batch.max_timestamp();
+  std::int64_t newest_ms = -1;
+  const auto unpacked =
+      kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+        newest_ms = std::max(newest_ms, record.timestamp);
+        return true;
+      });
+  if (batch.codec() != Codec::kNone) unpacked_bytes_ += unpacked.value_or(kCopyStepBytes);
+  if (!unpacked) newest_ms = batch.max_timestamp();
+  if (!is_moved) return newest_ms;
+  // Versions before 0.4 leave the date of arrival out of the header. An earlier date would shorten the retention.
+  return batch.max_timestamp() > newest_ms ? batch.max_timestamp() : std::max(newest_ms, place_.now_ms);
 }
 
 void CopiedBatches::refuse(kafka::ErrorCode error, std::string_view why) {

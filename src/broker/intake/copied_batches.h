@@ -46,11 +46,13 @@ class CopiedBatches {
   void announce(const partition::FollowSource& follow);
   void fill_once();
   void add(const RecordBatchView& batch);
+  std::int64_t date_of(const RecordBatchView& batch, bool is_moved);
   void refuse(kafka::ErrorCode error, std::string_view why);
 
   kafka::CopyRecordsRequest::Partition fetched_;  // its aborted transactions by falling offset
   Place place_;
   std::size_t read_bytes_ = 0;
+  std::size_t unpacked_bytes_ = 0;
   std::set<std::int64_t> aborting_;       // producers whose aborted transaction is open here
   std::optional<RecordBatchView> batch_;  // read, and not yet among the entries
   bool is_wanted_ = false;                // its records belong into the copy

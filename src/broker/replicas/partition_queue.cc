@@ -6,6 +6,7 @@
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
+#include "model/copied_batch.h"
 
 #include <algorithm>
 #include <memory>
@@ -44,9 +45,10 @@ void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
   ProduceDone produced = [number = *number, done = std::move(done)](const ProduceResult& result) mutable {
     done({result.error, number});
   };
-  // The copy is stamped; the source keeps its own for another attempt.
-  if (take_in(Slice::copy_of(batch.bytes()), partition_.admit_moved(*view, shard_.dating_ms()),
-              intake::Origin::kMove, shard_.clock().monotonic_us(), produced) == Progress::kNoRoom)
+  // The copy is stamped; the source keeps its own for another attempt. Its header tells a mirror the date of arrival.
+  const partition::Admission admission = partition_.admit_moved(*view, shard_.dating_ms());
+  if (take_in(with_max_timestamp(*view, admission.max_timestamp), admission, intake::Origin::kMove,
+              shard_.clock().monotonic_us(), produced) == Progress::kNoRoom)
     produced(failure(kafka::ErrorCode::kRequestTimedOut));
 }
 
