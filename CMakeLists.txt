@@ -43,7 +43,7 @@ kontiki_module(remote COLD *.cc
   HOT client.cc jobs.cc jobs_by_request.cc joined_calls.cc link.cc lost_takes.cc produce/producer.cc queue_counts.cc receipt.cc
     riding_verdicts.cc settle.cc taken.cc topic_mark.cc)
 kontiki_module(relay COLD *.cc)
-kontiki_module(mirror LIBS re2 COLD *.cc)
+kontiki_module(mirror LIBS re2 xxhash zlib COLD *.cc)
 kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
   HOT gateway.cc calls/access.cc calls/body.cc calls/call.cc calls/json_spans.cc calls/json_text.cc calls/names.cc
     calls/routes.cc cluster/clients.cc

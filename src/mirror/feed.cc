@@ -1,5 +1,6 @@
 #include "mirror/feed.h"
 
+#include "mirror/old_messages.h"
 #include "mirror/tail_check.h"
 #include "model/record_batch.h"
 
@@ -46,6 +47,14 @@ FetchedBatches batches_in(Bytes records) {
     all.end = batch->base_offset().value + std::max(batch->last_offset_delta(), 0) + 1;
     records = records.subspan(batch->size());
   }
+}
+
+std::int64_t record_bytes_in(const kafka::FetchResponse& response) {
+  std::size_t bytes = 0;
+  for (const auto& topic : response.responses)
+    for (const auto& answer : topic.partitions)
+      if (answer.records) bytes += answer.records->size();
+  return static_cast<std::int64_t>(bytes);
 }
 
 }  // namespace
@@ -201,11 +210,9 @@ Task<> Feed::stop_cut_lane(LaneTurn held, LaneVerdict verdict) {
 
 // A source sends a first batch whole, however large it is.
 std::int32_t Feed::fetch_bytes_max() const {
-  constexpr std::int64_t kBytesMin = 16 << 10;
-  constexpr std::int64_t kBytesMax = 16 << 20;
   auto bytes = static_cast<std::int64_t>(work_.home.options.memory_bytes / (2 * work_.home.feeds));
   if (flow_.bytes_per_second > 0) bytes = std::min(bytes, flow_.bytes_per_second / 4);
-  return static_cast<std::int32_t>(std::clamp(bytes, kBytesMin, kBytesMax));
+  return static_cast<std::int32_t>(std::clamp(bytes, FetchSize::kBytesMin, size_.bytes()));
 }
 
 Task<> Feed::fetch() {
@@ -221,6 +228,7 @@ Task<> Feed::fetch() {
                           ? link_->call_in(kafka::kFetchByIdSince, request, Wait(kFetchWaitMs))
                           : link_->call(request, Wait(kFetchWaitMs));
   const kafka::FetchResponse response = co_await asking;
+  size_.note_answer(record_bytes_in(response), work_.loop.now_us() - asked_us);
   co_await finish_writing();
   session_.answered(response);
   const bool has_lost_session = request.session_epoch != 0 && kafka::is_retriable(response.error_code);
@@ -255,7 +263,7 @@ void Feed::take(FetchSession::Member& member, const kafka::FetchResponse::Partit
   member.has_answer = true;
   lane.note_source_end(answer.high_watermark);
   if (is_stale) return;
-  Slice records = answer.records ? answer.records->whole() : Slice();
+  Slice records = answer.records ? without_old_messages(answer.records->whole()) : Slice();
   const FetchedBatches batches = batches_in(records.bytes());
   if (flow_.bytes_per_second > 0)
     flow_.free_us = std::max(flow_.free_us, work_.loop.now_us()) +

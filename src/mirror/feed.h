@@ -4,6 +4,7 @@
 
 #include "kafka/messages/copy_records.h"
 #include "mirror/fetch_session.h"
+#include "mirror/fetch_size.h"
 #include "mirror/lane_check.h"
 
 #include <cstdint>
@@ -62,6 +63,7 @@ class Feed {
   std::vector<LaneTurn> admitted_;  // while they are checked
   Signal arrived_;
   FetchSession session_;
+  FetchSize size_;
   std::unique_ptr<remote::Link> link_;
   std::vector<Task<>> writing_;  // none of them fails
   Task<> running_;

@@ -1,12 +1,12 @@
 #include "mirror/fetch_session.h"
 
+#include "mirror/fetch_size.h"
+
 #include <algorithm>
 #include <vector>
 
 namespace kontiki::mirror {
 namespace {
-
-constexpr std::int32_t kPartitionBytesMax = 8 << 20;
 
 template <class Topic>
 Topic& topic_entry(std::vector<Topic>& topics, const Lane& lane) {
@@ -52,7 +52,7 @@ kafka::FetchRequest FetchSession::next_request(bool may_use_ids) {
         .partitions.push_back({.partition = lane->at.partition,
                                .current_leader_epoch = lane->leader_epoch,
                                .fetch_offset = lane->next,
-                               .partition_max_bytes = kPartitionBytesMax});
+                               .partition_max_bytes = FetchSize::kBytesMax});
   return request;
 }
 

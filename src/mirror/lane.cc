@@ -146,7 +146,8 @@ void Lanes::report(TopicsProgress& into) const {
     topic.lost_offsets += lane->lost_offsets;
     topic.may_lack_deletions = topic.may_lack_deletions || lane->may_lack_deletions;
     if (lane->contact_us < 0) continue;
-    const std::int64_t lag = std::max<std::int64_t>(0, lane->source_end - lane->end);
+    const std::int64_t lag =
+        lane->source_gaps.messages_in(Offset(lane->end), Offset(std::max(lane->source_end, lane->end)));
     if (lag > 0 || lane->setback.is_shown)
       topic.lag_ms = std::max(topic.lag_ms, (now_us - lane->as_of_us) / kMillisecondUs);
     ++topic.partitions;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "mirror/work.h"
+#include "model/offset_gaps.h"
 
 #include <cstdint>
 #include <map>
@@ -36,6 +37,7 @@ struct Lane {
   std::int32_t leader_epoch = -1;
   bool is_outside = false;  // this leader has answered OFFSET_OUT_OF_RANGE
   std::int64_t source_end = -1;
+  OffsetGaps source_gaps = {};
   std::int64_t contact_us = -1;
 
   // The copy has all that the source had at `as_of_us`. That becomes `mark_us` when the end reaches `mark`.

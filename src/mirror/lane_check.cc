@@ -50,6 +50,22 @@ Task<> check_ranges(remote::Link& link, const std::vector<LaneTurn>& lanes,
                       : kUnanswered;
 }
 
+// A recovery at the source closes all connections, so no gap appears while a lane is on its feed.
+Task<> learn_gaps(remote::Link& link, const std::vector<LaneTurn>& lanes) {
+  std::map<TopicPartition, Lane*> asked;
+  for (const LaneTurn& held : lanes) asked[held.lane->at] = held.lane.get();
+  kafka::ListOffsetsRequest request;
+  for (const auto& [at, lane] : asked)
+    entry_for(request.topics, &kafka::ListOffsetsRequest::Topic::name, at.topic)
+        .partitions.push_back(
+            {.partition_index = at.partition, .timestamp = remote::kEnd, .include_gaps = true});
+  const auto response = co_await link.call(request);
+  for (const auto& topic : response.topics)
+    for (const auto& one : topic.partitions)
+      if (const auto found = asked.find({topic.name, one.partition_index}); found != asked.end())
+        found->second->source_gaps = remote::gaps_in(one);
+}
+
 }  // namespace
 
 LaneVerdict judge_epoch(const Lane& lane, const kafka::OffsetForLeaderEpochResponse::Partition& answer) {
@@ -72,6 +88,7 @@ Task<std::vector<LaneVerdict>> check_lanes(remote::Link& link, const std::vector
   std::vector<LaneVerdict> verdicts(lanes.size());
   co_await check_epochs(link, lanes, verdicts);
   co_await check_ranges(link, lanes, verdicts);
+  co_await learn_gaps(link, lanes);
   co_return verdicts;
 }
 

@@ -33,7 +33,7 @@ LaneVerdict judge_epoch(const Lane& lane, const kafka::OffsetForLeaderEpochRespo
 // Pure. The leader that has refused the lane's offset has this range.
 LaneVerdict judge_range(const Lane& lane, std::int64_t source_start, std::int64_t source_end);
 
-// One verdict for each lane. `link` goes to their leader.
+// One verdict for each lane. It also sets their `source_gaps`. `link` goes to their leader.
 Task<std::vector<LaneVerdict>> check_lanes(remote::Link& link, const std::vector<LaneTurn>& lanes);
 
 }  // namespace kontiki::mirror

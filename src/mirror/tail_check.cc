@@ -5,6 +5,7 @@
 #include "kafka/compression.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
+#include "mirror/old_messages.h"
 #include "model/record_batch.h"
 
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ constexpr std::int32_t kProbeAnswerBytes = 4 << 20;
 constexpr std::int32_t kProbeBytes = 1 << 20;
 constexpr std::size_t kProbeSpareBytes = 4 << 10;
 
-// Compaction changes the headers of batches, but none of this.
+// As a consumer sees the record. Compaction changes other bytes of its batch.
 struct RecordPrint {
   std::int64_t timestamp_ms = 0;
   std::uint64_t key = 0;
@@ -67,6 +68,7 @@ std::optional<std::pair<std::int64_t, RecordPrint>> last_record_to(const RecordB
     return true;
   });
   if (!last) return std::nullopt;
+  if (batch.is_log_append_time()) last->timestamp = batch.max_timestamp();
   return std::pair(base + last->offset_delta, RecordPrint{last->timestamp, fnv1a(last->key.value_or(Bytes())),
                                                           fnv1a(last->value.value_or(Bytes()))});
 }
@@ -115,7 +117,7 @@ Task<> run_probes(remote::Link& link, bool uses_ids, Probes probes,
         for (const ProbeAnswer& answer : topic.partitions) {
           const auto found =
               probes.find({uses_ids ? names[topic.topic_id] : topic.topic, answer.partition_index});
-          const Slice records = answer.records ? answer.records->whole() : Slice();
+          const Slice records = answer.records ? without_old_messages(answer.records->whole()) : Slice();
           const bool is_empty =
               answer.error_code == ErrorCode::kNone && !RecordBatchView::parse(records.bytes());
           if (found == probes.end() || (is_empty && !takes_empty)) continue;

@@ -18,13 +18,6 @@ namespace {
 using kafka::ErrorCode;
 using GapsByPartition = std::map<TopicPartition, OffsetGaps>;
 
-OffsetGaps gaps_in(const kafka::ListOffsetsResponse::Partition& answer) {
-  OffsetGaps gaps;
-  for (const auto& one : answer.gaps)
-    if (const OffsetGap gap{Offset(one.from), Offset(one.to)}; gap.is_valid()) gaps.add(gap);
-  return gaps;
-}
-
 // Adds the offsets that the leader gives, and fails if it refuses any. `gaps` may be null.
 Task<> list_offsets(Client& client, std::int32_t leader, const std::vector<TopicPartition>& partitions,
                     std::int64_t time_ms, Isolation isolation, Offsets& into, GapsByPartition* gaps) {
@@ -195,6 +188,13 @@ Task<LogEnds> known_ends(Client& client, const std::vector<TopicPartition>& part
   LogEnds ends;
   ends.offsets = co_await find_known_offsets(client, partitions, kEnd, isolation, &ends.gaps);
   co_return ends;
+}
+
+OffsetGaps gaps_in(const kafka::ListOffsetsResponse::Partition& answer) {
+  OffsetGaps gaps;
+  for (const auto& one : answer.gaps)
+    if (const OffsetGap gap{Offset(one.from), Offset(one.to)}; gap.is_valid()) gaps.add(gap);
+  return gaps;
 }
 
 const OffsetGaps& LogEnds::gaps_of(const TopicPartition& partition) const {

@@ -1,6 +1,7 @@
 // The offsets of partitions and of groups. Arguments outlive the Tasks.
 #pragma once
 
+#include "kafka/messages/list_offsets.h"
 #include "model/offset_gaps.h"
 #include "remote/client.h"
 
@@ -40,6 +41,7 @@ struct LogEnds {
 };
 Task<LogEnds> known_ends(Client& client, const std::vector<TopicPartition>& partitions,
                          Isolation isolation = Isolation::kCommitted);
+OffsetGaps gaps_in(const kafka::ListOffsetsResponse::Partition& answer);
 // The step of all three: asks all leaders at once for the partitions that `into` lacks, and fails if one is still missing.
 Task<> complete_offsets(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms,
                         Isolation isolation, Offsets& into);
