@@ -82,6 +82,7 @@ class Gateway::Parts {
     stop_consumers_ = add_consumer_routes(routes_, services_);
     add_stream_route(routes_, services_);
     add_search_route(routes_);
+    add_adding_route(routes_);
     add_queue_routes(routes_, takers_);
     add_cluster_routes(routes_, history_);
     add_topic_routes(routes_);

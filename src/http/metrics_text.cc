@@ -250,6 +250,12 @@ void show_shares(Page& page, const broker::ShareMetrics& share) {
                share.expired);
   page.counter("kontiki_queue_repeats_total", "Jobs that were not stored, because their id had come before.",
                share.repeats);
+  page.counter("kontiki_queue_repeated_adds_total",
+               "Jobs that were not stored again, because their token was known.", share.repeated_adds);
+  page.gauge("kontiki_queue_unique_ids", "Ids that are taken in the queues that this broker leads.",
+             share.unique_ids);
+  page.gauge("kontiki_queue_add_tokens", "Tokens of adds in the queues that this broker leads.",
+             share.add_tokens);
   if (!share.lost.counts.empty())
     page.family("kontiki_share_lost_records_total",
                 "Records that a share group has neither accepted nor kept as dead letters.",

@@ -10,8 +10,10 @@
 
 namespace kontiki::kafka {
 
-// A queue with queue.unique.ms stores one job for each value of this header.
+// A queue with queue.unique.ms or queue.unique.until stores one job for each value of this header.
 inline constexpr std::string_view kUniqueIdHeader = "x-opt-unique-id";
+// Any queue stores one job for each value of this header within two minutes. The stored job does not have it.
+inline constexpr std::string_view kAddTokenHeader = "x-opt-add-token";
 // How often the job was sent back from its dead letters, as digits.
 inline constexpr std::string_view kRedrivesHeader = "__dlq.redrives";
 // The only share group that gets the job.

@@ -52,6 +52,7 @@ inline constexpr std::uint32_t kLevelOfQueueLimits = 8;  // also of fairness
 inline constexpr std::uint32_t kLevelOfJobsById = 8;
 inline constexpr std::uint32_t kLevelOfSchedules = 8;
 inline constexpr std::uint32_t kLevelOfMirrors = 8;
+inline constexpr std::uint32_t kLevelOfAddTokens = 9;  // also of queue.unique.until
 inline constexpr std::uint32_t kLevelOfNotedGaps = 9;
 // A new partition begins without its abandoned brokers.
 inline constexpr std::uint32_t kLevelOfLateReplicas = 9;

@@ -24,8 +24,9 @@ struct QueueRule {
     kDuration,  // the setting and JSON have milliseconds
     kWaits,     // a duration, whose flag also sets kQueueBackoffMax: "1s..5m"
     kSwitch,
-    kRate,   // as in "100/s", also in JSON
-    kTopic,  // empty, or null in JSON: none
+    kRate,    // as in "100/s", also in JSON
+    kTopic,   // empty, or null in JSON: none
+    kChoice,  // one of the words that `config` allows. `no_limit` is the one that is null in JSON
   };
   using Field = std::variant<std::monostate, std::int32_t QueueRules::*, bool QueueRules::*,
                              std::string QueueRules::*, JobRate QueueRules::*>;

@@ -98,6 +98,19 @@ std::vector<QueueRule> rules_of_a_job() {
        .flag = "--unique-for DURATION",
        .help = "drop a job whose id came within this time",
        .initial = "0, which takes repeats"},
+      {.config = {.name = kQueueUniqueUntil,
+                  .type = ConfigType::kString,
+                  .default_value = "off",
+                  .documentation =
+                      "A job is not stored until the job before it with its id has finished, or has started.",
+                  .allowed = {"finished", "started", "off"}},
+       .form = RuleForm::kChoice,
+       .field = &QueueRules::unique_until,
+       .json = "unique_until",
+       .flag = "--unique-until WHEN",
+       .help = "drop the repeats of a job until it has finished or started",
+       .no_limit = "off",
+       .level = kLevelOfAddTokens},
   };
 }
 

@@ -17,6 +17,7 @@ inline constexpr std::string_view kQueueBackoffMax = "queue.backoff.max.ms";
 inline constexpr std::string_view kQueueLock = "queue.lock.ms";
 inline constexpr std::string_view kQueueOrdered = "queue.ordered";
 inline constexpr std::string_view kQueueUnique = "queue.unique.ms";
+inline constexpr std::string_view kQueueUniqueUntil = "queue.unique.until";
 inline constexpr std::string_view kQueuePaused = "queue.paused";
 inline constexpr std::string_view kQueueDeadLetters = "queue.dead.letters";
 inline constexpr std::string_view kQueueRate = "queue.rate";
@@ -38,7 +39,7 @@ struct QueueRules {
   std::int32_t backoff_max_ms = 300'000;
   std::int32_t lock_ms = 30'000;
   bool is_ordered = false;
-  std::int32_t unique_ms = 0;  // 0: the queue takes repeats
+  std::int32_t unique_ms = 0;  // 0: off
   bool is_paused = false;
   std::string dead_letter_topic = {};  // empty: none
   JobRate rate = {};
@@ -46,7 +47,10 @@ struct QueueRules {
   JobRate key_rate = {};
   std::int32_t key_concurrency = kNoJobLimit;
   bool is_fair = false;
+  std::string unique_until = "off";  // or "finished", or "started"
 
+  bool drops_repeats() const { return unique_ms > 0 || unique_until != "off"; }
+  std::string_view unique_setting() const { return unique_ms > 0 ? kQueueUnique : kQueueUniqueUntil; }
   JobLimits limits() const { return {rate, concurrency, key_rate, key_concurrency, is_fair}; }
   // The first of its limits that is set; empty: none. One leader keeps them, so they need one partition.
   std::string_view first_limit() const {

@@ -87,9 +87,12 @@ std::optional<std::string> check_queue(const Configs& configs, const Configs& se
   if (!topic_config_value(configs, kDeliveryTopic).empty())
     return fmt::format("a queue cannot have a {}, because its delayed jobs wait in the queue itself",
                        kDeliveryTopic);
-  if (rules->unique_ms > 0 && partitions > 1)
+  if (rules->unique_ms > 0 && rules->unique_until != "off")
+    return fmt::format("{} and {} exclude each other: set the first to 0, or the second to off", kQueueUnique,
+                       kQueueUniqueUntil);
+  if (rules->drops_repeats() && partitions > 1)
     return fmt::format("{} needs a queue of one partition, because a repeat could reach another of the {}",
-                       kQueueUnique, partitions);
+                       rules->unique_setting(), partitions);
   if (rules->concurrency == 0 || rules->key_concurrency == 0)
     return fmt::format("{} must be 1 to {}, or -1 for unlimited; {}=true stops all deliveries",
                        rules->concurrency == 0 ? kQueueConcurrency : kQueueKeyConcurrency, kJobLimitMax,

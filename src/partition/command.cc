@@ -19,6 +19,8 @@ enum class Kind : std::uint8_t {  // never renumber
   kKeepJobsInPlace = 10,
   kCancelJobs = 11,
   kUniqueJobs = 20,
+  kMoreUniqueJobs = 21,
+  kIdPage = 22,
   kForgetSchedules = 30,
   kFollowSource = 40,
   kPromoteCopy = 41,
@@ -62,8 +64,11 @@ Slice encode(const Command& command) {
     begin(out, Kind::kNoteJobs);
     share::write(out, *note);
   } else if (const auto* jobs = std::get_if<UniqueJobs>(&command)) {
-    begin(out, Kind::kUniqueJobs);
+    begin(out, jobs->has_more() ? Kind::kMoreUniqueJobs : Kind::kUniqueJobs);
     write(out, *jobs);
+  } else if (const auto* ids = std::get_if<IdPage>(&command)) {
+    begin(out, Kind::kIdPage);
+    ids->write(out);
   } else if (const auto* forget = std::get_if<ForgetSchedules>(&command)) {
     begin(out, Kind::kForgetSchedules);
     write(out, *forget);
@@ -130,7 +135,13 @@ std::optional<Command> decode(Bytes bytes) {
       if (share::NoteJobs note; share::read(in, note)) command = std::move(note);
       break;
     case Kind::kUniqueJobs:
-      if (UniqueJobs jobs; read(in, jobs)) command = std::move(jobs);
+      if (UniqueJobs jobs; read(in, jobs, false)) command = std::move(jobs);
+      break;
+    case Kind::kMoreUniqueJobs:
+      if (UniqueJobs jobs; read(in, jobs, true)) command = std::move(jobs);
+      break;
+    case Kind::kIdPage:
+      if (IdPage ids; ids.read(in)) command = std::move(ids);
       break;
     case Kind::kForgetSchedules:
       if (ForgetSchedules forget; read(in, forget)) command = std::move(forget);

@@ -14,7 +14,7 @@
 #include "partition/copy_state.h"
 #include "partition/move_commands.h"
 #include "partition/scheduled_jobs.h"
-#include "partition/unique_ids.h"
+#include "partition/uniqueness.h"
 #include "share/change.h"
 #include "share/job_notes.h"
 
@@ -52,7 +52,7 @@ struct NoteGaps {
 // CancelRecords and the plan of a redrive need level 2, KeepJobsInPlace and CancelJobs level 7, the commands of copies and schedules level 8.
 using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords,
                              MovePlan, EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs,
-                             FollowSource, PromoteCopy, ForgetSchedules, share::NoteJobs, NoteGaps>;
+                             FollowSource, PromoteCopy, ForgetSchedules, share::NoteJobs, NoteGaps, IdPage>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

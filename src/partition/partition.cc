@@ -44,7 +44,7 @@ void Partition::step_down() {
   leader_term_ = Term();
   pending_.clear();
   ahead_.clear();
-  if (Uniqueness* unique = uniqueness_.find()) unique->pending = {};
+  if (Uniqueness* unique = uniqueness_.find()) unique->forget_pending_below(share::kOffsetMax);
 }
 
 void Partition::stamp(std::span<std::byte> batch, const Admission& admission) const {
@@ -61,7 +61,7 @@ void Partition::appended(const RecordBatchView& batch, Offset base_offset, Term 
   const Offset next = base_offset + std::int64_t{batch.last_offset_delta()} + 1;
   const bool has_producer = batch.producer_id() > kNoProducer && !move_number(batch);
   pending_.push_back({has_producer ? batch.producer_id() : kNoProducer, base_offset, next});
-  if (jobs != nullptr) uniqueness_.edit().pending.add(*jobs, base_offset, transaction_of(batch));
+  if (jobs != nullptr) uniqueness_.edit().add_pending(*jobs, base_offset, transaction_of(batch));
   if (!has_producer) return;
   Ahead& ahead = ahead_of(batch.producer_id());
   ahead.ending_epoch = batch.is_control() ? std::optional(batch.producer_epoch()) : std::nullopt;
@@ -191,7 +191,7 @@ void Partition::apply(const Entry& entry) {
     case EntryKind::kConfiguration:
       break;
   }
-  if (uniqueness_.find() != nullptr && uniqueness_->is_empty() && uniqueness_->pending.size() == 0)
+  if (uniqueness_.find() != nullptr && uniqueness_->is_empty() && !uniqueness_->has_pending())
     uniqueness_.reset();
   applied_ = entry.header.index;
 }
@@ -207,7 +207,7 @@ void Partition::apply_data(const Entry& entry, const std::optional<UniqueJobs>& 
     transactions_.edit().end(*end, entry.header.base_offset);
     if (Uniqueness* unique = uniqueness_.find();
         unique != nullptr && first && !transactions_->first_offset(producer))
-      unique->applied.end_transaction(producer, *first, end->kind == TransactionEvent::Kind::kAbort);
+      unique->end_transaction(producer, *first, end->kind == TransactionEvent::Kind::kAbort);
   } else if (const auto number = move_number(*batch)) {
     moves_.edit().arrived(producer, *number);
   } else if (producer > kNoProducer) {
@@ -215,8 +215,8 @@ void Partition::apply_data(const Entry& entry, const std::optional<UniqueJobs>& 
                       as_sent(*batch, entry.header.base_offset, jobs ? &*jobs : nullptr));
   }
   if (jobs) {
-    uniqueness_.edit().applied.add(*jobs, entry.header.base_offset, transaction_of(*batch));
-    uniqueness_.edit().pending.forget_below(entry.header.next_offset());
+    uniqueness_.edit().add(*jobs, entry.header.base_offset, transaction_of(*batch), *share_groups_);
+    uniqueness_.edit().forget_pending_below(entry.header.next_offset());
   }
   if (batch->is_transactional() && !batch->is_control())
     transactions_.edit().wrote(producer, entry.header.base_offset);
@@ -226,8 +226,7 @@ void Partition::apply_data(const Entry& entry, const std::optional<UniqueJobs>& 
 }
 
 void Partition::apply_unique(const UniqueJobs& jobs, const EntryHeader& header) {
-  uniqueness_.edit().applied.forget_below(jobs.forget_below);
-  if (jobs.has_batch) uniqueness_.edit().announced = jobs;
+  uniqueness_.edit().apply(jobs);
   if (jobs.has_batch || jobs.producer == kNoProducer) return;
   producers_.record(jobs.producer, jobs.epoch, only_repeats(jobs, high_watermark_));
   pop_pending(header);
@@ -258,15 +257,18 @@ void Partition::apply_change(const share::Change& change) {
     share_groups_.edit().apply(change);
   else
     job_notes_.edit().apply(change, share_groups_.edit());
+  if (Uniqueness* ids = uniqueness_.find()) ids->follow(change, *share_groups_);
 }
 
 void Partition::apply_note(const share::NoteJobs& note) {
   job_notes_.edit().apply(note, share_groups_.edit());
+  if (Uniqueness* ids = uniqueness_.find())
+    for (const share::Change& change : note.changes) ids->follow(change, *share_groups_);
   if (note.cancelled.empty()) return;
   CancelJobs jobs{{}, note.forget_below, {}};
   for (const Offset job : note.cancelled) jobs.cancel.records.push_back({0, job, 0});
   moves_.edit().apply(jobs);
-  if (Uniqueness* ids = uniqueness_.find()) ids->applied.forget(note.cancelled);
+  if (Uniqueness* ids = uniqueness_.find()) ids->cancel(note.cancelled);
 }
 
 void Partition::apply_command(const Entry& entry) {
@@ -303,7 +305,7 @@ void Partition::apply_command(const Entry& entry) {
     moves_.edit().apply(*end);
   } else if (const auto* cancel = std::get_if<CancelRecords>(&*command)) {
     moves_.edit().apply(*cancel);
-    if (Uniqueness* unique = uniqueness_.find()) unique->applied.forget(offsets_of(*cancel));
+    if (Uniqueness* unique = uniqueness_.find()) unique->cancel(offsets_of(*cancel));
   } else if (const auto* forget = std::get_if<ForgetSchedules>(&*command)) {
     moves_.edit().apply(*forget);
   } else if (const auto* keep = std::get_if<KeepJobsInPlace>(&*command)) {
@@ -311,13 +313,17 @@ void Partition::apply_command(const Entry& entry) {
   } else if (const auto* cancelled = std::get_if<CancelJobs>(&*command)) {
     moves_.edit().apply(*cancelled);
     for (const share::Change& one : cancelled->changes) apply_change(one);
-    if (Uniqueness* ids = uniqueness_.find()) ids->applied.forget(offsets_of(cancelled->cancel));
+    if (Uniqueness* ids = uniqueness_.find()) ids->cancel(offsets_of(cancelled->cancel));
   } else if (const auto* note = std::get_if<share::NoteJobs>(&*command)) {
     apply_note(*note);
   } else if (const auto* jobs = std::get_if<UniqueJobs>(&*command)) {
     apply_unique(*jobs, entry.header);
+  } else if (const auto* page = std::get_if<IdPage>(&*command)) {
+    uniqueness_.edit().replace(*page, high_watermark_, *share_groups_, *transactions_);
   } else if (const auto* noted = std::get_if<NoteGaps>(&*command)) {
     for (const OffsetGap& gap : noted->gaps.all()) rare_.edit().gaps.add(gap);
+    if (Uniqueness* ids = uniqueness_.find())
+      for (const OffsetGap& gap : noted->gaps.all()) ids->lose(gap.from, gap.to);
   } else {
     producers_.expire();
   }
@@ -327,7 +333,7 @@ void Partition::delete_below(Offset offset) {
   log_start_ = std::max(log_start_, std::min(offset, high_watermark_));
   epochs_.cut(log_start_);
   if (Moves* moves = moves_.find()) moves->delete_below(log_start_);
-  if (Uniqueness* unique = uniqueness_.find()) unique->applied.forget_below(log_start_);
+  if (Uniqueness* unique = uniqueness_.find()) unique->delete_below(log_start_);
   forget_fates(log_start_, limits::kFatesBytesKept);
 }
 

@@ -17,6 +17,7 @@ constexpr std::uint16_t kQueuesVersion = 6;
 constexpr std::uint16_t kParkedJobsVersion = 7;
 constexpr std::uint16_t kLevel8Version = 8;
 constexpr std::uint16_t kGapsVersion = 9;
+constexpr std::uint16_t kLevel9Version = 10;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -25,7 +26,8 @@ share::Form form_of_groups(std::uint16_t version) {
 }  // namespace
 
 Slice Partition::snapshot() const {
-  const bool has_gaps = !gaps().is_empty();
+  const bool has_level9_state = uniqueness_->has_more();
+  const bool has_gaps = has_level9_state || !gaps().is_empty();
   const bool has_level8_state =
       has_gaps || !copy().is_empty() || share_groups_->has_spent() || !job_notes_->is_empty();
   const bool has_jobs_state =
@@ -33,7 +35,8 @@ Slice Partition::snapshot() const {
   const bool has_queue_state =
       has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_gaps                     ? kGapsVersion
+  const std::uint16_t version = has_level9_state             ? kLevel9Version
+                                : has_gaps                   ? kGapsVersion
                                 : has_level8_state           ? kLevel8Version
                                 : has_jobs_state             ? kParkedJobsVersion
                                 : has_queue_state            ? kQueuesVersion
@@ -58,11 +61,12 @@ Slice Partition::snapshot() const {
   if (version >= kLevel8Version) share_groups_->write_spent(out);
   if (version >= kLevel8Version) job_notes_->write(out);
   if (version >= kGapsVersion) gaps().write(out);
+  if (version >= kLevel9Version) uniqueness_->write_more(out);
   return end_saved_state(std::move(out));
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot) {
-  auto saved = open_saved_state(snapshot, kMagic, kGapsVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kLevel9Version);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   if (!restored.read_state(saved->in, saved->version)) return unexpected(RestoreError::kDamaged);
@@ -87,6 +91,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version) {
   if (version >= kLevel8Version && !share_groups_.edit().read_spent(in)) return false;
   if (version >= kLevel8Version && !job_notes_.edit().read(in)) return false;
   if (version >= kGapsVersion && !rare_.edit().gaps.read(in)) return false;
+  if (version >= kLevel9Version && !uniqueness_.edit().read_more(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

@@ -1,56 +1,29 @@
 #include "partition/unique_ids.h"
 
+#include "partition/id_fields.h"
+
 #include <algorithm>
+#include <functional>
 
 namespace kontiki::partition {
-namespace {
 
-constexpr std::size_t kIdHashBytes = 16;
-
-void write_hash(ByteWriter& out, const IdHash& id) {
-  out.fixed(id.first);
-  out.fixed(id.second);
-}
-
-IdHash read_hash(ByteReader& in) {
-  return {.first = in.fixed<std::uint64_t>(), .second = in.fixed<std::uint64_t>()};
-}
-
-}  // namespace
+struct UniqueIds::Fields {
+  static void fields(auto& io, Is<Job> auto& self) {
+    IdFields::fields(io, self.id);
+    io(self.offset, self.at_ms);
+    io.require(self.offset >= Offset(0));
+  }
+};
 
 void write(ByteWriter& out, const UniqueJobs& jobs) {
-  out.fixed(jobs.forget_below.value);
-  out.fixed(static_cast<std::uint8_t>(jobs.has_batch));
-  out.fixed(jobs.at_ms);
-  out.fixed(static_cast<std::uint32_t>(jobs.ids.size()));
-  for (const UniqueJobs::Id& id : jobs.ids) {
-    write_hash(out, id.hash);
-    out.fixed(id.place);
-  }
-  out.fixed(jobs.producer.value);
-  out.fixed(jobs.epoch);
-  out.fixed(jobs.first_sequence);
-  out.fixed(jobs.last_sequence);
+  write_fields(out, IdFields{}, jobs);
+  if (jobs.has_more()) write_fields(out, IdFields{}, jobs.more);
 }
 
-bool read(ByteReader& in, UniqueJobs& jobs) {
-  jobs.forget_below = Offset(in.fixed<std::int64_t>());
-  const auto has_batch = in.fixed<std::uint8_t>();
-  jobs.has_batch = has_batch == 1;
-  jobs.at_ms = in.fixed<std::int64_t>();
-  jobs.ids.resize(in.count(kIdHashBytes + 4));
-  std::int32_t before = -1;
-  for (UniqueJobs::Id& id : jobs.ids) {
-    id.hash = read_hash(in);
-    id.place = in.fixed<std::int32_t>();
-    if (id.place <= before) return false;
-    before = id.place;
-  }
-  jobs.producer = ProducerId(in.fixed<std::int64_t>());
-  jobs.epoch = in.fixed<std::int16_t>();
-  jobs.first_sequence = in.fixed<std::int32_t>();
-  jobs.last_sequence = in.fixed<std::int32_t>();
-  return in.ok() && has_batch <= 1 && (jobs.has_batch || jobs.ids.empty());
+bool read(ByteReader& in, UniqueJobs& jobs, bool has_more) {
+  if (!read_fields(in, IdFields{}, jobs) || (has_more && !read_fields(in, IdFields{}, jobs.more)))
+    return false;
+  return jobs.has_more() == has_more && (jobs.has_batch || jobs.more.tokens.empty());
 }
 
 bool UniqueIds::has_expired(std::int64_t at_ms, std::int64_t now_ms, std::int64_t window_ms) {
@@ -73,6 +46,18 @@ std::vector<Offset> UniqueIds::decided_in(Offset from, Offset to) const {
   return offsets;
 }
 
+Offset UniqueIds::list(Offset from, Offset to, std::size_t count_max, IdRule rule,
+                       std::vector<KeptId>& out) const {
+  auto job = std::ranges::lower_bound(jobs_, from, {}, &Job::offset);
+  for (; job != jobs_.end() && job->offset < to; ++job, --count_max) {
+    if (count_max == 0) return job->offset;
+    const auto open = undecided_.find(job->offset);
+    out.push_back(
+        {job->offset, job->id, rule, job->at_ms, open == undecided_.end() ? kNoProducer : open->second});
+  }
+  return to;
+}
+
 UniqueIds::Expired UniqueIds::expired(std::int64_t now_ms, std::int64_t window_ms,
                                       std::size_t count_max) const {
   Expired oldest;
@@ -83,10 +68,11 @@ UniqueIds::Expired UniqueIds::expired(std::int64_t now_ms, std::int64_t window_m
   return oldest;
 }
 
-void UniqueIds::add(const UniqueJobs& jobs, Offset base_offset, ProducerId transaction) {
-  for (const UniqueJobs::Id& id : jobs.ids) {
+void UniqueIds::add(std::span<const UniqueJobs::Id> ids, std::int64_t at_ms, Offset base_offset,
+                    ProducerId transaction) {
+  for (const UniqueJobs::Id& id : ids) {
     const Offset offset = base_offset + std::int64_t{id.place};
-    jobs_.push_back({id.hash, offset, jobs.at_ms});
+    jobs_.push_back({id.hash, offset, at_ms});
     newest_[id.hash] = offset;
     if (transaction != kNoProducer) undecided_.emplace_hint(undecided_.end(), offset, transaction);
   }
@@ -105,6 +91,28 @@ void UniqueIds::end_transaction(ProducerId producer, Offset first_offset, bool a
   }
   for (auto at = undecided_.lower_bound(first_offset); at != undecided_.end();)
     at = at->second == producer ? undecided_.erase(at) : std::next(at);
+}
+
+void UniqueIds::replace(Offset from, Offset to, std::span<const KeptId> ids) {
+  const auto first = std::ranges::lower_bound(jobs_, from, {}, &Job::offset);
+  const auto end = std::ranges::lower_bound(jobs_, to, {}, &Job::offset);
+  for (auto at = first; at != end; ++at) unlist(*at);
+  undecided_.erase(undecided_.lower_bound(from), undecided_.lower_bound(to));
+  std::vector<Job> jobs;
+  for (const KeptId& id : ids) {
+    jobs.push_back({id.hash, id.offset, id.at_ms});
+    Offset& newest = newest_.try_emplace(id.hash, id.offset).first->second;
+    newest = std::max(newest, id.offset);
+    if (id.transaction != kNoProducer) undecided_.emplace(id.offset, id.transaction);
+  }
+  if (std::ssize(jobs) == end - first)
+    std::ranges::copy(jobs, first);
+  else
+    jobs_.insert(jobs_.erase(first, end), jobs.begin(), jobs.end());
+}
+
+void UniqueIds::keep_newest(std::size_t count) {
+  if (jobs_.size() > count) forget_below(jobs_[jobs_.size() - count - 1].offset + 1);
 }
 
 void UniqueIds::forget_below(Offset offset) {
@@ -130,48 +138,17 @@ void UniqueIds::unlist(const Job& job) {
 }
 
 void UniqueIds::write(ByteWriter& out) const {
-  out.fixed(static_cast<std::uint32_t>(jobs_.size()));
-  for (const Job& job : jobs_) {
-    write_hash(out, job.id);
-    out.fixed(job.offset.value);
-    out.fixed(job.at_ms);
-  }
-  out.fixed(static_cast<std::uint32_t>(undecided_.size()));
-  for (const auto& [offset, producer] : undecided_) {
-    out.fixed(offset.value);
-    out.fixed(producer.value);
-  }
+  write_fields(out, Fields{}, jobs_, undecided_);
 }
 
 bool UniqueIds::read(ByteReader& in) {
   *this = UniqueIds();
-  for (std::size_t left = in.count(kIdHashBytes + 8 + 8); left > 0; --left) {
-    const Job job{
-        .id = read_hash(in), .offset = Offset(in.fixed<std::int64_t>()), .at_ms = in.fixed<std::int64_t>()};
-    if (job.offset <= (jobs_.empty() ? kNoOffset : jobs_.back().offset)) return false;
-    jobs_.push_back(job);
-    newest_[job.id] = job.offset;
-  }
-  for (std::size_t left = in.count(8 + 8); left > 0; --left) {
-    const Offset offset(in.fixed<std::int64_t>());
-    const bool rises = undecided_.empty() || undecided_.rbegin()->first < offset;
-    if (!rises || !std::ranges::binary_search(jobs_, offset, {}, &Job::offset)) return false;
-    undecided_.emplace_hint(undecided_.end(), offset, ProducerId(in.fixed<std::int64_t>()));
-  }
-  return in.ok();
-}
-
-void Uniqueness::write(ByteWriter& out) const {
-  applied.write(out);
-  out.fixed(static_cast<std::uint8_t>(announced.has_value()));
-  if (announced) partition::write(out, *announced);
-}
-
-bool Uniqueness::read(ByteReader& in) {
-  if (!applied.read(in)) return false;
-  const auto is_announced = in.fixed<std::uint8_t>();
-  if (is_announced == 0) return in.ok();
-  return is_announced == 1 && partition::read(in, announced.emplace()) && announced->has_batch;
+  if (!read_fields(in, Fields{}, jobs_, undecided_)) return false;
+  if (std::ranges::adjacent_find(jobs_, std::greater_equal(), &Job::offset) != jobs_.end()) return false;
+  for (const Job& job : jobs_) newest_[job.id] = job.offset;
+  return std::ranges::all_of(undecided_, [this](const auto& open) {
+    return std::ranges::binary_search(jobs_, open.first, {}, &Job::offset);
+  });
 }
 
 }  // namespace kontiki::partition

@@ -2,6 +2,10 @@
 
 #include "metadata/queue_configs.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <string>
 
 namespace kontiki::remote {
@@ -12,7 +16,7 @@ using records::number_json;
 
 records::json::value rule_json(const QueueRule& rule, const std::string& value) {
   if (rule.form == QueueRule::Form::kSwitch) return value == "true";
-  if (rule.form == QueueRule::Form::kRate)
+  if (rule.form == QueueRule::Form::kRate || rule.form == QueueRule::Form::kChoice)
     return value == rule.no_limit ? records::json::value() : records::json::string(value);
   if (rule.form != QueueRule::Form::kTopic) return number_json(std::stoll(value));
   if (value.empty()) return nullptr;
@@ -32,6 +36,12 @@ std::string rule_in(const QueueRule& rule, const records::JsonFields& fields) {
         is_null ? JobRate() : parse_job_rate(text == nullptr ? std::string_view() : std::string_view(*text));
     if (!rate) fields.reject(rule.json, "a string of the form " + std::string(kJobRateForms));
     return job_rate_text(rate.value_or(JobRate()));
+  }
+  if (rule.form == QueueRule::Form::kChoice) {
+    const std::string_view word = is_null ? rule.no_limit : fields.text(rule.json);
+    if (std::ranges::count(rule.config.allowed, word) == 0)
+      fields.reject(rule.json, fmt::format("null, or one of {}", fmt::join(rule.config.allowed, ", ")));
+    return std::string(word);
   }
   if (is_null && !rule.no_limit.empty()) return "-1";
   return std::to_string(fields.number(rule.json, rule.lowest(), rule.config.max));

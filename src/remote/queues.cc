@@ -108,7 +108,8 @@ Task<Queue> change_topic(Client& client, const std::string& name, const QueueCha
   co_await keep_expiry(client, name, change, settings);
   const bool grows = change.partitions && *change.partitions != std::ssize(topic->partitions);
   if (grows && (settings.contains(std::string(metadata::kQueueOrdered)) ||
-                settings.contains(std::string(metadata::kQueueUnique))))
+                settings.contains(std::string(metadata::kQueueUnique)) ||
+                settings.contains(std::string(metadata::kQueueUniqueUntil))))
     co_await refuse(
         Code::kBadRequest,
         "Order and uniqueness depend on the partitions. Change the partitions in a step of their own.");

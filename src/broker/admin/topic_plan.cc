@@ -325,11 +325,11 @@ AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
         fmt::format(
             "A queue with {} cannot get more partitions, because each would count by itself. Make its limits unlimited first.",
             rules->first_limit()));
-  if (rules && (rules->is_ordered || rules->unique_ms > 0))
+  if (rules && (rules->is_ordered || rules->drops_repeats()))
     return refused(
         ErrorCode::kInvalidPartitions,
         fmt::format("A queue with {} cannot get more partitions, because jobs of one {} would reach two.",
-                    rules->is_ordered ? metadata::kQueueOrdered : metadata::kQueueUnique,
+                    rules->is_ordered ? metadata::kQueueOrdered : rules->unique_setting(),
                     rules->is_ordered ? "key" : "id"));
   const std::size_t replication_factor = topic->partitions.front().target().size();
   auto placement = wanted.assignments

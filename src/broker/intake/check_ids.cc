@@ -1,17 +1,31 @@
-// A queue with queue.unique.ms stores one job for each id.
+// A queue stores one job for each token, and one for each id if its rules say so.
 
 #include "broker/intake/checks.h"
+#include "metadata/levels.h"
 
 #include <utility>
 
 namespace kontiki::broker::intake {
 
+UniqueRule unique_rule(const Arrival& arrival) {
+  const auto& rules = arrival.queue.rules;
+  const std::uint32_t level = arrival.cluster.level();
+  UniqueRule rule{.now_ms = arrival.now_ms, .lost = arrival.lost, .log_start = arrival.log_start};
+  if (!rules || level < metadata::kLevelOfQueues) return rule;
+  rule.window_ms = rules->unique_ms;
+  if (level < metadata::kLevelOfAddTokens) return rule;
+  rule.takes_tokens = true;
+  if (rules->unique_until == "finished") rule.of_ids = partition::IdRule::kUntilFinished;
+  if (rules->unique_until == "started") rule.of_ids = partition::IdRule::kUntilStarted;
+  return rule;
+}
+
 std::optional<Refusal> check_ids(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
-  const std::int64_t window_ms = unique_window_ms(arrival.queue, arrival.cluster);
-  if (window_ms == 0) return std::nullopt;
-  auto unique = find_repeats(arrival.partition, batch, {arrival.now_ms, window_ms, arrival.lost});
+  if (facts.lacks_ids) return std::nullopt;
+  auto unique = find_repeats(arrival.partition, batch, unique_rule(arrival));
   if (!unique) return std::move(unique.error());
-  if (!unique->jobs.ids.empty() || !unique->records.empty()) facts.unique = std::move(*unique);
+  if (!unique->jobs.ids.empty() || !unique->jobs.more.tokens.empty() || !unique->records.empty())
+    facts.unique = std::move(*unique);
   return std::nullopt;
 }
 

@@ -29,8 +29,7 @@ constexpr auto kChecks = std::to_array<Check>({
     {check_target, delivers_elsewhere, kProduced, kWait},
     {check_partitions, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->is_ordered; },
      kAll, kWait},
-    {check_ids, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->unique_ms > 0; },
-     kProduced, kWait},
+    {check_ids, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kProduced, kWait},
 });
 static_assert(kChecks.size() <= std::numeric_limits<decltype(CheckList::of_moved)>::digits);
 

@@ -27,13 +27,15 @@ struct Arrival {
   std::span<const storage::LostEntries> lost = {};  // no broker has a sound copy of them
 };
 
+UniqueRule unique_rule(const Arrival& arrival);
+
 // The results of the checks, for later checks and for the rewriting.
 struct Facts {
   std::optional<RecordBatchView::Times> times = {};  // none: not known, or no record has a timestamp
   std::optional<bool> has_time_headers = {};         // none: the topic obeys no such header
-  bool lacks_ids = false;                  // no record has a header that JobIds looks for; false: not known
+  bool lacks_ids = false;                  // no record has a token, or a header for JobIds; false: not known
   std::int32_t relative_delays = 0;        // jobs whose delay counts from their arrival
-  std::optional<UniqueBatch> unique = {};  // none: no ids and no repeats
+  std::optional<UniqueBatch> unique = {};  // none: no ids, tokens or repeats
   // The batch may be stored only after this change of the topic. It is checked anew then.
   std::optional<metadata::SetTopicConfigs> settings_first = {};
 };

@@ -86,7 +86,7 @@ std::optional<ProducedRecords> answer_retry(const Slice& batch, const partition:
   Facts facts;
   if (!open || check_structure(*open, arrival, facts))
     return ProducedRecords(1);  // it is not the batch that was sent before
-  return records_of_retry(arrival.partition, *open, stored);
+  return records_of_retry(arrival.partition, *open, stored, unique_rule(arrival));
 }
 
 }  // namespace kontiki::broker::intake

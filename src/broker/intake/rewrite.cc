@@ -1,5 +1,6 @@
 #include "broker/intake/rewrite.h"
 
+#include "kafka/job_headers.h"
 #include "model/record_headers.h"
 #include "partition/record_times.h"
 
@@ -19,15 +20,21 @@ std::optional<Slice> rewrite(const OpenBatch& batch, const Facts& facts, partiti
   const bool has_repeats = facts.unique && !facts.unique->records.empty();
   if (keeps_timestamps && header.codec() != Codec::kNone)
     admission.max_timestamp = facts.times ? std::max<std::int64_t>(facts.times->newest, -1) : -1;
-  if (!dates_delays && !has_repeats) return std::nullopt;
+  // Clients pass headers on. With its token, a job that is sent back would vanish.
+  const bool has_tokens = facts.unique && !facts.unique->jobs.more.tokens.empty();
+  if (!dates_delays && !has_repeats && !has_tokens) return std::nullopt;
 
   std::vector<NewRecord> kept;
   batch.for_each([&](const OpenBatch::Record& record) {
-    if (has_repeats && facts.unique->records[static_cast<std::size_t>(record.offset_delta)].is_repeat) return;
+    const std::int64_t next = admission.base_offset.value + std::ssize(kept);
+    if (has_repeats && facts.unique->records[static_cast<std::size_t>(record.offset_delta)].offset != next)
+      return;
     const bool is_dated = dates_delays && partition::RecordTimes::of(record).delivery_delay_ms;
     NewRecord& copy =
         kept.emplace_back(is_dated ? admission.admitted_ms : record.timestamp, record.key, record.value);
-    for_each_header(record, [&](const RecordHeader& one) { copy.add(one); });
+    for_each_header(record, [&](const RecordHeader& one) {
+      if (one.name != kafka::kAddTokenHeader) copy.add(one);
+    });
   });
   admission.offset_count = static_cast<std::uint32_t>(kept.size());
   admission.last_offset = admission.base_offset + std::ssize(kept) - 1;

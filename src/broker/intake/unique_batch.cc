@@ -1,6 +1,7 @@
 #include "broker/intake/unique_batch.h"
 
 #include "kafka/job_headers.h"
+#include "metadata/levels.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -17,7 +18,12 @@ namespace {
 using kafka::ErrorCode;
 using partition::IdHash;
 using partition::UniqueIds;
-using RecordIds = std::vector<std::optional<IdHash>>;  // one for each record
+using OffsetsById = std::unordered_map<IdHash, Offset, IdHash::Bucket>;
+
+struct RecordIds {
+  std::optional<IdHash> id = {};
+  std::optional<IdHash> token = {};
+};
 
 constexpr std::size_t kIdsForgottenAtOnce = 32'768;
 
@@ -29,89 +35,144 @@ IdHash hash_of_id(Bytes id) {
   return hash;
 }
 
-Result<RecordIds, Refusal> ids_in(const OpenBatch& batch) {
-  RecordIds ids;
+Result<std::vector<RecordIds>, Refusal> ids_in(const OpenBatch& batch, const UniqueRule& rule) {
+  std::vector<RecordIds> all;
   BadRecords bad;
-  batch.for_each([&](const OpenBatch::Record& record) {
-    const auto header = kafka::last_header(record, kafka::kUniqueIdHeader);
+  const auto hash_in = [&bad](const OpenBatch::Record& record, std::string_view name) {
+    const auto header = kafka::last_header(record, name);
     const Bytes id = header ? header->value.value_or(Bytes()) : Bytes();
     if (header && id.empty())
       bad.add(record.offset_delta, ErrorCode::kInvalidRecord,
-              fmt::format("the header {} is empty: give the job an id, or leave the header out",
-                          kafka::kUniqueIdHeader));
-    ids.push_back(id.empty() ? std::nullopt : std::optional(hash_of_id(id)));
+              fmt::format("the header {} is empty: give the job an id, or leave the header out", name));
+    return id.empty() ? std::nullopt : std::optional(hash_of_id(id));
+  };
+  batch.for_each([&](const OpenBatch::Record& record) {
+    RecordIds& ids = all.emplace_back();
+    if (rule.takes_ids()) ids.id = hash_in(record, kafka::kUniqueIdHeader);
+    ids.token = hash_in(record, kafka::kAddTokenHeader);
   });
   if (auto refusal = std::move(bad).refusal()) return unexpected(std::move(*refusal));
-  return ids;
+  // Clients retry this error. The metadata of this broker may only be behind that of the gateway.
+  if (!rule.takes_tokens &&
+      std::ranges::any_of(all, [](const RecordIds& ids) { return ids.token.has_value(); }))
+    return unexpected(
+        Refusal{ErrorCode::kNotEnoughReplicas,
+                metadata::level_refusal("the header x-opt-add-token needs", metadata::kLevelOfAddTokens)});
+  return all;
 }
 
-std::optional<UniqueIds::Known> known_job(const partition::Partition& partition, const IdHash& id) {
-  const auto pending = partition.uniqueness().pending.find(id);
-  return pending ? pending : partition.uniqueness().applied.find(id);
+std::optional<UniqueIds::Known> known_job(const partition::Uniqueness& known, const IdHash& id) {
+  if (const auto pending = known.pending.find(id)) return pending;
+  const auto unfinished = known.until.find(id);
+  return unfinished ? unfinished : known.applied.find(id);
 }
 
-bool keeps_its_id(const UniqueIds::Known& job, const UniqueRule& rule) {
-  const bool is_lost = std::ranges::any_of(rule.lost, [&](const storage::LostEntries& lost) {
-    return lost.from <= job.offset && job.offset < lost.to;
-  });
-  return !is_lost && !UniqueIds::has_expired(job.at_ms, rule.now_ms, rule.window_ms);
+std::optional<UniqueIds::Known> known_token(const partition::Uniqueness& known, const IdHash& token) {
+  const auto pending = known.pending_tokens.find(token);
+  return pending ? pending : known.tokens.find(token);
+}
+
+bool is_lost_job(Offset job, const UniqueRule& rule) {
+  return std::ranges::any_of(
+      rule.lost, [&](const storage::LostEntries& lost) { return lost.from <= job && job < lost.to; });
+}
+
+// The job that has this id now.
+std::optional<UniqueIds::Known> owner_of_id(const partition::Uniqueness& known, const IdHash& id,
+                                            const UniqueRule& rule) {
+  const auto pending = known.pending.find(id);
+  if (pending && partition::is_until(rule.of_ids)) return pending;
+  const auto unfinished = known.until.find(id);
+  if (unfinished && unfinished->offset >= rule.log_start && !is_lost_job(unfinished->offset, rule))
+    return unfinished;
+  const auto timed = pending ? pending : known.applied.find(id);
+  if (!timed || is_lost_job(timed->offset, rule)) return std::nullopt;
+  return UniqueIds::has_expired(timed->at_ms, rule.now_ms, rule.window_ms) ? std::nullopt : timed;
+}
+
+std::optional<UniqueIds::Known> owner_of_token(const partition::Uniqueness& known, const IdHash& token,
+                                               const UniqueRule& rule) {
+  const auto job = known_token(known, token);
+  if (!job || is_lost_job(job->offset, rule)) return std::nullopt;
+  return UniqueIds::has_expired(job->at_ms, rule.now_ms, partition::kAddTokenMs) ? std::nullopt : job;
+}
+
+std::optional<UniqueIds::Known> earlier_in_batch(const OffsetsById& in_batch, const IdHash& id) {
+  const auto found = in_batch.find(id);
+  if (found == in_batch.end()) return std::nullopt;
+  return UniqueIds::Known{found->second, 0, kNoProducer};
+}
+
+void forget_tokens_and_gone_jobs(const partition::Uniqueness& known, const UniqueRule& rule,
+                                 partition::UniqueJobs& jobs) {
+  jobs.more.forget_tokens_below =
+      known.tokens.expired(rule.now_ms, partition::kAddTokenMs, kIdsForgottenAtOnce).below;
+  if (known.until.has_job_below(rule.log_start)) jobs.more.free_below = rule.log_start;
 }
 
 // Gives the command the ids that may be forgotten. The refusal, if the new ones do not fit even then.
 std::optional<Refusal> make_room(const partition::Uniqueness& known, const UniqueRule& rule,
                                  partition::UniqueJobs& jobs) {
-  if (jobs.ids.size() > partition::kUniqueIdsMax)
+  forget_tokens_and_gone_jobs(known, rule, jobs);
+  if (std::max(jobs.ids.size(), jobs.more.tokens.size()) > partition::kUniqueIdsMax)
     return Refusal{ErrorCode::kMessageTooLarge,
                    "the batch has more ids than a queue remembers: send smaller ones"};
+  if (!rule.takes_ids()) return std::nullopt;
   const auto expired =
       known.applied.expired(rule.now_ms, rule.window_ms, std::max(kIdsForgottenAtOnce, jobs.ids.size()));
   jobs.forget_below = expired.below;
-  const std::size_t count = known.applied.size() - expired.count + known.pending.size() + jobs.ids.size();
+  const std::size_t count =
+      known.applied.size() - expired.count + known.until.size() + known.pending.size() + jobs.ids.size();
   if (jobs.ids.empty() || count <= partition::kUniqueIdsMax) return std::nullopt;
   return Refusal{ErrorCode::kNotEnoughReplicas,
-                 fmt::format("a queue remembers at most {} ids: try later, or lower queue.unique.ms",
-                             partition::kUniqueIdsMax)};
+                 fmt::format("a queue remembers at most {} ids: try later, or {}", partition::kUniqueIdsMax,
+                             rule.window_ms > 0 ? "lower queue.unique.ms" : "start more workers")};
 }
 
 }  // namespace
 
-std::int64_t unique_window_ms(const metadata::QueueSettings& queue, const metadata::Cluster& cluster) {
-  return queue.rules && cluster.level() >= metadata::kLevelOfQueues ? queue.rules->unique_ms : 0;
-}
-
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
                                           const UniqueRule& rule) {
   const RecordBatchView& view = batch.header();
-  const auto ids = ids_in(batch);
+  const auto ids = ids_in(batch, rule);
   if (!ids) return unexpected(ids.error());
   UniqueBatch unique;
   unique.jobs.at_ms = rule.now_ms;
   const Offset base = partition.log_end_offset();
   std::int32_t stored = 0;
-  std::unordered_map<IdHash, Offset, IdHash::Bucket> in_batch;
-  for (const std::optional<IdHash>& id : *ids) {
-    const Offset next = base + std::int64_t{stored};
-    Offset offset = next;
-    const auto known = id ? known_job(partition, *id) : std::nullopt;
-    if (known && keeps_its_id(*known, rule)) {
-      // If that transaction is aborted, this job is no repeat.
-      if (known->transaction != kNoProducer && known->transaction != view.producer_id())
-        return unexpected(
-            Refusal{ErrorCode::kNotEnoughReplicas,
-                    "an open transaction has a job with the same id: try again when it has ended"});
-      offset = known->offset;
-    } else if (id) {
-      offset = in_batch.try_emplace(*id, next).first->second;
+  OffsetsById new_ids, new_tokens;
+  for (const auto& [id, token] : *ids) {
+    // The token comes first, because the id of its job may be free again.
+    auto known = token ? owner_of_token(partition.uniqueness(), *token, rule) : std::nullopt;
+    if (!known && token) known = earlier_in_batch(new_tokens, *token);
+    const bool has_known_token = known.has_value();
+    if (!known && id) known = owner_of_id(partition.uniqueness(), *id, rule);
+    if (!known && id) known = earlier_in_batch(new_ids, *id);
+    // If that transaction is aborted, this job is no repeat.
+    if (known && known->transaction != kNoProducer && known->transaction != view.producer_id())
+      return unexpected(
+          Refusal{ErrorCode::kNotEnoughReplicas,
+                  "an open transaction has a job with the same id: try again when it has ended"});
+    const Offset offset = known ? known->offset : base + std::int64_t{stored};
+    unique.records.push_back({offset.value, known && !has_known_token});
+    if (has_known_token) ++unique.known_tokens;
+    if (known) continue;
+    if (id) {
+      new_ids.emplace(*id, offset);
+      unique.jobs.ids.push_back({*id, stored});
+      unique.jobs.more.rule = rule.of_ids;
     }
-    unique.records.push_back({offset.value, offset != next});
-    if (offset != next) continue;
-    if (id) unique.jobs.ids.push_back({*id, stored});
+    if (token) {
+      new_tokens.emplace(*token, offset);
+      unique.jobs.more.tokens.push_back({*token, stored});
+    }
     ++stored;
   }
+  if (new_ids.empty() && new_tokens.empty() && stored == view.record_count()) return UniqueBatch();
   if (auto refusal = make_room(partition.uniqueness(), rule, unique.jobs))
     return unexpected(std::move(*refusal));
   unique.jobs.has_batch = stored > 0;
-  if (stored == view.record_count()) return UniqueBatch{std::move(unique.jobs), {}};
+  if (stored == view.record_count()) return UniqueBatch{std::move(unique.jobs), {}, 0};
   if (view.producer_id() <= kNoProducer) return unique;
   unique.jobs.producer = view.producer_id();
   unique.jobs.epoch = view.producer_epoch();
@@ -121,14 +182,19 @@ Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition,
 }
 
 ProducedRecords records_of_retry(const partition::Partition& partition, const OpenBatch& batch,
-                                 const partition::Admission& stored) {
-  const auto ids = ids_in(batch);
+                                 const partition::Admission& stored, const UniqueRule& rule) {
+  const auto ids = ids_in(batch, rule);
   if (!ids) return {{}};  // it is not the batch that was sent before
   ProducedRecords records;
   Offset next = stored.base_offset;
-  for (const std::optional<IdHash>& id : *ids) {
-    const auto known = id ? known_job(partition, *id) : std::nullopt;
-    if (id && !known) break;
+  for (const auto& [id, token] : *ids) {
+    if (const auto first = token ? known_token(partition.uniqueness(), *token) : std::nullopt) {
+      records.push_back({first->offset.value, false});
+      if (first->offset == next && next <= stored.last_offset) ++next;
+      continue;
+    }
+    const auto known = id ? known_job(partition.uniqueness(), *id) : std::nullopt;
+    if ((id || token) && !known) break;
     const bool is_repeat = known && (known->offset != next || next > stored.last_offset);
     records.push_back({is_repeat ? known->offset.value : next.value, is_repeat});
     if (!is_repeat) ++next;
@@ -140,8 +206,11 @@ ProducedRecords records_of_retry(const partition::Partition& partition, const Op
 }
 
 partition::UniqueJobs forgetting(const partition::Partition& partition, const UniqueRule& rule) {
-  return {.forget_below =
-              partition.uniqueness().applied.expired(rule.now_ms, rule.window_ms, kIdsForgottenAtOnce).below};
+  partition::UniqueJobs jobs;
+  jobs.forget_below =
+      partition.uniqueness().applied.expired(rule.now_ms, rule.window_ms, kIdsForgottenAtOnce).below;
+  forget_tokens_and_gone_jobs(partition.uniqueness(), rule, jobs);
+  return jobs;
 }
 
 std::int64_t base_offset_of(const ProducedRecords& records) {

@@ -1,4 +1,4 @@
-// What a queue with queue.unique.ms stores of a producer's batch. Pure. See docs/design/unique-jobs.md.
+// Finds the repeats in a producer's batch for a queue, by tokens and ids. Pure. See docs/design/unique-jobs.md.
 #pragma once
 
 #include "base/result.h"
@@ -18,18 +18,22 @@ namespace kontiki::broker::intake {
 
 using ProducedRecords = std::vector<kafka::ProduceResponse::Record>;
 
-// For how long an id counts; 0: repeats are stored.
-std::int64_t unique_window_ms(const metadata::QueueSettings& queue, const metadata::Cluster& cluster);
-
 struct UniqueRule {
   std::int64_t now_ms = 0;
-  std::int64_t window_ms = 0;
+  std::int64_t window_ms = 0;                       // of queue.unique.ms
   std::span<const storage::LostEntries> lost = {};  // the ids of their jobs are free
+  Offset log_start{0};
+  partition::IdRule of_ids = partition::IdRule::kForTime;
+  bool takes_tokens = false;
+
+  bool takes_ids() const { return window_ms > 0 || partition::is_until(of_ids); }
 };
 
 struct UniqueBatch {
-  partition::UniqueJobs jobs = {};  // to be proposed, unless it has no ids and the batch has no repeats
-  ProducedRecords records = {};     // empty unless there are repeats
+  partition::UniqueJobs jobs = {};  // to be proposed, once it has the queue's group
+  // Empty if all are stored. A known token gets its first answer, so its record is left out without being a repeat.
+  ProducedRecords records = {};
+  std::uint32_t known_tokens = 0;
 };
 // `batch` is admitted, and would stand at the end of the partition's log.
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
@@ -37,9 +41,9 @@ Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition,
 
 // The same `records` for a batch that its producer has sent again. `stored` is the verdict kDuplicate.
 ProducedRecords records_of_retry(const partition::Partition& partition, const OpenBatch& batch,
-                                 const partition::Admission& stored);
+                                 const partition::Admission& stored, const UniqueRule& rule);
 
-// A command without a batch. It forgets some of the expired ids.
+// A command without a batch. It forgets some of the expired ids and tokens.
 partition::UniqueJobs forgetting(const partition::Partition& partition, const UniqueRule& rule);
 
 // For Kafka's clients, which add a record's place to it: -1, "unknown", unless that gives each record's offset.

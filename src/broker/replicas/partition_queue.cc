@@ -143,6 +143,9 @@ void PartitionHost::count(ShareMetrics& metrics) const {
       if (page.wait == share::Wait::kBackOff) metrics.backing_off += page.summary.rows;
     metrics.dead_letters_pending += static_cast<std::uint64_t>(window.archiving_records());
   }
+  const partition::Uniqueness& ids = partition_.uniqueness();
+  metrics.unique_ids += ids.applied.size() + ids.until.size();
+  metrics.add_tokens += ids.tokens.size();
   metrics.waiting += partition_.moves().waiting().size();
   for (const partition::MovePlan& plan : partition_.moves().plans()) {
     metrics.waiting += plan.due.size();

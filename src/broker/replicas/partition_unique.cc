@@ -1,4 +1,4 @@
-// PartitionHost: a queue with queue.unique.ms proposes the ids of its jobs, and answers for the repeats.
+// PartitionHost: a queue proposes the ids and tokens of its jobs, and answers for the repeats.
 
 #include "broker/intake/intake.h"
 #include "broker/replicas/partition_host.h"
@@ -29,6 +29,8 @@ PartitionHost::Progress PartitionHost::propose_unique(intake::Accepted& accepted
   intake::UniqueBatch& unique = *accepted.facts.unique;
   const auto repeats = std::ranges::count(unique.records, true, &kafka::ProduceResponse::Record::is_repeat);
   shard_.metrics().share.repeats += static_cast<std::uint64_t>(repeats);
+  shard_.metrics().share.repeated_adds += unique.known_tokens;
+  if (partition::is_until(unique.jobs.more.rule)) unique.jobs.more.group = name_.topic;
   done = with_records_answered(std::move(unique.records), std::move(done));
   if (!unique.jobs.has_batch) return answer_behind(unique.jobs, accepted.batch, deadline_us, std::move(done));
   return propose(accepted.batch, accepted.admission, done, &unique.jobs);
@@ -58,12 +60,12 @@ PartitionHost::Progress PartitionHost::answer_behind(const partition::UniqueJobs
 }
 
 void PartitionHost::forget_expired_ids() {
-  if (partition_.uniqueness().applied.size() == 0 || !serves() || !has_room()) return;
+  if (partition_.uniqueness().is_empty() || !serves() || !has_room()) return;
   // This broker's metadata may be behind, and lack the setting.
-  const std::int64_t window_ms = intake::unique_window_ms(rare_->queue, shard_.cluster());
-  const partition::UniqueJobs jobs =
-      intake::forgetting(partition_, {shard_.dating_ms(), window_ms > 0 ? window_ms : metadata::kHalfADayMs});
-  if (jobs.forget_below == Offset(0)) return;
+  intake::UniqueRule rule = intake::unique_rule(arrival(intake::Origin::kProducer));
+  if (rule.window_ms == 0) rule.window_ms = metadata::kHalfADayMs;
+  const partition::UniqueJobs jobs = intake::forgetting(partition_, rule);
+  if (jobs.forget_below == Offset(0) && !jobs.has_more()) return;
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(jobs)};
   (void)replica_->propose(
       {&proposal, 1});  // refused while the lead is handed over: the next leader proposes one

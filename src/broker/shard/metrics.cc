@@ -20,6 +20,9 @@ void ShareMetrics::add(const ShareMetrics& other) {
   without_room += other.without_room;
   expired += other.expired;
   repeats += other.repeats;
+  repeated_adds += other.repeated_adds;
+  unique_ids += other.unique_ids;
+  add_tokens += other.add_tokens;
   dead_letters += other.dead_letters;
   for (const auto& [series, count] : other.lost.counts) lost.of(series).records += count.records;
   delayed += other.delayed;

@@ -48,9 +48,12 @@ struct ShareMetrics {
   std::uint64_t delivered = 0;                  // for the first time
   std::uint64_t delivered_again = 0;
   std::uint64_t locks_expired = 0;
-  std::uint64_t without_room = 0;  // requests that got less than there was: limits::kShareRangesMax
-  std::uint64_t expired = 0;       // by their ttl
-  std::uint64_t repeats = 0;       // that a queue has not stored
+  std::uint64_t without_room = 0;   // requests that got less than there was: limits::kShareRangesMax
+  std::uint64_t expired = 0;        // by their ttl
+  std::uint64_t repeats = 0;        // that a queue has not stored
+  std::uint64_t repeated_adds = 0;  // jobs whose token was known
+  std::uint64_t unique_ids = 0;     // that the leaders have now
+  std::uint64_t add_tokens = 0;     // likewise
   std::uint64_t dead_letters = 0;
   std::uint64_t cancelled = 0;  // by an operator, as are the next
   std::uint64_t run_early = 0;

@@ -57,11 +57,11 @@ class LineParser {
     return std::move(*record);
   }
 
-  void print_warnings() const {
+  void print_warnings(bool drops_repeats) const {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
       fmt::print(io_.err, "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
                  options_.key_delimiter);
-    if (lines_ > 1 && options_.has_id)
+    if (lines_ > 1 && drops_repeats)
       fmt::print(io_.err,
                  "kontiki: all {} lines have the same --id, so the queue stores one at most; "
                  "with --input json, each line can have its own \"unique_id\"\n",
@@ -128,20 +128,24 @@ Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser, 
   return {};
 }
 
-// Fails if the topic would store a repeat.
-Outcome<void> check_topic_is_unique(Io& io, const ProduceOptions& options) {
+// Whether the topic drops repeats. Fails if it is no queue.
+Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
   const auto connected = Session::connect(options.brokers, io.err);
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
   const auto queue = session.wait(remote::find_queue(session.client(), options.topic));
   if (!queue && queue.error().code != tasks::Code::kNoTopic)
     return unexpected(session.failure(queue.error()));
-  if (queue && queue->rules.unique_ms > 0) return {};
-  return failed(
-      ExitCode::kUsage,
-      fmt::format(
-          "--id needs a queue with --unique-for, and '{0}' would store a repeat; see `kontiki queue {1} --unique-for 5m`",
-          options.topic, queue ? "alter " + options.topic : "create " + options.topic + " --adopt"));
+  if (!queue)
+    return failed(ExitCode::kUsage,
+                  fmt::format("--id needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
+                              options.topic));
+  if (queue->rules.drops_repeats()) return true;
+  fmt::print(io.err,
+             "kontiki: warning: --id names the job, but '{0}' drops no repeats; "
+             "see --unique-until and --unique-for of `kontiki queue alter {0}`\n",
+             options.topic);
+  return false;
 }
 
 Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
@@ -167,8 +171,9 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
     return unexpected(exists.error());
   if (options.has_delay)
     if (auto delays = check_topic_delays(io, options); !delays) return delays;
-  if (options.has_id)
-    if (auto unique = check_topic_is_unique(io, options); !unique) return unique;
+  const Outcome<bool> drops_repeats =
+      options.has_id ? check_topic_takes_ids(io, options) : Outcome<bool>(false);
+  if (!drops_repeats) return unexpected(drops_repeats.error());
 
   catch_interrupts();  // Ctrl-C ends the input; the lines before it are still delivered
   LineReader lines(*file ? fileno(file->get()) : io.in,
@@ -178,7 +183,7 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   KeyRouter router(sender.session(), topic);
   const auto read = send_lines(sender, lines, parser, router);
   auto flushed = sender.flush();
-  parser.print_warnings();
+  parser.print_warnings(*drops_repeats);
   if (options.json) {
     json::object reasons;
     for (const auto& [error, of_error] : sender.failures_by_error())
@@ -235,7 +240,8 @@ void add_produce_command(Syntax kontiki) {
     options.has_id = true;
     return {};
   };
-  command.on_value("--id ID", take_id, "the job's id: a queue with --unique-for stores one job for each id");
+  command.on_value("--id ID", take_id,
+                   "the job's id; --unique-until or --unique-for of a queue drops repeats");
   command.text("-z,--compression CODEC", options.compression, "none, gzip, snappy, lz4 or zstd")
       .one_of({"none", "gzip", "snappy", "lz4", "zstd"});
   command.text("-a,--acks ACKS", options.acks, "all (a majority has the message on disk), 1 or 0")

@@ -44,9 +44,9 @@ constexpr OwnHeader kOwnHeaders[] = {
      "a queue, or a topic with record.ttl.enable=true"},
     {kafka::kUniqueIdHeader,
      [](const QueueSettings& topic) {
-       return (topic.rules && topic.rules->unique_ms > 0) || passes_on(topic);
+       return (topic.rules && topic.rules->drops_repeats()) || passes_on(topic);
      },
-     "a queue with --unique-for"},
+     "a queue with --unique-for or --unique-until"},
     {kafka::kRedriveGroupHeader, [](const QueueSettings&) { return false; },
      "`kontiki dlq redrive` as its writer"}};
 

@@ -3,6 +3,7 @@
 #include "cli/units.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -64,6 +65,10 @@ Result<remote::SettingChanges, std::string> parse_rule(const QueueRule& rule, co
     if (!rate) return unexpected(fmt::format("must be {}, not '{}'", kJobRateForms, text));
     return chosen(job_rate_text(*rate));
   }
+  if (rule.form == QueueRule::Form::kChoice) {
+    if (std::ranges::count(rule.config.allowed, std::string_view(text)) > 0) return chosen(text);
+    return unexpected(fmt::format("must be one of {}, not '{}'", fmt::join(rule.config.allowed, ", "), text));
+  }
   if (!rule.no_limit.empty() && text == rule.no_limit) return chosen("-1");
   const RuleNumber number =
       rule.form == QueueRule::Form::kCount ? rule_count(rule, text) : rule_ms(rule, text);
@@ -74,7 +79,8 @@ Result<remote::SettingChanges, std::string> parse_rule(const QueueRule& rule, co
 bool is_worth_showing(const QueueRule& rule, const metadata::QueueRules& rules) {
   if (!rule.has_field() || (rule.flag.empty() && rule.state.empty())) return false;
   const std::string value = rule.value_in(rules);
-  const bool is_off = value == "false" || value == "0" || value == "-1" || value == "unlimited";
+  const bool is_off =
+      value == "false" || value == "0" || value == "-1" || value == "unlimited" || value == "off";
   return !is_off || value != rule.config.default_value;
 }
 
@@ -89,7 +95,7 @@ std::string rule_text(const QueueRule& rule, const remote::Queue& queue) {
   std::string state = fmt::format(fmt::runtime(rule.state), queue.name);
   if (rule.form == QueueRule::Form::kSwitch) return value == "true" ? state : "off";
   if (rule.form == QueueRule::Form::kTopic) return value.empty() ? state : value;
-  if (rule.form == QueueRule::Form::kRate) return value;
+  if (rule.form == QueueRule::Form::kRate || rule.form == QueueRule::Form::kChoice) return value;
   const std::int64_t number = std::stoll(value);
   if (number < 0) return std::string(rule.no_limit);
   if (rule.form == QueueRule::Form::kCount) return value;

@@ -61,7 +61,8 @@ Task<AppliedTopic> applied_topic(Client& client, const std::string& name) {
         const metadata::Topic* found = broker.shard(0).cluster().topic(name);
         if (found == nullptr) return set({});
         set({found->id, found->partitions.size(), found->configs,
-             broker::topic_settings(found->configs, broker.shard(0).options())});
+             broker::topic_settings(found->configs, broker.shard(0).options()),
+             broker.shard(0).cluster().level()});
       });
 }
 

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 namespace kontiki::gateway {
-namespace {
 
 Outcome<Delay> delay_in(const std::string& text) {
   const auto ms = cli::parse_duration_ms(text);
@@ -18,8 +17,6 @@ Outcome<Delay> delay_in(const std::string& text) {
                   fmt::format("delay must be a time with its unit, such as 500ms or 10m, not '{}'.", text));
   return Delay{std::to_string(*ms)};
 }
-
-}  // namespace
 
 std::vector<RecordHeader> Delay::headers() const {
   if (ms.empty()) return {};

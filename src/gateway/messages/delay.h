@@ -15,6 +15,7 @@ struct Delay {
   void add_to(NewRecord& record) const;
 };
 
+Outcome<Delay> delay_in(const std::string& text);  // such as "10m"
 // Refuses a delay for a topic that would deliver the messages at once.
 Task<Delay> delay_of(Call& call, const std::string& topic);
 

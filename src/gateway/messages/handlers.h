@@ -10,6 +10,7 @@ namespace kontiki::gateway {
 using StopConsumers = std::function<Task<>()>;  // they commit and leave their groups
 
 void add_produce_routes(Routes& routes);
+void add_adding_route(Routes& routes);
 void add_v3_produce_route(Routes& routes);
 void add_proxy_topic_routes(Routes& routes);
 StopConsumers add_consumer_routes(Routes& routes, Services& services);

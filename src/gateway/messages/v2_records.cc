@@ -230,10 +230,11 @@ Outbox outbox_for(const Client& client, TopicRef topic, std::size_t turn, Embedd
 
 Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings) {
   if (!settings) return refuse(Code::kUnavailable, "This broker does not know the topic yet. Try again.");
-  if (settings->queue.rules && settings->queue.rules->unique_ms > 0) return {};
+  if (settings->queue.rules && settings->queue.rules->drops_repeats()) return {};
   return refuse(
       Code::kBadRequest,
-      "unique_id needs a queue with unique_ms, and this topic would store a repeat. `kontiki queue alter --unique-for` sets it.");
+      "unique_id needs a queue with unique_ms or unique_until, and this topic would store a repeat. "
+      "`kontiki queue alter --unique-for` and `--unique-until` set them.");
 }
 
 Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {

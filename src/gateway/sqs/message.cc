@@ -275,7 +275,7 @@ Outcome<> check_group_and_id(const json::object& entry, const Queue& queue) {
         "MessageGroupId and MessageDeduplicationId have 1 to 128 characters of ASCII, without blanks.");
   if (queue.is_fifo() && !group)
     return fault(Fault::kMissingParameter, "A message for a FIFO queue must have a MessageGroupId.");
-  if (id && queue.rules.unique_ms == 0)
+  if (id && !queue.rules.drops_repeats())
     return invalid("This queue takes repeats, so it takes no MessageDeduplicationId. Use a FIFO queue.");
   if (!id && queue.is_fifo() && queue.setting(metadata::kSqsByContent) != "true")
     return invalid("Give a MessageDeduplicationId, or set the queue's attribute ContentBasedDeduplication.");

@@ -6,7 +6,7 @@
 #include "sim/check/replay.h"
 
 #include <cstdint>
-#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,14 +23,14 @@ class UniqueHistory {
   };
 
   // The topic's batches may be shorter than those that were sent.
-  void follow(const Uuid& topic) { topic_ = topic; }
-  bool follows(const Uuid& topic) const { return topic == topic_; }
+  void follow(const Uuid& topic) { topics_.insert(topic); }
+  bool follows(const Uuid& topic) const { return topics_.contains(topic); }
   void answered(Answer answer) { answers_.push_back(std::move(answer)); }
   // The whole log. A wrong clock may end an id early. Empty, or what is wrong.
   std::string judge(const FoundLog& log, bool are_clocks_right) const;
 
  private:
-  std::optional<Uuid> topic_;
+  std::set<Uuid> topics_;
   std::vector<Answer> answers_;
 };
 

@@ -307,6 +307,7 @@ void Run::begin_clients() {
   if (plan_.has_queue) begin_queue(prng, *client_nodes_.back());
   if (limited_) begin_limited_queue();
   if (steward_) steward_->begin();
+  if (adder_) adder_->begin();
 }
 
 // ---- liveness -------------------------------------------------------------------------------------------
@@ -392,6 +393,7 @@ std::string Run::what_is_missing() {
     if (!deleter->finished()) return "the deleter has not finished";
   for (const auto& one : operators_)
     if (!one->finished()) return "an operator of queues has not finished";
+  if (adder_ && !adder_->finished()) return "the adder of jobs has not finished";
   if (steward_ && !steward_->finished()) return "the steward of jobs has not finished";
   for (const auto& sender : unique_senders_)
     if (!sender->finished()) return "a sender of unique jobs has not finished";
@@ -410,6 +412,7 @@ bool Run::settle() {
   for (const auto& member : share_members_) member->finish();
   for (const auto& one : operators_) one->finish();
   if (steward_) steward_->finish();
+  if (adder_) adder_->finish();
   for (const auto& sender : unique_senders_) sender->finish();
   if (run_until([this] { return what_is_missing().empty(); }, kLivenessUs)) return true;
   if (watch_.verdicts.clean())

@@ -16,6 +16,7 @@
 #include "sim/clients/consumer.h"
 #include "sim/clients/deleter.h"
 #include "sim/clients/group_member.h"
+#include "sim/clients/job_adder.h"
 #include "sim/clients/job_steward.h"
 #include "sim/clients/producer.h"
 #include "sim/clients/queue_operator.h"
@@ -109,6 +110,8 @@ class Run {
   void audit_queues();
   // run_unique.cc
   bool set_up_unique_queue(const std::string& letters_topic);
+  bool set_up_adding();
+  void audit_adding(const WholeLogs::Partition& whole);
   void begin_unique_senders(Prng& prng, SimNode& host);
   // run_schedules.cc
   bool begin_schedules();
@@ -190,6 +193,7 @@ class Run {
   std::vector<std::unique_ptr<ShareMember>> share_members_;
   std::vector<std::unique_ptr<QueueOperator>> operators_;
   std::unique_ptr<JobSteward> steward_;  // null in many runs
+  std::unique_ptr<JobAdder> adder_;      // likewise
   std::vector<std::unique_ptr<UniqueSender>> unique_senders_;
   std::optional<LimitedRun> limited_;        // in runs with share groups
   std::map<Uuid, std::size_t> topic_plans_;  // by the id that the topic was given

@@ -53,6 +53,7 @@ bool Run::set_up_shares() {
   for (const std::string& group : share_groups())
     if (!set_up_share_group(group, group == "s0")) return false;
   if (plan_.jobs && !set_up_unique_queue(plan_.moves ? kLettersTopic : "")) return false;
+  if (!set_up_adding()) return false;
   if (!set_up_limited_queue(plan_.moves ? kLettersTopic : "")) return false;
   return run_for(kSecond);  // until all brokers have the settings
 }
@@ -274,6 +275,10 @@ void Run::audit_queues() {
                    fmt::format("{}: no replica could read entry {}", group.name, whole.last().value + 1));
     if (topic->name == JobSteward::kTopic) {
       audit_steering(group.key, whole);
+      continue;
+    }
+    if (topic->name == JobAdder::kTopic) {
+      audit_adding(whole);
       continue;
     }
     if (topic->name == kUniqueTopic)

@@ -33,9 +33,10 @@ void check_part(const char* file, std::string_view before, std::string_view afte
 
 std::string property_of(const QueueRule& rule) {
   const bool is_topic = rule.form == QueueRule::Form::kTopic;
-  std::string type = is_topic || rule.form == QueueRule::Form::kRate ? R"("string")"
-                     : rule.form == QueueRule::Form::kSwitch         ? R"("boolean")"
-                                                                     : R"("integer")";
+  std::string type = is_topic || rule.form == QueueRule::Form::kRate || rule.form == QueueRule::Form::kChoice
+                         ? R"("string")"
+                     : rule.form == QueueRule::Form::kSwitch ? R"("boolean")"
+                                                             : R"("integer")";
   if (is_topic || !rule.no_limit.empty())
     type = fmt::format(R"([{}, "null"], "description": "{}. null: {}.")", type, rule.help,
                        is_topic ? "none" : rule.no_limit);
@@ -57,9 +58,9 @@ TEST(QueueRulePages, TheManualHasEveryFlag) {
 
 TEST(QueueRulePages, TheConsolesFormHasEveryRule) {
   using enum QueueRule::Form;
-  const std::map<QueueRule::Form, std::string_view> forms = {{kCount, "count"},    {kDuration, "duration"},
-                                                             {kWaits, "duration"}, {kSwitch, "switch"},
-                                                             {kRate, "rate"},      {kTopic, "topic"}};
+  const std::map<QueueRule::Form, std::string_view> forms = {
+      {kCount, "count"}, {kDuration, "duration"}, {kWaits, "duration"}, {kSwitch, "switch"},
+      {kRate, "rate"},   {kTopic, "topic"},       {kChoice, "choice"}};
   std::ifstream in(support::source_dir() / "src/console/queue-rules.js");
   const std::string script((std::istreambuf_iterator<char>(in)), {});
   for (const QueueRule& rule : metadata::queue_rule_table()) {

@@ -62,8 +62,8 @@ TEST(UniqueIdsTest, ProducersThatSentOnlyRepeatsAreSaved) {
 
 TEST(UniqueIdsTest, ForgettingAnExpiredJobKeepsALaterOneWithItsId) {
   UniqueIds ids;
-  ids.add(announcing(kJobId), Offset(0), kNoProducer);
-  ids.add(announcing(kJobId), Offset(5), kNoProducer);
+  ids.add(announcing(kJobId).ids, 1000, Offset(0), kNoProducer);
+  ids.add(announcing(kJobId).ids, 1000, Offset(5), kNoProducer);
   EXPECT_EQ(ids.expired(1500, 500, 1).below, Offset(1));
   EXPECT_EQ(ids.expired(1499, 500, 9).count, 0u);
   ids.forget_below(Offset(1));

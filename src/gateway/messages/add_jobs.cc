@@ -1,0 +1,190 @@
+// POST /queues/{queue}/add: stores jobs in a queue. A caller may repeat the request if its jobs have tokens.
+#include "base/utf8.h"
+#include "gateway/messages/delay.h"
+#include "gateway/messages/handlers.h"
+#include "gateway/messages/screening.h"
+#include "gateway/messages/v2_records.h"
+#include "kafka/job_headers.h"
+#include "kafka/partitioner.h"
+#include "metadata/levels.h"
+#include "model/time_headers.h"
+#include "remote/queues.h"
+
+#include <boost/json/monotonic_resource.hpp>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <span>
+#include <utility>
+
+namespace kontiki::gateway {
+namespace {
+
+constexpr std::size_t kAddedJobsMax = 1000;
+constexpr std::size_t kJobIdBytesMax = 1024;  // an id has to fit into the URL that finds its job
+constexpr std::array<std::string_view, 1> kAddFields = {"jobs"};
+constexpr std::array<std::string_view, 6> kAddedJobFields = {"value",     "key",   "id",
+                                                             "unique_id", "delay", "token"};
+
+struct JobToAdd {
+  std::string_view value = {};
+  std::optional<std::string_view> key = {};
+  std::string_view id = {};  // this and the next two are empty if the job has none
+  std::string_view unique_id = {};
+  std::string_view token = {};
+  Delay delay = {};
+};
+
+JsonFields only_fields(const json::value& value, std::span<const std::string_view> known,
+                       std::string& error) {
+  if (const json::object* object = value.if_object())
+    for (const auto& field : *object) {
+      const std::string_view name(field.key().data(), field.key().size());
+      if (error.empty() && std::ranges::find(known, name) == known.end())
+        error = fmt::format("the field \"{}\" is unknown; the fields are: {}", short_text(name, 100),
+                            fmt::join(known, ", "));
+    }
+  return {value, error};
+}
+
+JobToAdd job_to_add(const json::value& value, std::string& error) {
+  const JsonFields fields = only_fields(value, kAddedJobFields, error);
+  const auto id_in = [&fields](std::string_view name) {
+    if (!fields.has(name)) return std::string_view();
+    const std::string_view text = fields.text(name);
+    if (text.empty() || text.size() > kJobIdBytesMax)
+      fields.reject(name, fmt::format("a string of 1 to {} bytes", kJobIdBytesMax));
+    return text;
+  };
+  JobToAdd job{.value = fields.text("value"),
+               .id = id_in("id"),
+               .unique_id = id_in("unique_id"),
+               .token = id_in("token")};
+  if (fields.has("key")) job.key = fields.text("key");
+  if (!fields.has("delay")) return job;
+  const json::string* text = fields.field("delay").if_string();
+  const auto delay = delay_in(text == nullptr ? std::string() : std::string(text->data(), text->size()));
+  if (delay)
+    job.delay = *delay;
+  else
+    fields.reject("delay", "a time with its unit, such as \"500ms\" or \"10m\"");
+  for (const RecordHeader& header : job.delay.headers())
+    if (const auto mistake = mistake_in_time(header, true); mistake && error.empty()) error = *mistake;
+  return job;
+}
+
+// Every broker has to send a repeat to the partition that knows its token.
+std::optional<std::int64_t> partition_of_token(const JobToAdd& job, std::size_t partitions) {
+  if (job.key || job.token.empty() || partitions == 1) return std::nullopt;
+  return kafka::partition_of_key(kafka::Partitioner::kMurmur2, as_bytes(job.token), partitions);
+}
+
+Outcome<> pack_job(const JobToAdd& job, std::size_t place, const TopicToWrite& queue, std::int64_t now_ms,
+                   Outbox& outbox) {
+  if (!job.unique_id.empty())
+    if (auto unique = check_is_unique(queue.settings); !unique) return unique;
+  const auto added =
+      outbox.add(partition_of_token(job, queue.topic->partitions.size()), now_ms, job.key, job.value);
+  if (!added) return unexpected(added.error());
+  NewRecord& record = **added;
+  job.delay.add_to(record);
+  if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
+  if (!job.unique_id.empty()) record.add({kafka::kUniqueIdHeader, as_bytes(job.unique_id)});
+  if (!job.token.empty()) record.add({kafka::kAddTokenHeader, as_bytes(job.token)});
+  const auto too_large = queue.settings ? objection_to_size(*queue.settings, record) : std::nullopt;
+  if (!too_large) return {};
+  return refuse(Code::kTooLarge,
+                fmt::format("Job {} {}. No job of the request is stored.", place, *too_large));
+}
+
+// Call::json_body() would refuse long values.
+Outcome<> pack_jobs(std::string_view body, const TopicToWrite& queue, std::int64_t now_ms, Outbox& outbox) {
+  json::monotonic_resource memory(2 * body.size());
+  const auto parsed = records::parse_json(body, &memory);
+  if (!parsed) return check_body(parsed.error());
+  std::string error;
+  const JsonFields fields = only_fields(*parsed, kAddFields, error);
+  const json::array& jobs = fields.array("jobs");
+  if (jobs.empty() || jobs.size() > kAddedJobsMax)
+    fields.reject("jobs", fmt::format("an array of 1 to {} jobs", kAddedJobsMax));
+  if (!error.empty()) return check_body(error);
+  for (std::size_t place = 0; place < jobs.size(); ++place) {
+    const JobToAdd job = job_to_add(jobs[place], error);
+    if (!error.empty()) return check_body(fmt::format("in job {}, {}", place, error));
+    if (auto packed = pack_job(job, place, queue, now_ms, outbox); !packed) return packed;
+  }
+  return {};
+}
+
+// Unlike topic_to_write(), it creates nothing.
+Task<TopicToWrite> queue_to_write(Client& client, const std::string& name) {
+  AppliedTopic applied = co_await applied_topic(client, name);
+  if (!applied.settings || !applied.settings->queue.rules) {
+    co_await remote::find_queue(client, name);  // it tells a missing queue from a missing right
+    applied = co_await applied_topic(client, name);
+  }
+  TopicRef topic = co_await client.topic(name);
+  if (!applied.is_described_by(topic)) topic = co_await client.current_topic(name);
+  if (!applied.settings || !applied.settings->queue.rules || !applied.is_described_by(topic))
+    co_await refuse(Code::kUnavailable, fmt::format("The queue '{}' is being changed. Try again.", name));
+  if (applied.level < metadata::kLevelOfAddTokens)
+    co_await refuse(Code::kConflict,
+                    metadata::level_refusal("Adding jobs by this route needs", metadata::kLevelOfAddTokens));
+  TopicToWrite found{std::move(topic), std::move(applied.settings)};
+  co_return found;
+}
+
+// The status 400 promises that no job is stored, so a failure that may pass comes first.
+Outcome<std::string> report_of_adding(const std::vector<Outcome<Outbox::Written>>& outcomes) {
+  std::optional<Problem> refusal;
+  std::size_t stored = 0;
+  std::string text = R"({"jobs":[)";
+  for (const auto& one : outcomes) {
+    if (!one && (!refusal || one.error().code == Code::kUnavailable)) refusal = one.error();
+    if (!one) continue;
+    if (one->offset < 0)
+      return refuse(Code::kUnavailable,
+                    "A change of the leader has lost the answer. Send the request again.");
+    ++stored;
+    fmt::format_to(std::back_inserter(text), R"({{"partition":{},"offset":{},"is_repeat":{}}},)",
+                   one->partition, one->offset, one->is_repeat);
+  }
+  if (refusal && stored > 0)
+    return refuse(
+        Code::kUnavailable,
+        fmt::format("{} The queue has {} of the {} jobs. Send the request again with the same tokens.",
+                    refusal->message, stored, outcomes.size()));
+  if (refusal) return unexpected(std::move(*refusal));
+  text.back() = ']';
+  return text + "}";
+}
+
+Task<Answer> add_jobs(Call& call, std::size_t turn) {
+  const Slice body = co_await call.uncounted_body();
+  co_await call.hold_for_all_values(body);
+  const TopicToWrite queue = co_await queue_to_write(*call.client, call.arguments[0]);
+  const std::int64_t now_ms = call.services.loop.clock.wall_ms();
+  Outbox outbox(*call.client, queue.topic, turn);
+  Outbox::Options options;
+  options.leaves_no_gap = true;
+  outbox.set_options(options);
+  outbox.expect(body.size() + body.size() / 4);
+  const Task<> packing =
+      call.work_on_body(body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, outbox); });
+  co_await packing;
+  const auto outcomes = co_await outbox.send(*call.client);
+  std::string report = co_await report_of_adding(outcomes);
+  co_return Answer::of_text(std::move(report));
+}
+
+}  // namespace
+
+void add_adding_route(Routes& routes) {
+  routes.add({"POST", "/queues/{}/add", Effect::kMessages, "",
+              [turn = std::size_t{0}](Call& call) mutable { return add_jobs(call, turn++); }});
+}
+
+}  // namespace kontiki::gateway
