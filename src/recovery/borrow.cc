@@ -25,6 +25,7 @@ Index compacted_end_of(const LogSource& source, const metadata::Topic& topic) {
 Outcome<std::vector<Entry>> borrow_for(const LogSource& keeper, const std::vector<Lost>& holes,
                                        Index compacted, const std::vector<Folder>& folders,
                                        std::size_t& room) {
+  if (holes.empty()) return std::vector<Entry>();
   auto borrower = Borrower::open(keeper, holes, compacted, room);
   if (!borrower) return unexpected(borrower.error());
   const std::map<Index, Entry> no_remains;
@@ -41,24 +42,54 @@ Outcome<std::vector<Entry>> borrow_for(const LogSource& keeper, const std::vecto
   return borrower->entries();
 }
 
+// Adds the remains of all folders that continue a log behind `last`, up to the term `newest`. They do not count as
+// committed, so a partition gives their messages new offsets.
+void borrow_end(LogId log_id, LogStart last, Term newest, const std::vector<Folder>& folders,
+                std::size_t& room, std::vector<Entry>& into) {
+  std::map<Index, const Entry*> found;
+  for (const Folder& folder : folders) {
+    const storage::RemainsOfLogs& all = folder.shards[log_id.value % folder.shards.size()].found.remains;
+    if (!all.contains(log_id)) continue;
+    for (const auto& [index, entry] : all.at(log_id).entries) {
+      // The plan has chosen its members without these entries.
+      if (entry.header.term > newest || entry.header.kind == EntryKind::kConfiguration) continue;
+      const Entry*& best = found[index];
+      if (best == nullptr || best->header.term < entry.header.term) best = &entry;
+    }
+  }
+  for (const auto& [index, entry] : found) {
+    const std::size_t bytes = sizeof(Entry) + entry->payload.size();
+    if (!fits_behind(last, entry->header)) continue;
+    if (bytes > room || index > last.index + kStandInsInMemoryMax) return;
+    room -= bytes;
+    into.push_back({entry->header, Slice::copy_of(entry->payload.bytes())});
+    last = storage::FoundLog::end_of(entry->header);
+  }
+}
+
 // A copy of the metadata ends at its first hole. So any of them may reach furthest once it is filled.
 Outcome<void> fill_metadata(const std::vector<Folder>& folders, Case& the_case) {
   for (const Folder& folder : folders) {
     const Report& own = *std::ranges::find(the_case.reports, folder.identity.node_id, &Report::broker);
     const auto copy = own.copies.find(kMetadataLog);
-    if (copy == own.copies.end() || copy->second.lost.empty() || copy->second.lacks_state) continue;
+    if (copy == own.copies.end()) continue;
     auto source = folder.source(kMetadataLog);
     if (!source) return unexpected(source.error());
+    if (source->lacks_state()) continue;
     std::size_t room = kBorrowedBytesMax;
     auto entries = borrow_for(*source, copy->second.lost, Index(0), folders, room);
     if (!entries) return unexpected(entries.error());
+    if (const LogStart last = source->last(); !source->snapshot || source->snapshot->applied <= last.index)
+      borrow_end(kMetadataLog, last, last.term, folders, room, *entries);
     if (entries->empty()) continue;
     source->borrowed = std::move(*entries);
     source->is_alone = false;
     const auto scan = scan_log(*source, nullptr);
     const auto replayed = scan ? replay_metadata(*source, {}) : unexpected(scan.error());
     if (!replayed) return unexpected(replayed.error());
+    if (replayed->cluster.nodes().empty()) continue;
     Copy filled = copy->second;
+    filled.lacks_state = false;
     filled.lost = lost_in(*scan);
     filled.last = replayed->last;
     filled.state = replayed->cluster.snapshot();
@@ -86,8 +117,16 @@ Outcome<Borrower::TermEnds> Borrower::term_ends_of(const LogSource& source) {
   TermEnds ends;
   const auto note = [&](Term term, Index index) { ends[term] = std::max(ends[term], index); };
   note(source.state.end.last.term, source.state.end.last.index);
-  const auto walked =
-      source.walk(Index(0), [&](const Entry& entry, bool) { note(entry.header.term, entry.header.index); });
+  LogStart last = source.state.start;
+  const auto walked = source.walk(Index(0), [&](const Entry& entry, bool) {
+    const EntryHeader& header = entry.header;
+    // No term begins in a hole that is one batch, or that ends with the start of the very next term.
+    const bool lacks_one_batch = header.index == last.index + 2 && header.base_offset > last.next_offset;
+    if (lacks_one_batch || (header.kind == EntryKind::kTermStart && header.term == last.term + 1))
+      note(last.term, header.index - 1);
+    note(header.term, header.index);
+    last = storage::FoundLog::end_of(header);
+  });
   if (!walked) return unexpected(walked.error());
   return ends;
 }
@@ -99,6 +138,7 @@ Outcome<Borrower> Borrower::open(const LogSource& keeper, const std::vector<Lost
   Borrower made(keeper, holes, room);
   made.ends_ = std::move(*ends);
   made.compacted_ = compacted;
+  for (const Entry& entry : keeper.doubles) made.take(entry);
   return made;
 }
 
@@ -108,14 +148,16 @@ Outcome<void> Borrower::take_from(const LogSource& lender, const std::map<Index,
   const auto its_ends = term_ends_of(lender);
   if (!its_ends) return unexpected(its_ends.error());
   const Index committed =
-      std::max(keeper_.state.end.last.index, keeper_.snapshot ? keeper_.snapshot->applied : Index(0));
-  Index matched = std::min(committed, lender.state.end.last.index);
+      std::max(keeper_.surely_committed(), keeper_.snapshot ? keeper_.snapshot->applied : Index(0));
+  Index matched = std::min(committed, lender.surely_committed());
   for (const auto& [term, index] : *its_ends)
     if (const auto own = ends_.find(term); own != ends_.end())
       matched = std::max(matched, std::min(index, own->second));
   for (const auto& [index, entry] : remains)
     if (const auto own = ends_.find(entry.header.term); own != ends_.end() && index <= own->second)
       take(entry);
+  for (const Entry& entry : lender.doubles)
+    if (entry.header.index <= matched) take(entry);
   return lender.walk(Index(0), [&](const Entry& entry, bool) {
     if (entry.header.index <= matched) take(entry);
   });
@@ -147,7 +189,11 @@ Outcome<Plan> plan_with_borrowing(std::vector<Folder> folders, Case& the_case) {
   if (!plan) return plan;
   std::size_t room = kBorrowedBytesMax;
   for (const auto& [log_id, forced] : plan->forced) {
-    if (!forced.copy || forced.copy->lost.empty()) continue;
+    const bool may_grow =
+        forced.is_end_lost && std::ranges::any_of(folders, [id = log_id](const Folder& one) {
+          return one.shards[id.value % one.shards.size()].found.remains.contains(id);
+        });
+    if (!forced.copy || (forced.copy->lost.empty() && !may_grow)) continue;
     Folder& keeper =
         *std::ranges::find(folders, forced.keeper, [](const Folder& one) { return one.identity.node_id; });
     const auto source = source_that_goes_on(keeper, log_id, forced.kind);
@@ -155,6 +201,8 @@ Outcome<Plan> plan_with_borrowing(std::vector<Folder> folders, Case& the_case) {
     const Index compacted = compacted_end_of(*source, *plan->metadata.partition(log_id)->topic);
     auto entries = borrow_for(*source, forced.copy->lost, compacted, folders, room);
     if (!entries) return unexpected(entries.error());
+    if (may_grow && !source->is_alone)
+      borrow_end(log_id, forced.copy->last, forced.term - 1, folders, room, *entries);
     if (entries->empty()) continue;
     keeper.borrowed[log_id] = *entries;
     auto copy = keeper.report(log_id);

@@ -15,6 +15,8 @@
 
 namespace kontiki::recovery {
 
+inline constexpr std::uint64_t kStandInsInMemoryMax = 1'000'000;
+
 struct Hole {
   LogStart before;  // the last sound entry
   LogStart last;    // the last lost one

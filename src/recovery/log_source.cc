@@ -10,18 +10,24 @@ namespace kontiki::recovery {
 namespace {
 
 // A hole may have replaced the entries before it. Entries of one term are from one leader, so they belong together.
+// A newer term follows a committed entry, or the entry that stands directly before its start among the remains.
 void add_remains(const storage::Remains& remains, LogSource& source) {
   const Index before = source.last().index;
-  for (auto at = remains.entries.upper_bound(before); at != remains.entries.end(); ++at) {
+  source.committed = std::min(source.committed, before);
+  auto at = remains.entries.upper_bound(before);
+  for (; at != remains.entries.end(); ++at) {
     const EntryHeader& header = at->second.header;
     const LogStart last = source.last();
-    const bool fits = header.index == last.index + 1 ? header.base_offset == last.next_offset
-                                                     : header.base_offset >= last.next_offset;
-    const bool is_linked = header.term == last.term || (source.is_alone && header.term > last.term);
-    if (!fits || !is_linked) break;
+    const bool starts_next_term =
+        last.index > before && header.index == last.index + 1 && header.kind == EntryKind::kTermStart;
+    const bool may_change_term =
+        source.is_alone || starts_next_term || last.index <= source.surely_committed();
+    if (!fits_behind(last, header) || (header.term != last.term && !may_change_term)) break;
     source.entries.push_back(at->second);
   }
-  if (source.last().index > before) source.committed = std::max(source.committed, remains.committed);
+  // The note is about the log as it was behind the last hole.
+  if (source.last().index > before && at == remains.entries.end())
+    source.committed = std::max(source.committed, remains.committed);
   source.known_end = remains.end;
 }
 
@@ -84,6 +90,8 @@ Outcome<LogSource> LogSource::open(env::Disk& disk, const Shard& shard, LogId lo
   source.state = found->second.state;
   source.entries = found->second.tail;
   source.committed = found->second.committed;
+  source.doubles = found->second.doubles;
+  source.has_notes = shard.found.wal.version >= storage::kWalVersionOfNotes;
   source.known_end = source.last().next_offset;
   if (source.state.hard.doubt.open) {
     const auto remains = shard.found.remains.find(log_id);
@@ -91,6 +99,7 @@ Outcome<LogSource> LogSource::open(env::Disk& disk, const Shard& shard, LogId lo
     if (auto done = prefer_set_aside(shard.damaged_folder_of(log_id), source); !done)
       return unexpected(done.error());
   }
+  source.committed = std::min(source.committed, source.last().index);  // borrowed entries may follow
   if (auto done = read_files(source); !done) return unexpected(done.error());
   return source;
 }

@@ -8,6 +8,7 @@
 #include "storage/salvage.h"
 #include "storage/segment_walk.h"
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -26,6 +27,13 @@ struct Shard {
   }
 };
 
+// The entry can stand behind `last`, directly or after a hole.
+inline bool fits_behind(const LogStart& last, const EntryHeader& header) {
+  if (header.index <= last.index || header.term < last.term) return false;
+  return header.index == last.index + 1 ? header.base_offset == last.next_offset
+                                        : header.base_offset >= last.next_offset;
+}
+
 struct LogSource {
   using Visitor = std::function<void(const Entry&, bool is_kept)>;
   struct Snapshot {
@@ -42,6 +50,7 @@ struct LogSource {
   LogStart last() const {
     return entries.empty() ? state.end.last : storage::FoundLog::end_of(entries.back().header);
   }
+  Index surely_committed() const { return std::max(state.end.last.index, has_notes ? committed : Index(0)); }
   bool lacks_state() const { return (snapshot ? snapshot->applied : Index(0)) < state.start.index; }
   std::string wal_dir() const { return store_dir + "/wal"; }
 
@@ -54,7 +63,9 @@ struct LogSource {
   std::vector<storage::SegmentFile> segments = {};  // between the start and the end of `state`
   std::vector<Entry> entries = {};                  // behind that end; rising, perhaps with gaps
   std::vector<Entry> borrowed = {};                 // from other survivors, for the holes; rising
+  std::vector<Entry> doubles = {};                  // as in FoundLog; walk() leaves them out
   Index committed = {};
+  bool has_notes = false;        // without them, `committed` is a guess
   Offset known_end = kNoOffset;  // as in Copy
   std::optional<Snapshot> snapshot = {};
 };

@@ -11,8 +11,6 @@
 namespace kontiki::recovery {
 namespace {
 
-constexpr std::uint64_t kStandInsInMemoryMax = 1'000'000;
-
 void pass_hole(const LogStart& start, PartitionCopy& copy) {
   LogSource& source = copy.source;
   const LogStart old = std::exchange(source.state.start, start);

@@ -75,9 +75,10 @@ Outcome<Recovery> resume(env::Disk& disk, const std::vector<std::string>& folder
 
 Outcome<Plan> plan_from_folders(env::Disk& disk, const std::vector<std::string>& folders, Case& the_case) {
   const bool has_holes = std::ranges::any_of(the_case.reports, [](const Report& one) {
-    return std::ranges::any_of(one.copies, [](const auto& copy) { return !copy.second.lost.empty(); });
+    return std::ranges::any_of(
+        one.copies, [](const auto& copy) { return copy.second.in_doubt || !copy.second.lost.empty(); });
   });
-  if (!has_holes || folders.size() < 2) return make_plan(the_case);
+  if (!has_holes) return make_plan(the_case);
   std::vector<Folder> opened;
   for (const std::string& dir : folders) {
     auto folder = Folder::open(disk, dir);

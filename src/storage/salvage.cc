@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <utility>
 
 namespace kontiki::storage {
@@ -38,6 +39,7 @@ class StoreSurveyor {
   void take_record(WalRecord&& record, bool has_notes);
   Result<void, Error> add_logs_of_folders();
   std::vector<Entry> tail_after(const LogStart& end, std::uint64_t end_era, const ReplayedLog& from) const;
+  std::vector<Entry> doubles_of(LogId id, const ReplayedLog& from, const LogStart& end);
   bool was_set_aside(LogId id) const;
   Result<FoundLog, Error> rescue(LogId id, const ReplayedLog& from, Prng& prng);
   std::uint64_t era_of(LogId id) { return unlisted_holes_ + eras_[id].listed_holes; }
@@ -117,6 +119,16 @@ std::vector<Entry> StoreSurveyor::tail_after(const LogStart& end, std::uint64_t 
   return tail;
 }
 
+// A later hole may have replaced an entry, unless it was committed before, or its leader also wrote the segments' end.
+std::vector<Entry> StoreSurveyor::doubles_of(LogId id, const ReplayedLog& from, const LogStart& end) {
+  const std::uint64_t end_era = end == from.state.end.last ? eras_[id].end_era : era_of(id);
+  std::vector<Entry> doubles;
+  for (const auto& [index, one] : from.entries)
+    if (index <= end.index && (one.file >= end_era || one.entry.header.term == end.term))
+      doubles.push_back(one.entry);
+  return doubles;
+}
+
 bool StoreSurveyor::was_set_aside(LogId id) const {
   const std::string aside = fmt::format("{}/damaged/{}", dir_, id.value);
   return disk_.list(aside) || disk_.list(aside + kRefilledSuffix);
@@ -157,7 +169,11 @@ Result<FoundLog, Error> StoreSurveyor::rescue(LogId id, const ReplayedLog& from,
   remains.committed = from.committed;
   Offset end = std::max(eras.lost_end, last.next_offset);
   for (auto at = from.entries.upper_bound(last.index); at != from.entries.end(); ++at) {
-    remains.entries.emplace(at->first, at->second.entry);
+    // Among remains, the start of a term vouches for the entry directly before it. Across a hole it cannot.
+    const bool misleads = at->second.entry.header.kind == EntryKind::kTermStart &&
+                          remains.entries.contains(at->first - 1) &&
+                          std::prev(at)->second.file != at->second.file;
+    if (!misleads) remains.entries.emplace(at->first, at->second.entry);
     end = std::max(end, at->second.entry.header.next_offset());
   }
   if (unlisted_holes_ == 0 && !eras.was_in_doubt) remains.end = end;
@@ -194,6 +210,7 @@ Result<FoundStore, Error> StoreSurveyor::run(std::uint64_t seed) {
       if (!rescued) return unexpected(rescued.error());
       found = std::move(*rescued);
     }
+    found.doubles = doubles_of(id, from, found.state.end.last);
     out_.logs.emplace(id, std::move(found));
   }
   return std::move(out_);

@@ -23,6 +23,7 @@ struct FoundLog {
   std::vector<Entry> tail;  // follows state.end.last without a gap
   // The tail is committed up to here. Entries of a store without notes count as committed, since nothing is known.
   Index committed;
+  std::vector<Entry> doubles = {};  // entries of the segments that the write-ahead log still has; rising
 
   LogStart last() const { return tail.empty() ? state.end.last : end_of(tail.back().header); }
   static LogStart end_of(const EntryHeader& header) {
