@@ -170,8 +170,7 @@ void Founding::tick() {
         Reason::kDataDamaged,
         fmt::format(
             "The cluster's metadata is damaged, and no other broker has it. Nothing was deleted: the damaged "
-            "files are kept in {0}. `{1}` shows what is lost, and `{1} --yes` goes on without it. If "
-            "nothing of the metadata is left, restore a backup into an empty folder instead.",
+            "files are kept in {0}. `{1}` shows what is lost, and `{1} --yes` goes on without it.",
             kept, storage::recover_command(dir)));
   if (++ticks_ % kTicksBetweenWarnings != 0) return;
   const std::size_t unheard = this->unheard().size();

@@ -4,6 +4,7 @@
 #include "multiraft/abandonment.h"
 #include "recovery/held_files.h"
 #include "recovery/holes.h"
+#include "recovery/lost_metadata.h"
 #include "recovery/partition_copy.h"
 
 #include <fmt/format.h>
@@ -145,6 +146,9 @@ Outcome<Folder> Folder::open(env::Disk& disk, const std::string& dir) {
     is_settled = !folder.is_alone || folder.metadata.cluster.nodes().size() <= 1;
     folder.is_alone &= is_settled;
   }
+  if (const auto roster = broker::read_known_cluster(disk, dir).roster;
+      roster && folder.metadata.cluster.nodes().empty())
+    folder.is_alone &= roster->members.size() == 1;
   return folder;
 }
 
@@ -171,6 +175,11 @@ Outcome<Report> Folder::report() const {
       if (!copy) return unexpected(copy.error());
       made.copies.emplace(log_id, std::move(*copy));
     }
+  if (metadata.cluster.nodes().empty() && made.copies.upper_bound(kMetadataLog) != made.copies.end()) {
+    Copy& copy = made.copies.try_emplace(kMetadataLog, Copy{.in_doubt = true}).first->second;
+    copy.lacks_state = true;
+    copy.state = stand_in_metadata(*this).snapshot();
+  }
   return made;
 }
 

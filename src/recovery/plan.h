@@ -52,6 +52,7 @@ struct Plan {
   Configuration metadata_members = {};
   bool is_metadata_forced = false;
   bool may_lose_metadata = false;
+  bool is_metadata_lost = false;  // it goes on from a stand-in, or from a snapshot that is older than its log
   bool has_new_cluster_id = false;
   std::set<LogId> adopted = {};  // the metadata had lost their topics; each is forced, under a new name
   std::set<LogId> orphans = {};  // the other logs that the metadata does not know

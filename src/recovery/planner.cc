@@ -31,6 +31,7 @@ class Planner {
 
  private:
   Outcome<void> choose_metadata();
+  void choose_stand_in();
   void plan_metadata_members();
   NodeId member_of(NodeId broker) const;
   bool survives(NodeId broker) const { return std::ranges::binary_search(plan_.survivors, broker); }
@@ -51,6 +52,16 @@ NodeId Planner::member_of(NodeId broker) const {
                                                                  : metadata::Seeds::member(node->seed_slot);
 }
 
+void Planner::choose_stand_in() {
+  const auto rank = [](const metadata::Cluster& one) {
+    return std::pair(one.next_log_id(), one.nodes().size());
+  };
+  const Copies copies(case_, kMetadataLog);
+  for (const auto& [broker, copy] : copies.all())
+    if (metadata::Cluster found; found.restore(copy->state.bytes()) && rank(found) > rank(plan_.metadata))
+      plan_.metadata = std::move(found);
+}
+
 Outcome<void> Planner::choose_metadata() {
   const Copy* best = nullptr;
   for (const Report& report : case_.reports) {
@@ -67,18 +78,22 @@ Outcome<void> Planner::choose_metadata() {
     if (best == nullptr || std::pair(last.term, last.index) > std::pair(best->last.term, best->last.index))
       best = &found->second;
   }
-  if (const auto filled = case_.filled.find(kMetadataLog); filled != case_.filled.end() && best != nullptr) {
+  if (const auto filled = case_.filled.find(kMetadataLog); filled != case_.filled.end()) {
     const Copy& copy = filled->second.copy;
-    if (std::tuple(copy.last.term, copy.last.index, copy.lost.empty()) >
-        std::tuple(best->last.term, best->last.index, best->lost.empty()))
+    if (best == nullptr || std::tuple(copy.last.term, copy.last.index, copy.lost.empty()) >
+                               std::tuple(best->last.term, best->last.index, best->lost.empty()))
       best = &copy;
   }
-  if (best == nullptr || !plan_.metadata.restore(best->state.bytes()) || plan_.metadata.nodes().empty())
+  plan_.is_metadata_lost =
+      best == nullptr || !plan_.metadata.restore(best->state.bytes()) || plan_.metadata.nodes().empty();
+  if (plan_.is_metadata_lost && case_.adopts && (best == nullptr || best->last.index == Index(0)))
+    choose_stand_in();
+  if (plan_.metadata.nodes().empty())
     return failed(
         Problem::Kind::kDamaged,
-        "none of these brokers has the beginning of the cluster's metadata. Name another broker's folder, or "
-        "restore a backup into a new cluster");
-  plan_.may_lose_metadata = !best->lost.empty();
+        "none of these brokers has the beginning of the cluster's metadata, or a list of the brokers. Name another "
+        "broker's folder, or restore a backup into a new cluster");
+  plan_.may_lose_metadata = best == nullptr || plan_.is_metadata_lost || !best->lost.empty();
   for (const NodeId broker : plan_.survivors)
     if (plan_.metadata.node(broker) == nullptr)
       return failed(
@@ -97,10 +112,10 @@ void Planner::plan_metadata_members() {
   const Configuration members = copies.members(voters_of(seeds));
   const Copies::MemberOf name = [this](NodeId broker) { return member_of(broker); };
   if (plan_.is_local) {
-    plan_.is_metadata_waiting = !copies.can_go_on(members, name);
+    plan_.is_metadata_waiting = plan_.is_metadata_lost || !copies.can_go_on(members, name);
     return;
   }
-  plan_.is_metadata_forced = !copies.can_go_on(members, name);
+  plan_.is_metadata_forced = plan_.is_metadata_lost || !copies.can_go_on(members, name);
   plan_.may_lose_metadata |= !copies.have_majority(members, name);
   plan_.metadata_term = copies.term() + kSkippedTerms;
   plan_.metadata_members = members;
@@ -215,7 +230,7 @@ Outcome<Plan> Planner::run() {
     }
   plan_metadata_members();
   if (plan_.is_local || plan_.is_empty()) {
-    plan_.may_lose_metadata = false;
+    plan_.may_lose_metadata = plan_.is_metadata_lost = false;
     return std::move(plan_);
   }
 

@@ -149,7 +149,12 @@ std::string user_losses_as_text(const Plan& plan) {
   if (!plan.orphans.empty())
     text += fmt::format("  {} of no known topic (empty, deleted or internal)\n",
                         counted(std::ssize(plan.orphans), "partition"));
-  if (plan.may_lose_metadata) text += "  perhaps changes of topics, users, rules and settings\n";
+  if (plan.is_metadata_lost)
+    text +=
+        "  the metadata: users, access rules, quotas, schedules, settings and the offsets of groups. Set them again "
+        "before clients connect\n";
+  else if (plan.may_lose_metadata)
+    text += "  perhaps changes of topics, users, rules and settings\n";
   if (may_lose_any(plan, recovery::LogKind::kGroups))
     text += "  perhaps offsets that groups have committed\n";
   if (may_lose_any(plan, recovery::LogKind::kTransactions))
@@ -245,6 +250,7 @@ std::string plan_as_json(const recovery::Recovery& recovery, bool is_applied) {
                           {"aborted_transactions", plan.ended_transactions}};
   if (plan.has_new_cluster_id) all["new_cluster_id"] = plan.metadata.cluster_id().text();
   all["needs_absent_brokers"] = plan.needs_absent();
+  all["metadata_is_lost"] = plan.is_metadata_lost;
   all["losses"] = losses_as_json(plan);
   boost::json::array& adopted = all["new_topics"].emplace_array();
   for (const LogId log_id : plan.adopted) adopted.emplace_back(plan.forced.at(log_id).name.topic);

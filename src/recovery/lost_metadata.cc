@@ -1,0 +1,57 @@
+#include "recovery/lost_metadata.h"
+
+#include "base/prng.h"
+#include "metadata/levels.h"
+#include "metadata/recovery.h"
+#include "metadata/seeds.h"
+#include "storage/flush_mark.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kontiki::recovery {
+
+metadata::Cluster stand_in_metadata(const Folder& folder) {
+  constexpr std::int64_t kUsedProducerIdsMax = std::int64_t{1}
+                                               << 50;  // with those that recoveries have skipped
+  metadata::Cluster cluster;
+  Prng prng(std::hash<Uuid>()(folder.identity.incarnation));
+  const auto apply = [&](metadata::CommandBody body) {
+    const metadata::Command command{Uuid::random(prng), std::move(body)};
+    cluster.apply(entry_after(cluster.applied(), Term(1), EntryKind::kCommand, metadata::encode(command)));
+  };
+  const multiraft::SharedRoster roster = broker::read_known_cluster(*folder.disk, folder.dir).roster;
+  std::vector<multiraft::Roster::Member> members;
+  if (roster != nullptr)
+    members = roster->members;
+  else if (folder.is_alone)
+    members.push_back(
+        {metadata::Seeds::member(0), folder.identity.node_id, {"unknown", 1}, folder.identity.incarnation});
+  std::vector<std::string> addresses;
+  for (const multiraft::Roster::Member& member : members) {
+    if (metadata::Seeds::is_slot(member.slot)) addresses.push_back(member.address.text());
+    if (member.broker == kNoNode) continue;
+    // Each broker registers its address for clients at its start.
+    metadata::RegisterNode known;
+    known.node.id = member.broker;
+    known.node.incarnation = member.folder;
+    known.node.host = "unknown";
+    known.node.port = 1;
+    known.node.peer_address = member.address.text();
+    known.node.seed_slot = metadata::Seeds::slot(member.slot);
+    apply(std::move(known));
+  }
+  cluster.recover({.skipped_producer_ids = kUsedProducerIdsMax});
+  if (roster == nullptr) return cluster;
+  // The files prove these levels.
+  const bool has_mark = storage::has_flush_mark(*folder.disk, folder.shards.front().dir + "/wal");
+  metadata::RaiseLevel raise;
+  raise.level = has_mark ? metadata::kLevelOfFlushMarks : metadata::kLevelOfKeptSeeds;
+  apply(std::move(raise));
+  if (const auto seeds = metadata::Seeds::of(addresses); seeds && seeds->hash() == roster->seeds_hash)
+    apply(metadata::KeepSeeds{seeds->addresses()});
+  return cluster;
+}
+
+}  // namespace kontiki::recovery
