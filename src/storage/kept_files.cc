@@ -20,6 +20,38 @@ constexpr std::uint64_t kBlockBytes = 4096;  // of a file system: what can be gi
 constexpr std::size_t kRecentSeconds = 10;
 constexpr std::ptrdiff_t kBusySecondsMin = 3;
 
+// The batches end here, and not at damage or at space that was given back. Bytes of an earlier use may follow.
+bool is_end_of_batches(const Slice& file, const WalFileHeader& header, const WalChain& chain) {
+  const auto is_zero = [&](std::uint64_t at, std::uint64_t bytes) {
+    return file.text().substr(at, bytes).find_first_not_of('\0') == std::string_view::npos;
+  };
+  if (chain.end + kWalBatchHeaderBytes > file.size() || is_zero(chain.end, file.size())) return true;
+  for (const std::uint64_t at : {chain.end, chain.end + kWalBatchHeaderBytes - 1})
+    if (is_zero(at / kBlockBytes * kBlockBytes, kBlockBytes)) return false;
+  const auto next = decode_batch_header(file.bytes().subspan(chain.end), header.store);
+  return (!next || next->sequence < chain.next_sequence) &&
+         !find_proof(file, chain.end, header.store, chain.next_sequence);
+}
+
+// None unless all batches of the file can be read.
+std::optional<std::vector<WalPayload>> payloads_in_kept(const Slice& file, std::size_t bytes_min) {
+  const auto header = decode_file_header(file.bytes());
+  if (!header) return std::nullopt;
+  std::vector<WalPayload> payloads;
+  bool is_parsed = true;
+  const WalChain chain =
+      follow_chain(file, *header, [&](const WalBatchHeader& batch, const Slice& body, std::uint64_t at) {
+        is_parsed &= decode_records(body, batch.records, [&](WalRecord&& record) {
+          if (const std::size_t bytes = record.entry.payload.size(); bytes >= bytes_min)
+            payloads.push_back({record.log_id, record.entry.header.index,
+                                at + kWalBatchHeaderBytes + record.payload_at,
+                                static_cast<std::uint32_t>(bytes)});
+        });
+      });
+  if (!is_parsed || !is_end_of_batches(file, *header, chain)) return std::nullopt;
+  return payloads;
+}
+
 }  // namespace
 
 Slice encode_kept_list(std::uint64_t file, const std::vector<WalPayload>& payloads) {
@@ -67,6 +99,10 @@ std::string KeptFiles::list_path(std::uint64_t number) const {
   return kept_list_path(dir_, number);
 }
 
+std::string KeptFiles::unused_path(std::uint64_t number) const {
+  return dir_ + "/" + number_name(number, ".unused");
+}
+
 std::uint64_t KeptFiles::bytes() const {
   std::uint64_t total = 0;
   for (const auto& [number, file] : files_) total += file.bytes_held;
@@ -86,12 +122,13 @@ Result<void, Error> KeptFiles::find() {
   const auto names = disk_.list(dir_);
   if (!names) return unexpected(io_error("list", dir_, names.error()));
   const std::set<std::string> there(names->begin(), names->end());
-  for (const auto& name : *names) {
+  for (const auto& name : there) {
     // Of two names one is left when a removal was interrupted.
-    bool is_half = false;
+    bool is_half = parse_number_name(name, ".unused").has_value();
     if (const auto kept = parse_number_name(name, ".kept")) {
-      is_half = !there.contains(number_name(*kept, ".list"));
-      if (!is_half) files_[*kept].is_emptied = true;
+      is_half = there.contains(number_name(*kept, ".unused"));
+      if (!is_half)
+        files_[*kept] = {.is_emptied = true, .lacks_list = !there.contains(number_name(*kept, ".list"))};
     } else if (const auto list = parse_number_name(name, ".list")) {
       is_half = !there.contains(number_name(*list, ".kept")) && !there.contains(number_name(*list, ".wal"));
     }
@@ -100,10 +137,26 @@ Result<void, Error> KeptFiles::find() {
   return {};
 }
 
-void KeptFiles::settle() {
+// Segments may point to the file. If this fails, the file stays, and the next start tries again.
+void KeptFiles::relist(std::uint64_t number, std::size_t payload_bytes_min) {
+  const auto content = read_whole_file(disk_, path(number));
+  const auto payloads = content ? payloads_in_kept(*content, payload_bytes_min) : std::nullopt;
+  if (!payloads) return;
+  const std::string list = list_path(number);
+  const auto file = disk_.open(list, env::OpenMode::kCreate);
+  if (!finds_room(file, "create", list)) return;
+  const Slice bytes = encode_kept_list(number, *payloads);
+  if (finds_room((*file)->write(0, std::span(&bytes, 1)), "write", list))
+    require((*file)->sync(), "sync", list);
+  else
+    require(disk_.remove(list), "remove", list);
+}
+
+void KeptFiles::settle(std::size_t payload_bytes_min) {
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, file] : files_) numbers.push_back(number);
   for (const auto number : numbers) {
+    if (files_.at(number).lacks_list) relist(number, payload_bytes_min);
     const auto payloads = read_list(number);
     if (!payloads) {
       log(LogLevel::kWarning, "{} will never be deleted, because the list of its contents cannot be read: {}",
@@ -270,13 +323,15 @@ void KeptFiles::hurry_all() {
 }
 
 void KeptFiles::remove(std::uint64_t number) {
-  // The list first: without it the file is known to be on its way out.
   for (const auto& path : {kept_list_path(dir_, number), kept_path(dir_, number)}) cache_.forget(path);
-  discarded_.take(kept_list_path(dir_, number));
-  if (files_.at(number).is_whole && unused_.size() < wanted_)
+  if (files_.at(number).is_whole && unused_.size() < wanted_ &&
+      disk_.rename(list_path(number), unused_path(number))) {
     unused_.push_back(number);
-  else
+  } else {
+    // The list goes last, since a start keeps a file without one.
     discarded_.take(kept_path(dir_, number));
+    discarded_.take(list_path(number));
+  }
   files_.erase(number);
   wasteful_.erase(number);
   found_wasteful_.erase(number);
@@ -289,13 +344,14 @@ void KeptFiles::upkeep(bool may_hold) {
   wanted_ = may_hold && is_busy ? std::reduce(kept_by_second_.begin(), kept_by_second_.end()) : 0;
   kept_by_second_.push_back(0);
   if (kept_by_second_.size() > kRecentSeconds) kept_by_second_.pop_front();
-  for (; unused_.size() > wanted_; unused_.pop_front()) discarded_.take(kept_path(dir_, unused_.front()));
+  while (unused_.size() > wanted_) offer_unused([](const std::string&) { return false; });
 }
 
 void KeptFiles::offer_unused(const std::function<bool(const std::string&)>& take) {
   const std::string path = kept_path(dir_, unused_.front());
-  unused_.pop_front();
   if (!take(path)) discarded_.take(path);
+  discarded_.take(unused_path(unused_.front()));
+  unused_.pop_front();
 }
 
 // The logs of a file reach their retention one after the other. Holes would spoil the file for its next use.

@@ -44,7 +44,8 @@ class KeptFiles {
   Result<void, Error> find();
   // Once, when all logs are known: reads the lists, and removes files that nothing needs any more. One
   // whose list is damaged stays for good, and the log says so.
-  void settle();
+  // A missing list is made anew from the file's payloads of `payload_bytes_min` and more.
+  void settle(std::size_t payload_bytes_min);
 
   // The WAL file `number`, which nothing is written to any more and which is being emptied, is to be kept for
   // `payloads`, in the order of the file. Writes its list; one that is there already counts. Returns the list's
@@ -90,6 +91,7 @@ class KeptFiles {
     std::uint64_t bytes_alive = 0;
     std::uint64_t bytes_held = 0;  // Invariant: >= bytes_alive
     bool is_emptied = false;
+    bool lacks_list = false;
     bool is_hurried = false;
     bool is_whole = false;  // this process has written it, and has given none of its space back
   };
@@ -109,6 +111,9 @@ class KeptFiles {
   }
   bool is_alive(const WalPayload& payload, std::uint64_t number) const;
   void remove(std::uint64_t number);
+  std::string unused_path(
+      std::uint64_t number) const;  // the name of its list while the file waits for its next use
+  void relist(std::uint64_t number, std::size_t payload_bytes_min);
   std::vector<env::ByteRange> dead_ranges(std::uint64_t number, const std::vector<WalPayload>& payloads,
                                           std::uint64_t file_bytes) const;
   Result<std::vector<WalPayload>, Error> read_list(std::uint64_t number);

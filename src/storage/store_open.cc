@@ -162,7 +162,7 @@ Result<void, Error> StoreParts::recover() {
     const bool has_folder = folders.erase(std::to_string(id.value)) != 0;
     if (auto done = recover_log(id, from, has_folder); !done) return done;
   }
-  kept.settle();
+  kept.settle(options.kept_payload_bytes_min);
   scrubber->start();
   remove_stale_damaged();
   for (const auto& name : folders) {
