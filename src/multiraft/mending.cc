@@ -142,7 +142,21 @@ void Mending::ask_next(Replica& replica, Repair& repair) {
     round.member = 0;
     round.from = wanted->entries.last + 1;
   }
+  const bool is_new = std::exchange(repair.sought_in_wal, round.lost) != round.lost;
+  if (is_new && !round.lost.empty()) return search_wal(replica, repair);
   end_round(replica, repair);
+}
+
+// No member has these entries. The round begins again once this shard's write-ahead log has given its copies.
+void Mending::search_wal(const Replica& replica, Repair& repair) {
+  auto again = [this, id = replica.id(), active = std::weak_ptr(repair.round)] {
+    if (active.expired() || shard_.closed) return;
+    repairs_.at(id).round.reset();
+    changed(id);
+  };
+  shard_.store->mender().supply_from_wal(
+      replica.id(), repair.sought_in_wal,
+      {.is_compacted = replica.state.machine.compaction_rule().has_value()}, std::move(again));
 }
 
 void Mending::answered(Replica& replica, Repair& repair, const storage::LostEntries& asked,

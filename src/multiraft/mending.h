@@ -78,6 +78,7 @@ class Mending {
     // The lost entries of the last round, and since when the rounds have said so.
     std::vector<storage::LostEntries> lost{};
     std::int64_t lost_since_us = 0;
+    std::vector<storage::LostEntries> sought_in_wal = {};
     bool is_lost_for_sure = false;
   };
 
@@ -87,6 +88,7 @@ class Mending {
   void ask_next(Replica& replica, Repair& repair);
   void answered(Replica& replica, Repair& repair, const storage::LostEntries& asked,
                 const CopiesAnswer& answer);
+  void search_wal(const Replica& replica, Repair& repair);
   void end_round(Replica& replica, Repair& repair);
   void note_lost(const Replica& replica, Repair& repair, const Round& round);
   // mending_findings.cc

@@ -64,6 +64,9 @@ class Mender {
   enum class Supplied : std::uint8_t { kTaken, kOtherEntry, kOtherVersion };
   // Takes the committed entries of another replica. The result is about the first of the piece.
   Supplied supply(LogId log_id, const HeldPiece& piece, Origin origin);
+  // Takes the entries of `lost` that the write-ahead log still has, one file at a time. `done` runs later, unless the
+  // Mender stops.
+  void supply_from_wal(LogId log_id, std::vector<LostEntries> lost, Origin origin, env::Task done);
   // No more copies come for now. Those that have come may show where the entries behind them stand.
   void look_again(LogId log_id);
   // True if all segments of the log were read without damage in the last minutes. Otherwise that reading begins.
@@ -119,6 +122,17 @@ class Mender {
   // All return whether there is more to do at once.
   bool survey_some(const Segments::How& how);
   void end_survey();
+  // mender_wal.cc
+  struct WalSearch {
+    LogId log_id;
+    std::vector<LostEntries> lost;  // rising
+    Origin origin;
+    env::Task done;
+    std::uint64_t file = 0;  // the last that was read
+    std::uint64_t last_file = 0;
+  };
+  void search_next_file();
+  void search_in(const Slice& file, const WalSearch& search);
   // mender_rewrite.cc
   bool begin_rewrite();
   bool is_ready(const Key& key, const SegmentDamage& damage) const;
@@ -141,6 +155,7 @@ class Mender {
   std::optional<Survey> survey_;
   Target surveyed_;
   FileWindow survey_window_;
+  std::deque<WalSearch> wal_searches_;  // the first one runs; one for each repair of a log
   std::unique_ptr<Rewrite> rewrite_;
   std::map<LogId, std::optional<std::int64_t>> proofs_;  // when each has ended; none: it runs
   bool is_stepping_ = false;                             // a timer or a load will call step()
