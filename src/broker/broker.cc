@@ -4,6 +4,7 @@
 #include "broker/cluster/controller.h"
 #include "broker/cluster/identity.h"
 #include "broker/cluster/known_time.h"
+#include "broker/cluster/stranded_logs.h"
 #include "broker/peer_calls.h"
 #include "metadata/seeds.h"
 #include "multiraft/settle_recovery.h"
@@ -245,6 +246,7 @@ void Broker::begin() {
     status_board_.on_round([this] { silences_.look(); });
     status_board_.on_round([this] { controller_->take_in(); });
     status_board_.on_round([this] { healer_.look(); });
+    status_board_.on_round([this, stranded = StrandedLogs()]() mutable { stranded.look(*shards_[0]); });
     status_board_.begin();
   });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });

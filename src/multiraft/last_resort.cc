@@ -1,6 +1,7 @@
 #include "multiraft/last_resort.h"
 
 #include "base/log.h"
+#include "multiraft/loss_effects.h"
 #include "multiraft/recover_all_advice.h"
 #include "storage/recover_advice.h"
 
@@ -16,7 +17,6 @@ namespace {
 constexpr std::int64_t kLeaderlessUs = 20'000'000;
 constexpr std::int64_t kLeaderSearchUs = 30'000'000;  // each search looks at all replicas
 constexpr std::int64_t kAdviceAgainUs = 600'000'000;
-constexpr std::string_view kOnlyCopy = "its only copy";
 
 // The seeds of a new cluster wait for each other before their first term.
 bool lacks_leader(const Replica& replica) {
@@ -35,7 +35,8 @@ Finding copy_without_vote(NodeId self, LogId id) {
       .broker = self,
       .log = id,
       .text = fmt::format("the copy on broker {} is damaged or incomplete, and does not vote", self.value),
-      .advice = "Kontiki refills it once the sound copies have elected a leader. Check this broker's disk."};
+      .advice = std::string(kCopyAwaitsRefill) +
+                " once the sound copies have elected a leader. Check this broker's disk."};
 }
 
 // Mending raises findings of the same kinds, and ends its own.

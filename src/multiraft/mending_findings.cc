@@ -80,8 +80,8 @@ void Mending::report(LogId id) {
             ? "The repair needs free space for twice the segment. Free some on this broker's disk."
             : "Kontiki writes the segment anew. Check this broker's disk.";
   } else if (set_aside_.contains(id)) {
-    finding.advice =
-        "Kontiki refills it if other replicas exist and have a majority. Check this broker's disk.";
+    finding.advice = std::string(kCopyAwaitsRefill) +
+                     " if other replicas exist and have a majority. Check this broker's disk.";
   } else if (snapshots_.contains(id)) {
     finding.advice = "Kontiki writes its snapshot anew. Check this broker's disk.";
   } else {

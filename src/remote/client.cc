@@ -205,6 +205,21 @@ Task<std::vector<std::int32_t>> Client::running_brokers() {
   co_return ids;
 }
 
+Outcome<> Client::check_not_stranded(const std::vector<TopicPartition>& partitions) const {
+  for (const TopicPartition& one : partitions) {
+    const auto found = topics_.find(one.topic);
+    if (found == topics_.end() || !partition_in(*found->second, one.partition)) continue;
+    if (found->second->partitions[one.partition].error_code == kafka::ErrorCode::kCorruptMessage)
+      return refuse(
+          Code::kKafka,
+          fmt::format(
+              "Cannot read partition {} of the topic '{}': it has lost data, and cannot elect a leader. "
+              "`kontiki cluster health` shows how `kontiki recover` lets it go on.",
+              one.partition, one.topic));
+  }
+  return {};
+}
+
 Task<std::int32_t> Client::leader_of(const TopicPartition& partition) {
   const TopicRef found = co_await topic(partition.topic);
   co_await partition_in(*found, partition.partition);

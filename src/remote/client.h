@@ -127,6 +127,8 @@ class Client {
   Task<TopicRef> topic_or_new(const std::string& name);  // where the broker creates topics on their first use
   Task<std::vector<TopicRef>> all_topics();
   Task<std::vector<std::int32_t>> running_brokers();
+  // Fails if the known metadata says that a loss has left one of them without a leader. The Problem does not pass.
+  Outcome<> check_not_stranded(const std::vector<TopicPartition>& partitions) const;
   // Fails, with a Problem that passes, if the partition has none.
   Task<std::int32_t> leader_of(const TopicPartition& partition);
   // Leaves out partitions that have no leader or do not exist.

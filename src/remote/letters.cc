@@ -175,7 +175,7 @@ Task<std::vector<Letters::Letter>> Letters::read(std::int64_t count_max) {
     const std::int64_t from = open_.front().first;
     fetched_ = {};
     place_ = 0;
-    fetched_ = co_await fetch_once(client_, in_, from);
+    fetched_ = co_await fetch_once(client_, in_, from, &lost_);
     if (fetched_.next_offset <= from) fetched_.next_offset = INT64_MAX;
   }
   for (; place_ < fetched_.records.size() && std::ssize(letters) < count_max; ++place_) {

@@ -9,6 +9,7 @@
 #include "kafka/messages/redrive_dead_letters.h"
 #include "records/fetched_records.h"
 #include "remote/client.h"
+#include "remote/lost_offsets.h"
 
 #include <cstdint>
 #include <deque>
@@ -77,6 +78,7 @@ class Letters {
       const LetterMove& how);  // fails if no letter can be moved; the first move() does it otherwise
   std::int64_t moved() const { return moved_; }  // by all steps, also by one that failed
   const std::optional<Refusal>& refusal() const { return refusal_; }
+  const LostOffsets& lost() const { return lost_; }  // that reads have passed
 
  private:
   Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
@@ -100,6 +102,7 @@ class Letters {
   bool is_prepared_ = false;
   std::int64_t moved_ = 0;
   std::optional<Refusal> refusal_;
+  LostOffsets lost_;
 };
 
 // How many letters of the partition are not done. `start` and `end` are those of its log. It asks once.

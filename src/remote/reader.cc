@@ -56,6 +56,14 @@ Outcome<> check_fetched(const kafka::FetchResponse::Partition& answer, const Top
                   reading(from), offset, next, from.topic, from.partition));
 }
 
+bool passes_loss(const kafka::FetchResponse::Partition& answer, std::int64_t offset, LostOffsets* lost) {
+  const std::int64_t next = answer.snapshot_id.end_offset;
+  if (lost == nullptr || answer.error_code != kafka::ErrorCode::kCorruptMessage || next <= offset)
+    return false;
+  lost->add(answer.partition_index, offset, next);
+  return true;
+}
+
 // A few plain records do not wait for the memory that slow clients hold.
 Task<> wait_for_memory(const Client& client, const kafka::FetchResponse& response) {
   std::size_t bytes = 0;
@@ -96,10 +104,13 @@ Problem problem_of(const records::Unreadable& unreadable, const TopicPartition& 
                       : "cannot be decoded")};
 }
 
-Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& from, std::int64_t offset) {
+Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& from, std::int64_t offset,
+                                         LostOffsets* lost) {
   const kafka::FetchRequest request = fetch_request({{from, offset}}, 0, Isolation::kCommitted, kFetchBytes);
   const std::vector<TopicPartition> partitions{from};
   auto step = [&]() -> Task<records::FetchedRecords> {
+    co_await client.topic(from.topic);
+    co_await client.check_not_stranded(partitions);
     const std::int32_t leader = co_await client.leader_of(from);
     auto response = co_await client.call(leader, request);
     while (is_denied(response)) response = co_await client.call(leader, request);
@@ -110,6 +121,8 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
       auto starts = co_await offsets_at(client, partitions, kBeginning);
       co_return records::FetchedRecords{{}, {}, starts[from] > offset ? starts[from] : INT64_MAX};
     }
+    if (passes_loss(answer, offset, lost))
+      co_return records::FetchedRecords{{}, {}, answer.snapshot_id.end_offset};
     co_await check_fetched(answer, from, offset);
     co_await wait_for_memory(client, response);
     auto fetched = co_await records_in(client, answer, from.topic, offset);
@@ -173,6 +186,7 @@ Task<> Reader::start_fetches() {
     fetch.answer = client_->call(leader, fetch.request, Wait(kFetchWaitMs));
     fetch.answer.when_done([this] { answered_.notify(); });
   }
+  stranded_ = served < partitions.size() ? client_->check_not_stranded(partitions) : Outcome<>();
   if (served < partitions.size())
     trouble_ = check(kafka::ErrorCode::kLeaderNotAvailable, "read every partition").error();
 }
@@ -204,6 +218,10 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
     for (const auto& answer : topic.partitions) {
       const TopicPartition from{topic.topic, answer.partition_index};
       if (!is_current(from) || moves.contains(from)) continue;
+      if (passes_loss(answer, positions_[from], lost_)) {
+        moves[from] = answer.snapshot_id.end_offset;
+        continue;
+      }
       if (answer.error_code != kafka::ErrorCode::kNone) {
         trouble_ = check_fetched(answer, from, positions_[from]).error();
         if (!trouble_->passes()) co_await unexpected(*trouble_);
@@ -246,7 +264,10 @@ Task<records::FetchedRecords> Reader::read(std::int64_t wait_us) {
       const Outcome<bool> has_moved = co_await attempt(taking);
       if (!has_moved) trouble_ = has_moved.error();
       if (trouble_) client_->forget_topics();
-      if (has_moved.value_or(false)) break;
+      if (has_moved.value_or(false)) {
+        if (!trouble_) troubled_since_us_.reset();
+        co_return fetched;
+      }
     }
     if (trouble_) is_throttled_ = false;
     if (trouble_ && !trouble_->passes()) co_await unexpected(*trouble_);
@@ -257,7 +278,15 @@ Task<records::FetchedRecords> Reader::read(std::int64_t wait_us) {
     else if (trouble_)
       co_await loop.pause(kTroubleUs);
   } while (loop.now_us() < deadline_us);
+  troubled_since_us_ = trouble_ ? std::optional(troubled_since_us_.value_or(loop.now_us())) : std::nullopt;
+  // The other partitions have had their turn.
+  if (!stranded_) co_await unexpected(stranded_.error());
   co_return fetched;
+}
+
+bool Reader::has_lasting_trouble() const {
+  return trouble_ && troubled_since_us_ &&
+         client_->loop().now_us() - *troubled_since_us_ >= client_->patience_us();
 }
 
 }  // namespace kontiki::remote

@@ -7,6 +7,7 @@
 #include "kafka/messages/fetch.h"
 #include "records/fetched_records.h"
 #include "remote/client.h"
+#include "remote/lost_offsets.h"
 #include "remote/offsets.h"
 
 #include <cstdint>
@@ -16,8 +17,9 @@
 namespace kontiki::remote {
 
 // The records of one partition from `offset` on, without waiting. They point to `from`. An offset that retention has
-// removed gives no records, and the start of the partition as next_offset.
-Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& from, std::int64_t offset);
+// removed gives no records, and the start of the partition as next_offset. With `lost`, so do lost offsets and their end.
+Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& from, std::int64_t offset,
+                                         LostOffsets* lost = nullptr);
 
 Problem problem_of(const records::Unreadable& unreadable, const TopicPartition& in);
 
@@ -41,6 +43,10 @@ class Reader {
   const std::vector<TopicPartition>& reset_partitions() const { return reset_partitions_; }
   // The reason why the last read may have missed records.
   const std::optional<Problem>& trouble() const { return trouble_; }
+  // Every read has had trouble for as long as the client's patience.
+  bool has_lasting_trouble() const;
+  // From now on, reads go on behind offsets of which no broker has a sound copy, and add them to `lost`.
+  void pass_losses(LostOffsets& lost) { lost_ = &lost; }
   bool is_throttled() const { return is_throttled_; }  // by a quota, as the latest answer said
 
  private:
@@ -61,6 +67,9 @@ class Reader {
       topic_ids_;  // of the positions; a fetch has only names, so no broker checks them
   std::vector<TopicPartition> reset_partitions_;
   std::optional<Problem> trouble_;
+  std::optional<std::int64_t> troubled_since_us_;
+  Outcome<> stranded_;  // as the last start of fetches found the partitions
+  LostOffsets* lost_ = nullptr;
   bool is_throttled_ = false;
   Signal answered_;
   std::map<std::int32_t, Fetch> fetches_;  // by leader

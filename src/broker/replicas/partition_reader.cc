@@ -44,6 +44,10 @@ void name_loss(std::optional<Offset> end_of_loss, kafka::FetchResponse::Partitio
   data.snapshot_id.end_offset = end_of_loss->value;
 }
 
+bool is_stranded(const ShardContext& shard, LogId log_id) {
+  return shard.stranded().contains(log_id) && shard.leader_of(log_id).node == kNoNode;
+}
+
 }  // namespace
 
 void PartitionReader::wake() {
@@ -106,6 +110,8 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
   data.high_watermark = -1;
   data.aborted_transactions.reset();
   data.error_code = check_leader(want.current_leader_epoch);
+  if (data.error_code != kafka::ErrorCode::kNone && is_stranded(shard(), host_.id()))
+    data.error_code = kafka::ErrorCode::kCorruptMessage;
   if (data.error_code == kafka::ErrorCode::kNotLeaderOrFollower ||
       data.error_code == kafka::ErrorCode::kFencedLeaderEpoch) {
     const bool is_elsewhere = data.error_code == kafka::ErrorCode::kNotLeaderOrFollower;
@@ -235,6 +241,11 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
   search.pending.reset();
   kafka::ListOffsetsResponse::Partition answer{.partition_index = want.partition_index};
   answer.error_code = check_leader(want.current_leader_epoch);
+  if (answer.error_code != kafka::ErrorCode::kNone && is_stranded(shard(), host_.id())) {
+    if (want.timestamp == kEarliest)
+      return {.partition_index = want.partition_index, .offset = log_start().value};
+    answer.error_code = kafka::ErrorCode::kCorruptMessage;
+  }
   if (answer.error_code != kafka::ErrorCode::kNone) return answer;
   if (!is_understood(want.timestamp, version)) {
     answer.error_code = kafka::ErrorCode::kUnsupportedVersion;

@@ -25,6 +25,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -114,6 +115,9 @@ class ShardContext {
   const std::vector<NodeId>& alive() const { return alive_; }
   // Because of its links, this broker misses leaders that other brokers can name.
   bool knows_less() const { return knows_less_; }
+  // The partitions that a loss has left without a leader, each with the broker that says so to readers.
+  const std::map<LogId, NodeId>& stranded() const { return stranded_; }
+  void set_stranded(std::map<LogId, NodeId> stranded) { stranded_ = std::move(stranded); }
   bool is_disk_full(NodeId broker) const { return raft_.is_disk_full(broker); }
   struct Leader {
     NodeId node = kNoNode;
@@ -224,6 +228,7 @@ class ShardContext {
   bool stopped_ = false;
 
  private:
+  std::map<LogId, NodeId> stranded_;
   GivenUsers given_users_;
   TopicMetrics other_topics_metrics_;
   Allowance decompression_;

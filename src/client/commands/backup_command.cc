@@ -164,14 +164,17 @@ Outcome<void> save_records(Io& io, Session& session, const std::string& folder, 
     return file->write(line);
   };
   CarriedJobs carried(*ranges);
-  const auto deleted = read_ranges(session, topic.name, *ranges, [&](RecordView record) -> Outcome<bool> {
+  const auto visit = [&](RecordView record) -> Outcome<bool> {
     if (topic.has_only_waiting && !waiting.select(record)) return true;
     const bool is_carried = !topic.has_only_waiting && waiting.is_listed(record);
     if (const auto saved = is_carried ? carried.add(record) : save(to_json_line(record)); !saved)
       return unexpected(saved.error());
     return true;
-  });
+  };
+  remote::LostOffsets lost;
+  const auto deleted = read_ranges(session, topic.name, *ranges, visit, remote::Isolation::kCommitted, &lost);
   if (!deleted) return unexpected(deleted.error());
+  if (lost.count() > 0) fmt::print(io.err, "kontiki: the backup has {}\n", lost.warning(topic.name));
   if (*deleted > 0)
     fmt::print(
         io.err,

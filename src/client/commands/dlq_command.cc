@@ -58,7 +58,11 @@ Outcome<remote::LetterChoice> letters_chosen(Session& session, const DlqOptions&
   return choice;
 }
 
-Outcome<void> visit_letters(Session& session, const DlqOptions& options, const LetterVisitor& visit) {
+void warn_of_lost_letters(Io& io, const Letters& letters, const std::string& topic) {
+  if (letters.lost().count() > 0) fmt::print(io.err, "kontiki: {}\n", letters.lost().warning(topic));
+}
+
+Outcome<void> visit_letters(Io& io, Session& session, const DlqOptions& options, const LetterVisitor& visit) {
   const auto choice = letters_chosen(session, options);
   if (!choice) return unexpected(choice.error());
   Letters letters(session.client(), options.topic, *choice);
@@ -70,6 +74,7 @@ Outcome<void> visit_letters(Session& session, const DlqOptions& options, const L
       if (auto visited = visit(*letter.record, letter.facts); !visited) return visited;
     left -= std::ssize(*some);
   }
+  warn_of_lost_letters(io, letters, options.topic);
   return {};
 }
 
@@ -77,7 +82,7 @@ Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) 
   constexpr std::size_t kReasonsMax = 1000;
   using Kind = std::pair<std::string, std::string>;  // origin and reason
   std::map<Kind, std::int64_t> counts;
-  auto read = visit_letters(session, options, [&](const RecordView&, const DeadLetter& letter) {
+  auto read = visit_letters(io, session, options, [&](const RecordView&, const DeadLetter& letter) {
     const Kind kind{letter.topic, letter.reason};
     ++counts[counts.size() < kReasonsMax || counts.contains(kind) ? kind : Kind{"", "(other reasons)"}];
     return Outcome<void>{};
@@ -101,7 +106,7 @@ Outcome<void> show_letters(Io& io, Session& session, const DlqOptions& options) 
   if (!topics) return unexpected(topics.error());
   std::map<std::string, Uuid> ids;
   for (const remote::TopicRef& topic : *topics) ids[topic->name.value_or("")] = topic->topic_id;
-  return visit_letters(session, options, [&](const RecordView& record, const DeadLetter& letter) {
+  return visit_letters(io, session, options, [&](const RecordView& record, const DeadLetter& letter) {
     if (options.json) return writer.write(record);
     fmt::print(io.out, "partition {} offset {}, from {} [{}] offset {}: {}\n", record.partition,
                record.offset, or_dash(letter.topic), number_text(letter.partition),
@@ -166,6 +171,7 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   if (auto prepared = session.run(letters.prepare(how)); !prepared) return prepared;
   catch_interrupts();
   auto moved = move_at_rate(session, options, letters);
+  warn_of_lost_letters(io, letters, options.topic);
   const char* verb = how.drops ? (how.is_dry_run ? "would drop" : "dropped")
                                : (how.is_dry_run ? "would send back" : "sent back");
   if (options.json)

@@ -45,10 +45,12 @@ RecordView view_of(const rd_kafka_message_t& message) {
 }
 
 Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
-                                 const RecordVisitor& visit, remote::Isolation isolation) {
+                                 const RecordVisitor& visit, remote::Isolation isolation,
+                                 remote::LostOffsets* lost) {
   constexpr std::int32_t kRangeFetchBytes = 1 << 20;
   const std::string what = fmt::format("read topic '{}'", topic);
   remote::Reader reader(session.shared_client(), remote::kBeginning, isolation, kRangeFetchBytes);
+  if (lost != nullptr) reader.pass_losses(*lost);
   remote::Offsets& positions = reader.positions();
   for (const auto& [partition, range] : ranges)
     if (range.begin < range.end) positions[{topic, partition}] = range.begin;

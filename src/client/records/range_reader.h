@@ -5,6 +5,7 @@
 #include "client/connection/offsets.h"
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
+#include "remote/lost_offsets.h"
 
 #include <cstdint>
 #include <functional>
@@ -20,10 +21,12 @@ RecordView view_of(const rd_kafka_message_t& message);
 // Returns whether the reading goes on.
 using RecordVisitor = std::function<Outcome<bool>(const RecordView&)>;
 // Visits the committed records of the ranges, each partition in order. Returns the number of offsets that retention or a
-// trim deleted before they were read. Fails if no broker sends anything for 30 s.
+// trim deleted before they were read. Fails if no broker sends anything for 30 s. It fails at a lost offset, unless
+// `lost` takes it.
 Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
                                  const RecordVisitor& visit,
-                                 remote::Isolation isolation = remote::Isolation::kCommitted);
+                                 remote::Isolation isolation = remote::Isolation::kCommitted,
+                                 remote::LostOffsets* lost = nullptr);
 
 // The offset in each partition from which it has `count` messages, or all that it has. Transactions and compaction leave
 // gaps, so the messages are read and counted. Above kMessagesSought the offsets are counted instead.

@@ -73,7 +73,9 @@ Task<Answer> show_dead_letters(Call& call) {
     const auto some = co_await letters.read();
     for (const remote::Letters::Letter& letter : some) reasons.add(*letter.record, letter.facts);
   }
-  co_return Answer(reasons.take(letters.is_over()));
+  json::value shown = reasons.take(letters.is_over());
+  if (letters.lost().count() > 0) shown.as_object()["lost_offsets"] = letters.lost().count();
+  co_return Answer(std::move(shown));
 }
 
 remote::LetterChoice letter_choice_in(const JsonFields& fields, std::string& error) {

@@ -300,6 +300,11 @@ Task<std::string> Consumer::poll(std::int64_t wait_us, std::size_t bytes_max, ht
     text = co_await hand_out(fetched, bytes_max);
     unsent_.add(exchange, fetched);
   } while (text.empty() && has_source() && client_->loop().now_us() < deadline_us);
+  if (text.empty() && reader_.has_lasting_trouble()) {
+    Problem problem = *reader_.trouble();
+    problem.message += " `kontiki cluster health` says what to do.";
+    co_await unexpected(problem);
+  }
   co_return "[" + std::move(text) + "]";
 }
 

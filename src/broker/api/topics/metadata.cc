@@ -113,10 +113,24 @@ ErrorCode why_missing(const MetadataRun& run, const AskedMetadata& asked) {
   return refused == run.refused.end() ? ErrorCode::kLeaderNotAvailable : refused->second;
 }
 
+// A stranded partition keeps its error, by which Kontiki's own clients see that the named broker does not lead.
+ShownTopic show_known(const MetadataRun& run, const ClusterView& view, const metadata::Topic& topic) {
+  ShownTopic shown = view.describe(topic);
+  const auto& stranded = run.shard.stranded();
+  for (std::size_t i = 0; i < shown.partitions.size() && !stranded.empty(); ++i) {
+    const auto found = stranded.find(topic.partitions[i].log_id);
+    if (found == stranded.end() || shown.partitions[i].leader_id >= 0 || !view.is_alive(found->second))
+      continue;
+    shown.partitions[i].leader_id = found->second.value;
+    shown.partitions[i].isr_nodes.clear();
+  }
+  return shown;
+}
+
 ShownTopic show(const MetadataRun& run, const ClusterView& view, const AskedMetadata& asked) {
   const auto* topic = find_topic(view, asked);
   if (topic == nullptr) return failed(asked, why_missing(run, asked));
-  return view.describe(*topic);
+  return show_known(run, view, *topic);
 }
 
 kafka::MetadataResponse show_brokers(const ClusterView& view, metadata::Listener listener) {
@@ -140,7 +154,8 @@ void answer(const SharedMetadataRun& run) {
   if (should_ask_others(*run, view)) return run->respond.close({});
   auto response = show_brokers(view, run->respond.listener());
   if (wants_all(*run)) {
-    for (const auto& [name, topic] : view.cluster.topics()) response.topics.push_back(view.describe(topic));
+    for (const auto& [name, topic] : view.cluster.topics())
+      response.topics.push_back(show_known(*run, view, topic));
   } else {
     for (const auto& asked : *run->request.topics) response.topics.push_back(show(*run, view, asked));
   }
