@@ -1,6 +1,7 @@
 // Mending: the findings and log lines about damage.
 #include "base/check.h"
 #include "base/log.h"
+#include "model/offset_text.h"
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/loss_effects.h"
 #include "multiraft/mending.h"
@@ -34,10 +35,8 @@ std::string name_lost(const std::vector<storage::LostEntries>& all, std::size_t 
     if (i != 0) text += ", ";
     if (!lost.has_offsets()) {
       text += fmt::format("entry {} (no message) before offset {}", lost.first.value, lost.from.value);
-    } else if (lost.from.value + 1 == lost.to.value) {
-      text += fmt::format("offset {}", lost.from.value);
     } else {
-      text += fmt::format("offsets {} to {}", lost.from.value, lost.to.value - 1);
+      text += named_offsets(lost.from, lost.to);
     }
   }
   if (joined.size() > ranges_max) text += fmt::format(" and {} more places", joined.size() - ranges_max);

@@ -27,7 +27,8 @@ std::string network_error_text(env::NetworkError error) {
 }
 
 constexpr const char* kNoMajorityAdvice =
-    "Start the stopped brokers, or repair the network. If their data is lost for good, see `kontiki recover --help`";
+    "Start the stopped brokers: a broker whose data is damaged or new does not count. If all run, their logs "
+    "name the damage or the failed connections. If their data is lost for good, see `kontiki recover --help`";
 
 // A broker that turns clients away gives its reason to a few in a second, and closes the other connections.
 bool is_told_to_few(const Trouble& trouble) {

@@ -1,5 +1,7 @@
 #include "server/recover_output.h"
 
+#include "model/offset_text.h"
+
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
@@ -53,15 +55,16 @@ std::string losses_of(const Forced& forced) {
   if (!forced.may_lose()) return "nothing is lost";
   std::vector<std::string> parts;
   for (const auto& [from, to] : lost_offsets_of(forced))
-    parts.push_back(fmt::format("offsets {} to {} are lost", from.value, to.value - 1));
+    parts.push_back(named_offsets(from, to) + (to - from == 1 ? " is lost" : " are lost"));
   const Offset end = end_of_copy(forced);
   if (!knows_end(forced)) {
     parts.push_back(forced.copy ? fmt::format("messages from offset {} on may be lost", end.value)
                                 : "all messages are lost");
     if (forced.skipped_from < end)
-      parts.push_back(
-          fmt::format("offsets {} to {} may not have been acknowledged, and their messages get new offsets",
-                      forced.skipped_from.value, end.value - 1));
+      parts.push_back(fmt::format("{} may not have been acknowledged, and {}",
+                                  named_offsets(forced.skipped_from, end),
+                                  end - forced.skipped_from == 1 ? "its message gets a new offset"
+                                                                 : "their messages get new offsets"));
     parts.push_back(fmt::format("it goes on at offset {}", end.value + forced.skipped));
   }
   if (forced.copy && forced.copy->lacks_state)

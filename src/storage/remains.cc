@@ -1,5 +1,6 @@
 #include "storage/remains.h"
 
+#include "model/offset_text.h"
 #include "storage/codec.h"
 #include "storage/lenient_read.h"
 #include "storage/wal_image.h"
@@ -78,8 +79,7 @@ std::string describe_loss(const LogStart& last, const Remains& remains) {
   Offset next = last.next_offset;
   const auto reach = [&](Offset offset) {
     if (offset > next && ranges.size() <= kNamedRangesMax)
-      ranges.push_back(
-          ranges.size() == kNamedRangesMax ? "more" : fmt::format("{} to {}", next.value, offset.value - 1));
+      ranges.push_back(ranges.size() == kNamedRangesMax ? "more" : offset_numbers(next, offset));
     next = std::max(next, offset);
   };
   for (auto at = remains.entries.upper_bound(last.index); at != remains.entries.end(); ++at) {
@@ -87,7 +87,9 @@ std::string describe_loss(const LogStart& last, const Remains& remains) {
     next = at->second.header.next_offset();
   }
   reach(remains.end);
-  const std::string lost = fmt::format("offsets {} are lost", fmt::join(ranges, ", "));
+  const bool is_one = ranges.size() == 1 && !ranges.front().contains(' ');
+  const std::string lost = is_one ? fmt::format("offset {} is lost", ranges.front())
+                                  : fmt::format("offsets {} are lost", fmt::join(ranges, ", "));
   if (remains.end != kNoOffset) return ranges.empty() ? "no message is lost, but a command may be" : lost;
   const std::string unknown = fmt::format("offsets from {} on may be lost", next.value);
   return ranges.empty() ? unknown : lost + ", and " + unknown;

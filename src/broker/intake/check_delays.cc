@@ -16,8 +16,8 @@ namespace {
 // A queue notes how far it has read only now and then, and few of its unread records wait.
 bool has_room_to_wait(const Arrival& arrival, std::int64_t records) {
   const partition::Moves& moves = arrival.partition.moves();
-  std::int64_t unread =
-      arrival.partition.log_end_offset() - std::max(moves.scheduled_end(), arrival.log_start);
+  std::int64_t unread = arrival.partition.gaps().messages_in(
+      std::max(moves.scheduled_end(), arrival.log_start), arrival.partition.log_end_offset());
   if (arrival.queue.delays_jobs()) unread = std::max<std::int64_t>(unread - partition::kUnnotedRecordsMax, 0);
   for (const partition::MovePlan& plan : moves.plans())
     if (plan.target == arrival.id) records += std::ssize(plan.due);

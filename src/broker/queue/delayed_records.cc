@@ -37,8 +37,11 @@ kafka::ListDelayedResponse delayed_page(const PartitionHost& host, const kafka::
   const partition::Moves& moves = host.partition().moves();
   kafka::ListDelayedResponse page;
   page.waiting = std::ssize(moves.waiting()) + jobs.count;
-  if (delays_records(host))
-    page.unread = host.partition().high_watermark() - std::max(moves.scheduled_end(), host.log_start());
+  if (delays_records(host)) {
+    const Offset from = std::max(moves.scheduled_end(), host.log_start());
+    page.unread = host.partition().high_watermark() - from;
+    page.unread_gaps = page.unread - host.partition().messages_from(from);
+  }
   const std::size_t count = page_size_of(request);
   std::vector<partition::WaitingRecord> records = moves.waiting().after(
       {request.after_due_ms, Offset(request.after_offset), std::numeric_limits<std::uint32_t>::max()},

@@ -61,7 +61,7 @@ Outcome<void> list_partition(Session& session, const DelayedOptions& options, st
     left -= std::min(left, page.records.size());
   } while (page.has_more && left > 0);
   list.waiting += page.waiting;
-  list.unread += page.unread;
+  list.unread += page.unread - page.unread_gaps;
   std::ranges::sort(list.first, {}, [](const DelayedMessage& one) {
     return std::tuple(one.record.due_ms, one.partition, one.record.offset);
   });

@@ -64,6 +64,7 @@ struct ListDelayedResponse {
   std::vector<Record> records;
   // On every page, without ids: due records that their target has not confirmed yet. Older brokers send none.
   std::vector<Record> moving;
+  std::int64_t unread_gaps = 0;  // of `unread`: the offsets that a recovery has left without messages
 
   friend bool operator==(const ListDelayedResponse&, const ListDelayedResponse&) = default;
   template <class V>
@@ -75,6 +76,7 @@ struct ListDelayedResponse {
     v("has_more", has_more);
     v("records", records);
     v.tagged("moving", moving, 0, since(0));
+    v.tagged("unread_gaps", unread_gaps, 1, since(0));
   }
 };
 

@@ -8,9 +8,8 @@
 namespace kontiki::storage {
 namespace {
 
-// Whoever reads and writes that much all the time slows down everybody's flushes, on some machines for its
-// new memory alone. So there is a pause after each burst, 8 MiB a second in all; but not where so much is
-// written that the log would outgrow it.
+// A compaction without pauses slows down all flushes. On some machines its new memory alone does that.
+// So it pauses after each burst, and handles 8 MiB a second. It does not pause if the log grows faster.
 constexpr std::uint64_t kBurstBytes = 2u << 20;
 constexpr std::int64_t kPauseUs = 250'000;
 constexpr std::uint64_t kBytesPerWrittenByte = 6;
@@ -70,7 +69,7 @@ Log* Compactor::log_of(const Run& run) const {
   return it->second->damage || it->second->cleaning ? nullptr : it->second.get();
 }
 
-// That which the next entry is in, or the next one if retention has taken it. Null at the end.
+// Returns the segment of the next entry, or the following segment if retention has removed it. Null at the end.
 Segment* Compactor::come_to_segment(Run& run, Log& log) const {
   const Index reached = run.scan.place().index;
   const Index next = run.is_noting ? std::max(reached, run.noted_to + 1) : reached;

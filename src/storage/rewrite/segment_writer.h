@@ -36,7 +36,7 @@ class SegmentWriter {
   Result<void, Error> write();
   // `done` runs later, unless the writer is destroyed before. Requires an entry, and no other sync.
   void sync(HeldDone done);
-  // Likewise. Afterwards the file is durable. A held segment also has its index, and a durable name.
+  // Makes the file durable, under the rules of sync(). A held segment also gets its index and a durable name.
   void finish(std::int64_t compacted_ms, HeldDone done);
   // Removes the files.
   void abandon();

@@ -104,7 +104,7 @@ void ShareLog::settle(share::Change change, Renewal renewal, ShareCommitted done
           done(ErrorCode::kNone);
         });
   if (proposed_.empty()) return done(ErrorCode::kNone);
-  // What was said is known already, from a change that is still on its way.
+  // An earlier change has the same effect, and is not committed yet. The answer waits for it.
   ShareCommitted& before = proposed_.back().done;
   before = [first = std::move(before), second = std::move(done)](ErrorCode error) mutable {
     first(error);

@@ -17,7 +17,7 @@
 
 namespace kontiki::broker {
 
-// What a member of a share group asks of one partition at once.
+// One request of a share group's member to one partition.
 struct ShareRequest {
   static constexpr std::int64_t kNoSession = -1;
 
