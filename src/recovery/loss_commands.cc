@@ -2,6 +2,7 @@
 
 #include "metadata/levels.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
@@ -10,12 +11,16 @@ namespace {
 
 constexpr std::size_t kForgottenIdsPerCommand = 4096;
 
-std::vector<OffsetGap> emptied_offsets(const Forced& forced) {
-  std::vector<OffsetGap> gaps;
+// Each with the distance by which it moves: a hole among uncommitted entries goes behind the skipped offsets with them.
+std::vector<std::pair<OffsetGap, std::int64_t>> emptied_offsets(const Forced& forced) {
+  std::vector<std::pair<OffsetGap, std::int64_t>> gaps;
   if (forced.copy)
-    for (const Lost& lost : forced.copy->lost) gaps.push_back({lost.from, lost.to});
-  gaps.push_back({forced.skipped_from, forced.skipped_from + forced.skipped});
-  std::erase_if(gaps, [](const OffsetGap& gap) { return !gap.is_valid(); });
+    for (const Lost& lost : forced.copy->lost) {
+      gaps.emplace_back(OffsetGap{lost.from, std::min(lost.to, forced.skipped_from)}, 0);
+      gaps.emplace_back(OffsetGap{std::max(lost.from, forced.skipped_from), lost.to}, forced.skipped);
+    }
+  gaps.emplace_back(OffsetGap{forced.skipped_from, forced.skipped_from + forced.skipped}, 0);
+  std::erase_if(gaps, [](const auto& one) { return !one.first.is_valid(); });
   return gaps;
 }
 
@@ -37,10 +42,10 @@ std::vector<partition::Command> loss_commands(const PartitionCopy& copy, const F
   std::vector<partition::Command> commands;
   partition::NoteGaps noted;
   partition::CancelRecords cancel;  // which frees the ids of its records
-  for (const OffsetGap& gap : emptied_offsets(forced)) {
-    noted.gaps.add(gap);
+  for (const auto& [gap, shift] : emptied_offsets(forced)) {
+    noted.gaps.add({gap.from + shift, gap.to + shift});
     for (const Offset job : jobs_with_ids_in(copy.state, gap)) {
-      cancel.records.push_back({.offset = job});
+      cancel.records.push_back({.offset = job + shift});
       if (cancel.records.size() == kForgottenIdsPerCommand) commands.emplace_back(std::exchange(cancel, {}));
     }
   }

@@ -1,6 +1,5 @@
 #include "recovery/lost_metadata.h"
 
-#include "base/prng.h"
 #include "metadata/levels.h"
 #include "metadata/recovery.h"
 #include "metadata/seeds.h"
@@ -16,9 +15,8 @@ metadata::Cluster stand_in_metadata(const Folder& folder) {
   constexpr std::int64_t kUsedProducerIdsMax = std::int64_t{1}
                                                << 50;  // with those that recoveries have skipped
   metadata::Cluster cluster;
-  Prng prng(std::hash<Uuid>()(folder.identity.incarnation));
   const auto apply = [&](metadata::CommandBody body) {
-    const metadata::Command command{Uuid::random(prng), std::move(body)};
+    const metadata::Command command{Uuid(), std::move(body)};
     cluster.apply(entry_after(cluster.applied(), Term(1), EntryKind::kCommand, metadata::encode(command)));
   };
   const multiraft::SharedRoster roster = broker::read_known_cluster(*folder.disk, folder.dir).roster;
@@ -46,9 +44,7 @@ metadata::Cluster stand_in_metadata(const Folder& folder) {
   if (roster == nullptr) return cluster;
   // The files prove these levels.
   const bool has_mark = storage::has_flush_mark(*folder.disk, folder.shards.front().dir + "/wal");
-  metadata::RaiseLevel raise;
-  raise.level = has_mark ? metadata::kLevelOfFlushMarks : metadata::kLevelOfKeptSeeds;
-  apply(std::move(raise));
+  apply(metadata::RaiseLevel{has_mark ? metadata::kLevelOfKnownLosses : metadata::kLevelOfKeptSeeds});
   if (const auto seeds = metadata::Seeds::of(addresses); seeds && seeds->hash() == roster->seeds_hash)
     apply(metadata::KeepSeeds{seeds->addresses()});
   return cluster;

@@ -131,8 +131,13 @@ Task<kafka::MetadataResponse> Client::ask_metadata(const kafka::MetadataRequest&
     dialer_->learn(broker.node_id, address_at(broker.host, broker.port));
   std::ranges::sort(response->brokers, {}, &Response::Broker::node_id);
   std::ranges::sort(response->topics, {}, &Response::Topic::name);
-  for (auto& topic : response->topics)
+  for (auto& topic : response->topics) {
     std::ranges::sort(topic.partitions, {}, &Response::Partition::partition_index);
+    // A stranded partition names a broker only so that Kafka's clients get an error from it.
+    for (auto& one : topic.partitions)
+      if (one.error_code == kafka::ErrorCode::kLeaderNotAvailable && std::exchange(one.leader_id, -1) >= 0)
+        one.error_code = kafka::ErrorCode::kCorruptMessage;
+  }
   co_return std::move(*response);
 }
 

@@ -132,6 +132,7 @@ Task<> ask_leaders_for_offsets(Client& client, const std::vector<TopicPartition>
     if (outcome) outcome = std::move(answered);
   }
   co_await std::move(outcome);
+  co_await client.check_not_stranded(missing);
   for (const TopicPartition& one : missing) {
     if (into.contains(one)) continue;
     co_await client.leader_of(one);

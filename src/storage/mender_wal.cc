@@ -23,8 +23,9 @@ void Mender::search_next_file() {
       search.file = number;
       const auto window =
           std::make_shared<FileWindow>(store_.disk, store_.executor, FileWindow::Source::kPageCache);
-      const auto read = [window, path = wal_path(store_.dir + "/wal", number), bytes = file.bytes] {
-        return window->read(path, 0, bytes, kWalFileHeaderBytes);
+      const auto read = [window, path = wal_path(store_.dir + "/wal", number),
+                         size = std::max<std::size_t>(file.bytes, kWalFileHeaderBytes)] {
+        return window->read(path, 0, size, kWalFileHeaderBytes);
       };
       const auto missed = read();
       CHECK(!missed && missed.error().code == ErrorCode::kNotCached, "a new window is empty");
