@@ -4,7 +4,6 @@
 #include "multiraft/abandonment.h"
 #include "recovery/held_files.h"
 #include "recovery/holes.h"
-#include "recovery/lost_metadata.h"
 #include "recovery/partition_copy.h"
 
 #include <fmt/format.h>
@@ -175,11 +174,6 @@ Outcome<Report> Folder::report() const {
       if (!copy) return unexpected(copy.error());
       made.copies.emplace(log_id, std::move(*copy));
     }
-  if (metadata.cluster.nodes().empty() && made.copies.upper_bound(kMetadataLog) != made.copies.end()) {
-    Copy& copy = made.copies.try_emplace(kMetadataLog, Copy{.in_doubt = true}).first->second;
-    copy.lacks_state = true;
-    copy.state = stand_in_metadata(*this).snapshot();
-  }
   return made;
 }
 

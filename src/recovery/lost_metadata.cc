@@ -10,7 +10,9 @@
 #include <vector>
 
 namespace kontiki::recovery {
+namespace {
 
+// It has no broker if the folder does not tell who they are.
 metadata::Cluster stand_in_metadata(const Folder& folder) {
   constexpr std::int64_t kUsedProducerIdsMax = std::int64_t{1}
                                                << 50;  // with those that recoveries have skipped
@@ -48,6 +50,17 @@ metadata::Cluster stand_in_metadata(const Folder& folder) {
   if (const auto seeds = metadata::Seeds::of(addresses); seeds && seeds->hash() == roster->seeds_hash)
     apply(metadata::KeepSeeds{seeds->addresses()});
   return cluster;
+}
+
+}  // namespace
+
+void add_stand_in_metadata(const Folder& folder, Report& report) {
+  if (!folder.metadata.cluster.nodes().empty() ||
+      report.copies.upper_bound(kMetadataLog) == report.copies.end())
+    return;
+  Copy& copy = report.copies.try_emplace(kMetadataLog, Copy{.in_doubt = true}).first->second;
+  copy.lacks_state = true;
+  copy.state = stand_in_metadata(folder).snapshot();
 }
 
 }  // namespace kontiki::recovery

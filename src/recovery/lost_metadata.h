@@ -2,12 +2,11 @@
 // takes it only if no survivor has real metadata. Blocking.
 #pragma once
 
-#include "metadata/cluster.h"
 #include "recovery/folder.h"
 
 namespace kontiki::recovery {
 
-// It has no broker if the folder does not tell who they are.
-metadata::Cluster stand_in_metadata(const Folder& folder);
+// Changes the folder's report only if it has partitions and no metadata.
+void add_stand_in_metadata(const Folder& folder, Report& report);
 
 }  // namespace kontiki::recovery

@@ -84,10 +84,10 @@ Outcome<void> Planner::choose_metadata() {
                                std::tuple(best->last.term, best->last.index, best->lost.empty()))
       best = &copy;
   }
+  // A newer release may have written a state that this one cannot read. No stand-in replaces that.
   plan_.is_metadata_lost =
-      best == nullptr || !plan_.metadata.restore(best->state.bytes()) || plan_.metadata.nodes().empty();
-  if (plan_.is_metadata_lost && case_.adopts && (best == nullptr || best->last.index == Index(0)))
-    choose_stand_in();
+      best == nullptr || (plan_.metadata.restore(best->state.bytes()) && plan_.metadata.nodes().empty());
+  if (plan_.is_metadata_lost && case_.adopts) choose_stand_in();
   if (plan_.metadata.nodes().empty())
     return failed(
         Problem::Kind::kDamaged,

@@ -3,6 +3,7 @@
 #include "recovery/borrow.h"
 #include "recovery/copies.h"
 #include "recovery/folder.h"
+#include "recovery/lost_metadata.h"
 #include "recovery/planner.h"
 #include "recovery/rewrite_folder.h"
 #include "storage/file_swap.h"
@@ -36,7 +37,9 @@ Outcome<std::optional<Case>> unfinished_case(env::Disk& disk, const std::string&
 
 Outcome<Report> report_of(env::Disk& disk, const std::string& dir) {
   const auto folder = Folder::open(disk, dir);
-  return folder ? folder->report() : unexpected(folder.error());
+  auto made = folder ? folder->report() : unexpected(folder.error());
+  if (made) add_stand_in_metadata(*folder, *made);
+  return made;
 }
 
 // Sorts the reports, and takes each broker once.

@@ -70,7 +70,7 @@ class Recover(ProcessTest):
 
         self.start_again(broker)
         self.assertEqual(self.read_to([broker], "orders", "order", "readers"), ["order"])
-        line = wait_until("the log says so", lambda: re.search(".*offsets 1 to 1 are lost.*", broker.log_text()))[0]
+        line = wait_until("the log says so", lambda: re.search(".*offset 1 is lost.*", broker.log_text()))[0]
         self.assertIn("clicks", line)
         shows, goes_on = (shlex.split(command) for command in re.findall("`kontiki (recover[^`]+)`", line))
         broker.stop()
@@ -82,7 +82,7 @@ class Recover(ProcessTest):
         self.assertTrue(self.contents(broker) == before, "a file has changed without a confirmation")
         plan = self.kontiki(*goes_on)
         self.assertTrue(plan.startswith("What users lose:\n  topic clicks: 1 message\n"), plan)
-        self.assertIn("offsets 1 to 1 are lost", plan)
+        self.assertIn("offset 1 is lost", plan)
 
         self.start_again(broker)
         self.send(producer, "clicks", "fourth")

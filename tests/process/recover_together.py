@@ -92,7 +92,7 @@ class RecoverTogether(ProcessTest):
         for broker in brokers:
             self.flip(broker, value(3 + 2 * broker.node_id))
         self.assertEqual(re.findall(r"offsets \d+ to \d+ are lost", self.follow_advice(brokers, health)),
-                         ["offsets 2 to 2 are lost"])
+                         ["offset 2 is lost"])
         self.assertEqual(self.numbers(brokers, 299), [number for number in range(300) if number != 2])
 
     def test_damaged_metadata_keeps_every_topic(self):

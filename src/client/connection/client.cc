@@ -26,8 +26,10 @@ TopicInfo read_topic(const rd_kafka_metadata_topic_t& from) {
   TopicInfo topic{from.topic, {}};
   for (int i = 0; i < from.partition_cnt; ++i) {
     const rd_kafka_metadata_partition_t& p = from.partitions[i];
-    topic.partitions.push_back(
-        {p.id, p.leader, {p.replicas, p.replicas + p.replica_cnt}, {p.isrs, p.isrs + p.isr_cnt}});
+    topic.partitions.push_back({p.id,
+                                p.err == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE ? -1 : p.leader,
+                                {p.replicas, p.replicas + p.replica_cnt},
+                                {p.isrs, p.isrs + p.isr_cnt}});
   }
   std::sort(topic.partitions.begin(), topic.partitions.end(),
             [](const PartitionInfo& a, const PartitionInfo& b) { return a.id < b.id; });

@@ -15,7 +15,9 @@ TopicInfo info_of(const kafka::MetadataResponse::Topic& topic) {
   TopicInfo info{topic.name.value_or(""), {}};
   if (!topic.topic_id.is_zero()) info.id = topic.topic_id;
   for (const auto& one : topic.partitions)
-    info.partitions.push_back({one.partition_index, one.leader_id, one.replica_nodes, one.isr_nodes});
+    info.partitions.push_back({one.partition_index,
+                               one.error_code == kafka::ErrorCode::kLeaderNotAvailable ? -1 : one.leader_id,
+                               one.replica_nodes, one.isr_nodes});
   return info;
 }
 

@@ -1,4 +1,4 @@
-// Whatever fails, the batches of a partition are written once at most, and in their order.
+// The batches of a partition are written once at most and in their order, also after a failure.
 #include "client/sending/batch_window.h"
 
 #include <fmt/format.h>

@@ -39,7 +39,7 @@ TEST_F(SingleBroker, ServesTheOtherLogsAndNamesTheLostOffsets) {
   EXPECT_FALSE(world.leader("clicks", 0));
   const Finding& finding = world.broker(0).shard(0).findings().all().at(
       {FindingKind::kLostOffsets, world.node_id(0), world.group("clicks", 0)});
-  EXPECT_THAT(finding.text, HasSubstr("offsets 1 to 1 are lost"));
+  EXPECT_THAT(finding.text, HasSubstr("offset 1 is lost"));
   EXPECT_THAT(finding.advice, HasSubstr("`kontiki recover --data /data --yes`"));
 
   const Uuid cluster_id = world.broker(0).shard(0).cluster().cluster_id();

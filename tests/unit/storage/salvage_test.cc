@@ -100,7 +100,7 @@ TEST_F(Salvage, ADamagedBatchCostsOnlyTheLogsInIt) {
     EXPECT_EQ(all_entries(world.store(), LogId(1)).size(), 2U);
     EXPECT_TRUE(world.found(2)->hard_state.doubt.open);
     EXPECT_EQ(world.found(2)->last, Index(1));
-    EXPECT_EQ(world.found(2)->loss, "offsets 1 to 1 are lost");
+    EXPECT_EQ(world.found(2)->loss, "offset 1 is lost");
   }
 }
 
@@ -114,7 +114,7 @@ TEST_F(Salvage, TheFirstBatchAfterAStartListsTheLastOneBeforeIt) {
   world.open();
   EXPECT_EQ(world.found(1)->hard_state, kVote);
   EXPECT_TRUE(world.found(2)->hard_state.doubt.open);
-  EXPECT_EQ(world.found(2)->loss, "offsets 0 to 0 are lost");
+  EXPECT_EQ(world.found(2)->loss, "offset 0 is lost");
 }
 
 TEST_F(Salvage, WithoutAListEveryLogIsInDoubt) {
