@@ -97,7 +97,7 @@ export function show(page) {
   // The broker reads the topic for each answer, so this page does not poll.
   async function load() {
     /** @type {DeadLetters} */
-    const { reasons, read, is_complete } = await get(topicPath(topic, "/dead-letters"), {}, page.signal);
+    const { reasons, read, is_complete, lost_offsets = 0 } = await get(topicPath(topic, "/dead-letters"), {}, page.signal);
     const allowed = await allowedReasons(topic, reasons, page.signal);
     showFailure(null);
     update(
@@ -117,6 +117,7 @@ export function show(page) {
         { class: "muted" },
         `Read ${plural(read.messages, "message")} (${bytes(read.bytes)}). `,
         !is_complete && "The topic has more, so the counts are too low. ",
+        lost_offsets > 0 && `Skipped ${plural(lost_offsets, "offset")} of which no broker has a sound copy. `,
         link(routes.topic(topic), "Search the topic"),
       ),
       reasons.length > 0

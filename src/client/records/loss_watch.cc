@@ -17,8 +17,11 @@ Outcome<void> LossWatch::note(const rd_kafka_message_t& event) {
   // librdkafka drops the end of the loss from the broker's answer.
   const remote::TopicPartition from{topic_, event.partition};
   const auto fetched = session_.run(remote::fetch_once(session_.client(), from, event.offset));
-  if (!fetched) return unexpected(fetched.error());
-  return {};
+  if (fetched) return {};
+  // The health of a stranded partition has the whole command.
+  if (!session_.client().check_not_stranded({from}))
+    if (auto looked = look({event.partition}); !looked) return looked;
+  return unexpected(fetched.error());
 }
 
 Outcome<void> LossWatch::look(const std::set<std::int32_t>& partitions) {
