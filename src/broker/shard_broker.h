@@ -4,7 +4,6 @@
 // Owned by Broker; after start, used only on the shard's executor. Outlives everything that runs there.
 #pragma once
 
-#include "broker/api/queues/batch_cutter.h"
 #include "broker/api/queues/share_sessions.h"
 #include "broker/api/quotas/quota_budgets.h"
 #include "broker/api/records/fetch_sessions.h"
@@ -19,6 +18,7 @@
 #include "broker/cluster/reassigner.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/connections/connections.h"
+#include "broker/queue/batch_cutter.h"
 #include "broker/queue/hold_requests.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/read_ahead_budget.h"

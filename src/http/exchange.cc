@@ -61,6 +61,10 @@ std::shared_ptr<const Delivery> Exchange::delivery() const {
   return open ? open->delivery() : std::make_shared<Delivery>(Delivery::kCut);
 }
 
+void Exchange::when_delivered(env::Task sent) const {
+  if (const auto open = session()) open->when_delivered(std::move(sent));
+}
+
 void Exchange::when_gone(env::Task gone) const {
   const auto open = session();
   open ? open->when_gone(std::move(gone)) : gone();

@@ -56,6 +56,8 @@ class Exchange {
   bool is_answering() const;
   // Comes before the answer. The result follows the state of the answer, and may outlive the connection.
   std::shared_ptr<const Delivery> delivery() const;
+  // Comes before the end of the answer. Runs `sent` at Delivery::kSent, and destroys it at Delivery::kCut.
+  void when_delivered(env::Task sent) const;
 
   // Runs `gone` if the client closes the connection before the answer ends. The body must have been read. A client
   // that has only ended its sending is not gone.

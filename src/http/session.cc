@@ -231,9 +231,10 @@ std::shared_ptr<Delivery> Session::delivery() {
 
 // A client may reset the connection as soon as it has the answer. So a broken connection alone does not tell of a cut.
 void Session::end_delivery() {
-  if (!delivery_) return;
+  if (!delivery_ && !delivered_) return;
   const bool is_sent = is_sending() && unsent_bytes() == 0 && !connection_->has_dropped_bytes();
-  *std::exchange(delivery_, nullptr) = is_sent ? Delivery::kSent : Delivery::kCut;
+  if (delivery_) *std::exchange(delivery_, nullptr) = is_sent ? Delivery::kSent : Delivery::kCut;
+  if (env::Task task = std::exchange(delivered_, nullptr); task && is_sent) task();
 }
 
 void Session::finish() {

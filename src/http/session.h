@@ -63,6 +63,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void when_sent(Exchange::SentDone done);
   void when_gone(env::Task gone);
   std::shared_ptr<Delivery> delivery();
+  void when_delivered(env::Task task) { delivered_ = std::move(task); }
 
   void read();
   void received(Result<Slice, env::NetworkError> bytes);
@@ -108,6 +109,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Exchange::SentDone sent_done_;
   env::Task gone_;
   std::shared_ptr<Delivery> delivery_;  // pending; null unless the handler has asked for it
+  env::Task delivered_;
 };
 
 }  // namespace kontiki::http

@@ -11,19 +11,22 @@ namespace kontiki {
 inline constexpr std::int32_t kNoJobLimit = -1;
 inline constexpr std::int32_t kJobLimitMax = 10'000'000;
 
-// So many deliveries in a second, a minute or an hour.
+// So many deliveries in a period of whole seconds.
 struct JobRate {
   std::int32_t jobs = kNoJobLimit;
-  std::int32_t per_ms = 1'000;
+  std::int64_t per_ms = 1'000;
 
   bool is_set() const { return jobs != kNoJobLimit; }
   friend bool operator==(const JobRate&, const JobRate&) = default;
 };
-// "100/s", "5/m", "2/h" or "unlimited".
+// "100/s", "5/m", "2/h", "1000/d", "5/10s" or "unlimited".
 std::optional<JobRate> parse_job_rate(std::string_view text);
 std::string job_rate_text(JobRate rate);
+// Whether a broker below level 9 reads this text of a rate.
+bool is_simple_job_rate(std::string_view text);
 // For an error, after "must be".
-inline constexpr std::string_view kJobRateForms = "N/s, N/m or N/h with N from 1 to 10000000, or unlimited";
+inline constexpr std::string_view kJobRateForms =
+    "N/s, N/m, N/h, N/d or such as 5/10s, with N from 1 to 10000000 and at most 31 days, or unlimited";
 
 struct JobLimits {
   JobRate rate = {};

@@ -291,6 +291,8 @@ void Partition::apply_command(const Entry& entry) {
     apply_beginning(opened->event, entry.header);
   } else if (auto* change = std::get_if<share::Change>(&*command)) {
     if (change->page) change->page->index = entry.header.index;
+    if (!spent_keys().is_empty() || share::SpentKeys::has_times(*change))
+      rare_.edit().spent_keys.apply(*change);
     apply_change(*change);
     if (share_groups_->is_empty()) share_groups_.reset();
   } else if (const auto* schedule = std::get_if<ScheduleRecords>(&*command)) {

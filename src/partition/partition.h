@@ -34,6 +34,8 @@
 #include "partition/producer_table.h"
 #include "partition/transactions.h"
 #include "share/groups.h"
+#include "share/job_notes.h"
+#include "share/spent_keys.h"
 
 #include <cstdint>
 #include <limits>
@@ -166,7 +168,8 @@ class Partition {
   const LeaderEpochs& epochs() const { return epochs_; }
   // Whether the producer got as far as this sequence of this epoch; applied or pending.
   bool is_past(ProducerId id, std::int16_t epoch, std::int32_t sequence) const;
-  const ProducerTable& producers() const { return producers_; }         // applied ones
+  const ProducerTable& producers() const { return producers_; }  // applied ones
+  const share::SpentKeys& spent_keys() const { return rare_->spent_keys; }
   const share::Groups& share_groups() const { return *share_groups_; }  // applied changes of them
   const CopyState& copy() const { return rare_->copy; }
   const Moves& moves() const { return *moves_; }
@@ -201,10 +204,11 @@ class Partition {
     std::optional<TransactionEvent> beginning;  // that is pending, and counts as one of them
   };
 
-  // Few partitions have either, so the two share a pointer.
+  // Few partitions have any of these, so they share a pointer.
   struct Rare {
     CopyState copy;
     OffsetGaps gaps;  // also those below the start of the log
+    share::SpentKeys spent_keys;
     friend bool operator==(const Rare&, const Rare&) = default;
   };
 

@@ -26,7 +26,7 @@ share::Form form_of_groups(std::uint16_t version) {
 }  // namespace
 
 Slice Partition::snapshot() const {
-  const bool has_level9_state = uniqueness_->has_more();
+  const bool has_level9_state = !spent_keys().is_empty() || uniqueness_->has_more();
   const bool has_gaps = has_level9_state || !gaps().is_empty();
   const bool has_level8_state =
       has_gaps || !copy().is_empty() || share_groups_->has_spent() || !job_notes_->is_empty();
@@ -62,6 +62,7 @@ Slice Partition::snapshot() const {
   if (version >= kLevel8Version) job_notes_->write(out);
   if (version >= kGapsVersion) gaps().write(out);
   if (version >= kLevel9Version) uniqueness_->write_more(out);
+  if (version >= kLevel9Version) spent_keys().write(out);
   return end_saved_state(std::move(out));
 }
 
@@ -92,6 +93,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version) {
   if (version >= kLevel8Version && !job_notes_.edit().read(in)) return false;
   if (version >= kGapsVersion && !rare_.edit().gaps.read(in)) return false;
   if (version >= kLevel9Version && !uniqueness_.edit().read_more(in)) return false;
+  if (version >= kLevel9Version && !rare_.edit().spent_keys.read(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

@@ -194,6 +194,7 @@ class Takers::State {
     for (const auto& [key, watch] : watches_) watch->fail_all(stopping().error());
   }
   bool has_lost_takes() const { return !lost_.is_empty(); }
+  LostTakes& lost_takes() { return lost_; }
 
  private:
   using WatchKey = std::pair<const Client*, QueueName>;
@@ -403,6 +404,10 @@ Task<Rulings> Takers::settle(ClientRef client, const QueueName& queue, const std
 Task<Settled> Takers::settle_and_take(ClientRef client, const QueueName& queue,
                                       const std::vector<Verdict>& verdicts, const Wanted& wanted) {
   return state_->settle_and_take(std::move(client), queue, verdicts, wanted);
+}
+
+UnsentJobs Takers::pass_on(ClientRef client, const Taken& taken) {
+  return state_->lost_takes().pass_on(std::move(client), taken);
 }
 
 void Takers::stop() {

@@ -11,6 +11,7 @@
 #include "remote/settle.h"
 #include "remote/taken.h"
 #include "remote/tether.h"
+#include "remote/unsent_jobs.h"
 #include "remote/wanted.h"
 
 #include <cstddef>
@@ -47,6 +48,8 @@ class Takers {
   Task<Jobs> take(ClientRef client, const Wanted& wanted);
   // The same, for a caller that unpacks the jobs piece by piece (taken.h).
   Task<Taken> take_packed(ClientRef client, const Wanted& wanted);
+  // For a caller that sends the jobs on to a worker. Comes before they are unpacked.
+  UnsentJobs pass_on(ClientRef client, const Taken& taken);
   // As settle() of settle.h.
   Task<Rulings> settle(ClientRef client, const QueueName& queue, const std::vector<Verdict>& verdicts);
   // Both at once. The verdicts count before the take waits. It does not wait if a verdict has a Problem that passes, and

@@ -28,7 +28,33 @@ LostTakes::Open::Open(LostTakes& owner, ClientRef client, QueueName queue,
       unanswered_(request.partitions) {}
 
 LostTakes::Open::~Open() {
-  if (!unanswered_.empty()) owner_.add(client_, queue_, member_, unanswered_);
+  if (unanswered_.empty()) return;
+  std::vector<Receipt> receipts;
+  receipts.reserve(unanswered_.size());
+  for (const std::int32_t partition : unanswered_)
+    receipts.push_back({member_, partition, kafka::SettleJobsRequest::kWholeTake});
+  owner_.add(client_, queue_, std::move(receipts));
+}
+
+UnsentJobs LostTakes::pass_on(ClientRef client, const Taken& taken) {
+  Taken::Locked locked = taken.locked();
+  if (locked.jobs.empty()) return {};
+  unsent_.try_emplace(++last_unsent_, std::move(client), std::move(locked));
+  return {self_, last_unsent_};
+}
+
+// Each job is named, since joined takes share their member.
+void UnsentJobs::end(bool is_sent) {
+  const auto owner = std::exchange(owner_, {}).lock();
+  if (owner == nullptr) return;
+  const auto unsent = (*owner)->unsent_.extract(number_);
+  if (is_sent) return;
+  const auto& [client, locked] = unsent.mapped();
+  std::vector<Receipt> receipts;
+  receipts.reserve(locked.jobs.size());
+  for (const Taken::Locked::One& job : locked.jobs)
+    receipts.push_back({locked.member, job.partition, job.offset, job.deliveries});
+  (*owner)->add(client, *locked.queue, std::move(receipts));
 }
 
 // A leader that hands over gives this error also for a take that the next leader commits.
@@ -39,16 +65,14 @@ void LostTakes::Open::answered(const kafka::TakeJobsResponse& response) {
       unanswered_.push_back(partition.partition_index);
 }
 
-void LostTakes::add(const ClientRef& client, const QueueName& queue, const std::string& member,
-                    const std::vector<std::int32_t>& partitions) {
+void LostTakes::add(const ClientRef& client, const QueueName& queue, std::vector<Receipt> receipts) {
   if (waiting_ >= kWaitingMax) return;
   std::erase_if(queues_, [](const auto& one) { return one.second.giving_back.is_done(); });
   const auto [at, is_new] = queues_.try_emplace({client.get(), queue});
-  for (const std::int32_t partition : partitions)
-    at->second.verdicts.push_back({.receipt = {member, partition, kafka::SettleJobsRequest::kWholeTake},
-                                   .kind = Verdict::Kind::kGiveBack,
-                                   .keeps_place = true});
-  waiting_ += partitions.size();
+  for (Receipt& receipt : receipts)
+    at->second.verdicts.push_back(
+        {.receipt = std::move(receipt), .kind = Verdict::Kind::kGiveBack, .keeps_place = true});
+  waiting_ += receipts.size();
   if (waiting_ >= kWaitingMax) note_left_locked(queue, "Too many such takes wait for a leader.");
   if (is_new) at->second.giving_back = give_back(client, queue, at->second.verdicts);
 }

@@ -6,11 +6,14 @@
 #include "kafka/messages/take_jobs.h"
 #include "remote/client.h"
 #include "remote/job.h"
+#include "remote/taken.h"
+#include "remote/unsent_jobs.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,7 +22,7 @@ namespace kontiki::remote {
 
 class LostTakes {
  public:
-  // A take counts once for each partition. The locks of further ones end by themselves.
+  // A take counts once for each partition, and an unsent job once. The locks of further ones end by themselves.
   static constexpr std::size_t kWaitingMax = 100'000;
 
   // A request under way. The take is lost in each partition that has not answered when this ends.
@@ -39,21 +42,25 @@ class LostTakes {
     std::vector<std::int32_t> unanswered_;
   };
 
+  UnsentJobs pass_on(ClientRef client, const Taken& taken);
   bool is_empty() const { return waiting_ == 0; }
 
  private:
+  friend class UnsentJobs;
   struct OfQueue {
     std::deque<Verdict> verdicts;
     Task<> giving_back;
   };
-  void add(const ClientRef& client, const QueueName& queue, const std::string& member,
-           const std::vector<std::int32_t>& partitions);
+  void add(const ClientRef& client, const QueueName& queue, std::vector<Receipt> receipts);
   Task<> give_back(ClientRef client, QueueName queue, std::deque<Verdict>& verdicts);
   Task<> ask_once(Client& client, const QueueName& queue, std::deque<Verdict>& verdicts);
 
   // An entry keeps its client while it runs. Those that have ended go with the next lost take.
   std::map<std::pair<const Client*, QueueName>, OfQueue> queues_;
   std::size_t waiting_ = 0;  // Invariant: counts the verdicts of all queues
+  std::map<std::uint64_t, std::pair<ClientRef, Taken::Locked>> unsent_;  // one for each UnsentJobs
+  std::uint64_t last_unsent_ = 0;
+  const std::shared_ptr<LostTakes*> self_ = std::make_shared<LostTakes*>(this);
 };
 
 }  // namespace kontiki::remote

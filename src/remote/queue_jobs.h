@@ -56,7 +56,7 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
 // The newest job of that name, with its whole value. Code::kNotFound if there is none.
 Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name);
 
-enum class Steer : std::uint8_t { kCancel, kRun };
+enum class Steer : std::uint8_t { kCancel, kRun, kRelease };
 struct SteeredJobs {
   std::int64_t found = 0;
   std::int64_t changed = 0;

@@ -1,4 +1,4 @@
-// Cancels and runs the jobs of a queue.
+// Cancels, runs and releases the jobs of a queue.
 #include "kafka/messages/steer_jobs.h"
 
 #include "remote/partition_requests.h"
@@ -34,8 +34,10 @@ Task<SteeredJobs> steer_in(Client& client, kafka::SteerJobsRequest request, std:
   co_return steered;
 }
 
-std::string_view state_in_words(const kafka::ListJobsResponse::Job& job) {
+std::string_view state_in_words(const kafka::ListJobsResponse::Job& job, Steer how) {
   using Facts = kafka::ListJobsResponse::Job;
+  if (job.outcome == Facts::kCancelled && !job.worker.empty())
+    return "is cancelled already, and its worker still has the lock; `kontiki queue job release` ends that";
   if (job.outcome == Facts::kCancelled) return "is cancelled already";
   if (job.why == Facts::kKey) return "waits for an earlier job of its key";
   if (job.why == Facts::kKeyLimit) return "waits for the limit of its key";
@@ -44,6 +46,7 @@ std::string_view state_in_words(const kafka::ListJobsResponse::Job& job) {
     return "is dead; `kontiki dlq` redrives or drops its letter";
   if (job.state == kafka::ListJobsRequest::kFinished) return "is finished";
   if (job.state == kafka::ListJobsRequest::kLocked) return "is with a worker";
+  if (job.state == kafka::ListJobsRequest::kWaiting && how == Steer::kRelease) return "is waiting";
   return job.state == kafka::ListJobsRequest::kReady ? "is ready"
                                                      : "has changed meanwhile, or waits in an older way";
 }
@@ -77,10 +80,12 @@ Task<> refuse_unchanged(Client& client, const Queue& queue, Steer how, const Job
   const auto finding = find_job(client, queue, name);
   const Outcome<QueueJob> job = co_await attempt(finding);
   const std::string first = job_name_text(name);
-  const std::string_view rule = how == Steer::kCancel
-                                    ? "Only a ready, locked or waiting job can be cancelled."
-                                    : "Only a job that waits for a delay or a back-off can be run now.";
-  const std::string reason = job ? fmt::format(": the job {} {}", first, state_in_words(job->facts)) : "";
+  const std::string_view rule =
+      how == Steer::kCancel    ? "Only a ready, locked or waiting job can be cancelled."
+      : how == Steer::kRelease ? "Only a locked job can be released."
+                               : "Only a job that waits for a delay or a back-off can be run now.";
+  const std::string reason =
+      job ? fmt::format(": the job {} {}", first, state_in_words(job->facts, how)) : "";
   co_await refuse(Code::kConflict, fmt::format("No job has changed{}. {}", reason, rule));
 }
 
@@ -90,12 +95,22 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
                              const std::vector<JobName>& names) {
   if (names.empty()) co_await refuse(Code::kBadRequest, "Name at least one job.");
   for (const JobName& name : names) co_await check_job_name(queue, name);
-  const std::string action =
-      fmt::format("{} jobs of the queue '{}'", how == Steer::kCancel ? "cancel" : "run", queue.name);
+  const std::string action = fmt::format("{} jobs of the queue '{}'",
+                                         how == Steer::kCancel    ? "cancel"
+                                         : how == Steer::kRelease ? "release"
+                                                                  : "run",
+                                         queue.name);
   co_await require_jobs_by_id(client, action);
+  if (how == Steer::kRelease) {
+    const bool is_offered = co_await client.has_level(metadata::kLevelOfReleasedLocks);
+    if (!is_offered)
+      co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
+                     metadata::level_refusal("that needs", metadata::kLevelOfReleasedLocks));
+  }
   kafka::SteerJobsRequest request;
   request.topic = queue.name;
   request.cancels = how == Steer::kCancel;
+  request.releases = how == Steer::kRelease;
   SteeredJobs all;
   const auto add = [&all](const SteeredJobs& more) {
     all.found += more.found;

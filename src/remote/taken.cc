@@ -43,6 +43,15 @@ Receipt Taken::receipt_of(const Part& part, std::int64_t offset, std::int16_t de
   return {take_.member, part.partition, offset, deliveries, take_.is_of_session};
 }
 
+Taken::Locked Taken::locked() const {
+  if (!has_more() || !protocol_->gives_back()) return {};
+  Locked all{name_, take_.member};
+  for (const Part& part : parts_)
+    for (const auto& [offset, deliveries] : part.open)
+      all.jobs.push_back({offset, part.partition, deliveries});
+  return all;
+}
+
 // Only a batch with fewer records than offsets has gaps.
 void Taken::find_gaps(Part& part) {
   Bytes rest = part.batches.bytes();
@@ -111,9 +120,9 @@ std::vector<Job> Taken::unpack_next(std::size_t memory_bytes) {
     const auto memory = std::make_shared<const JobMemory>(JobMemory{name_, std::move(fetched->memory)});
     jobs.reserve(fetched->records.size());
     for (records::RecordView& record : fetched->records) {
-      const auto locked = part.open.extract(record.offset);
-      if (locked.empty()) continue;  // a producer has written the offset twice
-      jobs.push_back({std::move(record), receipt_of(part, locked.key(), locked.mapped()), memory});
+      const auto held = part.open.extract(record.offset);
+      if (held.empty()) continue;  // a producer has written the offset twice
+      jobs.push_back({std::move(record), receipt_of(part, held.key(), held.mapped()), memory});
     }
     close_through(part, fetched->next_offset - 1, Verdict::Kind::kAccept);
   } else {

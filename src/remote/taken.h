@@ -28,6 +28,19 @@ class Taken {
   // The jobs of the next batch, or some of them, or none. See Selection::memory_bytes.
   std::vector<Job> unpack_next(std::size_t memory_bytes);
 
+  // The jobs that are not unpacked yet. It has none if their protocol cannot give jobs back.
+  struct Locked {
+    struct One {
+      std::int64_t offset = 0;
+      std::int32_t partition = 0;
+      std::int16_t deliveries = 0;
+    };
+    std::shared_ptr<const QueueName> queue = {};
+    std::string member = {};
+    std::vector<One> jobs = {};
+  };
+  Locked locked() const;
+
   // Returns a take with the next job, or with none. The last one gives back the jobs that are left, as leftovers.
   Taken split_off(bool is_last);
 

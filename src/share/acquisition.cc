@@ -44,7 +44,7 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
     change_.parts.push_back({.first = window_.start(), .last = log_start - 1, .state = State::kFinished});
   if (choice.index != nullptr) {
     const JobOrder& order = choice.index->order();
-    if (choice.index->awaits_locks()) left_ = 0;
+    if (choice.index->awaits_locks() || choice.index->awaits_keys()) left_ = 0;
     has_followers_ = choice.several_of_a_key || (order.has_lines() && !order.is_fair && !order.is_ordered);
   }
   // Without room only a few jobs can go at all, so none is passed over.
@@ -63,6 +63,8 @@ void Acquisition::take_turns() {
   const auto fresh = index.fresh().next(from_);
   if (index.is_turn_of_fresh() && fresh && fresh->first < choice_.end)
     again_from_ = kOffsetMax;
+  else if (const auto overdue = index.overdue(); overdue && *overdue < choice_.end)
+    from_ = std::max(from_, *overdue);
   else if (index.again().next(std::max(index.again_from(), from_)))
     again_from_ = index.again_from();
 }

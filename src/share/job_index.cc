@@ -129,18 +129,22 @@ void JobIndex::apply(const Window& window, const Change& change) {
     make_passable(first - 1);
     make_passable(last + 1);
   };
-  bool has_acquired = false, has_fresh = false;
+  Offset first_acquired = kOffsetMax;
+  bool has_fresh = false;
   for (const Part& part : change.parts) {
     const bool is_again = part.deliveries > 1 || returned_.run_of(part.last);
     changed(part.first, part.last);
     if (part.state != State::kAcquired) continue;
-    has_acquired = true;
+    first_acquired = std::min(first_acquired, part.first);
     if (is_again)
       again_from_ = part.last + 1;
     else
       has_fresh = true;
   }
-  if (has_acquired) is_turn_of_fresh_ = !has_fresh;
+  if (first_acquired != kOffsetMax) {
+    is_turn_of_fresh_ = !has_fresh;
+    if (order_.needs_keys() && !order_.is_fair) watch_old_job(first_acquired);
+  }
   for (const auto& [offset, rank] : change.ranks) {
     const auto at = entries_.find(offset);
     // An operator ends any delay by a rank.
@@ -157,6 +161,19 @@ void JobIndex::apply(const Window& window, const Change& change) {
   }
   release_given_back(window);
   settle_keys(window);
+}
+
+// An acquisition goes by offset, and a busy key may have a ready job at a low offset for hours.
+void JobIndex::watch_old_job(Offset first_acquired) {
+  if (again_.run_of(watched_)) return void(is_watched_overdue_ |= first_acquired < watched_);
+  auto next = again_.next(watched_ + 1);
+  if (!next) next = again_.next(Offset(0));
+  watched_ = next ? next->first : kNoOffset;
+  is_watched_overdue_ = false;
+}
+
+std::optional<Offset> JobIndex::overdue() const {
+  return is_watched_overdue_ && again_.run_of(watched_) ? std::optional(watched_) : std::nullopt;
 }
 
 void JobIndex::refresh(const Window& window, Offset first, Offset last) {
@@ -278,6 +295,7 @@ void JobIndex::advance(const Window& window, std::int64_t due_now_ms, std::int64
   }
   release_given_back(window);
   open_keys(window);
+  if (std::exchange(has_awaited_keys_, awaits_keys()) && !has_awaited_keys_) has_news_ = true;
   settle_keys(window);
 }
 

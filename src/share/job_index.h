@@ -104,6 +104,8 @@ class JobIndex {
   // The last acquisition had no fresh job.
   bool is_turn_of_fresh() const { return is_turn_of_fresh_; }
   Offset again_from() const { return again_from_; }  // behind the job that was last delivered again
+  // An old job that an acquisition has left out for earlier jobs of other keys. Old jobs take turns in this.
+  std::optional<Offset> overdue() const;
   // The next job of this job's key, if nothing but its key keeps it from being ready. In an ordered group that needs
   // `several_of_a_key`.
   std::optional<Offset> follower(Offset offset, bool several_of_a_key = true) const;
@@ -120,6 +122,8 @@ class JobIndex {
   // A new index knows the locks of each key only when it has read their jobs. No job may go until then.
   void await_locks(const Window& window);
   bool awaits_locks() const { return locks_end_ != kNoOffset; }
+  // In an ordered group, a job that was parked without its key may come before any other. No job may go meanwhile.
+  bool awaits_keys() const;
   // Steady; a key gets a token then.
   std::int64_t next_opening_ms() const { return openings_.empty() ? kNoDeadline : openings_.top().first; }
   // Jobs that came back from a page without their key. They are not ready until identify() has it from the log.
@@ -261,6 +265,7 @@ class JobIndex {
   void end_wait(const Window& window, Node& node);
   void make_passable(Offset offset);
   void end_plain_run(Offset next);  // the next one begins there
+  void watch_old_job(Offset first_acquired);
   void release_given_back(const Window& window);
   std::size_t entries_that(Wait wait) const { return waits_.at(static_cast<std::size_t>(wait)); }
   Row row_of(const Window& window, Offset offset) const;
@@ -306,6 +311,9 @@ class JobIndex {
   std::vector<KeyHash> freed_keys_;             // the Pager takes them soon
   std::array<std::size_t, kWaits> waits_ = {};  // Derived: entries by their `wait`.
   Offset again_from_{0};
+  Offset watched_ = kNoOffset;  // the old job that may become overdue
+  bool is_watched_overdue_ = false;
+  bool has_awaited_keys_ = false;
   bool is_turn_of_fresh_ = false;
   bool has_news_ = false;
   // Jobs that link() has reached by a long walk, and whose rank is their offset. The next walks begin at them.

@@ -64,7 +64,7 @@ std::vector<Row> JobIndex::choose(const Window& window, Wait wait, std::size_t c
       const std::int64_t left_ms = has_begun ? range.until_ms - now.steady_ms : 0;
       for (Offset at = first; left_ms > soon_ms && at <= range.last && at < end_ && rows.size() < count;
            ++at) {
-        if (expired_.run_of(at)) continue;
+        if (expired_.run_of(at) || (order_.is_ordered && unread_.contains(at))) continue;
         Row& row = rows.emplace_back(row_of(window, at));
         row.due_ms = row_time(range.ends_ms != 0 ? range.ends_ms : now.wall_ms + left_ms);
         row.left_ms = left_ms;
@@ -83,8 +83,10 @@ std::vector<Row> JobIndex::choose(const Window& window, Wait wait, std::size_t c
     }
   }
   // In an ordered group, a row with a time holds up the later jobs of its key.
-  for (Row& row : rows)
+  for (Row& row : rows) {
     if (row.key == kKeyless && is_timed(wait)) row.key = 0;
+    if (order_.is_ordered && lacks_key(row, wait)) row.id = kKnownWithoutKey;
+  }
   return rows;
 }
 
@@ -128,9 +130,7 @@ std::vector<Offset> JobIndex::choose_behind(std::size_t count) const {
 
 // A job beyond the end is read from the log later.
 void JobIndex::unpark(const Window& window, const Row& row, Wait wait, std::int64_t until_ms) {
-  // A job without an entry was parked without its key.
-  const bool is_unread =
-      row.key == 0 && order_.has_lines() && (wait == Wait::kReady || wait == Wait::kBackOff);
+  const bool is_unread = order_.needs_keys() && lacks_key(row, wait);
   const KeyHash key = is_unread ? 0 : row.key > kKeyless ? row.key : hash_of(std::nullopt);
   const bool has_order = is_unread || (key != 0 && order_.needs_keys());
   const bool has_long_delay = wait == Wait::kLongDelay && (keeps_order(key) || until_ms != 0);
@@ -148,10 +148,15 @@ void JobIndex::unpark(const Window& window, const Row& row, Wait wait, std::int6
           .due_ms = due_ms,
           .due_at_ms = row.due_ms,
           .expires_ms = row.expires_ms,
-          .id = row.id,
+          .id = may_lack_keys(wait) ? 0 : row.id,
           .has_long_delay = has_long_delay,
           .is_unread = is_unread,
           .has_waited = wait == Wait::kReady});
+}
+
+bool JobIndex::awaits_keys() const {
+  if (!order_.is_ordered || order_.parked_keys == nullptr) return false;
+  return !unread_.empty() || order_.parked_keys->first_unknown().first < end_;
 }
 
 void JobIndex::parked_key_changed(const Window& window, KeyHash key) {

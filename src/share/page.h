@@ -50,6 +50,9 @@ inline constexpr KeyHash kKeyless = 1;  // in a fair group, the jobs without a k
 KeyHash hash_of_key(std::string_view key, std::uint64_t seed);
 std::uint32_t hash_of_id(std::string_view id);  // never 0
 
+// In place of an id: an ordered group has read the job, and found no key.
+inline constexpr std::uint32_t kKnownWithoutKey = 1;
+
 // Times are from 0 to kTimeMaxMs, in ms since 1970.
 struct Row {
   Offset offset;
@@ -63,6 +66,13 @@ struct Row {
   std::uint32_t id = 0;  // of a delayed job; 0: none
   friend bool operator==(const Row&, const Row&) = default;
 };
+// The jobs of these pages may have had no entry in the index, so their keys may be unknown.
+inline bool may_lack_keys(Wait wait) {
+  return wait == Wait::kReady || wait == Wait::kBackOff;
+}
+inline bool lacks_key(const Row& row, Wait wait) {
+  return may_lack_keys(wait) && row.key == 0 && row.id != kKnownWithoutKey;
+}
 
 // Of the live rows of a page. It tells the leader when to read the page.
 struct PageSummary {

@@ -47,9 +47,11 @@ ParkedCounts count_parked(const Window& window, const Window& leaders, const Now
 Pager::Pager(const Window& window, bool is_ordered, bool has_lines)
     : is_ordered_(is_ordered), has_lines_(has_lines), drops_(window.parked().drops()) {
   for (const auto& [index, page] : window.parked().pages()) {
-    if (!has_keys(page)) continue;
-    keys_->open(index, page.wait);
-    if (page.summary.has_other_keys)
+    const bool is_doubtful =
+        is_ordered && may_lack_keys(page.wait) && page.summary.main_rows < page.summary.rows;
+    if (!has_keys(page) && !is_doubtful) continue;
+    if (has_keys(page)) keys_->open(index, page.wait);
+    if (page.summary.has_other_keys || is_doubtful)
       unloaded_.push_back(index);
     else
       keys_->add(page.summary.main_key, index, page.summary.main_rank);
@@ -79,6 +81,11 @@ void Pager::add_keys(Index index, const Page& page, std::span<const Row> rows) {
   for (std::size_t i = 0; i < rows.size(); ++i)
     if (page.is_live(i) && std::exchange(key, rows[i].key) != rows[i].key)
       keys_->add(key, index, rows[i].rank);
+  if (!is_ordered_) return;
+  std::vector<Row> keyless;
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    if (page.is_live(i) && rows[i].key == 0) keyless.push_back(rows[i]);
+  keys_->note_unknown(index, page.wait, keyless);
 }
 
 std::pair<Pager::DueAt, Index> Pager::first_long_delay(const Window& window, Index without) {

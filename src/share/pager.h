@@ -58,6 +58,7 @@ class Pager {
     PagerBudget budget;
     Now now;
     const std::set<Offset>& wanted;  // these jobs have to be in memory
+    bool parks = true;               // the owner calls park()
 
     const Window& window() const { return *leader.live().find(group); }
     JobIndex& index() const { return *leader.index(group); }
@@ -114,6 +115,7 @@ class Pager {
   static Needs needs_of(const Turn& turn);
   Takes takes_of(const Turn& turn, const Needs& needs, const Page& page) const;
   std::optional<Index> page_for_key(const Turn& turn, const Needs& needs);
+  std::optional<Index> page_without_keys(const Turn& turn);
   std::optional<Index> page_to_sweep(const Turn& turn);
   std::optional<Index> page_by_time(const Turn& turn, const Needs& needs) const;
   std::optional<Index> page_of_ready(const Turn& turn, const Needs& needs);
@@ -126,7 +128,7 @@ class Pager {
   const bool has_lines_;
   const std::uint64_t drops_;
   const std::shared_ptr<ParkedKeys> keys_ = std::make_shared<ParkedKeys>();
-  std::vector<Index> unloaded_;  // pages with several keys
+  std::vector<Index> unloaded_;  // pages with several keys, or with rows that may lack theirs
 
   Offset rebuilt_at_;                         // the index then has all jobs that any leader has touched
   Offset caught_up_at_;                       // the index then has all jobs that were there at its beginning

@@ -108,6 +108,7 @@ std::optional<Index> Pager::next_page(const Turn& turn) {
     return std::nullopt;
   }
   if (turn.leader.live().ranges() + 2 * kPageRowsMax > limits::kShareRangesMax) return std::nullopt;
+  if (const auto found = page_without_keys(turn)) return found;
   const Needs needs = needs_of(turn);
   for (std::size_t turns = 0; turns < kReasonsToRead; ++turns) {
     const std::size_t reason = next_reason_++ % kReasonsToRead;
@@ -119,6 +120,19 @@ std::optional<Index> Pager::next_page(const Turn& turn) {
     if (found) return found;
   }
   return std::nullopt;
+}
+
+// Its jobs get their keys from the log, and are parked again with them.
+std::optional<Index> Pager::page_without_keys(const Turn& turn) {
+  const JobIndex& index = turn.index();
+  const auto [job, page] = keys_->first_unknown();
+  if (job >= index.end()) return std::nullopt;
+  has_more_ = true;
+  const bool has_room =
+      index.unread().size() < turn.budget.page_rows() && !(turn.parks && turn.budget.is_exceeded_by(index));
+  return has_room && is_readable(page, turn.window().parked().pages().at(page), turn.now)
+             ? std::optional(page)
+             : std::nullopt;
 }
 
 std::optional<Index> Pager::page_for_key(const Turn& turn, const Needs& needs) {
@@ -206,6 +220,7 @@ std::int64_t Pager::next_in_ms(const Turn& turn) const {
   };
   if (scan_from_ && freed_.empty() && !is_loading() && index.end() >= rebuilt_at_) return 0;
   if (is_loading() || !freed_.empty() || !turn.wanted.empty() || parked.has_dead_rows()) look_in(0);
+  if (index.awaits_keys()) look_in(0);
   if (!index.long_delays().empty()) look_in(index.long_delays().begin()->first + 1 - turn.now.due_ms);
   for (const std::int64_t at_ms : park_again_ms_)
     if (at_ms > turn.now.steady_ms) look_in(at_ms - turn.now.steady_ms);
@@ -281,7 +296,8 @@ std::vector<bool> Pager::choose_rows(const Turn& turn, Index index, std::span<co
     const bool is_swept =
         turn.wanted.contains(row.offset) || (may_be_dead && !parked.offsets().contains(row.offset));
     has_swept_rows_ |= is_swept;
-    if (takes.all || is_due || is_swept || (takes.expired && row.expires_ms < turn.now.due_ms))
+    const bool needs_key = is_ordered_ && lacks_key(row, page.wait) && row.offset < turn.index().end();
+    if (takes.all || needs_key || is_due || is_swept || (takes.expired && row.expires_ms < turn.now.due_ms))
       chosen[i] = true;
     if (!chosen[i]) ++stay;
   }
@@ -324,6 +340,7 @@ Change Pager::visit(const Turn& turn, Index number, std::span<const Row> rows) {
   std::ranges::sort(parts, {}, &Part::first);
   for (const Part& part : parts) append(change.parts, part);
   edit.summary = summary_of(stay);
+  if (is_ordered_) keys_->note_unknown(number, page.wait, stay);
   for (const Row& row : stay)
     if (const auto key = keys.find(row.key); key != keys.end() && !key->second) key->second = row.rank;
   for (const auto& [key, first] : keys) keys_->change(key, number, first);

@@ -82,4 +82,18 @@ std::optional<std::vector<KeyHash>> ParkedKeys::next_behind(std::uint32_t& from)
   return keys;
 }
 
+void ParkedKeys::note_unknown(Index page, Wait wait, std::span<const Row> rows) {
+  if (const auto before = unknown_from_.extract(page)) unknown_.erase({before.mapped(), page});
+  Offset first = kOffsetMax;
+  for (const Row& row : rows)
+    if (lacks_key(row, wait)) first = std::min(first, row.offset);
+  if (first == kOffsetMax) return;
+  unknown_from_[page] = first;
+  unknown_.emplace(first, page);
+}
+
+std::pair<Offset, Index> ParkedKeys::first_unknown() const {
+  return unknown_.empty() ? std::pair(kOffsetMax, Index(0)) : *unknown_.begin();
+}
+
 }  // namespace kontiki::share

@@ -8,6 +8,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <span>
+#include <utility>
 #include <vector>
 
 namespace kontiki::share {
@@ -31,6 +34,10 @@ class ParkedKeys {
   // The keys whose first parked job waits for its key, a few at a time. `from` begins at 0. None: there are no more.
   std::optional<std::vector<KeyHash>> next_behind(std::uint32_t& from) const;
 
+  // Rows may lack their keys if the group was not ordered at their time. `rows` are all live ones of the page.
+  void note_unknown(Index page, Wait wait, std::span<const Row> rows);
+  std::pair<Offset, Index> first_unknown() const;  // such a job and its page; kOffsetMax: none
+
  private:
   struct Pair {
     std::uint64_t place_and_slot = 0;  // no log reaches 2^48 offsets
@@ -50,6 +57,8 @@ class ParkedKeys {
   std::map<Index, std::uint16_t> slot_of_;
   std::vector<Slot> slots_;
   std::vector<std::uint16_t> free_slots_;
+  std::map<Index, Offset> unknown_from_;
+  std::set<std::pair<Offset, Index>> unknown_;  // Derived.
 };
 
 }  // namespace kontiki::share

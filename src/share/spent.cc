@@ -23,6 +23,7 @@ bool read(ByteReader& in, std::vector<SpentUntil>& times) {
 
 void Spent::note(std::span<const SpentUntil> times, std::int64_t now_ms) {
   for (const SpentUntil& time : times) {
+    if (time.is_in_spent_keys()) continue;
     std::int64_t& known_ms = full_ms_[time.key];
     by_time_.erase({known_ms, time.key});
     known_ms = time.full_ms;

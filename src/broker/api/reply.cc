@@ -17,6 +17,11 @@ bool Reply::has_answers_behind() const {
   return connection != nullptr && connection->holds_answers();
 }
 
+void Reply::when_cut(std::move_only_function<void()> cut) {
+  const auto connection = connection_.lock();
+  connection == nullptr ? cut() : connection->when_cut(slot_, std::move(cut));
+}
+
 void Reply::send(std::vector<Slice> frame) {
   if (const auto connection = connection_.lock()) connection->answer(slot_, std::move(frame));
 }

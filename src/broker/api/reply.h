@@ -6,6 +6,7 @@
 #include "metadata/types.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -20,6 +21,7 @@ class ReplySink {
 
   virtual ~ReplySink() = default;
   virtual void answer(std::uint64_t place, std::vector<Slice> pieces) = 0;
+  virtual void when_cut(std::uint64_t place, std::move_only_function<void()> cut) = 0;
   // Ends the connection. A reason that is not empty says what the client did wrong.
   virtual void close(std::string_view why) = 0;
   // Loads objects into the processor's cache for an answer. The sink leads to its socket, so kSink goes first.
@@ -49,6 +51,9 @@ class Reply {
   // Whether answers of the same client wait for one before them, and take memory meanwhile.
   bool has_answers_behind() const;
   metadata::Listener listener() const;
+  // Comes before the answer. Runs `cut` if the connection ends, and the client surely lacks a part of the answer.
+  // That is known only of the newest answer, and not of its last 16 KiB.
+  void when_cut(std::move_only_function<void()> cut);
   void send(std::vector<Slice> frame);
   void send_or_close(kafka::CheckedFrame frame);
   void none();                       // this request gets no answer (acks=0)

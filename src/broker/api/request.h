@@ -63,6 +63,7 @@ class Respond {
       };
     amend_ = std::make_unique<std::function<void(Response&)>>(std::move(change));
   }
+  void when_cut(std::move_only_function<void()> cut) { reply_.when_cut(std::move(cut)); }
   void prefetch(ReplySink::Depth depth) const { reply_.prefetch(depth); }
   void end_unless_answered(std::string_view why) { end_ = why; }
   void none() { end_.empty() ? reply_.none() : reply_.close(end_); }

@@ -122,6 +122,7 @@ void Connection::close(std::string_view why) {
       log(LogLevel::kWarning, "Closed the connection of {}: {}.", remote_, why);
   }
   shard_.deadlines().cancel(idle_);
+  report_cut();
   shard_.share_sessions().connection_closed(id_, ShareSessions::ClosedBy::kBroker);
   // Before anything is released: that may wake the next who waits for memory, and it must not be us.
   auto dead = std::exchange(connection_, nullptr);
@@ -156,6 +157,7 @@ bool Connection::end_read(bool has_bytes) {
   if (connection_ == nullptr) return false;
   reading_ = false;
   if (has_bytes) return true;
+  report_cut();  // before the end of a session costs its jobs a try
   shard_.share_sessions().connection_closed(id_, ShareSessions::ClosedBy::kClient);
   close({});
   return false;
@@ -402,6 +404,19 @@ void Connection::answer(std::uint64_t place, std::vector<Slice> pieces) {
   read_next();
 }
 
+void Connection::when_cut(std::uint64_t place, std::move_only_function<void()> cut) {
+  if (connection_ == nullptr) return cut();
+  watched_answer_ = std::make_unique<WatchedAnswer>(WatchedAnswer{place, std::move(cut)});
+}
+
+void Connection::report_cut() {
+  const auto watched = std::exchange(watched_answer_, nullptr);
+  if (watched == nullptr) return;
+  if (replies_.taken() <= watched->place || connection_->unsent_bytes() > 0 ||
+      connection_->has_dropped_bytes())
+    watched->cut();
+}
+
 void Connection::prefetch(Depth depth) const {
   if (depth == Depth::kSink) return prefetch_object(*this);
   if (connection_ != nullptr) connection_->prefetch();
@@ -409,6 +424,10 @@ void Connection::prefetch(Depth depth) const {
 
 void Connection::count_owed() {
   const std::size_t unsent = connection_->unsent_bytes();
+  if (watched_answer_ != nullptr && replies_.taken() > watched_answer_->place &&
+      (replies_.taken() > watched_answer_->place + 1 ||
+       (unsent <= kSmallAnswerBytes && !connection_->has_dropped_bytes())))
+    watched_answer_.reset();
   const std::size_t all = held_bytes_ + unsent;
   // What is small is on its way to the kernel at the end of this turn.
   const std::size_t before = std::exchange(owed_, all > kSmallAnswerBytes ? all : 0);

@@ -76,6 +76,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
 
   // ReplySink
   void answer(std::uint64_t place, std::vector<Slice> pieces) override;
+  void when_cut(std::uint64_t place, std::move_only_function<void()> cut) override;
   void close(std::string_view why) override;
   void prefetch(Depth depth) const override;
   bool owes() const override { return owed_ > 0; }
@@ -141,6 +142,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   // Counts what the client has yet to take, and stops reading or goes on.
   void count_owed();
   void watch_unsent();
+  void report_cut();  // the connection ends
   void watch_idle();
   // Runs a read's outcome if the connection is still there; closes it on an error.
   template <void (Connection::*Then)(const Slice&)>
@@ -165,8 +167,13 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   std::unique_ptr<Authenticator> renewal_;        // while the client logs in again
 
   ReplyQueue replies_;
-  std::size_t produces_ = 0;       // of replies_, and not answered yet
-  std::size_t produce_bytes_ = 0;  // that they are charged with
+  struct WatchedAnswer {
+    std::uint64_t place = 0;
+    std::move_only_function<void()> cut;
+  };
+  std::unique_ptr<WatchedAnswer> watched_answer_;  // null once it may have reached the client
+  std::size_t produces_ = 0;                       // of replies_, and not answered yet
+  std::size_t produce_bytes_ = 0;                  // that they are charged with
   std::optional<Incoming> incoming_;
   std::unique_ptr<kafka::ProduceOutline> outline_;  // of incoming_, if that is too large
   std::int64_t reserved_us_ = 0;  // when memory was taken for it; meaningful while it is reserved

@@ -55,6 +55,7 @@ class ReplyQueue {
     }
     return ready;
   }
+  std::uint64_t taken() const { return first_; }  // places
   std::size_t size() const { return places_.size(); }
   // The request whose answer all others wait for; null if there is none.
   const InService* first() const {

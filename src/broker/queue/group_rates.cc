@@ -3,7 +3,8 @@
 namespace kontiki::broker {
 
 GroupRates::Rates* GroupRates::of(const std::string& group, const JobLimits& limits,
-                                  const share::Window& window, const share::Now& now) {
+                                  const share::Window& window, const share::SpentKeys& spent_keys,
+                                  const share::Now& now) {
   if (!limits.rate.is_set() && !limits.key_rate.is_set()) {
     rates_.erase(group);
     return nullptr;
@@ -12,10 +13,12 @@ GroupRates::Rates* GroupRates::of(const std::string& group, const JobLimits& lim
     if (!rate.is_set()) return limit.reset();
     if (limit != nullptr) return limit->rate() == rate ? void() : limit->change(rate, now.steady_ms);
     limit = std::make_shared<share::RateLimit>(rate);
-    if (limit->is_slow())
-      limit->begin_from(window.spent(), is_of_keys, now.steady_ms, now.due_ms);
-    else if (led_since_ms_)
-      limit->begin_empty(*led_since_ms_);
+    if (led_since_ms_)
+      limit->is_slow() ? limit->begin_with_one(*led_since_ms_) : limit->begin_empty(*led_since_ms_);
+    if (!limit->is_slow()) return;
+    if (const share::KeyTimes* times = is_of_keys ? spent_keys.find(group) : nullptr)
+      limit->begin_from(*times, now.steady_ms, now.due_ms);
+    limit->begin_from(window.spent(), is_of_keys, now.steady_ms, now.due_ms);
   };
   Rates& rates = rates_[group];
   follow(rates.queue, limits.rate, false);

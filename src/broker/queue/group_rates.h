@@ -7,6 +7,7 @@
 #include "share/groups.h"
 #include "share/job_index.h"
 #include "share/rate_limit.h"
+#include "share/spent_keys.h"
 
 #include <cstdint>
 #include <map>
@@ -29,7 +30,7 @@ class GroupRates {
 
   // Follows a change of the limits. Null if they have no rate.
   Rates* of(const std::string& group, const JobLimits& limits, const share::Window& window,
-            const share::Now& now);
+            const share::SpentKeys& spent_keys, const share::Now& now);
   void applied(Index entry, std::int64_t now_ms);
   bool is_empty() const { return rates_.empty(); }
   void forget_ended(const share::Groups& groups);

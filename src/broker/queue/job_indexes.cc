@@ -97,7 +97,7 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
 
 GroupRates::Rates* JobIndexes::rates(const std::string& group, const JobLimits& limits) {
   if (rates_.is_empty() && !limits.rate.is_set() && !limits.key_rate.is_set()) return nullptr;
-  return rates_.of(group, limits, *leader_.live().find(group), now());
+  return rates_.of(group, limits, *leader_.live().find(group), host_.partition().spent_keys(), now());
 }
 
 void JobIndexes::applied(Index entry) {
@@ -121,7 +121,7 @@ share::PagerBudget JobIndexes::budget() const {
 }
 
 share::Pager::Turn JobIndexes::turn(const std::string& group, const std::set<Offset>& wanted) {
-  return {leader_, group, budget(), now(), wanted};
+  return {leader_, group, budget(), now(), wanted, parks(group)};
 }
 
 bool JobIndexes::is_paging(const std::string& group) {

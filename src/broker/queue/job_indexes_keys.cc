@@ -1,4 +1,4 @@
-// JobIndexes: the keys of jobs that were parked without one, before the queue had limits for keys or fairness.
+// JobIndexes: the keys of jobs that were parked without one, before the queue had order, limits for keys or fairness.
 
 #include "base/limits.h"
 #include "broker/queue/job_indexes.h"

@@ -162,19 +162,25 @@ Outcome<void> run_job_show(Io& io, Session& session, const JobOptions& options) 
 template <remote::Steer kHow>
 Outcome<void> run_job_steering(Io& io, Session& session, const JobOptions& options) {
   constexpr bool kCancels = kHow == remote::Steer::kCancel;
+  constexpr bool kReleases = kHow == remote::Steer::kRelease;
   const auto queue = queue_of_jobs(session, options);
   if (!queue) return unexpected(queue.error());
   const auto names = names_of_jobs(options, *queue);
   if (!names) return unexpected(names.error());
   const auto steered = session.run(remote::steer_jobs(session.client(), *queue, kHow, *names),
-                                   kCancels ? "cancel the job" : "run the job",
+                                   kCancels    ? "cancel the job"
+                                   : kReleases ? "release the job"
+                                               : "run the job",
                                    "`kontiki queue job show` tells the state of a job");
   if (!steered) return unexpected(steered.error());
   const std::string jobs = count_of(static_cast<std::size_t>(steered->changed), "job");
   if (options.json)
     print_json(io.out, remote::steered_json(*steered));
   else
-    fmt::print(io.out, "{}\n", kCancels ? "cancelled " + jobs : "made " + jobs + " due now");
+    fmt::print(io.out, "{}\n",
+               kCancels    ? "cancelled " + jobs
+               : kReleases ? "released " + jobs
+                           : "made " + jobs + " due now");
   if (!steered->unknown.empty())
     return failed(ExitCode::kNotFound, remote::unknown_jobs_text(*queue, steered->unknown));
   return {};
@@ -249,7 +255,7 @@ void runs_on_named_jobs(Syntax command, Outcome<void> (*run)(Io&, Session&, cons
 }  // namespace
 
 void add_queue_job_commands(Syntax queue) {
-  const Syntax job = queue.family("job", "List, show, cancel and run single jobs");
+  const Syntax job = queue.family("job", "List, show, cancel, run and release single jobs");
   const Syntax list = job.command("list", "List the jobs of a queue that are in one state",
                                   "kontiki queue job list mail --state waiting\n"
                                   "kontiki queue job list mail --state dead -n 10 --json");
@@ -269,6 +275,10 @@ void add_queue_job_commands(Syntax queue) {
   runs_on_named_jobs(job.command("run", "Make jobs due now that wait for a delay or a back-off",
                                  "kontiki queue job run mail order-17"),
                      run_job_steering<remote::Steer::kRun>);
+  runs_on_named_jobs(
+      job.command("release", "End the locks of jobs whose worker has died, at no cost of a try",
+                  "kontiki queue job release mail order-17"),
+      run_job_steering<remote::Steer::kRelease>);
   runs_on_jobs(
       queue.command("stats", "Show the workers of a queue, their results, and the keys with most jobs",
                     "kontiki queue stats mail"),

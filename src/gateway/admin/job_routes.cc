@@ -99,6 +99,8 @@ void add_job_routes(Routes& routes) {
               [](Call& call) { return steer_queue_jobs(call, remote::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run", Effect::kChanges, "",
               [](Call& call) { return steer_queue_jobs(call, remote::Steer::kRun); }});
+  routes.add({"POST", "/api/queues/{}/jobs/release", Effect::kChanges, "",
+              [](Call& call) { return steer_queue_jobs(call, remote::Steer::kRelease); }});
   routes.add({"GET", "/api/queues/{}/stats", Effect::kReads, "", show_queue_stats});
   routes.add({"GET", "/api/queues/{}/keys", Effect::kReads, "", show_queue_keys});
 }

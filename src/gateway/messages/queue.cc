@@ -53,8 +53,9 @@ Outcome<std::vector<remote::Wanted::Queue>> queues_in(std::string_view text) {
 }
 
 // Sends a long list of messages piece by piece.
-Task<Answer> hand_out(Call& call, remote::Taken& taken, std::string_view further_fields) {
-  // A take that gives up costs its messages a delivery.
+Task<Answer> hand_out(Call& call, remote::Takers& takers, remote::Taken& taken,
+                      std::string_view further_fields) {
+  remote::UnsentJobs unsent = takers.pass_on(call.client, taken);
   const std::int64_t patience_us = std::min(taken.lock_ms(), kTakeWaitMsMax) * kMillisecondUs;
   std::string text = R"({"messages":[)";
   const char* separator = "";
@@ -74,6 +75,7 @@ Task<Answer> hand_out(Call& call, remote::Taken& taken, std::string_view further
   if (taken.has_leftovers()) co_await taken.settle_leftovers(*call.client);
   text.append(R"(],"lock_ms":)").append(std::to_string(taken.lock_ms()));
   text.append(further_fields.empty() ? "" : ",").append(further_fields).append("}");
+  call.exchange.when_delivered([handed = std::move(unsent)]() mutable { handed.sent(); });
   if (!call.is_streaming()) co_return Answer::of_text(std::move(text));
   const Task<> writing = call.write(Slice::copy_of(std::exchange(text, {}) + '\n'), 0);
   co_await writing;
@@ -104,7 +106,7 @@ Task<Answer> take(Call& call, remote::Takers& takers) {
   const remote::Wanted wanted = co_await wanted_by(call);
   const Task<remote::Taken> taking = takers.take_packed(call.client, wanted);
   remote::Taken taken = co_await taking;
-  const Task<Answer> answering = hand_out(call, taken, "");
+  const Task<Answer> answering = hand_out(call, takers, taken, "");
   co_return co_await answering;
 }
 
@@ -141,7 +143,7 @@ Task<Answer> settle_and_take(Call& call, remote::Takers& takers) {
   if (!settled.taken) co_return answer_with(report, settled.taken.error());
   if (!settled.taken->has_more() && report.worst && report.worst->passes())
     co_return answer_with(report, report.worst);
-  const Task<Answer> answering = hand_out(call, *settled.taken, report.fields);
+  const Task<Answer> answering = hand_out(call, takers, *settled.taken, report.fields);
   co_return co_await answering;
 }
 

@@ -226,8 +226,11 @@ Task<json::object> receive_messages(Request& request) {
   const remote::Wanted wanted = co_await wanted_by(request.arguments, queue);
   co_await request.call.hold_for_answer(wanted.bytes_max);
   request.call.count_answer(0);  // most of a receive is waiting
-  const Task<remote::Jobs> taking = request.takers.take(request.call.client, wanted);
-  const remote::Jobs taken = co_await taking;
+  const Task<remote::Taken> taking = request.takers.take_packed(request.call.client, wanted);
+  remote::Taken packed = co_await taking;
+  remote::UnsentJobs unsent = request.takers.pass_on(request.call.client, packed);
+  const Task<remote::Jobs> unpacking = remote::unpack_jobs(*request.call.client, std::move(packed));
+  const remote::Jobs taken = co_await unpacking;
   const Reception reception{queue, request.arguments, request.region, request.now_ms()};
   json::array messages;
   for (const remote::Job& job : taken.jobs) {
@@ -237,6 +240,7 @@ Task<json::object> receive_messages(Request& request) {
   }
   json::object answer;
   if (!messages.empty()) answer["Messages"] = std::move(messages);
+  request.call.exchange.when_delivered([handed = std::move(unsent)]() mutable { handed.sent(); });
   co_return answer;
 }
 

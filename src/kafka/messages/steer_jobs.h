@@ -29,6 +29,8 @@ struct SteerJobsRequest {
   // then changes nothing, and counts what the first attempt has changed. A partition remembers 256 of them. 0: none.
   std::int64_t token = 0;
   std::int32_t timeout_ms = 4000;
+  // In place of a run: ends the locks of the jobs, at no cost of a try. It needs level 9, and the right to write.
+  bool releases = false;
 
   friend bool operator==(const SteerJobsRequest&, const SteerJobsRequest&) = default;
   template <class V>
@@ -41,6 +43,7 @@ struct SteerJobsRequest {
     v("cursor", cursor);
     v("token", token);
     v("timeout_ms", timeout_ms);
+    v.tagged("releases", releases, 0, since(0));
   }
 };
 

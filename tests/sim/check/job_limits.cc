@@ -18,14 +18,15 @@ constexpr double kFastestClock = 1.051;           // clocks drift by up to 5 %
 constexpr int kTurnsOfOthersMax = 8;              // answers for one other key, while a key is ready
 constexpr std::int64_t kReadsPageUs = 1'000'000;  // and for so long
 
-// Any T units of time have at most N x (T + 1) deliveries.
+// Any T periods have at most N x T + N / 10 + 1 deliveries. So a period without its last moment has 1.1 x N at most.
 class DeliveryBound {
  public:
   bool add(JobRate rate, std::int64_t at_us) {
-    const double units = static_cast<double>(at_us - last_us_) / (1000.0 * rate.per_ms);
+    const double units = static_cast<double>(at_us - last_us_) / (1000.0 * static_cast<double>(rate.per_ms));
     excess_ = std::max(excess_ - std::max(units, 0.0) * kFastestClock * rate.jobs, 0.0) + 1;
     last_us_ = std::max(last_us_, at_us);
-    return excess_ <= rate.jobs;
+    const int burst = rate.jobs / 10 + 1;
+    return excess_ <= burst;
   }
 
  private:
@@ -107,7 +108,7 @@ class LimitsReplay {
   // A slow rate outlives its leader by the times of the decisions. A faster one needs no wall clock.
   bool keeps(JobRate rate, DeliveryBound& bound, std::int64_t decided_ms, std::int64_t at_us) const {
     if (!rate.is_set() || at_us >= run_.rates_end_us) return true;
-    if (rate.per_ms <= 1000 * rate.jobs) return bound.add(rate, at_us);
+    if (rate.per_ms <= std::int64_t{1000} * rate.jobs) return bound.add(rate, at_us);
     return !run_.are_clocks_right || bound.add(rate, decided_ms * 1000);
   }
 
@@ -124,13 +125,14 @@ class LimitsReplay {
   bool is_ready(const Name& name, const Key& key, std::int64_t at_us) const {
     if (key.due == 0 || !name) return key.due > 0;
     const JobRate rate = limits_.key_rate;
-    const std::int64_t token_us = rate.is_set() ? std::int64_t{rate.per_ms} * 1100 / rate.jobs : 0;
+    const std::int64_t token_us = rate.is_set() ? rate.per_ms * 1100 / rate.jobs : 0;
     return (limits_.key_concurrency == kNoJobLimit || key.locked < limits_.key_concurrency) &&
            at_us - std::max(key.served_us, led_since_us_) >= token_us;
   }
 
   std::string check_turns(const std::set<Name>& served, std::int64_t at_us) {
-    if (!limits_.is_fair || run_.is_ordered || at_us < run_.turns_from_us) return {};
+    if (!limits_.is_fair || run_.is_ordered || at_us < run_.turns_from_us || at_us >= run_.altered_us)
+      return {};
     for (auto& [name, key] : keys_) {
       if (served.contains(name) || !is_ready(name, key, at_us)) {
         key.waiting.reset();

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -22,6 +23,8 @@ struct LimitedRun {
   bool are_clocks_right = false;        // otherwise a rate below 1/s is not judged
   std::int64_t rates_end_us = kNever;   // the queue may have higher ones from then on
   std::int64_t turns_from_us = kNever;  // before, a sick disk may keep the leader from reading a key's jobs
+  std::int64_t altered_us = kNever;     // it may be ordered from then on
+  std::optional<Index> ordered_from = {};  // the leaders of this entry and all later ones knew that
 };
 
 // The log is whole, and has one group. `applied_us` has the time at which each entry was first applied.

@@ -29,7 +29,8 @@ std::int64_t due_ms_of(const RecordBatchView& batch, const RecordBatchView::Reco
 
 class QueueReplay {
  public:
-  QueueReplay(const Losses& losses, bool is_in_place) : losses_(losses), is_in_place_(is_in_place) {}
+  QueueReplay(const Losses& losses, bool is_in_place, Index ordered_from)
+      : losses_(losses), is_in_place_(is_in_place), ordered_from_(ordered_from) {}
 
   std::string read(const Entry& entry) {
     const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
@@ -48,7 +49,8 @@ class QueueReplay {
         job.due_ms = due_ms_of(batch, record);
       if (!record.key) return true;
       job.key = as_text(*record.key);
-      by_key_[*job.key].push_back(offset);
+      job.has_no_place = job.has_long_delay && entry.header.index < ordered_from_;
+      if (!job.has_no_place) by_key_[*job.key].push_back(offset);
       return true;
     });
     return wrong;
@@ -64,6 +66,9 @@ class QueueReplay {
       for (Offset at = part.first; at <= part.last; ++at) {
         if (part.state == share::State::kFinished) group.finished.insert(at);
         if (part.state != share::State::kAcquired) continue;
+        // A worker may extend a lock that it has got before the order.
+        if (index < ordered_from_) group.unordered.emplace(at, part.deliveries);
+        if (group.unordered.contains({at, part.deliveries})) continue;
         if (const std::string what = check_acquired(at, group, index); !what.empty())
           return fmt::format("offset {} goes to group {} by entry {}, {}", at.value, change.group,
                              index.value, what);
@@ -92,9 +97,11 @@ class QueueReplay {
     std::int64_t due_ms = 0;
     bool has_long_delay = false;
     std::optional<share::Rank> run_rank = {};
+    bool has_no_place = false;  // its long delay may have ended before the order
   };
   struct Group {
     std::set<Offset> finished;
+    std::set<std::pair<Offset, int>> unordered;    // deliveries
     std::map<Offset, share::Rank> ranks;           // after long delays
     std::map<std::string, share::Rank> delivered;  // the last rank of each key
   };
@@ -109,7 +116,7 @@ class QueueReplay {
   // A job that comes back from a page names its rank again.
   std::string check_ranked(Offset offset, share::Rank rank, Group& group, Index index) const {
     const auto job = jobs_.find(offset);
-    if (job != jobs_.end() && job->second.run_rank == rank) return {};
+    if (job != jobs_.end() && (job->second.run_rank == rank || job->second.has_no_place)) return {};
     if (job == jobs_.end() || !job->second.has_long_delay || !job->second.key)
       return "though it has no long delay";
     const auto [given, is_new] = group.ranks.emplace(offset, rank);
@@ -123,7 +130,7 @@ class QueueReplay {
     const auto job = jobs_.find(offset);
     if (job == jobs_.end()) return "though it is set aside";
     if (!losses_.is_committed_after(index, job->second.due_ms)) return "before it is due";
-    if (!job->second.key) return {};
+    if (!job->second.key || job->second.has_no_place) return {};
     const auto rank = rank_of(offset, group);
     if (!rank) return "before it has a place among the jobs of its key";
     group.delivered[*job->second.key] = *rank;
@@ -137,6 +144,7 @@ class QueueReplay {
 
   const Losses& losses_;
   const bool is_in_place_;
+  const Index ordered_from_;
   std::map<Offset, Job> jobs_;
   std::map<std::string, std::vector<Offset>> by_key_;
   std::set<std::string> set_aside_;  // the values of those without a copy
@@ -159,8 +167,9 @@ bool is_set_aside(const RecordBatchView& batch, const RecordBatchView::Record& r
          due_ms_of(batch, record) - batch.max_timestamp() >= kSetAsideAgeMs;
 }
 
-std::string judge_job_order(const PartitionKey& key, const FoundLog& log, const Losses& losses) {
-  QueueReplay replay(losses, keeps_jobs_in_place(log));
+std::string judge_job_order(const PartitionKey& key, const FoundLog& log, const Losses& losses,
+                            Index ordered_from) {
+  QueueReplay replay(losses, keeps_jobs_in_place(log), ordered_from);
   for (const Entry& entry : log.entries) {
     std::string what;
     if (entry.header.kind == EntryKind::kData) what = replay.read(entry);

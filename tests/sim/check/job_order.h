@@ -16,7 +16,8 @@ inline constexpr std::int64_t kSetAsideAgeMs = 1'200'000;
 bool keeps_jobs_in_place(const FoundLog& log);
 bool is_set_aside(const RecordBatchView& batch, const RecordBatchView::Record& record);
 
-// No job waits any more. Empty, or what is wrong.
-std::string judge_job_order(const PartitionKey& key, const FoundLog& log, const Losses& losses);
+// No job waits any more. Empty, or what is wrong. Before the entry `ordered_from` the queue may have had no order.
+std::string judge_job_order(const PartitionKey& key, const FoundLog& log, const Losses& losses,
+                            Index ordered_from = Index(0));
 
 }  // namespace kontiki::sim

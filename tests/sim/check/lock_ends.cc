@@ -1,6 +1,7 @@
 #include "sim/check/lock_ends.h"
 
 #include "partition/command.h"
+#include "share/recent_verdicts.h"
 
 #include <fmt/format.h>
 
@@ -48,7 +49,9 @@ std::string LockEnds::judge(const PartitionKey& key, const FoundLog& log, const 
           const bool is_over =
               holder.ends_ms > 0 &&
               losses.is_committed_after(entry.header.index, holder.ends_ms - holder.lock_us / 10'000);
-          ends_session |= !is_over && !words_.contains({holder.member, key, at}) &&
+          const bool is_given_back =
+              change->lock == share::signature_of(holder.member, share::VerdictKind::kGiveBack);
+          ends_session |= !is_over && !is_given_back && !words_.contains({holder.member, key, at}) &&
                           !may_have_ended(key, holder, entry.header.index);
         }
         if (part.state == share::State::kAcquired)

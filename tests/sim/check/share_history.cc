@@ -37,7 +37,8 @@ std::string check_part(const States& states, const share::Part& part, std::int64
   // A verdict without a session may be late, extend a lock, or take a delivery back. See judge_takers().
   const bool is_given_back =
       part.state == kAvailable && lock == share::signature_of(lock.member, share::VerdictKind::kGiveBack);
-  if (lock.member.starts_with(kTakerPrefix) &&
+  // The broker also takes back the records of a session that it could not send.
+  if ((lock.member.starts_with(kTakerPrefix) || is_given_back) &&
       part.deliveries == before.deliveries - (is_given_back ? 1 : 0) && before.deliveries > 0)
     return {};
   if (part.state == kAcquired && before.state == kAcquired) return "is given to a second member";

@@ -122,6 +122,7 @@ class Run {
   bool set_up_limited_queue(const std::string& letters_topic);
   void begin_limited_queue();
   void heal_limited_queue();
+  void order_limited_queue(std::size_t asked);
   void raise_rates(std::int64_t delay_us, std::size_t asked);
   // run_steering.cc
   bool set_up_steering();

@@ -1,6 +1,8 @@
 // Run: a queue with limits and fairness, and one key that has half of its jobs. Its rates are below those of its producer,
 // so a backlog grows. They are raised some seconds after the faults, and the queue must then be drained.
+// Some of these queues become ordered when the faults end.
 
+#include "broker/replicas/partition_host.h"
 #include "sim/run/run.h"
 
 #include <algorithm>
@@ -82,6 +84,42 @@ void Run::heal_limited_queue() {
     limited_->turns_from_us = std::min(limited_->turns_from_us, sim_.now_us() + kSecond);
   limited_->rates_end_us = sim_.now_us() + kRaiseRatesAfterUs;
   raise_rates(kRaiseRatesAfterUs, 0);
+  if (limited_->is_ordered || !Prng(plan_.seed + kLimitsStream).chance(1, 3)) return;
+  limited_->altered_us = sim_.now_us();
+  order_limited_queue(0);
+}
+
+// Tries one broker after the other, until the queue has a leader and each of its replicas knows of the order.
+void Run::order_limited_queue(std::size_t asked) {
+  sim_.scheduler().after(kSecond / 2, [this, asked] {
+    const metadata::Topic* topic =
+        cluster_.metadata() == nullptr ? nullptr : cluster_.metadata()->topic(kLimitedTopic);
+    const auto is_ordered = [](const metadata::Topic* known) {
+      return known != nullptr && known->configs.at("queue.ordered") == "true";
+    };
+    bool is_known = is_ordered(topic), is_led = false;
+    Index last(0);
+    for (std::size_t node = 0; is_known && node < plan_.nodes; ++node) {
+      if (!cluster_.runs(node)) continue;
+      broker::Broker& one = cluster_.broker(node);
+      is_known = one.ready();
+      if (!is_known) break;
+      const LogId id = topic->partitions.at(0).log_id;
+      broker::ShardContext& shard = one.shard(one.shard(0).shard_of(id));
+      is_known = is_ordered(shard.cluster().topic(kLimitedTopic));
+      broker::PartitionHost* host = shard.host(id);
+      if (host == nullptr || host->replica() == nullptr) continue;
+      is_led |= host->serves();
+      last = std::max(last, host->replica()->core().last_index());
+    }
+    if (is_known && is_led) return void(limited_->ordered_from = last + 1);
+    order_limited_queue((asked + 1) % plan_.nodes);
+    if (topic == nullptr || is_ordered(topic) || !cluster_.runs(asked)) return;
+    const metadata::SetTopicConfigs order{.id = topic->id, .set = {{"queue.ordered", "true"}}, .remove = {}};
+    cluster_.node(asked).executor(0).post([this, asked, order] {
+      cluster_.broker(asked).shard(0).submit(order, 5 * kSecond, [](const broker::SubmitResult&) {});
+    });
+  });
 }
 
 // Tries one broker after the other until the metadata has the rates.

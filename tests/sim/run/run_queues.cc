@@ -294,6 +294,8 @@ void Run::audit_queues() {
       watch_.judge("job limits", judge_job_limits(group.key, whole.log, whole.applied_us, *limited_));
     if (topic->name == kQueueTopic || (topic->name == kLimitedTopic && limited_->is_ordered))
       watch_.judge("job order", judge_job_order(group.key, whole.log, whole.losses));
+    if (topic->name == kLimitedTopic && limited_->ordered_from)
+      watch_.judge("job order", judge_job_order(group.key, whole.log, whole.losses, *limited_->ordered_from));
     if (!plan_.moves) continue;
     for (const std::string& name : topic->groups)
       watch_.judge("dead letters", watch_.moved.check_source(name, topic->name, group.key, whole.log,

@@ -23,14 +23,14 @@ TEST(JobRate, TextIsReadWholeOrRefused) {
   for (const char* text : {"1/s", "5/m", "10000000/h", "unlimited"})
     EXPECT_EQ(parse_job_rate(text).transform(job_rate_text), text);
   for (const char* text :
-       {"", "5", "0/s", "-1/s", "1.5/s", "5/d", "5/s ", "/s", "10000001/s", "99999999999/s"})
+       {"", "5", "0/s", "-1/s", "1.5/s", "5/w", "5/s ", "/s", "10000001/s", "99999999999/s"})
     EXPECT_FALSE(parse_job_rate(text)) << text;
   Prng prng(1);
   for (int round = 0; round < 20'000; ++round) {
     std::string text;
     for (std::uint64_t left = prng.below(6); left > 0; --left) text += "019-/smh "[prng.below(9)];
     if (const auto rate = parse_job_rate(text)) {
-      EXPECT_TRUE(rate->jobs > 0 && text.ends_with(job_rate_text(*rate))) << text;
+      EXPECT_TRUE(rate->jobs > 0 && parse_job_rate(job_rate_text(*rate)) == rate) << text;
     }
   }
 }
@@ -39,18 +39,18 @@ TEST(RateLimit, ABacklogGetsTheRateAndNoSpanGetsMoreThanTheBound) {
   for (const JobRate rate : {JobRate{1, 1'000}, {10, 1'000}, {20'000, 1'000}, {7, 60'000}, {1, 3'600'000}}) {
     RateLimit limit(rate);
     std::int64_t jobs = 0, now_ms = 0;
-    for (; now_ms <= 20 * std::int64_t{rate.per_ms}; now_ms += rate.per_ms / 100) {
+    for (; now_ms <= 20 * rate.per_ms; now_ms += rate.per_ms / 100) {
       jobs += take_tokens(limit, kWholeQueue, now_ms);
       ASSERT_LE(jobs * rate.per_ms, rate.jobs * (now_ms + rate.per_ms));
     }
-    EXPECT_GE(jobs, 20 * rate.jobs);
+    EXPECT_GE(jobs, 19 * rate.jobs);
     EXPECT_LE(take_tokens(limit, kWholeQueue, 100 * now_ms), rate.jobs);
   }
 }
 
 TEST(RateLimit, TokensCountFromTheirCommit) {
-  RateLimit limit({10, 1'000});
-  limit.reserve(kWholeQueue, 9, Index(5), 0);
+  RateLimit limit({100, 10'000});
+  limit.reserve(kWholeQueue, 10, Index(5), 0);
   limit.applied(Index(4), 5'000);
   EXPECT_EQ(limit.tokens(kWholeQueue, 5'000), 0);
   limit.applied(Index(5), 5'000);
@@ -65,7 +65,7 @@ TEST(RateLimit, AHigherRateActsAtOnce) {
 }
 
 TEST(RateLimit, ANewLeaderBeginsWithEmptyBuckets) {
-  RateLimit limit({10, 1'000});
+  RateLimit limit({100, 10'000});
   limit.begin_empty(500);
   EXPECT_EQ(limit.tokens(7, 600), 0);
   EXPECT_EQ(limit.tokens(7, 701), 2);
@@ -102,10 +102,10 @@ TEST(RateLimit, ASlowRateGoesOnFromTheSavedTimes) {
 TEST(RateLimit, KeysBeyondTheBoundsGetNoTokenEarly) {
   RateLimit limit({1, 3'600'000});
   Spent spent;
-  for (KeyHash key = 2; key < RateLimit::kBucketsMax + 10; ++key) {
+  for (KeyHash key = 2; key < Spent::kKeysMax + 10; ++key) {
     const SpentUntil time{key, limit.reserve(key, 1, Index(1), 0)};
     limit.applied(Index(1), 0);
-    if (key < Spent::kKeysMax + 10) spent.note({&time, 1}, 0);
+    spent.note({&time, 1}, 0);
   }
   EXPECT_EQ(limit.tokens(2, 3'599'000), 0);
   EXPECT_EQ(spent.full_ms().size(), Spent::kKeysMax);

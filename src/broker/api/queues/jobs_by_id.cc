@@ -78,16 +78,22 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
       request.offsets.size() > kafka::SteerJobsRequest::kJobsMax)
     return done(
         {.error_code = ErrorCode::kInvalidRequest, .error_message = "give an id, or 1 to 1000 offsets"});
+  if (request.releases && request.cancels)
+    return done(
+        {.error_code = ErrorCode::kInvalidRequest, .error_message = "cancel or release, but not both"});
+  if (request.releases && at.cluster().level() < metadata::kLevelOfReleasedLocks)
+    return done({.error_code = ErrorCode::kUnsupportedVersion});
   JobQuery query{.group = request.topic,
                  .id = std::move(request.id),
                  .cursor = jobs_cursor(request.cursor),
                  .jobs_max = kafka::SteerJobsRequest::kJobsMax,
                  .deadline_us = deadline_us};
   for (const std::int64_t offset : request.offsets) query.offsets.emplace_back(offset);
-  auto steer = [cancels = request.cancels, token = request.token, answer_to = std::move(done)](
-                   PartitionHost* host, const kafka::ListJobsResponse& found) mutable {
+  auto steer = [cancels = request.cancels, releases = request.releases, token = request.token,
+                answer_to = std::move(done)](PartitionHost* host,
+                                             const kafka::ListJobsResponse& found) mutable {
     if (host == nullptr) return answer_to({.error_code = found.error_code});
-    Steering::Request steering{.cancels = cancels, .token = token};
+    Steering::Request steering{.cancels = cancels, .token = token, .releases = releases};
     for (const auto& job : found.jobs) steering.jobs.emplace_back(job.offset);
     std::ranges::sort(steering.jobs);
     host->share()->steering().steer(std::move(steering), [jobs = found.jobs.size(), cursor = found.cursor,

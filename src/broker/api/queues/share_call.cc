@@ -1,7 +1,7 @@
 #include "broker/api/queues/share_call.h"
 
-#include "broker/api/queues/batch_cutter.h"
 #include "broker/api/run_table.h"
+#include "broker/queue/batch_cutter.h"
 #include "broker/shard/live_settings.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
@@ -75,10 +75,16 @@ std::int32_t lock_ms_in(const ShardContext& shard, const std::string& group, con
 }
 
 void ready_batches(ShardContext& shard, SharePlace& place) {
-  for (Slice& batch : place.answer.batches) {
-    batch = shard.batch_cutter().cut(place.partition, batch, place.answer.acquired);
+  if (place.answer.batches.empty()) return;
+  const metadata::Topic* topic = shard.cluster().topic(place.partition.topic);
+  for (std::size_t i = 0; i < place.answer.batches.size(); ++i) {
+    Slice& batch = place.answer.batches[i];
+    if (topic != nullptr && i >= place.answer.cut_batches) {
+      const LogId id = topic->partitions.at(static_cast<std::size_t>(place.partition.partition)).log_id;
+      batch = shard.batch_cutter().cut(id, batch, place.answer.acquired);
+    }
     shard.metrics().fetch_bytes += batch.size();
-    shard.count_fetched(shard.cluster().topic(place.partition.topic), batch.size());
+    shard.count_fetched(topic, batch.size());
   }
 }
 

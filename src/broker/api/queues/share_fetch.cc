@@ -4,6 +4,7 @@
 #include "kafka/messages/share_fetch.h"
 
 #include "broker/api/queues/share_call.h"
+#include "broker/api/queues/unsent_records.h"
 #include "broker/cluster/cluster_view.h"
 
 #include <algorithm>
@@ -116,7 +117,9 @@ void handle(const RequestContext& context, ShareFetchRequest request, Respond<Sh
       .wait_us = wants_records ? wait_us : 0,
       .bytes_min = static_cast<std::size_t>(std::max(request.min_bytes, 0)),
       .is_behind = waiting->is_behind()};
-  auto done = [&shard, waiting, refuse, wait_us](ShareOutcome outcome) {
+  auto done = [&shard, waiting, refuse, wait_us, group = call.group,
+               member = call.member](ShareOutcome outcome) {
+    if (auto cut = giving_back(shard, group, member, outcome.places)) waiting->when_cut(std::move(cut));
     if (outcome.error == ErrorCode::kNone)
       return (*waiting)(fetch_answer(shard, waiting->listener(), outcome.lock_ms, std::move(outcome.places)));
     if (outcome.error != ErrorCode::kShareSessionLimitReached) return refuse(outcome.error);

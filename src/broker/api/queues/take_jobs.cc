@@ -7,6 +7,7 @@
 #include "broker/api/queues/job_verdicts.h"
 #include "broker/api/queues/share_call.h"
 #include "broker/api/queues/share_sessions.h"
+#include "broker/api/queues/unsent_records.h"
 #include "broker/api/run_table.h"
 #include "broker/replicas/partition_host.h"
 
@@ -68,25 +69,6 @@ TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::
   return response;
 }
 
-// The client has left while its acquisition was committed. If this fails, the locks end by themselves.
-void give_back_unsent(ShardContext& shard, const TakeJobsRequest& request, const SharePlace& place) {
-  const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
-  if (topic == nullptr || place.error != ErrorCode::kNone || place.answer.acquired.empty()) return;
-  share::Verdicts verdicts{
-      .member = request.member_id, .kind = share::VerdictKind::kGiveBack, .keeps_place = true};
-  for (const share::Part& part : place.answer.acquired)
-    for (Offset offset = part.first; offset <= part.last; offset = offset + 1)
-      verdicts.records.push_back({offset, part.deliveries});
-  std::ranges::sort(verdicts.records, {}, &share::Verdicts::Record::offset);
-  const LogId id = topic->partitions.at(static_cast<std::size_t>(place.partition.partition)).log_id;
-  shard.post_to_shard(shard.shard_of(id), [id, group = request.group_id,
-                                           verdicts = std::move(verdicts)](ShardContext& at) mutable {
-    PartitionHost* host = at.host(id);
-    if (ShareHost* share = host == nullptr ? nullptr : host->share())
-      share->rule(std::move(group), std::move(verdicts), [](ErrorCode, const std::vector<share::Ruling>&) {});
-  });
-}
-
 // Answers when the take and its verdicts are committed.
 struct TakeUnderWay {
   TakeUnderWay(ShardContext& its_shard, TakeJobsRequest its_request, Respond<TakeJobsResponse> its_respond)
@@ -94,8 +76,8 @@ struct TakeUnderWay {
 
   void part_done() {
     if (--open > 0) return;
-    if (!respond.wanted())
-      for (const SharePlace& place : places) give_back_unsent(shard, request, place);
+    if (auto cut = giving_back(shard, request.group_id, request.member_id, places))
+      respond.when_cut(std::move(cut));
     TakeJobsResponse response = answer_to_take(shard, request.lock_ms, std::move(places));
     for (const auto& result : results) shard.count_error(result.error_code);
     response.results = std::move(results);

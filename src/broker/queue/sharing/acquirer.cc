@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "broker/log/cursor.h"
+#include "broker/queue/batch_cutter.h"
 #include "broker/queue/lost_records.h"
 #include "broker/queue/moved_batch.h"
 #include "broker/replicas/partition_host.h"
@@ -20,6 +21,8 @@ constexpr std::size_t kReadBytesMin = 4u << 10;  // at once
 constexpr std::size_t kReadBytesMax = 128u << 10;
 constexpr std::size_t kReadBytesPerRecord = 1024;  // expected
 constexpr std::size_t kPassedBytesMax = 4u << 20;  // that one request reads without taking them
+constexpr std::size_t kCutBytesMax = 64u << 20;    // that one request cuts down to make room in its answer
+constexpr std::size_t kUsualCompression = 4;
 constexpr std::int64_t kAwaitRepairMs = 1'000;
 constexpr int kStepsForKeysMax =
     4;  // of an index that is behind, for a request that wants several jobs of a key
@@ -102,11 +105,12 @@ bool Acquirer::read_index(const ShareRequest& request, const metadata::GroupSett
   JobIndexes::Read read = tending_.indexes().read(request.group, wanted, kPassedBytesMax);
   for (int step = 1; request.several_of_a_key && read.is_cut_short && step < kStepsForKeysMax; ++step)
     read = tending_.indexes().read(request.group, wanted, kPassedBytesMax);
-  const bool is_behind = read.is_cut_short || read.pending ||
-                         (index->ready() == 0 && tending_.indexes().is_paging(request.group));
+  const bool is_behind =
+      read.is_cut_short || read.pending ||
+      ((index->ready() == 0 || index->awaits_keys()) && tending_.indexes().is_paging(request.group));
   is_behind ? tending_.tend_in(0) : tending_.changed();
   if (read.pending && index->ready() == 0) decided.pending = read.pending;
-  decided.is_damaged = read.is_damaged && index->ready() == 0;
+  decided.is_damaged = read.is_damaged && (index->ready() == 0 || index->awaits_keys());
   return is_behind;
 }
 
@@ -158,7 +162,7 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
   const bool has_index = log_.index(request.group) != nullptr;
   const PartitionLog records = host_.partition_log();
   const Isolation isolation = isolation_of(settings.reads_committed);
-  std::size_t passed_bytes = 0;
+  std::size_t passed_bytes = 0, cut_bytes = 0;
   std::int64_t aged = 0, lost = 0;
   std::int64_t old_counted = 0;  // the part of acquisition.passed_old() that `aged` and `lost` count
   while (const auto at = acquisition.next(end)) {
@@ -172,6 +176,8 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
       old_counted += acquisition.passed_old() - before;
       continue;
     }
+    if (decided.bytes > request.bytes_max / 4 && cut_bytes < kCutBytesMax)
+      cut_bytes += cut_batches(acquisition, answer, decided);
     const auto left =
         static_cast<std::size_t>(request.records_max - share::records_in(acquisition.acquired()));
     const std::size_t step = std::clamp(left * kReadBytesPerRecord, kReadBytesMin, kReadBytesMax);
@@ -214,6 +220,20 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
   note_lost(shard_, host_.name(), request.group, Loss::kRetention, aged);
   if (host_.queue_settings().rules) lost += acquisition.passed_old() - old_counted;
   note_lost(shard_, host_.name(), request.group, Loss::kMissing, lost);
+}
+
+std::size_t Acquirer::cut_batches(const share::Acquisition& acquisition, ShareAnswer& answer,
+                                  ShareDecision& decided) {
+  std::size_t looked_at = 0;
+  for (; answer.cut_batches < answer.batches.size(); ++answer.cut_batches) {
+    Slice& batch = answer.batches[answer.cut_batches];
+    const std::size_t before = batch.size();
+    looked_at +=
+        before * (RecordBatchView::parse(batch.bytes())->codec() == Codec::kNone ? 1 : kUsualCompression);
+    batch = shard_.batch_cutter().cut(host_.id(), batch, acquisition.acquired());
+    decided.bytes -= before - batch.size();
+  }
+  return looked_at;
 }
 
 void Acquirer::count_delivered(const std::vector<share::Part>& acquired) {

@@ -36,6 +36,8 @@ class Acquirer : SharePart {
                                      Offset end);
   void read_batches(share::Acquisition& acquisition, const ShareRequest& request,
                     const metadata::GroupSettings& settings, ShareAnswer& answer, ShareDecision& decided);
+  // Takes the records of others out of the answer's batches. The value is about how many bytes that has looked at.
+  std::size_t cut_batches(const share::Acquisition& acquisition, ShareAnswer& answer, ShareDecision& decided);
   void count_delivered(const std::vector<share::Part>& acquired);
   void await_repair(const std::string& group);
 

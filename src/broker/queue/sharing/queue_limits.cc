@@ -1,5 +1,6 @@
 #include "broker/queue/sharing/queue_limits.h"
 
+#include "base/log.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 
@@ -51,10 +52,13 @@ share::Change QueueLimits::spend(share::Acquisition& acquisition, const std::str
   const Index entry = log_.reserve_index();
   const std::int64_t now = now_ms(), wall_ms = shard_.clock().wall_ms() + 1;
   std::vector<share::SpentUntil> spent;
+  const share::KeyHash mark =
+      shard_.cluster().level() >= metadata::kLevelOfSpentKeys ? share::kInSpentKeys : 0;
   const auto reserve = [&](share::RateLimit& limit, share::KeyHash key, std::int64_t count) {
     const std::int64_t full_in_ms = limit.reserve(key, count, entry, now);
     if (limit.is_slow())
-      spent.push_back({key, std::clamp<std::int64_t>(wall_ms + full_in_ms, 0, share::kTimeMaxMs)});
+      spent.push_back({key == share::kWholeQueue ? key : key | mark,
+                       std::clamp<std::int64_t>(wall_ms + full_in_ms, 0, share::kTimeMaxMs)});
   };
   if (rates->queue != nullptr) {
     reserve(*rates->queue, share::kWholeQueue, share::records_in(acquired));
@@ -62,6 +66,10 @@ share::Change QueueLimits::spend(share::Acquisition& acquisition, const std::str
   }
   if (rates->keys != nullptr && jobs != nullptr)
     for (const auto& [key, count] : jobs->keys_in(acquired)) reserve(*rates->keys, key, count);
+  if (rates->keys != nullptr && rates->keys->is_full() && warnings_.allows(shard_.clock().monotonic_us()))
+    log(LogLevel::kWarning,
+        "The queue '{}' has {} keys that wait for their rate. It forgets some, so their next jobs may come early. Spread the keys over more queues.",
+        host_.name().topic, share::KeyTimes::kKeysMax);
   change.spent = std::move(spent);
   return change;
 }

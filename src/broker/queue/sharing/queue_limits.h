@@ -4,6 +4,7 @@
 // A part of the ShareHost.
 #pragma once
 
+#include "base/rate_limit.h"
 #include "broker/queue/job_indexes.h"
 #include "broker/queue/sharing/job_journal.h"
 #include "broker/queue/sharing/share_part.h"
@@ -31,6 +32,7 @@ class QueueLimits : SharePart {
   JobIndexes& indexes_;
   JobJournal& journal_;
   Timer next_token_;
+  RateLimit warnings_{600'000'000};
 };
 
 }  // namespace kontiki::broker

@@ -27,7 +27,7 @@ struct ShareRequest {
   std::vector<share::Acknowledgement> acknowledgements = {};
   bool renews = false;           // some of them may
   std::int64_t records_max = 0;  // that it would take; 0: none, it does not begin to read here either
-  std::size_t bytes_max = 0;     // in whole batches
+  std::size_t bytes_max = 0;     // each further batch must fit whole
   bool is_first = true;          // of a member's partitions: one batch may be larger than bytes_max
   std::optional<std::int32_t> lock_ms = {};  // none: as the settings say
   bool several_of_a_key = false;             // of an ordered group: several of a key at once
@@ -40,6 +40,7 @@ struct ShareAnswer {
   kafka::ErrorCode acknowledge_error = kafka::ErrorCode::kNone;
   std::string acknowledge_message = {};
   std::vector<Slice> batches = {};  // with other records among them
+  std::size_t cut_batches = 0;      // the first ones are cut down to the acquired records already
   std::vector<share::Part> acquired = {};
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
   bool is_over_limit =

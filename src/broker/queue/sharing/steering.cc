@@ -90,6 +90,28 @@ share::NoteJobs Steering::run_of(const std::vector<Offset>& jobs) const {
   return note;
 }
 
+// The late verdict of a worker that still lives names a delivery that no longer counts, so it is refused.
+// A cancellation holds for every group, so a cancelled job ends in each of them.
+share::NoteJobs Steering::release_of(const std::vector<Offset>& jobs) const {
+  using enum share::State;
+  share::NoteJobs note = journal_.new_note();
+  std::set<Offset> released;
+  for (const auto& [group, known] : log_.live().windows()) {
+    share::Change change{.group = group, .start = {}, .lock = {}, .parts = {}};
+    for (const Offset job : jobs) {
+      const share::Part part = known.part_from(job);
+      if (part.state != kAcquired || (group != note.group && !revocations_.is_revoked(job))) continue;
+      released.insert(job);
+      share::append(change.parts,
+                    {job, job, kAvailable, static_cast<std::int16_t>(std::max(part.deliveries - 1, 0))});
+    }
+    revocations_.finish_revoked(change);
+    if (!change.is_empty()) note.changes.push_back(std::move(change));
+  }
+  note.count = static_cast<std::uint32_t>(released.size());
+  return note;
+}
+
 void Steering::steer(Request steering, SteeredDone done) {
   using kafka::ErrorCode;
   const std::string& group = host_.name().topic;
@@ -104,11 +126,11 @@ void Steering::steer(Request steering, SteeredDone done) {
   const share::JobIndex* jobs = log_.index(group);
   const bool knows_all = jobs != nullptr && (steering.jobs.empty() || steering.jobs.back() < jobs->end());
   if (known == nullptr || !log_.may_propose() || is_cancelling(steering.token) ||
-      (!steering.cancels && !knows_all))
+      (!steering.cancels && !steering.releases && !knows_all))
     return done(ErrorCode::kRequestTimedOut, 0);
   std::vector<Offset> parked = steering.jobs;
   std::erase_if(parked, [known](Offset job) { return !known->parked().offsets().contains(job); });
-  if (!parked.empty()) {
+  if (!parked.empty() && !steering.releases) {
     std::vector<Offset> all = steering.jobs;  // those in memory have to stay there
     return tending_.parking().await_rows(
         group, std::move(all),
@@ -116,7 +138,9 @@ void Steering::steer(Request steering, SteeredDone done) {
           may ? steer(std::move(later), std::move(answer_to)) : answer_to(ErrorCode::kRequestTimedOut, 0);
         });
   }
-  share::NoteJobs note = steering.cancels ? cancellation_of(steering.jobs) : run_of(steering.jobs);
+  share::NoteJobs note = steering.cancels    ? cancellation_of(steering.jobs)
+                         : steering.releases ? release_of(steering.jobs)
+                                             : run_of(steering.jobs);
   note.token = steering.token;
   // The answer rests on changes that the next leader may not have.
   if (note.count == 0)
@@ -126,20 +150,22 @@ void Steering::steer(Request steering, SteeredDone done) {
   for (const share::Change& change : note.changes)
     all_parts.insert(all_parts.end(), change.parts.begin(), change.parts.end());
   if (!log_.live().has_room_for(all_parts)) return done(ErrorCode::kPolicyViolation, 0);
-  propose_steering(note, std::move(done));
+  propose_steering(note, steering.releases, std::move(done));
 }
 
-void Steering::propose_steering(const share::NoteJobs& note, SteeredDone done) {
+void Steering::propose_steering(const share::NoteJobs& note, bool releases, SteeredDone done) {
   revocations_.proposed(note.cancelled);
-  auto committed = [this, token = cancelling_.insert(note.token), cancelled = note.cancelled,
+  auto committed = [this, releases, token = cancelling_.insert(note.token), cancelled = note.cancelled,
                     count = note.count, answer_to = std::move(done)](kafka::ErrorCode error) mutable {
     cancelling_.erase(token);
     revocations_.answered(cancelled);
     const bool is_done = error == kafka::ErrorCode::kNone;
     ShareMetrics& metrics = shard_.metrics().share;
-    if (is_done) (cancelled.empty() ? metrics.run_early : metrics.cancelled) += count;
+    if (is_done)
+      (releases ? metrics.locks_expired : cancelled.empty() ? metrics.run_early : metrics.cancelled) += count;
     answer_to(error, is_done ? count : 0);
   };
+  if (releases) log_.wake_at_next_entry();
   // Members that wait are woken when a run is committed.
   log_.propose(partition::encode(note), note.changes, std::move(committed));
   tending_.tend_in(0);

@@ -1,4 +1,4 @@
-// Steering: an operator cancels single jobs or runs them now, and a restore sets their tries and back-offs.
+// Steering: an operator cancels, runs or releases single jobs, and a restore sets their tries and back-offs.
 // See docs/design/jobs-by-id.md.
 //
 // A part of the ShareHost.
@@ -34,6 +34,7 @@ class Steering : SharePart {
     bool cancels = false;  // otherwise it runs them now
     std::int64_t token = 0;
     std::vector<Offset> jobs = {};  // rising; each offset holds a job of the queue's own group
+    bool releases = false;          // in place of a run
   };
   // `done` runs after the commit, with the number of jobs that have changed. REQUEST_TIMED_OUT: call again.
   // POLICY_VIOLATION: the windows have no room for further gaps.
@@ -60,7 +61,8 @@ class Steering : SharePart {
       share::Change& change) const;  // of jobs that were delivered or run before their backup
   share::NoteJobs cancellation_of(const std::vector<Offset>& jobs) const;
   share::NoteJobs run_of(const std::vector<Offset>& jobs) const;
-  void propose_steering(const share::NoteJobs& note, SteeredDone done);
+  share::NoteJobs release_of(const std::vector<Offset>& jobs) const;
+  void propose_steering(const share::NoteJobs& note, bool releases, SteeredDone done);
 
   Revocations& revocations_;
   JobJournal& journal_;

@@ -1,4 +1,4 @@
-#include "broker/api/queues/batch_cutter.h"
+#include "broker/queue/batch_cutter.h"
 
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
@@ -15,8 +15,7 @@ constexpr std::int64_t kKeptUs = 10'000'000;
 
 }  // namespace
 
-Slice BatchCutter::cut(const SharePartition& partition, const Slice& batch,
-                       std::span<const share::Part> acquired) {
+Slice BatchCutter::cut(LogId partition, const Slice& batch, std::span<const share::Part> acquired) {
   const RecordBatchView view = *RecordBatchView::parse(batch.bytes());
   const Offset first = view.base_offset(), last = first + std::int64_t{view.last_offset_delta()};
   std::vector<std::pair<std::int64_t, std::int64_t>> wanted;  // offset deltas
@@ -43,8 +42,7 @@ Slice BatchCutter::cut(const SharePartition& partition, const Slice& batch,
   return found == 0 ? batch : with_records(view, records, found, Codec::kNone);
 }
 
-const BatchCutter::Unpacked& BatchCutter::unpacked(const SharePartition& partition,
-                                                   const RecordBatchView& batch) {
+const BatchCutter::Unpacked& BatchCutter::unpacked(LogId partition, const RecordBatchView& batch) {
   const auto known = std::ranges::find_if(kept_, [&](const Unpacked& one) {
     return one.base_offset == batch.base_offset() && one.partition == partition && one.crc == batch.crc();
   });

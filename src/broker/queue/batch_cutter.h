@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/slice.h"
-#include "broker/api/queues/share_partition.h"
+#include "model/ids.h"
 #include "model/record_batch.h"
 #include "share/window.h"
 
@@ -23,7 +23,7 @@ class BatchCutter {
   explicit BatchCutter(ShardContext& shard) : shard_(shard) {}
 
   // The result is never larger than `batch`. It is `batch` if that cannot be unpacked, or has none of the records.
-  Slice cut(const SharePartition& partition, const Slice& batch, std::span<const share::Part> acquired);
+  Slice cut(LogId partition, const Slice& batch, std::span<const share::Part> acquired);
 
  private:
   struct Unpacked {
@@ -32,7 +32,7 @@ class BatchCutter {
       std::uint32_t begin = 0;
       std::uint32_t size = 0;
     };
-    SharePartition partition;
+    LogId partition;
     Offset base_offset;
     std::uint32_t crc = 0;
     Slice bytes = {};                  // empty unless the batch is compressed
@@ -40,7 +40,7 @@ class BatchCutter {
 
     std::size_t memory() const { return sizeof(Unpacked) + bytes.size() + records.size() * sizeof(Record); }
   };
-  const Unpacked& unpacked(const SharePartition& partition, const RecordBatchView& batch);
+  const Unpacked& unpacked(LogId partition, const RecordBatchView& batch);
   void unpack(const RecordBatchView& batch, Unpacked& into) const;
 
   ShardContext& shard_;
