@@ -23,6 +23,8 @@ constexpr auto kWeekdayNames =
     std::to_array<std::string_view>({"sun", "mon", "tue", "wed", "thu", "fri", "sat"});
 constexpr auto kDaysOfMonthsMax = std::to_array<int>({31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31});
 constexpr unsigned kSecondSunday = 7;
+constexpr unsigned kDaysOfWeek = 7, kWeeksOfMonthMax = 5;
+constexpr std::size_t kDayField = 2, kWeekdayField = 4;
 
 constexpr auto kCronWords = std::to_array<std::pair<std::string_view, std::string_view>>({
     {"@hourly", "0 * * * *"},
@@ -143,27 +145,76 @@ Result<Cron, std::string> Cron::parse(std::string_view text) {
         texts.size()));
 
   Cron cron;
-  const std::array bits{&cron.minutes_, &cron.hours_, &cron.days_, &cron.months_, &cron.weekdays_};
-  for (std::size_t i = 0; i < bits.size(); ++i)
-    for (const std::string_view part : cron_parts(texts[i], ",")) {
-      const auto range = cron_range(kCronFields[i], part);
-      if (!range) return unexpected(range.error());
-      *bits[i] |= *range;
-    }
+  for (const std::size_t field : {kDayField, kWeekdayField})
+    if (texts[field] == "?") texts[field] = "*";
+  for (std::size_t i = 0; i < texts.size(); ++i)
+    for (const std::string_view part : cron_parts(texts[i], ","))
+      if (const auto added = cron.add(i, part); !added) return unexpected(added.error());
   // Debian's cron looks only at the first character, so `*/2` counts as a star.
   cron.takes_either_day_ = !texts[2].starts_with('*') && !texts[4].starts_with('*');
+  bool day_comes = cron.has_last_day_;
   for (unsigned month = 1; month <= kDaysOfMonthsMax.size(); ++month)
-    if ((cron.months_ & cron_bit(month)) != 0 && std::countr_zero(cron.days_) <= kDaysOfMonthsMax[month - 1])
-      return cron;
-  return unexpected(fmt::format("the day '{}' never comes in the month '{}'", texts[2], texts[3]));
+    day_comes |=
+        (cron.months_ & cron_bit(month)) != 0 && std::countr_zero(cron.days_) <= kDaysOfMonthsMax[month - 1];
+  if (!day_comes)
+    return unexpected(fmt::format("the day '{}' never comes in the month '{}'", texts[2], texts[3]));
+  if (cron.has_any_day()) return cron;
+  return unexpected(fmt::format("the weekday '{}' never falls on the day '{}'", texts[4], texts[2]));
+}
+
+Result<void, std::string> Cron::add(std::size_t field, std::string_view part) {
+  const std::size_t hash = part.find('#');
+  if (field == kDayField && part == "l") {
+    has_last_day_ = true;
+  } else if (field == kWeekdayField && (hash != std::string_view::npos || part.ends_with('l'))) {
+    if (part == "l")
+      return unexpected("the weekday needs its name before L, such as friL for a month's last Friday");
+    const auto weekday = cron_value(kCronFields[field], part.substr(0, std::min(hash, part.size() - 1)));
+    if (!weekday) return unexpected(weekday.error());
+    if (hash == std::string_view::npos) {
+      last_weekdays_ |= cron_bit(*weekday % kDaysOfWeek);
+      return {};
+    }
+    const auto week = cron_number(part.substr(hash + 1));
+    if (!week || *week == 0 || *week > kWeeksOfMonthMax)
+      return unexpected(fmt::format("the number behind the weekday's # must be 1 to 5, not '{}'",
+                                    printable(part.substr(hash + 1))));
+    counted_weekdays_ |= cron_bit((*week - 1) * kDaysOfWeek + *weekday % kDaysOfWeek);
+  } else {
+    const auto range = cron_range(kCronFields[field], part);
+    if (!range) return unexpected(range.error());
+    *std::array{&minutes_, &hours_, &days_, &months_, &weekdays_}[field] |= *range;
+  }
+  return {};
+}
+
+bool Cron::is_extended(std::string_view text) {
+  const auto cron = parse(text);
+  return cron && (cron->has_last_day_ || cron->last_weekdays_ != 0 || cron->counted_weekdays_ != 0 ||
+                  text.contains('?'));
+}
+
+// Each date falls on each weekday in some year.
+bool Cron::has_any_day() const {
+  for (unsigned month = 1; month <= kDaysOfMonthsMax.size(); ++month) {
+    if ((months_ & cron_bit(month)) == 0) continue;
+    const auto longest = static_cast<unsigned>(kDaysOfMonthsMax[month - 1]);
+    for (unsigned days = month == 2 ? longest - 1 : longest; days <= longest; ++days)
+      for (unsigned pair = 0; pair < days * kDaysOfWeek; ++pair)
+        if (has_day(pair / kDaysOfWeek + 1, pair % kDaysOfWeek, days)) return true;
+  }
+  return false;
 }
 
 bool Cron::has_every_hour() const {
   return std::popcount(hours_) == 24;
 }
 
-bool Cron::has_day(unsigned day, unsigned weekday) const {
-  const bool is_day = (days_ & cron_bit(day)) != 0, is_weekday = (weekdays_ & cron_bit(weekday)) != 0;
+bool Cron::has_day(unsigned day, unsigned weekday, unsigned days_of_month) const {
+  const bool is_day = (days_ & cron_bit(day)) != 0 || (has_last_day_ && day == days_of_month);
+  const std::uint64_t weekdays = weekdays_ | counted_weekdays_ >> ((day - 1) / kDaysOfWeek * kDaysOfWeek) |
+                                 (day + kDaysOfWeek > days_of_month ? last_weekdays_ : 0);
+  const bool is_weekday = (weekdays & cron_bit(weekday)) != 0;
   return takes_either_day_ ? is_day || is_weekday : is_day && is_weekday;
 }
 
@@ -179,7 +230,9 @@ LocalSeconds Cron::next(LocalSeconds after) const {
       day = chrono::sys_days(date.year() / date.month() / chrono::last);
       continue;
     }
-    if (!has_day(static_cast<unsigned>(date.day()), chrono::weekday(day).c_encoding())) continue;
+    const auto days_of_month = static_cast<unsigned>((date.year() / date.month() / chrono::last).day());
+    if (!has_day(static_cast<unsigned>(date.day()), chrono::weekday(day).c_encoding(), days_of_month))
+      continue;
     const int first_hour = minute_of_day / 60;
     for (int hour = first_bit_from(hours_, first_hour); hour < 24; hour = first_bit_from(hours_, hour + 1))
       if (const int minute = first_bit_from(minutes_, hour == first_hour ? minute_of_day % 60 : 0);

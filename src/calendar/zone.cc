@@ -38,6 +38,11 @@ bool is_zone_name(std::string_view name) {
          !name.contains("//") && name != "Factory" && std::ranges::all_of(name, is_legal);
 }
 
+bool is_same_but_for_case(std::string_view one, std::string_view other) {
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+  return std::ranges::equal(one, other, {}, lower, lower);
+}
+
 }  // namespace
 
 Zone::Zone(const cctz::time_zone& rules) : rules_(std::make_shared<const cctz::time_zone>(rules)) {}
@@ -56,6 +61,22 @@ Result<Zone, std::string> Zone::find(std::string_view name) {
   return unexpected(
       fmt::format("'{}' is not a known time zone; use a name of IANA's list, such as Europe/Berlin",
                   printable(short_text(name, kZoneNameBytesMax))));
+}
+
+std::string Zone::spelling_of(std::string_view name) {
+  if (is_same_but_for_case(name, kUtc)) return std::string(kUtc);
+  const std::filesystem::path folder = zones_folder();
+  std::filesystem::path spelled;
+  for (const std::filesystem::path& part : std::filesystem::path(name)) {
+    std::error_code error;
+    std::filesystem::directory_iterator at(folder / spelled, error);
+    const std::filesystem::directory_iterator end;
+    while (!error && at != end && !is_same_but_for_case(at->path().filename().native(), part.native()))
+      at.increment(error);
+    if (error || at == end) return std::string(name);
+    spelled /= at->path().filename();
+  }
+  return is_same_but_for_case(spelled.native(), name) ? spelled.native() : std::string(name);
 }
 
 Zone::Moments Zone::moments_of(LocalSeconds local) const {

@@ -24,6 +24,9 @@ class Zone {
   // It looks at a file, unless the name is kUtc. An error is a sentence.
   static Result<Zone, std::string> find(std::string_view name);
 
+  // The name in the letter case of tzdata, as find() needs it. An unknown name stays as it is. It may read folders.
+  static std::string spelling_of(std::string_view name);
+
   // The moments at which the zone's clocks show a local time, in seconds since 1970.
   struct Moments {
     std::int64_t first_s = 0;   // for a skipped time: the end of the gap

@@ -60,6 +60,9 @@ void show_queues(Page& page, const broker::Usage& usage) {
       "kontiki_queue_waiting_jobs",
       "Jobs that are delayed, between two tries or behind their key, in the partitions that this broker leads.",
       &QueueMetrics::waiting);
+  show("kontiki_queue_retrying_jobs",
+       "Waiting jobs that are between two tries, in the partitions that this broker leads.",
+       &QueueMetrics::retrying);
   show("kontiki_queue_dead_jobs",
        "Dead letters that nobody has handled, in the partitions that this broker leads.",
        &QueueMetrics::dead);
@@ -283,6 +286,8 @@ void show_schedules(Page& page, const broker::ScheduleMetrics& schedules) {
   page.gauge("kontiki_schedules_running",
              "Schedules that are not paused, in the partitions that this broker leads.", schedules.running);
   page.counter("kontiki_schedule_jobs_total", "Jobs that schedules have made.", schedules.jobs);
+  page.counter("kontiki_schedule_skips_total",
+               "Times that a schedule made no job, because its last job was unfinished.", schedules.skips);
   page.counter("kontiki_schedule_outages_total",
                "Jobs of schedules before which planned times were left out.", schedules.outages);
   page.counter("kontiki_schedule_failures_total",

@@ -16,6 +16,7 @@ constexpr std::uint8_t kRegisterNodeWithExternal = 12;
 constexpr std::uint8_t kSetExpectedTopicConfigs = 50;
 constexpr std::uint8_t kPlacedByHand = 51;  // the kind of a command that creates partitions follows
 constexpr std::uint8_t kSpreadPartition = 53;
+constexpr std::uint8_t kChangeScheduleWithSkip = 57;
 
 // clang-format off
 using Kinds = CommandKinds<CommandBody,
@@ -47,6 +48,7 @@ using Kinds = CommandKinds<CommandBody,
     KindRow<54, MarkBroker>,
     KindRow<55, KeepSeeds>,
     KindRow<56, ChangeSchedule>,
+    KindRow<kChangeScheduleWithSkip, ChangeSchedule>,
     KindRow<60, ChangeMirror>,
     KindRow<61, ChangeCopy>>;
 // clang-format on
@@ -60,6 +62,8 @@ std::uint8_t kind_of(const CommandBody& body) {
   if (configs != nullptr && !configs->expected.empty()) return kSetExpectedTopicConfigs;
   const auto* moved = std::get_if<ReassignPartition>(&body);
   if (moved != nullptr && !moved->is_by_hand) return kSpreadPartition;
+  const auto* scheduled = std::get_if<ChangeSchedule>(&body);
+  if (scheduled != nullptr && scheduled->needs_level_9()) return kChangeScheduleWithSkip;
   return Kinds::number_of(body);
 }
 
@@ -122,8 +126,10 @@ struct CommandFields : MetadataFields {
   void fields(auto& io, Is<MakeQueue::Hold> auto& self) const { io(self.group, self.id); }
   void fields(auto& io, Is<ChangeSchedule> auto& self) const {
     io(self.action);
-    io.require_known(self.action <= ChangeSchedule::Action::kResume);
+    io.require_known(self.action <= ChangeSchedule::Action::kReplace);
     io(self.schedule);
+    if (kind == kChangeScheduleWithSkip) io(self.schedule.skips_unfinished);
+    io.require_known(self.needs_level_9() == (kind == kChangeScheduleWithSkip));
   }
 
   void fields(auto& io, Is<ChangeMirror> auto& self) const {

@@ -57,6 +57,11 @@ inline constexpr std::uint32_t kLevelOfSchedules = 8;
 inline constexpr std::uint32_t kLevelOfMirrors = 8;
 inline constexpr std::uint32_t kLevelOfAddTokens = 9;  // also of queue.unique.until
 inline constexpr std::uint32_t kLevelOfNotedGaps = 9;
+inline constexpr std::uint32_t kLevelOfJobFilters = 9;
+inline constexpr std::uint32_t kLevelOfTraces = 9;
+inline constexpr std::uint32_t kLevelOfWorkerNames = 9;
+inline constexpr std::uint32_t kLevelOfScheduleRuns =
+    9;  // also of skips, replacements, and cron's L, # and ?
 // A new partition begins without its abandoned brokers.
 inline constexpr std::uint32_t kLevelOfLateReplicas = 9;
 inline constexpr std::uint32_t kLevelOfKnownLosses = 9;  // disks and peers can show that flushed data is gone

@@ -27,6 +27,18 @@ bool is_sound_schedule(const Schedule& schedule) {
 
 }  // namespace
 
+Schedule replaced_schedule(const Schedule& known, Schedule wanted) {
+  wanted.id = known.id;
+  wanted.partition = known.partition;
+  wanted.is_paused |= known.is_paused;
+  if (wanted.cron == known.cron && wanted.every_ms == known.every_ms &&
+      (known.cron.empty() || wanted.zone == known.zone)) {
+    wanted.created_ms = known.created_ms;
+    wanted.since_ms = known.since_ms;
+  }
+  return wanted;
+}
+
 const Schedule* Schedules::find(std::string_view name) const {
   const auto at = by_name_.find(name);
   return at == by_name_.end() ? nullptr : &at->second;
@@ -47,6 +59,8 @@ std::vector<Index> Schedules::ids_in(LogId partition) const {
 }
 
 bool Schedules::has_room_for(const Schedule& schedule) const {
+  if (const Schedule* known = find(schedule.name))
+    return bytes_ - schedule_bytes(*known) + schedule_bytes(schedule) <= kSchedulesBytesMax;
   return by_name_.size() < kSchedulesMax && bytes_ + schedule_bytes(schedule) <= kSchedulesBytesMax;
 }
 
@@ -88,27 +102,56 @@ bool Schedules::read(ByteReader& in) {
   });
 }
 
+std::vector<std::string> Schedules::skipping() const {
+  std::vector<std::string> names;
+  for (const auto& [name, schedule] : by_name_)
+    if (schedule.skips_unfinished) names.push_back(name);
+  return names;
+}
+
+void Schedules::write_skipping(ByteWriter& out) const {
+  const std::vector<std::string> names = skipping();
+  write_fields(out, MetadataFields{}, names);
+}
+
+bool Schedules::read_skipping(ByteReader& in) {
+  std::vector<std::string> names;
+  if (!read_fields(in, MetadataFields{}, names)) return false;
+  for (const std::string& name : names)
+    if (const auto at = by_name_.find(name); at != by_name_.end()) at->second.skips_unfinished = true;
+  return names == skipping();
+}
+
 Error Cluster::check_command(const ChangeSchedule& command) const {
   const Schedule& wanted = command.schedule;
   if (level_ < kLevelOfSchedules || !is_schedule_time(wanted.since_ms)) return Error::kInvalidRequest;
   const Schedule* known = schedules_.find(wanted.name);
-  if (command.action != ChangeSchedule::Action::kCreate)
+  if (command.needs_level_9() && level_ < kLevelOfScheduleRuns) return Error::kInvalidRequest;
+  const bool replaces = command.action == ChangeSchedule::Action::kReplace;
+  if (command.action != ChangeSchedule::Action::kCreate && !replaces)
     return known != nullptr && known->id == wanted.id ? Error::kNone : Error::kUnknownSchedule;
   if (!is_sound_schedule(wanted)) return Error::kInvalidRequest;
   const auto queue = partition(wanted.partition);
   if (!queue) return Error::kUnknownTopic;
-  if (known == nullptr) return schedules_.has_room_for(wanted) ? Error::kNone : Error::kTooManySchedules;
-  const bool is_repeat = partition(known->partition)->topic == queue->topic && known->cron == wanted.cron &&
-                         known->zone == wanted.zone && known->every_ms == wanted.every_ms &&
-                         known->value == wanted.value;
+  if (known != nullptr && partition(known->partition)->topic != queue->topic) return Error::kScheduleExists;
+  if (known == nullptr || replaces)
+    return schedules_.has_room_for(wanted) ? Error::kNone : Error::kTooManySchedules;
+  const bool is_repeat = known->cron == wanted.cron && known->zone == wanted.zone &&
+                         known->every_ms == wanted.every_ms && known->value == wanted.value &&
+                         known->skips_unfinished == wanted.skips_unfinished;
   return is_repeat ? Error::kNone : Error::kScheduleExists;
 }
 
 void Cluster::execute(const ChangeSchedule& command, ApplyResult& result) {
   using enum ChangeSchedule::Action;
   const std::string& name = command.schedule.name;
-  if (command.action == kCreate) {
-    if (schedules_.find(name) != nullptr) return;
+  const Schedule* known = schedules_.find(name);
+  if (known != nullptr && command.action == kCreate) return;
+  if (known != nullptr && command.action == kReplace) {
+    Schedule replaced = replaced_schedule(*known, command.schedule);
+    schedules_.remove(name);
+    schedules_.add(std::move(replaced));
+  } else if (known == nullptr) {
     Schedule created = command.schedule;
     created.id = applied_;
     schedules_.add(std::move(created));

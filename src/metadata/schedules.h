@@ -32,15 +32,24 @@ struct Schedule {
   std::int64_t created_ms = 0;  // intervals count from here
   std::int64_t since_ms = 0;    // only later times get a job: the time of the creation, or of the last resume
   bool is_paused = false;
+  bool skips_unfinished = false;  // a time gets no job while the last job is unfinished. It needs level 9
 
   friend bool operator==(const Schedule&, const Schedule&) = default;
 };
 
+// The schedule `known` after its replacement. It keeps its id, its partition and a pause. It keeps its start unless its
+// times change, because frequent replacements would otherwise starve a long interval.
+Schedule replaced_schedule(const Schedule& known, Schedule wanted);
+
 // The command. A creation changes nothing if the name has this queue, these times and this value already.
 struct ChangeSchedule {
-  enum class Action : std::uint8_t { kCreate = 0, kDelete = 1, kPause = 2, kResume = 3 };  // never renumber
+  // Never renumber. kReplace creates or replaces, and needs level 9.
+  enum class Action : std::uint8_t { kCreate = 0, kDelete = 1, kPause = 2, kResume = 3, kReplace = 4 };
   Action action = Action::kCreate;
-  Schedule schedule = {};  // kCreate: all but `id`. The others: `name` and `id`, and kResume also `since_ms`
+  // kCreate and kReplace: all but `id`. The others: `name` and `id`, and kResume also `since_ms`.
+  Schedule schedule = {};
+
+  bool needs_level_9() const { return action == Action::kReplace || schedule.skips_unfinished; }
   friend bool operator==(const ChangeSchedule&, const ChangeSchedule&) = default;
 };
 
@@ -50,8 +59,8 @@ class Schedules {
   const Schedule* find(std::string_view name) const;
   const Schedule* find(LogId partition, Index id) const;
   bool has_any_in(LogId partition) const { return names_.contains(partition); }
-  std::vector<Index> ids_in(LogId partition) const;  // rising
-  bool has_room_for(const Schedule& schedule) const;
+  std::vector<Index> ids_in(LogId partition) const;   // rising
+  bool has_room_for(const Schedule& schedule) const;  // in place of one with its name
 
   void add(Schedule schedule);  // requires a new name and id
   void remove(const std::string& name);
@@ -61,6 +70,10 @@ class Schedules {
 
   void write(ByteWriter& out) const;
   bool read(ByteReader& in);  // false, and an unspecified value, on bytes that write() does not make
+  // `skips_unfinished` is saved apart from the rest, since it needs level 9.
+  std::vector<std::string> skipping() const;
+  void write_skipping(ByteWriter& out) const;
+  bool read_skipping(ByteReader& in);
   friend bool operator==(const Schedules&, const Schedules&) = default;
 
  private:

@@ -24,7 +24,8 @@ constexpr std::uint16_t kVersionOfAccessKeys = 8;
 constexpr std::uint16_t kVersionOfQuotas = 9;
 constexpr std::uint16_t kVersionOfHealing = 10;  // and of kept seeds
 constexpr std::uint16_t kVersionOfMirrors = 11;  // and of schedules
-constexpr std::uint16_t kVersionMax = kVersionOfMirrors;
+constexpr std::uint16_t kVersionOfLevel9 = 12;
+constexpr std::uint16_t kVersionMax = kVersionOfLevel9;
 
 // What a reassignment ends in must be a partition too.
 bool is_sound(const PartitionInfo& partition) {
@@ -39,6 +40,7 @@ bool is_sound(const PartitionInfo& partition) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (!schedules_.skipping().empty()) return kVersionOfLevel9;
   if (has_mirror_state() || !schedules_.all().empty()) return kVersionOfMirrors;
   if (!seeds_.empty() || has_healing_state()) return kVersionOfHealing;
   if (!quotas_.empty()) return kVersionOfQuotas;
@@ -82,6 +84,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfHealing) writer(seeds_, retired_);
   if (version >= kVersionOfMirrors) write_mirrors(out);
   if (version >= kVersionOfMirrors) schedules_.write(out);
+  if (version >= kVersionOfLevel9) schedules_.write_skipping(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -108,6 +111,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfHealing || (read_healing(in) && read_seeds(in))) &&
          (version < kVersionOfMirrors || read_mirrors(in)) &&
          (version < kVersionOfMirrors || read_schedules(in)) &&
+         (version < kVersionOfLevel9 || schedules_.read_skipping(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

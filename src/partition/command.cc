@@ -22,6 +22,7 @@ enum class Kind : std::uint8_t {  // never renumber
   kMoreUniqueJobs = 21,
   kIdPage = 22,
   kForgetSchedules = 30,
+  kSkipTime = 31,
   kFollowSource = 40,
   kPromoteCopy = 41,
   kNoteJobs = 42,
@@ -72,6 +73,9 @@ Slice encode(const Command& command) {
   } else if (const auto* forget = std::get_if<ForgetSchedules>(&command)) {
     begin(out, Kind::kForgetSchedules);
     write(out, *forget);
+  } else if (const auto* skip = std::get_if<SkipTime>(&command)) {
+    begin(out, Kind::kSkipTime);
+    write(out, *skip);
   } else if (const auto* follow = std::get_if<FollowSource>(&command)) {
     begin(out, Kind::kFollowSource);
     out.fixed(follow->start.value);
@@ -145,6 +149,9 @@ std::optional<Command> decode(Bytes bytes) {
       break;
     case Kind::kForgetSchedules:
       if (ForgetSchedules forget; read(in, forget)) command = std::move(forget);
+      break;
+    case Kind::kSkipTime:
+      if (SkipTime skip; read(in, skip)) command = skip;
       break;
     case Kind::kFollowSource:
       command = FollowSource{Offset(in.fixed<std::int64_t>()), in.fixed<std::int32_t>()};

@@ -72,9 +72,12 @@ class Moves {
   void arrived(ProducerId source, std::uint64_t number) { arrived_[source] = number; }
 
   // ---- as the target of schedules ----
-  std::int64_t last_time_of(Index schedule) const;  // the planned time of its newest job; 0: none is known
-  std::int64_t done_until(Index schedule) const;    // no time up to this one may get a job any more
-  std::vector<Index> known_schedules() const;       // that have a last time
+  std::int64_t last_time_of(Index schedule) const;     // the planned time of its newest job; 0: none is known
+  std::int64_t done_until(Index schedule) const;       // no time up to this one may get a job any more
+  std::vector<Index> known_schedules() const;          // that have a last time, a skipped time or a run
+  std::int64_t skipped_time_of(Index schedule) const;  // the newest; 0: none
+  std::uint64_t runs_of(Index schedule) const;
+  void apply(const SkipTime& skip);
   void apply(const ForgetSchedules& forget);
 
   bool is_empty() const { return *this == Moves(); }

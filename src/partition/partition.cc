@@ -310,6 +310,8 @@ void Partition::apply_command(const Entry& entry) {
     if (Uniqueness* unique = uniqueness_.find()) unique->cancel(offsets_of(*cancel));
   } else if (const auto* forget = std::get_if<ForgetSchedules>(&*command)) {
     moves_.edit().apply(*forget);
+  } else if (const auto* skip = std::get_if<SkipTime>(&*command)) {
+    moves_.edit().apply(*skip);
   } else if (const auto* keep = std::get_if<KeepJobsInPlace>(&*command)) {
     moves_.edit().apply(*keep);
   } else if (const auto* cancelled = std::get_if<CancelJobs>(&*command)) {

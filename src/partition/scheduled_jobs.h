@@ -14,6 +14,18 @@ namespace kontiki::partition {
 // A schedule's id is an index of the metadata's log, and above 0.
 ProducerStamp schedule_stamp(Index schedule, std::int64_t planned_ms);
 
+// Of a job that an operator has asked for. `run` counts those of the schedule, from 1.
+ProducerStamp schedule_run_stamp(Index schedule, std::uint64_t run);
+
+// A command of level 9. The planned times up to this one get no job, because the schedule's last job was unfinished.
+struct SkipTime {
+  Index schedule = {};
+  std::int64_t planned_ms = 0;
+  friend bool operator==(const SkipTime&, const SkipTime&) = default;
+};
+void write(ByteWriter& out, const SkipTime& skip);
+bool read(ByteReader& in, SkipTime& skip);  // false on bytes that write() does not make
+
 // The command. These schedules are deleted, so the partition forgets those whose last time is not after `up_to_ms`.
 struct ForgetSchedules {
   std::int64_t up_to_ms = 0;

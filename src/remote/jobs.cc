@@ -7,6 +7,7 @@
 #include "base/prng.h"
 #include "kafka/messages/api_versions.h"
 #include "metadata/types.h"
+#include "model/worker_name.h"
 #include "remote/job_errors.h"
 #include "remote/job_protocol.h"
 #include "remote/job_watch.h"
@@ -167,7 +168,9 @@ class Takers::State {
     co_await protocol.prepare(*client, wanted);
     if (!protocol.can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
 
-    const std::optional<std::int32_t> idle_lock_ms = lock_while_idle(*client, wanted);
+    // A named worker also asks an idle queue, so that the leaders list it.
+    const std::optional<std::int32_t> idle_lock_ms =
+        wanted.worker.empty() ? lock_while_idle(*client, wanted) : std::nullopt;
     Taken taken(idle_lock_ms.value_or(0));
     if (!idle_lock_ms) {
       const JobCall call{wanted.queues.front().name, no_verdicts_, &wanted, deadline_us};
@@ -345,6 +348,7 @@ class Takers::State {
       kafka::TakeJobsRequest sent = request;
       sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
                               name.group, topic.topic_id);
+      sent.member_id = with_worker_name(std::move(sent.member_id), wanted.worker);
       if (wanted.riding != nullptr) wanted.riding->board(topic, leader, sent);
       std::optional<LostTakes::Open> open;
       if (protocol.gives_back()) open.emplace(lost_, client, name, sent);

@@ -4,6 +4,7 @@
 #include "remote/job_errors.h"
 #include "remote/job_protocol.h"
 #include "remote/jobs.h"
+#include "remote/traces.h"
 
 #include <optional>
 #include <string>
@@ -57,8 +58,11 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
           static_cast<std::int8_t>(one.kind),
           one.ms.value_or(-1),
           short_text(one.reason, kafka::SettleJobsRequest::kReasonBytesMax),
-          short_text(one.output, kafka::SettleJobsRequest::kOutputBytesMax),
-          one.keeps_place};
+          short_trace(one.output, kafka::SettleJobsRequest::kOutputBytesMax),
+          one.keeps_place,
+          one.output.size() > kafka::SettleJobsRequest::kOutputBytesMax
+              ? short_trace(one.output, kafka::SettleJobsRequest::kLongOutputBytesMax)
+              : std::string()};
 }
 
 JobProtocol& own_requests() {

@@ -111,6 +111,7 @@ std::optional<JoinedCalls::Kind> JoinedCalls::kind_of(const Client& client, cons
       return std::nullopt;
     kind.lock_ms = wanted->lock_ms.value_or(-1);
     kind.bytes_max = wanted->bytes_max;
+    kind.worker = wanted->worker;
   }
   if (call.verdicts.empty()) return kind;
   kind.partition = call.verdicts.front().receipt.partition;
@@ -156,6 +157,7 @@ Task<> JoinedCalls::serve(Party& party) {
   wanted.queues.emplace_back().name = kind.queue;
   wanted.jobs_max = static_cast<std::int32_t>(party.members.size());
   wanted.bytes_max = kind.bytes_max;
+  wanted.worker = kind.worker;
   if (kind.lock_ms >= 0) wanted.lock_ms = kind.lock_ms;
   wanted.isolates_suspects = false;
   const JobCall call{kind.queue, party.verdicts, kind.takes ? &wanted : nullptr};

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace kontiki::remote {
@@ -48,6 +49,7 @@ class JoinedCalls {
     std::int32_t lock_ms = -1;
     std::size_t bytes_max = 0;
     QueueName queue = {};
+    std::string worker = {};
     friend auto operator<=>(const Kind&, const Kind&) = default;
   };
   struct Line;

@@ -12,12 +12,16 @@
 
 namespace kontiki::remote {
 
-// An older broker would close the connection.
-inline Task<> require_jobs_by_id(Client& client, std::string_view action) {
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfJobsById);
+// An older broker would close the connection, or ignore a tagged field.
+inline Task<> require_level_for(Client& client, std::uint32_t level, std::string_view action) {
+  const bool is_offered = co_await client.has_level(level);
   if (!is_offered)
     co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
-                   metadata::level_refusal("that needs", metadata::kLevelOfJobsById));
+                   metadata::level_refusal("that needs", level));
+}
+
+inline Task<> require_jobs_by_id(Client& client, std::string_view action) {
+  return require_level_for(client, metadata::kLevelOfJobsById, action);
 }
 
 template <class Request>

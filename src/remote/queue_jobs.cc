@@ -53,6 +53,7 @@ std::optional<QueueJob> job_of_letter(const Queue& queue, std::int32_t partition
     if (value && name == std::string(kafka::kShareLetterPrefix) + "delivery.count")
       std::from_chars(value->data(), value->data() + value->size(), facts.delivery_count);
   facts.last_error = letter.reason;
+  if (letter.output != letter.reason) facts.trace = letter.output;
   QueueJob job{.place = {letter.partition, letter.offset}};
   if (facts.state == ListJobsRequest::kDead)
     job.letter = JobPlace{partition, facts.offset};

@@ -77,6 +77,7 @@ records::json::object queue_json(const Queue& queue, const JobCounts& counts) {
   shown["waiting"] = number_json(counts.waiting);
   shown["dead"] = number_json(counts.dead);
   shown["delayed"] = number_json(counts.delayed);
+  shown["retrying"] = number_json(counts.retrying());
   shown["oldest_ready_ms"] = number_json(counts.oldest_ready_ms);
   shown["written"] = number_json(counts.written);
   shown["limited_by"] = nullptr;

@@ -64,6 +64,10 @@ struct JobCounts {
   std::optional<bool> has_workers = {};  // one holds a job, or has asked for one in the last minute
   std::optional<BlockingKey> blocking_key = {};  // the one that holds up most jobs
   BindingLimit limited_by = BindingLimit::kNone;
+
+  std::int64_t retrying() const {
+    return waiting < 0 ? -1 : waiting - delayed - behind_key;
+  }  // between two tries
 };
 // Waits for missing leaders, and fails if `ready`, `locked` and `waiting` stay unknown.
 Task<JobCounts> count_jobs(Client& client, const Queue& queue);

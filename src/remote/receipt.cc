@@ -1,6 +1,7 @@
 #include "remote/receipt.h"
 
 #include "base/fnv.h"
+#include "kafka/messages/take_jobs.h"
 #include "remote/topic_mark.h"
 #include "sasl/crypto.h"
 
@@ -14,7 +15,6 @@ namespace kontiki::remote {
 namespace {
 
 constexpr std::size_t kTakerPrefixBytes = 5;  // "http-", "work-"
-constexpr std::size_t kTakeMemberBytesMax = 64;
 
 std::string group_mark(const std::string& group) {
   return fmt::format("{:06x}", fnv1a(std::as_bytes(std::span(group))) % 0xfffffd);
@@ -25,7 +25,7 @@ bool is_member_of_take(std::string_view member) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '~';
   };
   return (member.starts_with("http-") || member.starts_with("work-")) &&
-         member.size() <= kTakeMemberBytesMax && std::ranges::all_of(member, is_allowed);
+         member.size() <= kafka::TakeJobsRequest::kMemberBytesMax && std::ranges::all_of(member, is_allowed);
 }
 
 }  // namespace

@@ -19,7 +19,8 @@ struct QueueName {
 };
 
 struct Receipt {
-  // The take's id as a member of the share group. It ends with marks of the group and of the topic's id.
+  // The take's id as a member of the share group. It has marks of the group and of the topic's id, and then
+  // perhaps the worker's name.
   std::string member = {};
   std::int32_t partition = -1;
   std::int64_t offset = -1;
@@ -28,7 +29,7 @@ struct Receipt {
   // member may have no marks.
   bool is_of_session = false;
 
-  // At most 100 letters, digits, '-', '~' and '.'.
+  // At most 160 letters, digits, '-', '~' and '.'.
   std::string text() const;
   void append_to(std::string& text) const;
   static std::optional<Receipt> parse(std::string_view text);

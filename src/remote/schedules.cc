@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "metadata/levels.h"
 #include "metadata/schedules.h"
+#include "remote/partition_requests.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -93,6 +94,7 @@ Task<> ask_schedule_times(Client& client, std::int32_t leader, const std::vector
       const auto schedule = asked.find(times.name);
       if (schedule == asked.end()) continue;
       schedule->second->last_ms = times.last_ms;
+      if (times.skipped_ms > 0) schedule->second->skipped_ms = times.skipped_ms;
       schedule->second->next_ms = times.next_ms;
       schedule->second->problem = problem_of_schedule(*schedule->second, client.loop().clock.wall_ms());
     }
@@ -124,6 +126,8 @@ Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
   co_await check_schedule_texts(schedule);
   const std::string what = fmt::format("{} schedule '{}'", action, schedule.name);
   co_await require_schedules(client, what);
+  if (schedule.skips_unfinished || action == kafka::ChangeScheduleRequest::kReplace)
+    co_await require_level_for(client, metadata::kLevelOfScheduleRuns, what);
   const kafka::ChangeScheduleRequest request{std::string(action), schedule, client.loop().clock.wall_ms()};
   const Wait wait{kScheduleChangeMs};
   kafka::ChangeScheduleResponse response = co_await client.ask_any(request, wait);
@@ -136,6 +140,17 @@ Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
   begin_at_next_job(changed.front(), response.next_times_ms);
   ChangedSchedule result{std::move(changed.front()), response.changed, std::move(response.next_times_ms)};
   co_return result;
+}
+
+Task<Schedule> run_schedule(Client& client, const std::string& name) {
+  Schedule schedule = co_await find_schedule(client, name);
+  const std::string action = fmt::format("run schedule '{}'", name);
+  co_await require_level_for(client, metadata::kLevelOfScheduleRuns, action);
+  kafka::RunScheduleRequest request{schedule.queue, schedule.partition, name};
+  const kafka::RunScheduleResponse before = co_await ask_partition(client, request, action);
+  request.run = before.runs + 1;
+  co_await ask_partition(client, request, action);
+  co_return schedule;
 }
 
 // A broker checks the fields before it looks for the queue. No queue has this partition, so nothing is created.
@@ -207,9 +222,11 @@ boost::json::object schedule_json(const Schedule& schedule) {
           {"zone", schedule.zone},
           {"value", schedule.value ? value(as_text(schedule.value->bytes())) : value()},
           {"paused", schedule.paused},
+          {"skip_unfinished", schedule.skips_unfinished},
           {"created_ms", schedule.created_ms},
           {"next_ms", records::number_json(schedule.next_ms)},
           {"last_ms", records::number_json(schedule.last_ms)},
+          {"skipped_ms", records::number_json(schedule.skipped_ms)},
           {"problem", schedule.problem != nullptr ? value(schedule.problem->mark) : value()},
           {"advice", schedule.problem != nullptr ? value(schedule.problem->advice) : value()}};
 }
@@ -234,6 +251,7 @@ kafka::Schedule saved_schedule(const records::JsonFields& fields) {
   schedule.value = Slice::copy_of(as_bytes(fields.text("value")));
   schedule.created_ms = fields.number("created_ms", 0, metadata::kScheduleTimeMsMax);
   schedule.paused = fields.flag("paused");
+  schedule.skips_unfinished = fields.flag("skip_unfinished");
   return schedule;
 }
 

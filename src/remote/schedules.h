@@ -21,6 +21,7 @@ struct ScheduleProblem {
 struct Schedule : kafka::Schedule {
   std::int64_t last_ms = -1;  // -1: it has made no job, or its partition's leader has not answered
   const ScheduleProblem* problem = nullptr;  // a constant; add_schedule_times() sets it
+  std::int64_t skipped_ms = -1;              // the newest time that it has skipped
 };
 // By the times that the leader has told. Null if there is none.
 const ScheduleProblem* problem_of_schedule(const Schedule& schedule, std::int64_t now_ms);
@@ -34,6 +35,9 @@ struct ChangedSchedule {
 // schedule has with Code::kConflict.
 Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
                                       const kafka::Schedule& schedule);
+
+// Adds one job now, also if the schedule is paused or its last job is unfinished. Calls at the same moment may share a job.
+Task<Schedule> run_schedule(Client& client, const std::string& name);
 
 // Fails as the creation would for its fields, such as a zone that the broker lacks. Requires that its queue does not exist.
 Task<> check_schedule_fields(Client& client, const kafka::Schedule& schedule);

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace kontiki::remote {
@@ -32,6 +33,7 @@ struct Wanted {
   std::shared_ptr<Tether> tether = {};  // null: the locks last for their time
   JobProtocol* protocol = nullptr;      // null: the best one without state that the cluster has
   RidingVerdicts* riding = nullptr;     // set by Takers
+  std::string worker = {};              // see model/worker_name.h; not with a tether
 };
 
 // The result of a call that settles jobs and takes others. Each part fails by itself.

@@ -1,5 +1,7 @@
 #include "share/job_notes.h"
 
+#include "share/worker_output.h"
+
 #include <algorithm>
 #include <iterator>
 
@@ -18,7 +20,12 @@ bool is_held_in_any(const Groups& groups, Offset job) {
 
 std::string_view JobNotes::error_of(Offset job) const {
   const auto at = errors_.find(job);
-  return at == errors_.end() ? std::string_view() : at->second.text;
+  return at == errors_.end() ? std::string_view() : split_reason(at->second.text).reason;
+}
+
+std::string_view JobNotes::trace_of(Offset job) const {
+  const auto at = errors_.find(job);
+  return at == errors_.end() ? std::string_view() : split_reason(at->second.text).output;
 }
 
 std::optional<JobNotes::Ending> JobNotes::ending_of(Offset job) const {
@@ -139,15 +146,34 @@ void JobNotes::set_ending(Ending ending) {
 void JobNotes::set_error(Offset job, Error error) {
   forget_errors(job, job);
   errors_by_age_[error.number] = job;
+  count_trace(error);
   errors_[job] = std::move(error);
+  while (trace_bytes_ > kTraceBytesMax) drop_trace(errors_.at(errors_by_age_.at(*traced_.begin())));
   if (errors_.size() <= kErrorsMax) return;
   const Offset oldest = errors_by_age_.begin()->second;
   forget_errors(oldest, oldest);
 }
 
+void JobNotes::count_trace(const Error& error) {
+  const std::size_t bytes = split_reason(error.text).output.size();
+  if (bytes > 0) traced_.insert(error.number);
+  trace_bytes_ += bytes;
+}
+
+void JobNotes::drop_trace(Error& error) {
+  if (traced_.erase(error.number) == 0) return;
+  const auto [reason, trace] = split_reason(error.text);
+  trace_bytes_ -= trace.size();
+  error.text.resize(reason.size());
+  error.text.shrink_to_fit();
+}
+
 void JobNotes::forget_errors(Offset first, Offset last) {
-  for (auto at = errors_.lower_bound(first); at != errors_.end() && at->first <= last; at = errors_.erase(at))
+  for (auto at = errors_.lower_bound(first); at != errors_.end() && at->first <= last;
+       at = errors_.erase(at)) {
+    drop_trace(at->second);
     errors_by_age_.erase(at->second.number);
+  }
 }
 
 }  // namespace kontiki::share

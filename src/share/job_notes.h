@@ -26,7 +26,7 @@ struct NoteJobs {
   struct Failure {
     Offset first;
     Offset last;
-    std::string text = {};  // not empty
+    std::string text = {};  // not empty. From level 9 on it may have a trace: see with_output()
     friend bool operator==(const Failure&, const Failure&) = default;
   };
   std::string group = {};  // the queue's own
@@ -47,9 +47,10 @@ bool read(ByteReader& in, NoteJobs& note);  // false on bytes that write() does 
 
 class JobNotes {
  public:
-  static constexpr std::size_t kErrorsMax = 8192;   // beyond, the oldest is forgotten
-  static constexpr std::size_t kEndingsMax = 8192;  // beyond, the lowest is forgotten
-  static constexpr std::size_t kTokensMax = 256;    // beyond, the oldest is forgotten
+  static constexpr std::size_t kErrorsMax = 8192;          // beyond, the oldest is forgotten
+  static constexpr std::size_t kEndingsMax = 8192;         // beyond, the lowest is forgotten
+  static constexpr std::size_t kTraceBytesMax = 2u << 20;  // beyond, the oldest errors lose their traces
+  static constexpr std::size_t kTokensMax = 256;           // beyond, the oldest is forgotten
 
   enum class End : std::uint8_t { kAccepted = 0, kCancelled = 1, kDead = 2, kDropped = 3 };  // never renumber
   struct Ending {
@@ -62,6 +63,8 @@ class JobNotes {
 
   bool is_empty() const { return group_.empty(); }
   std::string_view error_of(Offset job) const;  // empty: none
+  std::string_view trace_of(Offset job) const;  // likewise
+  bool has_traces() const { return !traced_.empty(); }
   // Of a finished job. None: it is forgotten.
   std::optional<Ending> ending_of(Offset job) const;
   std::int64_t dead_in(Offset from, Offset to) const;  // of the offsets [from, to)
@@ -88,6 +91,8 @@ class JobNotes {
   void note_finished(const Window& window, const Part& part, End usual);
   void set_ending(Ending ending);
   void set_error(Offset job, Error error);
+  void count_trace(const Error& error);
+  void drop_trace(Error& error);
   void forget_errors(Offset first, Offset last);
 
   std::string group_;
@@ -97,6 +102,8 @@ class JobNotes {
   std::set<Offset> revoked_;          // bounded by the locks
   std::vector<std::pair<std::int64_t, std::uint32_t>> tokens_;  // with their counts, oldest first
   std::map<std::uint64_t, Offset> errors_by_age_;               // Derived.
+  std::set<std::uint64_t> traced_;  // Derived: the numbers of the errors with a trace.
+  std::size_t trace_bytes_ = 0;     // Derived.
 };
 
 }  // namespace kontiki::share

@@ -2,6 +2,7 @@
 
 #include "share/fields.h"
 #include "share/job_notes.h"
+#include "share/worker_output.h"
 
 #include <algorithm>
 
@@ -9,7 +10,8 @@ namespace kontiki::share {
 namespace {
 
 bool is_error_text(const std::string& text) {
-  return !text.empty() && text.size() <= kReasonBytesMax;
+  const auto [reason, trace] = split_reason(text);
+  return !reason.empty() && reason.size() <= kReasonBytesMax && trace.size() <= kOutputBytesMax;
 }
 
 struct NoteFields : ShareFields {
@@ -62,6 +64,7 @@ bool JobNotes::read(ByteReader& in) {
   if (!read_fields(in, Fields{}, *this)) return false;
   for (const auto& [job, error] : errors_)
     if (!is_stored_offset(job) || !errors_by_age_.emplace(error.number, job).second) return false;
+  for (const auto& [job, error] : errors_) count_trace(error);
   const auto overlap = [](const auto& one, const auto& next) { return next.first <= one.second.last; };
   if (std::ranges::adjacent_find(endings_, overlap) != endings_.end()) return false;
   return std::ranges::all_of(revoked_, is_stored_offset) && known_from_ >= Offset(0) &&

@@ -1,5 +1,6 @@
 #include "share/standing.h"
 
+#include "model/worker_name.h"
 #include "share/acknowledgement.h"
 #include "share/pager.h"
 #include "share/worker_output.h"
@@ -151,7 +152,8 @@ Standing standing_of(const JobView& view, Offset job) {
   } else if (part.state == State::kAcquired) {
     const Window::Range& range = view.window.find(job)->second;
     standing.state = JobState::kLocked;
-    standing.worker = worker_of(*range.member);
+    standing.worker = worker_name_in(*range.member);
+    if (standing.worker.empty()) standing.worker = worker_of(*range.member);
     standing.lock_ends_ms = wall_end_of(range, view.now);
   } else if (part.state == State::kArchiving) {
     standing.state = JobState::kDead;

@@ -8,7 +8,7 @@
 
 namespace kontiki::share {
 
-inline constexpr std::size_t kOutputBytesMax = 4096;
+inline constexpr std::size_t kOutputBytesMax = 16u << 10;
 // Of the letters that one group has yet to write in a partition. Further letters have only their reasons.
 inline constexpr std::size_t kWaitingOutputBytesMax = 1u << 20;
 

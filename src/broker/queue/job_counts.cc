@@ -93,6 +93,7 @@ void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& other
       series.ready += counts.ready - counts.behind_key;
       series.locked += counts.locked;
       series.waiting += counts.backing_off + counts.delayed + counts.behind_key;
+      series.retrying += counts.backing_off;
       series.dead += counts.given_up;
       series.is_limited |= has_series && counts.limited_by != BindingLimit::kNone;
       // A paused queue among the others would look as if it were behind.

@@ -279,8 +279,11 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
       return true;
     ListedJob job{.offset = offset.value,
                   .timestamp_ms = batch_->is_log_append_time() ? batch_->max_timestamp() : record.timestamp};
-    const std::size_t bytes = query_.value_bytes_max ? copy_content(record, *query_.value_bytes_max, job) : 0;
+    std::size_t bytes = query_.value_bytes_max ? copy_content(record, *query_.value_bytes_max, job) : 0;
     copy_standing(std::move(*at->second), job);
+    if (query_.value_bytes_max == std::size_t{INT32_MAX} && !query_.of_letters)
+      job.trace = shard_.host(partition_)->partition().job_notes().trace_of(offset);
+    bytes += job.trace.size();
     if (!is_falling() && !jobs_.empty() && bytes_ + bytes > kListedBytesMax) {
       next_ = offset;
       return false;
@@ -300,7 +303,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     if (query_.state == JobState::kFinished && jobs_.empty() && !chosen_.empty() &&
         chosen_.rbegin()->first < host->replica()->log_start().next_offset)
       next_.reset();
-    kafka::ListJobsResponse response{.cursor = next_ ? next_->value : -1};
+    kafka::ListJobsResponse response{.cursor = next_ ? next_->value : -1, .end_offset = end_.value};
     for (auto& [job, bytes] : jobs_) response.jobs.push_back(std::move(job));
     if (is_falling()) std::ranges::reverse(response.jobs);
     done_(host, std::move(response));

@@ -19,6 +19,14 @@ void JobStats::count(const JobTotals& tries, std::int64_t now_ms) {
   seconds_.back().second.failed += tries.failed;
 }
 
+void JobStats::asked_by(std::string worker, std::int64_t now_ms) {
+  if (now_ms - swept_ms_ >= kCountedTogetherMs) {
+    std::erase_if(workers_, [now_ms](const auto& one) { return now_ms - one.second > kSpanMs; });
+    swept_ms_ = now_ms;
+  }
+  if (workers_.size() < kWorkersMax || workers_.contains(worker)) workers_[std::move(worker)] = now_ms;
+}
+
 bool JobStats::wants_wait(std::int64_t now_ms) const {
   return waits_.empty() || now_ms - waits_.back().first >= kWaitSampleMs;
 }
@@ -37,6 +45,8 @@ JobStats::Recent JobStats::recent(std::int64_t now_ms) const {
   }
   for (const auto& [at_ms, wait_ms] : waits_)
     if (now_ms - at_ms <= kSpanMs) found.waits_ms.push_back(wait_ms);
+  for (const auto& [worker, at_ms] : workers_)
+    if (now_ms - at_ms <= kSpanMs) found.workers.push_back(worker);
   return found;
 }
 

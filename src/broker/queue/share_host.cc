@@ -160,7 +160,7 @@ void ShareHost::refine(Offset job, share::Standing& standing) const {
 }
 
 ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
-  journal_.note_asked(request.group);
+  journal_.note_asked(request.group, request.member);
   // A take comes without records_max if other partitions have served it, or if the shard has no memory for its answer.
   if (request.only_looks || request.records_max <= 0) {
     const bool is_ready = request.is_first && acquirer_.has_jobs(request.group);

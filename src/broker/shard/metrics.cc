@@ -36,6 +36,7 @@ void ShareMetrics::add(const ShareMetrics& other) {
 
 void ScheduleMetrics::add(const ScheduleMetrics& other) {
   running += other.running;
+  skips += other.skips;
   jobs += other.jobs;
   outages += other.outages;
   failures += other.failures;

@@ -74,6 +74,7 @@ struct ShareMetrics {
 struct ScheduleMetrics {
   std::uint64_t running = 0;  // now; they are not paused
   std::uint64_t jobs = 0;
+  std::uint64_t skips = 0;
   std::uint64_t outages = 0;   // jobs before which planned times were left out
   std::uint64_t failures = 0;  // attempts
   Histogram lateness;          // from the planned time to the commit of the job
@@ -107,6 +108,7 @@ struct QueueMetrics {
   std::int64_t ready = 0;
   std::int64_t locked = 0;
   std::int64_t waiting = 0;
+  std::int64_t retrying = 0;  // a part of `waiting`
   std::int64_t dead = 0;
   std::int64_t oldest_ready_ms = 0;
   std::int64_t written = 0;    // the sum of the end offsets

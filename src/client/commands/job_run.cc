@@ -1,6 +1,7 @@
 #include "client/commands/job_run.h"
 
 #include "client/terminal/job_process.h"
+#include "remote/traces.h"
 
 #include <fmt/format.h>
 
@@ -66,8 +67,10 @@ JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, 
   if (end.code == kExitNotExecutable || end.code == kExitNoSuchCommand)
     return {remote::Verdict{receipt, JobVerdict::kGiveBack}, cause, true,
             names_first_word(end.last_line, command)};
+  std::string reason(remote::error_line_of_output(end.tail));
+  if (reason.empty()) reason = end.last_line.empty() ? cause : end.last_line;
   return {remote::Verdict{receipt, end.code == kExitReject ? JobVerdict::kReject : JobVerdict::kRelease,
-                          std::nullopt, end.last_line.empty() ? cause : end.last_line, end.tail},
+                          std::nullopt, std::move(reason), end.tail},
           cause};
 }
 

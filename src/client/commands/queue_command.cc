@@ -148,6 +148,11 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
   const remote::JobCounts& jobs = report->counts;
   fmt::print(io.out, "{}: {} ready, {} locked, {} waiting ({} of them delayed), {} dead\n", options.name,
              jobs.ready, jobs.locked, jobs.waiting, jobs.delayed, number_text(jobs.dead));
+  if (jobs.retrying() > 0)
+    fmt::print(
+        io.out,
+        "  retrying      {} of the waiting jobs; `kontiki queue job count {} --state retrying` shows their errors\n",
+        jobs.retrying(), options.name);
   print_rules(io, report->queue);
   if (report->keep_ms)
     fmt::print(io.out, "  keep          {}\n",

@@ -4,14 +4,17 @@
 #include "base/utf8.h"
 #include "cli/units.h"
 #include "client/commands/common_flags.h"
+#include "client/commands/selected_jobs.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "kafka/dead_letter.h"
 #include "remote/job_json.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,7 +29,7 @@ struct JobOptions {
   std::vector<std::string> ids;
   std::int32_t partition = -1;
   std::vector<std::int64_t> offsets;
-  std::string state;
+  remote::JobSelection selection;
   std::int64_t count = 100;
   std::string cursor;
   bool json = false;
@@ -86,12 +89,14 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
   if (!queue) return unexpected(queue.error());
   Table table({"partition", "offset", "id", "key", "age", "tries", "detail", "last error", "value"});
   json::array jobs;
+  remote::JobSelection selection = options.selection;
+  if (selection.is_empty()) selection.state = "ready";
   std::string cursor = options.cursor;
   std::int64_t left = options.count;
   do {
-    auto page = session.run(
-        remote::list_jobs(session.client(), *queue, options.state, static_cast<std::int32_t>(left), cursor),
-        fmt::format("list the jobs of the queue '{}'", options.queue));
+    auto page = session.run(remote::list_selected_jobs(session.client(), *queue, selection,
+                                                       static_cast<std::int32_t>(left), cursor),
+                            fmt::format("list the jobs of the queue '{}'", options.queue));
     if (!page) return unexpected(page.error());
     const std::int64_t now_ms = wall_clock_ms();
     for (const remote::QueueJob& job : page->jobs) {
@@ -111,7 +116,8 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
     print_json(io.out, json::object{{"jobs", std::move(jobs)},
                                     {"cursor", cursor.empty() ? json::value() : json::value(cursor)}});
   else if (left == options.count)
-    fmt::print(io.out, "no {} jobs\n", options.state);
+    fmt::print(io.out, "no {} jobs\n",
+               selection.why || selection.key || selection.error ? "such" : selection.state.value_or("such"));
   else
     table.print(io.out);
   if (!options.json && !cursor.empty()) fmt::print(io.out, "--cursor {} shows the next ones\n", cursor);
@@ -139,9 +145,16 @@ void print_job(Io& io, const remote::Queue& queue, const remote::QueueJob& job) 
                                job.letter->partition, job.letter->offset));
   if (facts.key) line("key", remote::text_or_hex(facts.key->text()));
   for (const auto& header : facts.headers)
-    line("header", fmt::format("{}={}", remote::text_or_hex(header.name.text()),
-                               header.value ? remote::text_or_hex(header.value->text()) : ""));
+    if (facts.trace.empty() || header.name.text() != kafka::kLetterOutputHeader)
+      line("header", fmt::format("{}={}", remote::text_or_hex(header.name.text()),
+                                 header.value ? remote::text_or_hex(header.value->text()) : ""));
   if (facts.value) line("value", remote::text_or_hex(facts.value->text()));
+  if (!facts.trace.empty()) fmt::print(io.out, "trace\n");
+  for (const auto part : std::views::split(facts.trace, '\n')) {
+    std::string text(part.begin(), part.end());
+    std::ranges::replace(text, '\t', ' ');
+    fmt::print(io.out, "  {}\n", printable(text));
+  }
 }
 
 Outcome<void> run_job_show(Io& io, Session& session, const JobOptions& options) {
@@ -258,11 +271,15 @@ void add_queue_job_commands(Syntax queue) {
   const Syntax job = queue.family("job", "List, show, cancel, run and release single jobs");
   const Syntax list = job.command("list", "List the jobs of a queue that are in one state",
                                   "kontiki queue job list mail --state waiting\n"
+                                  "kontiki queue job list mail --state retrying --key acme --sort due\n"
                                   "kontiki queue job list mail --state dead -n 10 --json");
   JobOptions& listing = runs_on_jobs(list, run_job_list);
-  listing.state = "ready";
-  list.text("--state STATE", listing.state, "ready (default), locked, waiting, dead or finished")
-      .one_of({remote::kJobStates.begin(), remote::kJobStates.end()});
+  add_selection_flags(list, listing.selection,
+                      {"ready", "locked", "waiting", "retrying", "unfinished", "dead", "finished"},
+                      "ready (default), locked, waiting, retrying, unfinished, dead or finished");
+  list.on_value("--sort ORDER", take_optional(listing.selection.sort),
+                "offset (default), or due for waiting jobs")
+      .one_of({"offset", "due"});
   list.number("-n,--count N", listing.count, 1, 1'000'000, "list this many (default 100)");
   list.name("--cursor TEXT", listing.cursor, "go on behind the list that ended with this cursor");
   runs_on_named_jobs(job.command("show", "Show a job in any state; of several with one id, the newest",
@@ -279,6 +296,7 @@ void add_queue_job_commands(Syntax queue) {
       job.command("release", "End the locks of jobs whose worker has died, at no cost of a try",
                   "kontiki queue job release mail order-17"),
       run_job_steering<remote::Steer::kRelease>);
+  add_selected_job_commands(job);
   runs_on_jobs(
       queue.command("stats", "Show the workers of a queue, their results, and the keys with most jobs",
                     "kontiki queue stats mail"),

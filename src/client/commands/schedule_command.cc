@@ -1,4 +1,4 @@
-// `kontiki schedule`: creates, lists, pauses, resumes and deletes schedules.
+// `kontiki schedule`: creates, lists, runs, pauses, resumes and deletes schedules.
 #include "calendar/zone.h"
 #include "cli/interval.h"
 #include "cli/units.h"
@@ -25,6 +25,7 @@ struct ScheduleOptions {
   std::string_view action;
   kafka::Schedule schedule;
   std::string value;
+  bool replaces = false;
   bool json = false;
 };
 
@@ -63,7 +64,9 @@ Outcome<void> run_schedule_list(Io& io, Session& session, const ScheduleOptions&
   json::array all;
   for (const remote::Schedule& one : *schedules) {
     table.add({one.name, one.queue, one.cron.empty() ? "every " + cli::duration_text(one.every_ms) : one.cron,
-               one.zone, next_time_of_schedule(zones, one), schedule_time_text(zones, one, one.last_ms)});
+               one.zone, next_time_of_schedule(zones, one),
+               schedule_time_text(zones, one, one.last_ms) +
+                   (one.skipped_ms > one.last_ms ? " (skipped since)" : "")});
     all.push_back(remote::schedule_json(one));
   }
   print_rows(io.out, options.json, all, table, "no schedules; `kontiki schedule create` makes one");
@@ -74,6 +77,9 @@ Outcome<void> run_schedule_list(Io& io, Session& session, const ScheduleOptions&
 std::string schedule_change_text(std::string_view action, const remote::ChangedSchedule& changed) {
   const remote::Schedule& schedule = changed.schedule;
   const std::string subject = fmt::format("schedule {} of queue {}", schedule.name, schedule.queue);
+  if (action == ScheduleRequest::kReplace)
+    return (changed.is_changed ? "saved " + subject : subject + " is unchanged") +
+           (schedule.paused ? "; it is paused" : "");
   if (changed.is_changed) return fmt::format("{}d {}", action, subject);
   if (action == ScheduleRequest::kCreate)
     return subject + " exists already" + (schedule.paused ? ", and is paused" : "");
@@ -85,20 +91,34 @@ Outcome<void> run_schedule_change(Io& io, Session& session, const ScheduleOption
   if (options.action == ScheduleRequest::kCreate) wanted.value = Slice::copy_of(as_bytes(options.value));
   if (options.action == ScheduleRequest::kDelete)
     if (auto confirmed = confirm(io, "delete schedule " + wanted.name); !confirmed) return confirmed;
-  const auto changed = session.run(remote::change_schedule(session.client(), options.action, wanted),
-                                   fmt::format("{} schedule '{}'", options.action, wanted.name),
+  const std::string_view action = options.replaces ? ScheduleRequest::kReplace : options.action;
+  const auto changed = session.run(remote::change_schedule(session.client(), action, wanted),
+                                   fmt::format("{} schedule '{}'", action, wanted.name),
                                    "`kontiki schedule list` shows whether the change was made");
   if (!changed) return unexpected(changed.error());
   if (options.json) {
     print_json(io.out, remote::schedule_json(*changed));
     return {};
   }
-  fmt::print(io.out, "{}{}\n", schedule_change_text(options.action, *changed),
+  fmt::print(io.out, "{}{}\n", schedule_change_text(action, *changed),
              changed->next_times_ms.empty() ? "" : "; its next times are");
   calendar::Zones zones;
   for (const std::int64_t ms : changed->next_times_ms)
     fmt::print(io.out, "  {}\n", schedule_time_text(zones, changed->schedule, ms));
   print_schedule_problems(io, {changed->schedule});
+  return {};
+}
+
+Outcome<void> run_schedule_now(Io& io, Session& session, const ScheduleOptions& options) {
+  const std::string& name = options.schedule.name;
+  const auto schedule =
+      session.run(remote::run_schedule(session.client(), name), fmt::format("run schedule '{}'", name),
+                  "`kontiki queue job list` shows whether the job was added");
+  if (!schedule) return unexpected(schedule.error());
+  if (options.json)
+    print_json(io.out, remote::schedule_json(*schedule));
+  else
+    fmt::print(io.out, "added a job of schedule {} to queue {}\n", name, schedule->queue);
   return {};
 }
 
@@ -129,6 +149,9 @@ void add_schedule_create(Syntax family) {
   times.on_value("--every DURATION", take_interval, "an interval, which counts from now");
   create.name("--zone ZONE", schedule.zone, "the time zone of --cron, such as Europe/Berlin (default: UTC)");
   create.text("--value TEXT", options.value, "the value of each job").required();
+  create.boolean("--skip-unfinished", schedule.skips_unfinished,
+                 "skip a time while the last job is unfinished");
+  create.boolean("--replace", options.replaces, "change the schedule if it exists; a pause stays");
   create.json(options.json);
 }
 
@@ -143,6 +166,12 @@ void add_schedule_commands(Syntax kontiki) {
   auto& listing = runs_connected(list, run_schedule_list);
   list.name("--queue QUEUE", listing.schedule.queue, "list only the schedules of this queue");
   list.json(listing.json);
+
+  const Syntax run = family.command("run", "Add a schedule's job now; its planned times stay",
+                                    "kontiki schedule run nightly");
+  auto& running = runs_connected(run, run_schedule_now);
+  run.name("NAME", running.schedule.name, "the schedule's name").required();
+  run.json(running.json);
 
   const Syntax pause =
       family.command("pause", "Make no jobs until the schedule is resumed", "kontiki schedule pause nightly");

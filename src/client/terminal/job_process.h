@@ -16,7 +16,7 @@ namespace kontiki::client {
 class JobProcess {
  public:
   static constexpr std::size_t kLineBytesMax = 1000;
-  static constexpr std::size_t kTailBytesMax = 4096;
+  static constexpr std::size_t kTailBytesMax = 16u << 10;
 
   struct Launch {
     std::string command = {};                 // for /bin/sh

@@ -15,14 +15,64 @@ constexpr std::size_t kJobsAnswerBytes = 4u << 20;
 constexpr std::size_t kSteeredIdsMax = 100;
 constexpr std::size_t kSteeredPlacesMax = 1000;
 
+remote::JobSelection selection_in_query(const Call& call) {
+  return {call.parameter("state"), call.parameter("why"), call.parameter("key"), call.parameter("error"),
+          call.parameter("sort")};
+}
+
+Outcome<remote::JobSelection> selection_in_body(const json::value& where) {
+  remote::JobSelection selection;
+  std::size_t known = 0;
+  for (const auto& [name, into] : {std::pair("state", &selection.state), std::pair("why", &selection.why),
+                                   std::pair("key", &selection.key), std::pair("error", &selection.error)}) {
+    const json::value* field = where.is_object() ? where.get_object().if_contains(name) : nullptr;
+    if (field == nullptr || !field->is_string()) continue;
+    into->emplace(field->get_string());
+    ++known;
+  }
+  // A field that is misspelled or null must not widen the selection.
+  if (known > 0 && known == where.get_object().size()) return selection;
+  return refuse(Code::kBadRequest,
+                "\"where\" must be an object with one or more of the texts state, why, key and error.");
+}
+
+Task<Answer> count_queue_jobs(Call& call) {
+  const remote::JobSelection selection = selection_in_query(call);
+  remote::JobTally tally{.cursor = call.parameter("cursor").value_or("")};
+  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
+  co_await call.hold_for_answer(kJobsAnswerBytes);
+  co_await remote::count_selected_jobs(*call.client, queue, selection, tally);
+  co_return Answer(remote::tally_json(tally));
+}
+
+Task<Answer> steer_all_queue_jobs(Call& call, remote::Steer how) {
+  const json::value body = co_await call.json_body("where limit cursor");
+  std::string error;
+  const JsonFields fields(body, error);
+  const remote::JobSelection selection = co_await selection_in_body(fields.field("where"));
+  const std::int64_t limit = fields.has("limit") ? fields.number("limit", 1, INT64_MAX) : INT64_MAX;
+  remote::JobSweep sweep;
+  if (fields.has("cursor")) sweep.cursor = fields.text("cursor");
+  co_await check_body(error);
+  call.change = json_text(body);
+  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
+  const Task<> steering = remote::steer_selected_jobs(*call.client, queue, how, selection, limit, sweep);
+  Outcome<> steered = co_await attempt(steering);
+  if (!steered && sweep.steered.changed > 0)
+    steered.error().message += fmt::format(" Jobs that were changed before that: {}.", sweep.steered.changed);
+  co_await std::move(steered);
+  co_return Answer(remote::sweep_json(sweep));
+}
+
 Task<Answer> list_queue_jobs(Call& call) {
-  const std::string state = co_await call.required("state");
+  const remote::JobSelection selection = selection_in_query(call);
+  if (selection.is_empty()) co_await call.required("state");
   const std::int64_t limit = co_await call.number("limit", 50, 1, kafka::ListJobsRequest::kJobsMax);
   const std::string cursor = call.parameter("cursor").value_or("");
   const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
   co_await call.hold_for_answer(kJobsAnswerBytes);
-  const remote::JobPage page =
-      co_await remote::list_jobs(*call.client, queue, state, static_cast<std::int32_t>(limit), cursor);
+  const remote::JobPage page = co_await remote::list_selected_jobs(*call.client, queue, selection,
+                                                                   static_cast<std::int32_t>(limit), cursor);
   json::array jobs;
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
   for (const remote::QueueJob& job : page.jobs) jobs.push_back(remote::job_json(queue, job, now_ms));
@@ -93,7 +143,14 @@ Task<Answer> show_queue_keys(Call& call) {
 }  // namespace
 
 void add_job_routes(Routes& routes) {
-  routes.add({"GET", "/api/queues/{}/jobs", Effect::kReads, "state limit cursor", list_queue_jobs});
+  routes.add({"GET", "/api/queues/{}/jobs", Effect::kReads, "state why key error sort limit cursor",
+              list_queue_jobs});
+  routes.add(
+      {"GET", "/api/queues/{}/jobs/count", Effect::kReads, "state why key error cursor", count_queue_jobs});
+  routes.add({"POST", "/api/queues/{}/jobs/cancel-all", Effect::kChanges, "",
+              [](Call& call) { return steer_all_queue_jobs(call, remote::Steer::kCancel); }});
+  routes.add({"POST", "/api/queues/{}/jobs/run-all", Effect::kChanges, "",
+              [](Call& call) { return steer_all_queue_jobs(call, remote::Steer::kRun); }});
   routes.add({"GET", "/api/queues/{}/job", Effect::kReads, "id partition offset", show_queue_job});
   routes.add({"POST", "/api/queues/{}/jobs/cancel", Effect::kChanges, "",
               [](Call& call) { return steer_queue_jobs(call, remote::Steer::kCancel); }});

@@ -1,4 +1,4 @@
-// Schedules: their list; creating, pausing, resuming and deleting them.
+// Schedules: their list; creating, replacing, running, pausing, resuming and deleting them.
 #include "cli/interval.h"
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
@@ -45,6 +45,7 @@ Outcome<kafka::Schedule> schedule_in_body(const json::value& body) {
   schedule.queue = fields.text("queue");
   schedule.value = Slice::copy_of(as_bytes(fields.text("value")));
   schedule.paused = fields.flag("paused");
+  schedule.skips_unfinished = fields.flag("skip_unfinished");
   for (const auto& [name, into] : {std::pair("cron", &schedule.cron), std::pair("zone", &schedule.zone)}) {
     if (!fields.has(name)) continue;
     *into = fields.text(name);
@@ -60,13 +61,17 @@ Outcome<kafka::Schedule> schedule_in_body(const json::value& body) {
   return schedule;
 }
 
-Task<Answer> create_one_schedule(Call& call) {
-  const json::value body = co_await call.json_body("name queue cron every every_ms zone value paused");
+Task<Answer> define_one_schedule(Call& call, std::string_view action) {
+  const bool is_named_by_path = action == ScheduleChange::kReplace;
+  const std::string known = fmt::format("{}queue cron every every_ms zone value paused skip_unfinished",
+                                        is_named_by_path ? "" : "name ");
+  json::value body = co_await call.json_body(known);
+  if (is_named_by_path) body.get_object()["name"] = call.arguments[0];
   const kafka::Schedule wanted = co_await schedule_in_body(body);
   json::value without_value = body;  // the log has no contents of jobs
   without_value.get_object().erase("value");
   call.change = json_text(without_value);
-  const auto created = co_await remote::change_schedule(*call.client, ScheduleChange::kCreate, wanted);
+  const auto created = co_await remote::change_schedule(*call.client, action, wanted);
   co_return Answer(remote::schedule_json(created));
 }
 
@@ -77,11 +82,21 @@ Task<Answer> change_one_schedule(Call& call, std::string_view action) {
   co_return Answer(remote::schedule_json(changed));
 }
 
+Task<Answer> run_one_schedule(Call& call) {
+  co_await call.json_body("");
+  const remote::Schedule schedule = co_await remote::run_schedule(*call.client, call.arguments[0]);
+  co_return Answer(remote::schedule_json(schedule));
+}
+
 }  // namespace
 
 void add_schedule_routes(Routes& routes) {
   routes.add({"GET", "/api/schedules", Effect::kReads, "queue filter skip limit sort", list_all_schedules});
-  routes.add({"POST", "/api/schedules", Effect::kChanges, "", create_one_schedule});
+  routes.add({"POST", "/api/schedules", Effect::kChanges, "",
+              [](Call& call) { return define_one_schedule(call, ScheduleChange::kCreate); }});
+  routes.add({"PUT", "/api/schedules/{}", Effect::kChanges, "",
+              [](Call& call) { return define_one_schedule(call, ScheduleChange::kReplace); }});
+  routes.add({"POST", "/api/schedules/{}/run", Effect::kChanges, "", run_one_schedule});
   routes.add({"GET", "/api/schedules/{}", Effect::kReads, "", show_one_schedule});
   routes.add({"DELETE", "/api/schedules/{}", Effect::kChanges, "",
               [](Call& call) { return change_one_schedule(call, ScheduleChange::kDelete); }});

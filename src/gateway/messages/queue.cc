@@ -3,6 +3,8 @@
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_json.h"
 #include "gateway/messages/verdicts.h"
+#include "metadata/levels.h"
+#include "model/worker_name.h"
 #include "remote/jobs.h"
 #include "remote/taken.h"
 
@@ -10,6 +12,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <memory>
 #include <set>
 
 namespace kontiki::gateway {
@@ -82,8 +85,20 @@ Task<Answer> hand_out(Call& call, remote::Takers& takers, remote::Taken& taken,
   co_return Answer::no_content();
 }
 
+// `has_names` remembers that the cluster has their level.
+Task<> check_worker_name(Call& call, const std::string& name, bool& has_names) {
+  if (!is_worker_name(name))
+    co_await refuse(Code::kBadRequest, fmt::format("\"worker\" must be {}.", kWorkerNameForm));
+  if (has_names) co_return;
+  const bool is_offered = co_await call.client->has_level(metadata::kLevelOfWorkerNames);
+  if (!is_offered)
+    co_await refuse(Code::kBadRequest,
+                    metadata::level_refusal("The parameter \"worker\" needs", metadata::kLevelOfWorkerNames));
+  has_names = true;
+}
+
 // Returns when the budget of answers has room for a take.
-Task<remote::Wanted> wanted_by(Call& call) {
+Task<remote::Wanted> wanted_by(Call& call, bool& has_names) {
   remote::Wanted wanted;
   if (call.arguments.empty()) {
     const std::string from = co_await call.required("from");
@@ -91,6 +106,9 @@ Task<remote::Wanted> wanted_by(Call& call) {
   } else {
     wanted.queues.push_back({{call.arguments[0], call.arguments[1]}});
   }
+  const std::optional<std::string> worker = call.parameter("worker");
+  if (worker) co_await check_worker_name(call, *worker, has_names);
+  wanted.worker = worker.value_or("");
   const std::int64_t jobs_max = co_await call.number("max", 1, 1, kReceiptsMax);
   const std::optional<std::int32_t> wait_ms = co_await duration_parameter(call, "wait", kTakeWaitMsMax);
   wanted.jobs_max = static_cast<std::int32_t>(jobs_max);
@@ -102,8 +120,8 @@ Task<remote::Wanted> wanted_by(Call& call) {
   co_return wanted;
 }
 
-Task<Answer> take(Call& call, remote::Takers& takers) {
-  const remote::Wanted wanted = co_await wanted_by(call);
+Task<Answer> take(Call& call, remote::Takers& takers, bool& has_names) {
+  const remote::Wanted wanted = co_await wanted_by(call, has_names);
   const Task<remote::Taken> taking = takers.take_packed(call.client, wanted);
   remote::Taken taken = co_await taking;
   const Task<Answer> answering = hand_out(call, takers, taken, "");
@@ -133,9 +151,9 @@ Task<Answer> settle_receipts(Call& call, remote::Takers& takers, Verdict::Kind k
 }
 
 // Messages that are locked must reach the worker, so an answer with messages has the status 200.
-Task<Answer> settle_and_take(Call& call, remote::Takers& takers) {
+Task<Answer> settle_and_take(Call& call, remote::Takers& takers, bool& has_names) {
   const std::vector<Verdict> verdicts = co_await named_verdicts_of(call);
-  const remote::Wanted wanted = co_await wanted_by(call);
+  const remote::Wanted wanted = co_await wanted_by(call, has_names);
   const Task<remote::Settled> settling =
       takers.settle_and_take(call.client, wanted.queues.front().name, verdicts, wanted);
   remote::Settled settled = co_await settling;
@@ -150,12 +168,14 @@ Task<Answer> settle_and_take(Call& call, remote::Takers& takers) {
 }  // namespace
 
 void add_queue_routes(Routes& routes, remote::Takers& takers) {
-  const auto taking = [&takers](Call& call) { return take(call, takers); };
-  routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock", taking, true});
-  routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock", taking, true});
+  const auto has_names = std::make_shared<bool>(false);
+  const auto taking = [&takers, has_names](Call& call) { return take(call, takers, *has_names); };
+  routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock worker", taking, true});
+  routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock worker", taking, true});
   routes.add({"POST", "/queues/{}/{}/next", Effect::kMessages,
-              "max wait lock accept release give_back reject extend reason",
-              [&takers](Call& call) { return settle_and_take(call, takers); }, true, false, kVerdictFields});
+              "max wait lock worker accept release give_back reject extend reason",
+              [&takers, has_names](Call& call) { return settle_and_take(call, takers, *has_names); }, true,
+              false, kVerdictFields});
   const auto add = [&](std::string_view path, std::string_view parameters, Verdict::Kind kind) {
     routes.add({"POST", path, Effect::kMessages, parameters,
                 [&takers, kind](Call& call) { return settle_receipts(call, takers, kind); }});

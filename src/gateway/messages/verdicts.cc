@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "cli/units.h"
 #include "kafka/messages/settle_jobs.h"
+#include "remote/traces.h"
 
 #include <fmt/format.h>
 
@@ -40,12 +41,12 @@ Outcome<std::optional<std::int32_t>> duration_in(std::string_view name, std::str
                             cli::duration_text(ms_max)));
 }
 
-// A letter's reason has 200 bytes. A longer text, such as a stack trace, also becomes its output.
+// A letter's reason is one line of 200 bytes. A longer text, such as a stack trace, also becomes its output.
 void set_reason(Verdict& verdict, std::string_view reason) {
   constexpr std::size_t kShortReasonBytes = 200;
-  verdict.reason = short_text(reason, kafka::SettleJobsRequest::kReasonBytesMax);
-  if (reason.size() > kShortReasonBytes)
-    verdict.output = short_text(reason, kafka::SettleJobsRequest::kOutputBytesMax);
+  const std::string trace = remote::short_trace(reason, kafka::SettleJobsRequest::kLongOutputBytesMax);
+  verdict.reason = short_text(remote::error_line_of_reason(trace), kafka::SettleJobsRequest::kReasonBytesMax);
+  if (trace.size() > kShortReasonBytes || trace != verdict.reason) verdict.output = trace;
 }
 
 // `like` lacks its receipt.

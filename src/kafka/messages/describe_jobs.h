@@ -50,9 +50,10 @@ struct DescribeJobsResponse {
   std::int64_t succeeded = 0;
   std::int64_t failed = 0;                  // tries
   std::vector<std::int64_t> waits_ms = {};  // samples of the time from ready to the first delivery
-  std::vector<Count> workers = {};  // with their locked jobs; all takes over HTTP and SQS count as "http"
-  std::vector<Count> keys = {};     // the first bytes of those with most unfinished jobs
-  bool is_estimate = false;         // they were counted in a sample
+  std::vector<Count> workers =
+      {};                        // with their locked jobs; nameless takes over HTTP and SQS count as "http"
+  std::vector<Count> keys = {};  // the first bytes of those with most unfinished jobs
+  bool is_estimate = false;      // they were counted in a sample
 
   friend bool operator==(const DescribeJobsResponse&, const DescribeJobsResponse&) = default;
   template <class V>

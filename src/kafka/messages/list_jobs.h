@@ -29,6 +29,7 @@ struct ListJobsRequest {
   static constexpr std::int8_t kDead =
       3;  // in the list of a queue: only jobs whose letters are not planned yet
   static constexpr std::int8_t kFinished = 4;
+  static constexpr std::int8_t kUnfinished = 5;  // ready, locked or waiting; from level 9 on
 
   std::string topic = {};
   std::int32_t partition = 0;
@@ -44,6 +45,17 @@ struct ListJobsRequest {
   std::int32_t value_bytes_max = 1024;  // of each key and value
   std::int32_t timeout_ms = 4000;
 
+  // The further fields need level 9. The first two need kWaiting or kUnfinished, and the others kWaiting.
+  std::optional<Slice> key = {};
+  bool only_counts = false;  // the answer has `counts` in place of `jobs`, and may cover more than jobs_max
+  std::int8_t why = 0;       // as in a Job; 0: any
+  std::optional<std::string> error = {};  // the whole last error; empty: none is known
+  bool sorts_by_due = false;              // by Job::place_ms(), and then by offset
+  std::int64_t cursor_ms = 0;             // of the previous answer
+
+  bool has_waiting_filter() const { return why != 0 || error || sorts_by_due; }
+  bool has_filter() const { return state == kUnfinished || key || only_counts || has_waiting_filter(); }
+
   friend bool operator==(const ListJobsRequest&, const ListJobsRequest&) = default;
   template <class V>
   void fields(V& v) {
@@ -58,6 +70,12 @@ struct ListJobsRequest {
     v("jobs_max", jobs_max);
     v("value_bytes_max", value_bytes_max);
     v("timeout_ms", timeout_ms);
+    v.tagged("key", key, 0, since(0));
+    v.tagged("only_counts", only_counts, 1, since(0));
+    v.tagged("why", why, 2, since(0));
+    v.tagged("error", error, 3, since(0));
+    v.tagged("sorts_by_due", sorts_by_due, 4, since(0));
+    v.tagged("cursor_ms", cursor_ms, 5, since(0));
   }
 };
 
@@ -96,6 +114,10 @@ struct ListJobsResponse {
     std::string worker = {};
     std::int64_t lock_ends_ms = -1;
     std::string last_error = {};
+    std::string trace = {};  // the whole text of the last error, if that is longer; only with a whole value
+
+    // Jobs without a fixed due time come last.
+    std::int64_t place_ms() const { return why == kDelay || why == kBackOff ? due_ms : INT64_MAX; }
 
     friend bool operator==(const Job&, const Job&) = default;
     template <class V>
@@ -116,6 +138,19 @@ struct ListJobsResponse {
       v("worker", worker);
       v("lock_ends_ms", lock_ends_ms);
       v("last_error", last_error);
+      v.tagged("trace", trace, 0, since(0));
+    }
+  };
+
+  struct Count {
+    std::string error = {};
+    std::int64_t jobs = 0;
+
+    friend bool operator==(const Count&, const Count&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("error", error);
+      v("jobs", jobs);
     }
   };
 
@@ -123,6 +158,9 @@ struct ListJobsResponse {
   std::vector<Job> jobs = {};               // about 1 MiB at most, or one job
   // -1: there are no more. A page with a cursor may be empty, as while a new leader reads the ids.
   std::int64_t cursor = -1;
+  std::int64_t cursor_ms = 0;      // with sorts_by_due: no further job comes before this time and the cursor
+  std::int64_t end_offset = 0;     // the high watermark
+  std::vector<Count> counts = {};  // by last error
 
   friend bool operator==(const ListJobsResponse&, const ListJobsResponse&) = default;
   template <class V>
@@ -130,6 +168,9 @@ struct ListJobsResponse {
     v("error_code", error_code);
     v("jobs", jobs);
     v("cursor", cursor);
+    v.tagged("cursor_ms", cursor_ms, 0, since(0));
+    v.tagged("end_offset", end_offset, 1, since(0));
+    v.tagged("counts", counts, 2, since(0));
   }
 };
 

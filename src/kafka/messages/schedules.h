@@ -1,9 +1,10 @@
 // Kontiki's requests about schedules, all of version 0 and since level 8. Times are ms since 1970.
 //
-// ChangeSchedule (API key 32029) creates, deletes, pauses or resumes one. Any broker takes it. It takes the right to
+// ChangeSchedule (API key 32029) creates, replaces, deletes, pauses or resumes one. Any broker takes it. It takes the right to
 // write to the schedule's queue.
 // ListSchedules (32031) gives a page of those whose queue the user may describe. Any broker takes it.
 // ScheduleTimes (32038) gives the last and next times of those whose partitions the broker leads.
+// RunSchedule (32044, since level 9) adds a schedule's job now. Its partition's leader takes it, with the right to write.
 #pragma once
 
 #include "base/slice.h"
@@ -29,7 +30,8 @@ struct Schedule {
   std::optional<Slice> value = {};  // text; null unless the user may read the queue
   std::int64_t created_ms = -1;     // intervals count from here. In a creation, -1 means now
   bool paused = false;
-  std::int64_t next_ms = -1;  // only in answers; -1 while it is paused, or the broker lacks its zone
+  std::int64_t next_ms = -1;      // only in answers; -1 while it is paused, or the broker lacks its zone
+  bool skips_unfinished = false;  // from level 9 on
 
   friend bool operator==(const Schedule&, const Schedule&) = default;
   template <class V>
@@ -44,6 +46,7 @@ struct Schedule {
     v("created_ms", created_ms);
     v("paused", paused);
     v("next_ms", next_ms);
+    v.tagged("skips_unfinished", skips_unfinished, 0, since(0));
   }
 };
 
@@ -52,9 +55,10 @@ struct ChangeScheduleRequest {
   static constexpr std::string_view kDelete = "delete";
   static constexpr std::string_view kPause = "pause";
   static constexpr std::string_view kResume = "resume";
+  static constexpr std::string_view kReplace = "replace";  // or create; from level 9 on
 
   std::string action = {};
-  Schedule schedule = {};    // all actions but kCreate take only its name
+  Schedule schedule = {};    // all actions but kCreate and kReplace take only its name
   std::int64_t now_ms = -1;  // by the client's clock, which confirms that of a broker after a long outage
 
   friend bool operator==(const ChangeScheduleRequest&, const ChangeScheduleRequest&) = default;
@@ -129,8 +133,9 @@ struct ScheduleTimesRequest {
 struct ScheduleTimesResponse {
   struct Times {
     std::string name = {};
-    std::int64_t last_ms = -1;  // the planned time of its newest job; -1: it has made none
-    std::int64_t next_ms = -1;  // as in Schedule. It is in the past while the job cannot be made
+    std::int64_t last_ms = -1;    // the planned time of its newest job; -1: it has made none
+    std::int64_t next_ms = -1;    // as in Schedule. It is in the past while the job cannot be made
+    std::int64_t skipped_ms = 0;  // the newest time that was skipped; 0: none
 
     friend bool operator==(const Times&, const Times&) = default;
     template <class V>
@@ -138,6 +143,7 @@ struct ScheduleTimesResponse {
       v("name", name);
       v("last_ms", last_ms);
       v("next_ms", next_ms);
+      v.tagged("skipped_ms", skipped_ms, 0, since(0));
     }
   };
 
@@ -149,6 +155,39 @@ struct ScheduleTimesResponse {
   void fields(V& v) {
     v("error_code", error_code);
     v("schedules", schedules);
+  }
+};
+
+struct RunScheduleRequest {
+  std::string topic = {};
+  std::int32_t partition = 0;
+  std::string name = {};
+  // 0 only asks for `runs`. One more than `runs` adds the job, so a repeat adds no second one.
+  std::int64_t run = 0;
+  std::int32_t timeout_ms = 4000;
+
+  friend bool operator==(const RunScheduleRequest&, const RunScheduleRequest&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("topic", topic);
+    v("partition", partition);
+    v("name", name);
+    v("run", run);
+    v("timeout_ms", timeout_ms);
+  }
+};
+
+struct RunScheduleResponse {
+  ErrorCode error_code = ErrorCode::kNone;  // RESOURCE_NOT_FOUND: the partition has no such schedule
+  std::string error_message = {};           // for people; may be empty
+  std::int64_t runs = 0;                    // so far
+
+  friend bool operator==(const RunScheduleResponse&, const RunScheduleResponse&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("error_code", error_code);
+    v("error_message", error_message);
+    v("runs", runs);
   }
 };
 

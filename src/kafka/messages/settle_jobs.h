@@ -18,6 +18,7 @@ struct SettleJobsRequest {
   static constexpr std::size_t kVerdictsMax = 10'000;
   static constexpr std::size_t kReasonBytesMax = 1024;
   static constexpr std::size_t kOutputBytesMax = 4096;
+  static constexpr std::size_t kLongOutputBytesMax = 16u << 10;
   // The offset of a verdict of kind 5 for all records that its member holds in the partition.
   static constexpr std::int64_t kWholeTake = -1;
 
@@ -31,6 +32,7 @@ struct SettleJobsRequest {
     std::string reason = {};   // for a dead letter
     std::string output = {};   // likewise: the end of the worker's; dropped below feature level 7
     bool keeps_place = false;  // kind 5: the record does not go behind the other ready ones
+    std::string long_output = {};  // takes the place of `output` from feature level 9 on
 
     friend bool operator==(const Verdict&, const Verdict&) = default;
     template <class V>
@@ -44,6 +46,7 @@ struct SettleJobsRequest {
       v("reason", reason);
       v.tagged("output", output, 0, since(0));
       v.tagged("keeps_place", keeps_place, 1, since(0), false);
+      v.tagged("long_output", long_output, 2, since(0));
     }
   };
 

@@ -31,7 +31,7 @@ struct TakeJobsRequest {
   // begin with member_id and '~'.
   static constexpr std::int8_t kTether = 2;
 
-  static constexpr std::size_t kMemberBytesMax = 64;
+  static constexpr std::size_t kMemberBytesMax = 120;  // brokers that lack level 9 take 64
   static constexpr std::int32_t kLockMsMax = 12 * 3600 * 1000;
 
   std::string group_id = {};

@@ -8,7 +8,8 @@ namespace kontiki::broker {
 Permit<kafka::ChangeScheduleResponse> permit(const CallerRef& caller, kafka::ChangeScheduleRequest& request) {
   using Response = kafka::ChangeScheduleResponse;
   const metadata::Cluster& cluster = caller->cluster();
-  const bool creates = request.action == kafka::ChangeScheduleRequest::kCreate;
+  const bool creates = request.action == kafka::ChangeScheduleRequest::kCreate ||
+                       request.action == kafka::ChangeScheduleRequest::kReplace;
   const metadata::Schedule* known =
       creates ? nullptr : visible_schedule(cluster, caller, request.schedule.name);
   if (!creates && known == nullptr) {
@@ -19,6 +20,11 @@ Permit<kafka::ChangeScheduleResponse> permit(const CallerRef& caller, kafka::Cha
   const std::string& queue = creates ? request.schedule.queue : queue_of_schedule(cluster, *known);
   if (caller->may(AclOperation::kWrite, AclResource::kTopic, queue)) return {};
   return refuse_all<Response>(ErrorCode::kTopicAuthorizationFailed);
+}
+
+Permit<kafka::RunScheduleResponse> permit(const CallerRef& caller, kafka::RunScheduleRequest& request) {
+  if (caller->may(AclOperation::kWrite, AclResource::kTopic, request.topic)) return {};
+  return refuse_all<kafka::RunScheduleResponse>(ErrorCode::kTopicAuthorizationFailed);
 }
 
 // The handlers of the next two leave out what the user may not see.

@@ -1,4 +1,4 @@
-// ChangeSchedule (API key 32029): creates, deletes, pauses or resumes a schedule. Any broker takes it.
+// ChangeSchedule (API key 32029): creates, replaces, deletes, pauses or resumes a schedule. Any broker takes it.
 
 #include "base/printable.h"
 #include "base/utf8.h"
@@ -79,9 +79,14 @@ AdminResult<void> check_order_of_schedule(const metadata::Cluster& cluster, cons
 }
 
 AdminResult<metadata::Schedule> new_schedule(ShardContext& shard, const CallerRef& caller,
-                                             const kafka::Schedule& wanted) {
+                                             const kafka::Schedule& wanted, bool replaces) {
   using enum kafka::ErrorCode;
   if (auto mistake = mistake_in_schedule(wanted)) return refused(kInvalidRequest, std::move(*mistake));
+  if (shard.cluster().level() < metadata::kLevelOfScheduleRuns &&
+      (replaces || wanted.skips_unfinished || calendar::Cron::is_extended(wanted.cron)))
+    return refused(kUnsupportedVersion,
+                   metadata::level_refusal("replacing, skipping, and cron's L, # and ? need",
+                                           metadata::kLevelOfScheduleRuns));
   const std::int64_t now_ms = shard.clock().wall_ms();
   metadata::Schedule schedule{.name = wanted.name,
                               .cron = wanted.cron,
@@ -90,8 +95,11 @@ AdminResult<metadata::Schedule> new_schedule(ShardContext& shard, const CallerRe
                               .value = std::string(as_text(wanted.value->bytes())),
                               .created_ms = wanted.created_ms < 0 ? now_ms : wanted.created_ms,
                               .since_ms = now_ms,
-                              .is_paused = wanted.paused};
-  if (const auto timetable = shard.queues().scheduler().times().timetable_of(schedule); !timetable)
+                              .is_paused = wanted.paused,
+                              .skips_unfinished = wanted.skips_unfinished};
+  PlannedTimes& times = shard.queues().scheduler().times();
+  if (!times.timetable_of(schedule)) schedule.zone = calendar::Zone::spelling_of(schedule.zone);
+  if (const auto timetable = times.timetable_of(schedule); !timetable)
     return refused(kInvalidRequest, timetable.error());
 
   const metadata::Cluster& cluster = shard.cluster();
@@ -110,6 +118,13 @@ AdminResult<metadata::Schedule> new_schedule(ShardContext& shard, const CallerRe
   if (!is_restored && schedule.name.size() + schedule.value.size() + kScheduledJobFrameBytes > bytes_max)
     return refused(kInvalidRequest,
                    fmt::format("value: the job would exceed the queue's max.message.bytes of {}", bytes_max));
+  if (const metadata::Schedule* known = replaces ? cluster.schedules().find(wanted.name) : nullptr) {
+    if (queue_of_schedule(cluster, *known) != queue->name)
+      return refused(kDuplicateResource,
+                     "a schedule of another queue has this name; delete it first, or choose another name");
+    schedule.partition = known->partition;
+    return schedule;
+  }
   const std::int32_t number =
       wanted.partition == -1 ? partition_of_schedule(cluster, *queue, wanted.name) : wanted.partition;
   const metadata::PartitionInfo* partition = cluster.partition(queue->name, number);
@@ -126,17 +141,20 @@ AdminResult<metadata::Schedule> new_schedule(ShardContext& shard, const CallerRe
 AdminResult<metadata::ChangeSchedule> schedule_command(ShardContext& shard, const CallerRef& caller,
                                                        const kafka::ChangeScheduleRequest& request) {
   using Request = kafka::ChangeScheduleRequest;
-  if (request.action == Request::kCreate) {
-    auto schedule = new_schedule(shard, caller, request.schedule);
+  if (const bool replaces = request.action == Request::kReplace;
+      replaces || request.action == Request::kCreate) {
+    auto schedule = new_schedule(shard, caller, request.schedule, replaces);
     if (!schedule) return unexpected(schedule.error());
-    return metadata::ChangeSchedule{ScheduleAction::kCreate, std::move(*schedule)};
+    return metadata::ChangeSchedule{replaces ? ScheduleAction::kReplace : ScheduleAction::kCreate,
+                                    std::move(*schedule)};
   }
   const auto action = request.action == Request::kDelete   ? std::optional(ScheduleAction::kDelete)
                       : request.action == Request::kPause  ? std::optional(ScheduleAction::kPause)
                       : request.action == Request::kResume ? std::optional(ScheduleAction::kResume)
                                                            : std::nullopt;
   if (!action)
-    return refused(kafka::ErrorCode::kInvalidRequest, "action: it must be create, delete, pause or resume");
+    return refused(kafka::ErrorCode::kInvalidRequest,
+                   "action: it must be create, replace, delete, pause or resume");
   const metadata::Schedule* known = shard.cluster().schedules().find(request.schedule.name);
   if (known == nullptr) return unexpected(explain(metadata::Error::kUnknownSchedule));
   // The id ties the change to the schedule for whose queue the user's right was checked.
@@ -163,6 +181,8 @@ void handle(const RequestContext& context, kafka::ChangeScheduleRequest request,
   kafka::ChangeScheduleResponse changed{
       .schedule = shown_schedule(shard, context.caller, before, 0).schedule,
       .changed = known == nullptr || is_deletion ||
+                 (command->action == ScheduleAction::kReplace &&
+                  metadata::replaced_schedule(*known, command->schedule) != *known) ||
                  command->action == (known->is_paused ? ScheduleAction::kResume : ScheduleAction::kPause)};
   auto submitted = [&shard, caller = context.caller, is_deletion, response = std::move(changed),
                     answer = std::move(answer)](const SubmitResult& result) mutable {

@@ -56,7 +56,8 @@ ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict
                         (names_delivery || names_whole_take(verdict)) && is_taker(verdict.member_id) &&
                         is_job_time(verdict.ms) &&
                         verdict.reason.size() <= kafka::SettleJobsRequest::kReasonBytesMax &&
-                        verdict.output.size() <= kafka::SettleJobsRequest::kOutputBytesMax;
+                        verdict.output.size() <= kafka::SettleJobsRequest::kOutputBytesMax &&
+                        verdict.long_output.size() <= kafka::SettleJobsRequest::kLongOutputBytesMax;
   return is_sound ? ErrorCode::kNone : ErrorCode::kInvalidRequest;
 }
 
@@ -151,6 +152,8 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
                                .is_whole_take = names_whole_take(one)});
     PartitionVerdicts::Command& command = own->commands.back();
     command.places.push_back(place);
+    if (!one.long_output.empty() && shard.cluster().level() >= metadata::kLevelOfTraces)
+      one.output = std::move(one.long_output);
     command.verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason),
                                         keeps_output ? std::move(one.output) : std::string()});
     last = &one;

@@ -2,6 +2,7 @@
 // asked of the partition's leader.
 
 #include "broker/api/queues/queue_request.h"
+#include "broker/queue/job_filter.h"
 #include "broker/queue/job_keys.h"
 #include "broker/queue/job_search.h"
 #include "broker/queue/share_host.h"
@@ -10,6 +11,7 @@
 #include "kafka/messages/describe_jobs.h"
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/steer_jobs.h"
+#include "model/worker_name.h"
 
 #include <algorithm>
 #include <map>
@@ -41,7 +43,12 @@ bool is_sound_listing(const kafka::ListJobsRequest& request) {
   const bool has_state = request.state != Request::kAnyState;
   const int choices = int{has_state} + int{request.id.has_value()} + int{request.origin.has_value()} +
                       int{request.offset >= 0};
-  return choices == 1 && request.state >= Request::kAnyState && request.state <= Request::kFinished &&
+  const bool takes_filter = request.state == Request::kWaiting ||
+                            (request.state == Request::kUnfinished && !request.has_waiting_filter());
+  if ((request.has_filter() && !takes_filter) || request.why < 0 ||
+      request.why > kafka::ListJobsResponse::Job::kTransaction)
+    return false;
+  return choices == 1 && request.state >= Request::kAnyState && request.state <= Request::kUnfinished &&
          (!request.of_letters || !has_state || request.state == Request::kDead) && request.jobs_max > 0 &&
          request.jobs_max <= Request::kJobsMax && request.value_bytes_max >= 0;
 }
@@ -52,6 +59,8 @@ void answer_list_jobs(ShardContext& at, LogId partition, kafka::ListJobsRequest 
       error != ErrorCode::kNone)
     return done({.error_code = error});
   if (!is_sound_listing(request)) return done({.error_code = ErrorCode::kInvalidRequest});
+  if (request.has_filter())
+    return filter_jobs(at, partition, std::move(request), deadline_us, std::move(done));
   JobQuery query{.group = letters_group(at.cluster(), request.topic),
                  .of_letters = request.of_letters,
                  .id = std::move(request.id),
@@ -125,9 +134,13 @@ kafka::DescribeJobsResponse figures_of_jobs(PartitionHost& host) {
       .succeeded = recent.tries.succeeded,
       .failed = recent.tries.failed,
       .waits_ms = std::move(recent.waits_ms)};
-  std::map<std::string_view, std::int64_t> workers;
-  for (const auto& [member, held] : view.window.held())
-    workers[member.starts_with("http-") ? "http" : share::worker_of(member)] += held.records;
+  std::map<std::string, std::int64_t> workers;
+  for (const std::string& name : recent.workers) workers[name] = 0;
+  for (const auto& [member, held] : view.window.held()) {
+    std::string name = worker_name_in(member);
+    if (name.empty()) name = member.starts_with("http-") ? "http" : share::worker_of(member);
+    workers[name] += held.records;
+  }
   for (const auto& [worker, jobs] : workers)
     if (response.workers.size() < kDescribedWorkersMax)
       response.workers.push_back({Slice::copy_of(worker), jobs});

@@ -37,6 +37,7 @@ void read_schedule_times(ShardContext& at, AskedSchedule& asked) {
   auto& times = asked.times.emplace();
   times.name = schedule->name;
   if (last_ms > 0) times.last_ms = last_ms;
+  times.skipped_ms = moves.skipped_time_of(asked.id);
   // The first time without a job shows since when a schedule fails, although only a newer time may get one.
   PlannedTimes& planner = at.queues().scheduler().times();
   if (const auto timetable = planner.timetable_of(*schedule); timetable && !schedule->is_paused)
@@ -66,7 +67,8 @@ ShownSchedule shown_schedule(ShardContext& shard, const CallerRef& caller, const
                        .every_ms = schedule.every_ms,
                        .zone = schedule.zone,
                        .created_ms = schedule.created_ms,
-                       .paused = schedule.is_paused}};
+                       .paused = schedule.is_paused,
+                       .skips_unfinished = schedule.skips_unfinished}};
   if (caller == nullptr ||
       caller->may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, place.topic->name))
     shown.schedule.value = Slice::copy_of(as_bytes(schedule.value));

@@ -5,13 +5,18 @@
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "model/worker_name.h"
 #include "partition/record_times.h"
+#include "share/worker_output.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
 namespace {
+
+constexpr std::size_t kNotedTraceBytesMax = 1u
+                                            << 20;  // in one command; further errors have only their reasons
 
 void add_failure(share::NoteJobs& note, Offset first, Offset last, std::string text) {
   if (!note.failures.empty() && note.failures.back().last + 1 == first && note.failures.back().text == text)
@@ -75,13 +80,19 @@ void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& 
   revocations_.finish_revoked(ruled.change);
   if (!has_failed && verdicts.kind != kExtend) return;
   share::NoteJobs note = new_note();
+  std::size_t room = shard_.cluster().level() >= metadata::kLevelOfTraces ? kNotedTraceBytesMax : 0;
   for (std::size_t i = 0; i < verdicts.records.size(); ++i) {
     const share::Verdicts::Record& record = verdicts.records[i];
     share::Ruling& ruling = ruled.rulings[i];
     if (ruling != share::Ruling::kDone && ruling != share::Ruling::kDoneLate) continue;
     if (verdicts.kind == kExtend && revocations_.is_revoked(record.offset)) ruling = share::Ruling::kClosed;
-    if (has_failed && !record.reason.empty())
-      add_failure(note, record.offset, record.offset, short_text(record.reason, share::kReasonBytesMax));
+    if (!has_failed || record.reason.empty()) continue;
+    std::string error = short_text(record.reason, share::kReasonBytesMax);
+    if (!record.output.empty() && record.output != error && record.output.size() <= room) {
+      room -= record.output.size();
+      error = share::with_output(error, record.output);
+    }
+    add_failure(note, record.offset, record.offset, std::move(error));
   }
   if (!note.failures.empty() && is_own(group)) propose_note(note);
 }
@@ -105,8 +116,10 @@ void JobJournal::note_lost_locks(const std::string& group, const std::vector<sha
   if (!note.failures.empty()) propose_note(note);
 }
 
-void JobJournal::note_asked(const std::string& group) {
-  if (is_own(group)) stats_.asked(now_ms());
+void JobJournal::note_asked(const std::string& group, std::string_view member) {
+  if (!is_own(group)) return;
+  stats_.asked(now_ms());
+  if (std::string name = worker_name_in(member); !name.empty()) stats_.asked_by(std::move(name), now_ms());
 }
 
 bool JobJournal::has_workers() const {

@@ -28,7 +28,7 @@ class JobJournal : SharePart {
   void note_verdicts(const std::string& group, const share::Verdicts& verdicts, share::Ruled& ruled);
   void note_lost_locks(const std::string& group, const std::vector<share::Part>& parts,
                        std::string_view error);
-  void note_asked(const std::string& group);
+  void note_asked(const std::string& group, std::string_view member = {});
   void sample_wait(const std::string& group, const ShareAnswer& answer);
 
  private:

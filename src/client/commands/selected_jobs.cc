@@ -1,0 +1,144 @@
+#include "client/commands/selected_jobs.h"
+
+#include "base/printable.h"
+#include "client/commands/common_flags.h"
+#include "client/connection/client_config.h"
+#include "client/terminal/json.h"
+#include "client/terminal/table.h"
+#include "remote/job_json.h"
+
+#include <fmt/format.h>
+
+namespace kontiki::client {
+namespace {
+
+constexpr std::int64_t kJobsBetweenReports = 10'000;
+
+struct SelectionOptions {
+  std::string queue;
+  remote::JobSelection selection;
+  remote::Steer how = remote::Steer::kRun;
+  bool json = false;
+};
+
+struct CountedSelection {
+  remote::Queue queue;
+  remote::JobTally tally = {};
+
+  std::string text() const { return count_of(static_cast<std::size_t>(tally.jobs), "job"); }
+};
+
+Outcome<CountedSelection> count_selection(Session& session, const SelectionOptions& options) {
+  const std::string what = fmt::format("count the jobs of the queue '{}'", options.queue);
+  const auto queue = session.run(remote::find_queue(session.client(), options.queue), what);
+  if (!queue) return unexpected(queue.error());
+  CountedSelection counted{*queue};
+  do {
+    const auto step = session.run(
+        remote::count_selected_jobs(session.client(), *queue, options.selection, counted.tally), what);
+    if (!step) return unexpected(step.error());
+  } while (!counted.tally.cursor.empty());
+  return counted;
+}
+
+Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& options) {
+  const auto counted = count_selection(session, options);
+  if (!counted) return unexpected(counted.error());
+  if (options.json) {
+    print_json(io.out, remote::tally_json(counted->tally));
+    return {};
+  }
+  fmt::print(io.out, "{}\n", counted->text());
+  Table table({"jobs", "last error"});
+  std::int64_t others = counted->tally.jobs;
+  for (const auto& [error, jobs] : remote::frequent_errors(counted->tally)) {
+    table.add({number_text(jobs), error.empty() ? "(none known)" : printable(error)});
+    others -= jobs;
+  }
+  if (others > 0) table.add({number_text(others), "(others)"});
+  if (counted->tally.jobs > 0) table.print(io.out);
+  return {};
+}
+
+Outcome<void> confirm_sweep(Io& io, const std::string& action) {
+  if (!client_config().profile.empty()) return confirm(io, action);
+  const bool asks = may_ask(io);
+  fmt::print(io.err, "kontiki: {}{}", action, asks ? "? [y/N] " : "\n");
+  return asks ? await_yes(io) : Outcome<void>{};
+}
+
+Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& options) {
+  if (options.selection.is_empty())
+    return failed(ExitCode::kUsage, "choose the jobs by --state, --why, --key or --error");
+  const bool cancels = options.how == remote::Steer::kCancel;
+  const auto counted = count_selection(session, options);
+  if (!counted) return unexpected(counted.error());
+  const std::string action =
+      fmt::format("{} {} of queue {}", cancels ? "cancel" : "run", counted->text(), options.queue);
+  remote::JobSweep sweep;
+  bool has_more = counted->tally.jobs > 0;
+  if (auto confirmed = has_more ? confirm_sweep(io, action) : Outcome<void>{}; !confirmed) return confirmed;
+  while (has_more) {
+    auto step = session.run(remote::steer_selected_jobs(session.client(), counted->queue, options.how,
+                                                        options.selection, kJobsBetweenReports, sweep),
+                            action, "`kontiki queue job count` shows how many are left");
+    has_more = !sweep.cursor.empty();
+    if (has_more || !step)
+      fmt::print(io.err, "kontiki: {} of {} done\n", sweep.steered.found, counted->text());
+    if (!step) return step;
+  }
+  const std::string jobs = count_of(static_cast<std::size_t>(sweep.steered.changed), "job");
+  if (options.json)
+    print_json(io.out, remote::sweep_json(sweep));
+  else
+    fmt::print(io.out, "{}\n", cancels ? "cancelled " + jobs : "made " + jobs + " due now");
+  return {};
+}
+
+SelectionOptions& runs_on_selection(Syntax command,
+                                    Outcome<void> (*run)(Io&, Session&, const SelectionOptions&)) {
+  SelectionOptions& options = runs_connected(command, run);
+  command.name("QUEUE", options.queue, "name of the queue").required();
+  add_selection_flags(command, options.selection, {"retrying", "waiting", "unfinished"},
+                      "retrying, waiting or unfinished");
+  command.json(options.json);
+  return options;
+}
+
+}  // namespace
+
+Syntax::Take take_optional(std::optional<std::string>& into) {
+  return [&into](const std::string& text) -> Syntax::Taken {
+    into = text;
+    return {};
+  };
+}
+
+void add_selection_flags(Syntax command, remote::JobSelection& into, const std::vector<std::string>& states,
+                         std::string_view state_help) {
+  command.on_value("--state STATE", take_optional(into.state), state_help).one_of(states);
+  command
+      .on_value("--why REASON", take_optional(into.why),
+                "only jobs that wait for this: delay, backoff, key, key-limit or transaction")
+      .one_of({remote::kJobWaits.begin() + 1, remote::kJobWaits.end()});
+  command.on_value("--key KEY", take_optional(into.key), "only unfinished jobs with this key");
+  command.on_value("--error TEXT", take_optional(into.error),
+                   "only waiting jobs with exactly this last error");
+}
+
+void add_selected_job_commands(Syntax job) {
+  runs_on_selection(
+      job.command("count", "Count unfinished jobs, grouped by their last error",
+                  "kontiki queue job count mail --state retrying\nkontiki queue job count mail --key acme"),
+      run_job_count);
+  const Syntax run = job.command("run-all", "Make all jobs due now that pass a filter",
+                                 "kontiki queue job run-all mail --state retrying");
+  runs_on_selection(run, run_job_sweep);
+  add_yes_flag(run);
+  const Syntax cancel = job.command("cancel-all", "End all unfinished jobs that pass a filter",
+                                    "kontiki queue job cancel-all mail --key acme");
+  runs_on_selection(cancel, run_job_sweep).how = remote::Steer::kCancel;
+  add_yes_flag(cancel);
+}
+
+}  // namespace kontiki::client

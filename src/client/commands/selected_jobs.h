@@ -1,0 +1,21 @@
+// The commands and flags of `kontiki queue job` that choose jobs by a filter.
+#pragma once
+
+#include "client/terminal/shared.h"
+#include "remote/job_selection.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::client {
+
+// --state, --why, --key and --error. `into` lives as long as the command line.
+void add_selection_flags(Syntax command, remote::JobSelection& into, const std::vector<std::string>& states,
+                         std::string_view state_help);
+Syntax::Take take_optional(std::optional<std::string>& into);
+// count, run-all and cancel-all.
+void add_selected_job_commands(Syntax job);
+
+}  // namespace kontiki::client

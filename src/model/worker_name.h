@@ -1,0 +1,17 @@
+// The name that an HTTP worker gives itself. It is the end of its takes' member ids, so the log has it with each lock.
+// That needs level 9. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace kontiki {
+
+inline constexpr std::string_view kWorkerNameForm = "1 to 40 of a-z, A-Z, 0-9, '.', '_', '-', ':' and '@'";
+bool is_worker_name(std::string_view name);
+
+// It adds only letters, digits, '-' and '~', as a receipt needs. An empty name adds nothing.
+std::string with_worker_name(std::string member, std::string_view name);
+std::string worker_name_in(std::string_view member);  // empty: it has none
+
+}  // namespace kontiki

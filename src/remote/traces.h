@@ -1,0 +1,18 @@
+// Stack traces in the texts that workers give with a failure. Pure. Each view points into the argument.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace kontiki::remote {
+
+// The line that names the error in a worker's reason: the first one, unless the text begins with a trace of Python.
+std::string_view error_line_of_reason(std::string_view reason);
+// The same for a command's standard error that ends with a trace of Python, Java, Node, Ruby, Go or Rust. Otherwise empty.
+std::string_view error_line_of_output(std::string_view output);
+
+// UTF-8 of at most `bytes_max`, which is 100 or more. Of several lines it keeps both ends, as either may have the error.
+std::string short_trace(std::string_view trace, std::size_t bytes_max);
+
+}  // namespace kontiki::remote
