@@ -31,7 +31,7 @@ EDITED_ALONE ?= ON
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
-.PHONY: libraries tar-arm64 image deploy-test settings-page test-all sanitizer-builds released-builds librdkafka release tuned test-tuned release-check
+.PHONY: dist libraries tar-arm64 image deploy-test settings-page test-all sanitizer-builds released-builds librdkafka release tuned test-tuned release-check
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
@@ -46,6 +46,7 @@ help:
 	@echo 'make tar-arm64           cross-compile that archive for arm64, in a Debian 12 of its own; needs root'
 	@echo 'make libraries           build the wheel and the npm archive of clients/ into build/packages'
 	@echo 'make image               build a container image into build/packages, without a Docker daemon'
+	@echo 'make dist                all files of a release, for both processors, with checksums, into build/dist; needs root'
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and first steps with the real tools; needs root (ONLY=chart)'
 	@echo 'make settings-page       write the tables of docs/reference/settings.md and docs/reference/topic-settings.md from the code'
 	@echo 'make test                run the unit, simulator and process tests on the build of make run'
@@ -106,10 +107,18 @@ image: setup-package $(PACKED)
 	@./setup.sh image
 	@packaging/image.sh build/$(PACKED)/kontiki build/packages
 
+# The files for arm64 are built from the last commit.
+dist:
+	@test -z "$$(git status --porcelain)" || { echo 'make dist: this checkout has changes; commit them first' >&2; exit 2; }
+	@test "$$(id -u) $$(uname -m)" = '0 x86_64' || { echo 'make dist: run it as root on x86-64' >&2; exit 2; }
+	@for set in package image chroot libraries; do ./setup.sh $$set || exit; done
+	@$(MAKE) --no-print-directory $(PACKED)
+	@packaging/dist.sh build/$(PACKED)/kontiki $(SYSTEMS)/arm64 build/dist $(JOBS)
+
 deploy-test: setup-build setup-test setup-clients
 	@./setup.sh deploy
 	@$(call build,release,kontiki)
-	@for test in $(or $(ONLY),image chart chart_upgrades chart_production monitoring kafka_tools mirror_maker terraform first_steps systems arm64); do \
+	@for test in $(or $(ONLY),image dockerfile chart chart_upgrades chart_production monitoring kafka_tools mirror_maker terraform first_steps systems arm64); do \
 	  KONTIKI=build/release/kontiki SYSTEMS=$(SYSTEMS) JOBS=$(JOBS) /usr/bin/python3 -B tests/deploy/$$test.py || exit; done
 
 settings-page: setup-build

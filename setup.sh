@@ -5,6 +5,7 @@
 #   ./setup.sh package what packing and installing it need on top of that
 #   ./setup.sh libraries what `make libraries` needs, and no compiler
 #   ./setup.sh image   what `make image` needs on top of that
+#   ./setup.sh container all that the Dockerfile needs
 #   ./setup.sh arm64   the cross compiler and the libraries of arm64; `make tar-arm64` runs this in a system of its own
 #   ./setup.sh chroot  what tools/in_system.sh needs to make such a system
 #   ./setup.sh deploy  what `make deploy-test` needs on top of the sets test and clients
@@ -33,7 +34,7 @@ chroot_packages=(
     debootstrap git
 )
 arm64_packages=(
-    g++-aarch64-linux-gnu qemu-user "${package_packages[@]}"
+    g++-aarch64-linux-gnu qemu-user "${package_packages[@]}" buildah busybox-static:arm64 ca-certificates
 )
 for one in "${build_packages[@]}"; do
     # CLI11 is headers only, and the same package for all processors.
@@ -41,7 +42,7 @@ for one in "${build_packages[@]}"; do
     arm64_packages+=("$one")
 done
 deploy_packages=(
-    "${image_packages[@]}" "${chroot_packages[@]}" podman runc qemu-user prometheus procps python3-matplotlib python3-yaml
+    "${image_packages[@]}" "${chroot_packages[@]}" podman runc socat qemu-user prometheus procps python3-matplotlib python3-yaml
     libestr0 libfastjson4 libivykis0 libjson-c5 libnet1 libwrap0 "libpcre3|libpcre2-8-0"  # of rsyslog and syslog-ng
 )
 library_packages=(
@@ -83,13 +84,14 @@ case "${1:-}" in
     package) wanted=("${package_packages[@]}") ;;
     libraries) wanted=("${library_packages[@]}") ;;
     image) wanted=("${image_packages[@]}") ;;
+    container) wanted=("${build_packages[@]}" "${package_packages[@]}" make busybox ca-certificates) ;;
     arm64) wanted=("${arm64_packages[@]}") ;;
     chroot) wanted=("${chroot_packages[@]}") ;;
     deploy) wanted=("${deploy_packages[@]}") ;;
     test) wanted=("${test_packages[@]}") ;;
     bench) wanted=("${bench_packages[@]}") ;;
     clients) wanted=("${client_packages[@]}") ;;
-    *) fail "say which set to install: './setup.sh build', or package, libraries, image, arm64, chroot, test, bench, clients or deploy" ;;
+    *) fail "say which set to install: './setup.sh build', or package, libraries, image, container, arm64, chroot, test, bench, clients or deploy" ;;
 esac
 
 command -v dpkg-query >/dev/null ||

@@ -33,6 +33,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC collects its garbage only above 1 GB (the value is in KiB). That saves 7 % of its time.
   target_compile_options(kontiki_flags INTERFACE --param=ggc-min-heapsize=1000000)
 endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  add_compile_options(-fsigned-char -Wno-psabi)  # char is signed in the builds that are tested
+endif()
 if(KONTIKI_DEBUG_CHECKS)
   target_compile_definitions(kontiki_flags INTERFACE KONTIKI_DEBUG_CHECKS=1)
 endif()

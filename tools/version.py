@@ -18,6 +18,8 @@ COPIES = {
     "clients/python/README.md": r"packages/kontiki-",
     "docs/build/libraries.md": r"packages/kontiki-",
     "packaging/chart/Chart.yaml": r"^version: |^appVersion: ",
+    "Dockerfile": r"image\.version=",
+    "compose.yaml": r"localhost/kontiki:",
     "packaging/compose.yaml": r"localhost/kontiki:",
     "docs/run/installing.md": r"localhost/kontiki:|packages/kontiki-",
 }

@@ -1,0 +1,26 @@
+# Builds Kontiki from this source for the processor of this machine: `docker build -t kontiki .`
+ARG BASE=debian:12-slim
+
+FROM ${BASE} AS build
+WORKDIR /source
+COPY setup.sh ./
+RUN ./setup.sh container
+COPY . .
+# A compiler takes up to 2.5 GB, and the virtual machine of a laptop has more cores than memory for that.
+RUN jobs=$(awk -v cores="$(nproc)" '/^MemTotal/ { n = int($2 / 2500000); print (n < 1 ? 1 : n < cores ? n : cores) }' /proc/meminfo) \
+    && make release JOBS="$jobs" EDITED_ALONE=OFF \
+    && packaging/image_files.sh build/release/kontiki /image
+
+# packaging/image.sh runs this stage too.
+FROM scratch
+COPY --from=build /image/root /
+COPY --from=build --chown=10001:10001 /image/state /var/lib
+USER 10001:10001
+ENV PATH=/bin KONTIKI_DATA=/var/lib/kontiki
+VOLUME /var/lib/kontiki
+EXPOSE 9092 9093 9094
+ENTRYPOINT ["kontiki"]
+CMD ["server", "--config", "/etc/kontiki/kontiki.yaml"]
+HEALTHCHECK --interval=5s --timeout=5s --start-period=5m \
+    CMD ["wget", "-q", "-Y", "off", "-O", "/dev/null", "http://127.0.0.1:9094/ready"]
+LABEL org.opencontainers.image.title=Kontiki org.opencontainers.image.version=0.4.0
