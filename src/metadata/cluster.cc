@@ -473,11 +473,16 @@ Topic& Cluster::topic_for_change(const TopicId& id) {
 void Cluster::add_partitions(Topic& topic, const PreparedEntry& entry) {
   const std::size_t before = topic.partitions.size();
   topic.partitions = entry.partitions.at(topic.id);
-  CHECK(topic.partitions[before].log_id == next_log_id_,
-        "an entry is prepared by a copy with the same state");
-  const std::size_t added = topic.partitions.size() - before;
-  places_.add(next_log_id_, added, {topic.id, static_cast<std::int32_t>(before)});
-  next_log_id_ = LogId(next_log_id_.value + added);
+  for (std::size_t from = before, to = before + 1; from < topic.partitions.size(); from = to++) {
+    const LogId first = topic.partitions[from].log_id;
+    while (to < topic.partitions.size() && topic.partitions[to].log_id.value == first.value + (to - from))
+      ++to;
+    // The dead letters of a queue may have a log before its partitions, or between them.
+    CHECK(first <= next_log_id_ + 1 && !places_.find(first),
+          "an entry is prepared by a copy with the same state");
+    places_.add(first, to - from, {topic.id, static_cast<std::int32_t>(from)});
+    next_log_id_ = std::max(next_log_id_, LogId(first.value + (to - from)));
+  }
   for (std::size_t i = before; i < topic.partitions.size(); ++i)
     if (topic.partitions[i].reassignment) reassigning_.insert(topic.partitions[i].log_id);
   for (std::size_t i = before; i < topic.partitions.size() && !gone_.empty(); ++i)

@@ -189,6 +189,7 @@ struct MakeQueue {
   std::vector<CreateTopic> created = {};      // the outcome has the id of the first; only that may be by hand
   std::vector<SetTopicConfigs> changed = {};  // topics that exist, each once; without `expected`
   std::vector<Hold> holds = {};
+  std::uint16_t shards = 0;  // of the broker that proposes it, for queue_logs.h; 0: the logs follow `created`
   friend bool operator==(const MakeQueue&, const MakeQueue&) = default;
 };
 

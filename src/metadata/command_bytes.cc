@@ -17,6 +17,7 @@ constexpr std::uint8_t kSetExpectedTopicConfigs = 50;
 constexpr std::uint8_t kPlacedByHand = 51;  // the kind of a command that creates partitions follows
 constexpr std::uint8_t kSpreadPartition = 53;
 constexpr std::uint8_t kChangeScheduleWithSkip = 57;
+constexpr std::uint8_t kMakeSpreadQueue = 80;
 
 // clang-format off
 using Kinds = CommandKinds<CommandBody,
@@ -40,6 +41,7 @@ using Kinds = CommandKinds<CommandBody,
     KindRow<18, HoldTopic>,
     KindRow<19, ReleaseTopics>,
     KindRow<20, MakeQueue>,
+    KindRow<kMakeSpreadQueue, MakeQueue>,
     KindRow<30, SetAccessKey>,
     KindRow<45, SetQuotas>,
     KindRow<kSetExpectedTopicConfigs, SetTopicConfigs>,
@@ -58,6 +60,8 @@ std::uint8_t kind_of(const CommandBody& body) {
     if (joining->node.external) return kRegisterNodeWithExternal;
     if (!joining->seeds.empty()) return kRegisterNodeAmongSeeds;
   }
+  if (const auto* queue = std::get_if<MakeQueue>(&body); queue != nullptr && queue->shards > 0)
+    return kMakeSpreadQueue;
   const auto* configs = std::get_if<SetTopicConfigs>(&body);
   if (configs != nullptr && !configs->expected.empty()) return kSetExpectedTopicConfigs;
   const auto* moved = std::get_if<ReassignPartition>(&body);
@@ -122,7 +126,12 @@ struct CommandFields : MetadataFields {
   void fields(auto& io, Is<SetGroupConfigs> auto& self) const { io(self.group, self.set, self.remove); }
   void fields(auto& io, Is<HoldTopic> auto& self) const { io(self.group, self.id, self.now_ms); }
   void fields(auto& io, Is<ReleaseTopics> auto& self) const { io(self.group, self.ids); }
-  void fields(auto& io, Is<MakeQueue> auto& self) const { io(self.created, self.changed, self.holds); }
+  void fields(auto& io, Is<MakeQueue> auto& self) const {
+    io(self.created, self.changed, self.holds);
+    if (kind != kMakeSpreadQueue) return;
+    io(self.shards);
+    io.require(self.shards > 0);
+  }
   void fields(auto& io, Is<MakeQueue::Hold> auto& self) const { io(self.group, self.id); }
   void fields(auto& io, Is<ChangeSchedule> auto& self) const {
     io(self.action);

@@ -64,6 +64,7 @@ inline constexpr std::uint32_t kLevelOfScheduleRuns =
     9;  // also of skips, replacements, and cron's L, # and ?
 // A new partition begins without its abandoned brokers.
 inline constexpr std::uint32_t kLevelOfLateReplicas = 9;
+inline constexpr std::uint32_t kLevelOfSpreadQueues = 9;
 inline constexpr std::uint32_t kLevelOfKnownLosses = 9;  // disks and peers can show that flushed data is gone
 inline constexpr std::uint32_t kLevelMax = 9;            // known to this program
 

@@ -1,5 +1,5 @@
-// PartitionIndex: the topic and the number of each partition, by its log. The partitions that one command creates have
-// consecutive logs, so they take one entry. A value.
+// PartitionIndex: the topic and the number of each partition, by its log. Partitions with consecutive logs
+// take one entry. A value.
 #pragma once
 
 #include "model/ids.h"

@@ -2,11 +2,13 @@
 
 #include "base/check.h"
 #include "metadata/cluster.h"
+#include "metadata/queue_logs.h"
 #include "metadata/recovery.h"
 #include "metadata/topic_links.h"
 
 #include <fmt/format.h>
 
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -37,11 +39,13 @@ PreparedEntry Cluster::prepare(const Entry& entry) const {
   if (prepared.error != Error::kNone) return prepared;
 
   LogId next = next_log_id_;
+  std::optional<LogId> of_letters;
   const auto add = [&](const TopicId& id, const std::vector<Replicas>& added, bool is_by_hand) {
     std::vector<PartitionInfo> all;
     if (const Topic* known = topic(id)) all.assign(known->partitions.begin(), known->partitions.end());
     all.reserve(all.size() + added.size());
     for (const Replicas& replicas : added) {
+      if (next == of_letters) ++next;
       all.push_back({.log_id = next, .replicas = replicas, .founders = replicas, .is_pinned = is_by_hand});
       defer_abandoned_replicas(*this, all.back());
       ++next;
@@ -54,8 +58,14 @@ PreparedEntry Cluster::prepare(const Entry& entry) const {
     add(grown->id, grown->added, grown->is_by_hand);
   if (const auto* copy = std::get_if<ChangeCopy>(&body); copy != nullptr && !copy->added.empty())
     add(copy->id, copy->added, false);
-  if (const auto* queue = std::get_if<MakeQueue>(&body))
-    for (const CreateTopic& created : queue->created) add(created.id, created.partitions, created.is_by_hand);
+  const auto* queue = std::get_if<MakeQueue>(&body);
+  if (queue == nullptr) return prepared;
+  if (queue->shards > 0 && queue->created.size() == 2 && queue->created.back().partitions.size() == 1)
+    of_letters = dead_letter_log(next, queue->created.front().partitions.size(), queue->shards);
+  for (const CreateTopic& created : queue->created) {
+    add(created.id, created.partitions, created.is_by_hand);
+    next = std::exchange(of_letters, std::nullopt).value_or(next);
+  }
   return prepared;
 }
 

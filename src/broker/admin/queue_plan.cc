@@ -2,6 +2,7 @@
 
 #include "kafka/dead_letter.h"
 #include "kafka/partitioner.h"
+#include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
 #include "metadata/queue_partitioners.h"
@@ -56,7 +57,7 @@ AdminResult<void> check_places_of_schedules(const metadata::Cluster& cluster, co
 
 }  // namespace
 
-AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& topic) {
+AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& topic, std::size_t shards) {
   if (auto message = metadata::check_queue(topic.configs, topic.configs, topic.partitions.size(),
                                            options_.group_defaults))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
@@ -64,6 +65,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
   metadata::complete_queue(topic.name, topic.configs);
   metadata::complete_new_queue_topic(topic.configs);
   metadata::MakeQueue command{.created = {topic}, .holds = {{topic.name, topic.id}}};
+  if (cluster_.level() >= metadata::kLevelOfSpreadQueues) command.shards = static_cast<std::uint16_t>(shards);
   const auto added =
       add_dead_letters(topic.name, letters_in(topic.configs), topic.partitions.front().size(), command);
   if (!added) return unexpected(added.error());

@@ -22,7 +22,7 @@ class QueuePlanner {
       : cluster_(cluster), options_(options), topics_(topics), may_(std::move(may)) {}
 
   // Adds the defaults of a queue to `topic`.
-  AdminResult<metadata::CommandBody> create(metadata::CreateTopic& topic);
+  AdminResult<metadata::CommandBody> create(metadata::CreateTopic& topic, std::size_t shards);
   AdminResult<metadata::CommandBody> change(metadata::SetTopicConfigs command);
 
  private:

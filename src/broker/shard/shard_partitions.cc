@@ -6,7 +6,7 @@
 
 namespace kontiki::broker {
 
-// A topic's logs ascend. They ascend by one, except where partitions were added.
+// A topic's logs ascend. They ascend by one, except where partitions were added or the dead letters have theirs.
 std::size_t next_on_shard(const metadata::Topic& topic, std::size_t from, std::size_t shard,
                           std::size_t shard_count) {
   const std::size_t count = topic.partitions.size();

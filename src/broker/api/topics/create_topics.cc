@@ -159,7 +159,7 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
     auto& made = run->response.topics.emplace_back();
     made.name = wanted.name;
     auto plan = plan_wanted(planner, wanted);
-    auto command = plan ? queues.create(*plan) : unexpected(plan.error());
+    auto command = plan ? queues.create(*plan, shard.shard_count()) : unexpected(plan.error());
     if (!command) {
       fail(made, command.error());
       continue;
