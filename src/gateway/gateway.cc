@@ -101,6 +101,7 @@ class Gateway::Parts {
   void open(broker::Broker& broker) {
     services_.loop.executor.post([this, &broker] {
       services_.broker.open(broker);
+      if (services_.options.job_threads > 0) return;
       history_.begin();
       sqs_.begin();
       services_.questions.begin();
@@ -135,7 +136,10 @@ class Gateway::Parts {
  private:
   struct Running {
     Running(Services& services, const http::Request& request, http::Exchange exchange)
-        : call(services, request, std::move(exchange)) {}
+        : call(services, request, std::move(exchange)) {
+      ++services.commons->requests;
+    }
+    ~Running() { --call.services.commons->requests; }
     // A take, or the poll of a v2 consumer.
     bool hands_out_messages() const {
       return route != nullptr && route->effect == Effect::kMessages && route->ends_with_client;
@@ -226,7 +230,7 @@ class Gateway::Parts {
       co_await refuse(Code::kWrongMethod, fmt::format("This path takes {}.", running.allowed));
     if (!services_.broker.is_open())
       co_await refuse(Code::kUnavailable, "This broker is reading its logs. Try again.");
-    if (running_.size() > services_.options.requests_max)
+    if (services_.commons->requests > services_.options.requests_max)
       co_await refuse(
           Code::kUnavailable,
           fmt::format("This broker serves {} HTTP requests at once. Try again, or use another broker.",

@@ -112,6 +112,8 @@ class Parser::Message final : public beast::http::basic_parser<true> {
 
 Parser::Parser() = default;
 Parser::~Parser() = default;
+Parser::Parser(Parser&&) noexcept = default;
+Parser& Parser::operator=(Parser&&) noexcept = default;
 
 void Parser::feed(Bytes bytes) {
   buffer_.erase(0, std::exchange(read_, 0));

@@ -26,6 +26,8 @@ class Parser {
 
   Parser();
   ~Parser();
+  Parser(Parser&&) noexcept;
+  Parser& operator=(Parser&&) noexcept;
 
   void feed(Bytes bytes);
   // The head of the next request; nothing if more bytes are needed. Requires: !is_inside_body().
@@ -40,11 +42,11 @@ class Parser {
   std::size_t body_bytes_left() const;
   // Whether part of a request has come, so that the peer owes the rest.
   bool is_inside_request() const { return !unread().empty() || is_inside_body(); }
+  std::string_view unread() const { return std::string_view(buffer_).substr(read_); }
   std::size_t unread_bytes() const { return unread().size(); }
 
  private:
   class Message;
-  std::string_view unread() const { return std::string_view(buffer_).substr(read_); }
 
   std::string buffer_;
   std::size_t read_ = 0;              // of buffer_

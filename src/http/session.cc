@@ -34,6 +34,24 @@ void Session::start() {
   read();
 }
 
+void Session::start_with(Parser parser, Request request) {
+  parser_ = std::move(parser);
+  state_ = State::kServing;
+  ++number_;
+  serve(request);
+}
+
+// Not at once: this runs inside a callback of the connection.
+void Session::leave(Exit::Take take, Request request) {
+  executor_.cancel(std::exchange(timer_, env::TimerId::kNone));
+  executor_.post([weak = weak_from_this(), taker = std::move(take), head = std::move(request)]() mutable {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    taker({std::move(self->connection_), std::move(self->parser_), std::move(head)});
+    std::exchange(self->ended_, nullptr)();
+  });
+}
+
 // ---- reading --------------------------------------------------------------------------------------------
 
 void Session::read() {
@@ -55,7 +73,11 @@ void Session::received(Result<Slice, env::NetworkError> bytes) {
   parser_.feed(bytes->bytes());
   if (state_ == State::kWaiting) return serve_next();
   if (body_done_) return serve_body();
-  if (gone_ && parser_.unread_bytes() < Parser::kHeadBytesMax) read();
+  if (gone_ && parser_.unread_bytes() < Parser::kHeadBytesMax) read_for_end();
+}
+
+void Session::read_for_end() {
+  if (!exit_.stays_open || parser_.unread_bytes() == 0) read();
 }
 
 // A client may end its sending and wait for the answer (RFC 9112, section 9.6). A client that has closed the connection
@@ -92,7 +114,13 @@ void Session::serve_next() {
     has_unread_input_ = true;
     return answer(Response::text(parsed.error(), reason(parsed.error())));
   }
-  Request& request = **parsed;
+  if (exit_.choose && !is_reading_)
+    if (Exit::Take take = exit_.choose(**parsed, parser_.unread()))
+      return leave(std::move(take), std::move(**parsed));
+  serve(**parsed);
+}
+
+void Session::serve(Request& request) {
   request.remote = connection_->remote();
   request.is_encrypted = connection_->is_encrypted();
   keep_alive_ = request.keep_alive;
@@ -161,7 +189,7 @@ void Session::skip_body() {
 
 void Session::when_gone(env::Task gone) {
   gone_ = std::move(gone);
-  read();
+  read_for_end();
 }
 
 // ---- answering ------------------------------------------------------------------------------------------

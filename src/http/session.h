@@ -26,6 +26,20 @@ class Session : public std::enable_shared_from_this<Session> {
     const env::Clock* clock = nullptr;   // answers have a Date if there is one
   };
 
+  // A connection on its way to another thread, with the request that it has just read.
+  struct Moving {
+    std::unique_ptr<env::Connection> connection;
+    Parser parser;
+    Request request;
+  };
+  struct Exit {
+    // Asked for each request, with the bytes behind its head. The session ends if it gets a function, which takes it over.
+    using Take = std::move_only_function<void(Moving)>;
+    std::move_only_function<Take(const Request&, std::string_view)> choose;
+    // A connection cannot move while a read is pending. If this is set, no read begins behind the bytes of a further request.
+    bool stays_open = false;
+  };
+
   // `serve` and `executor` outlive the session; `ended` runs once, in a task of its own.
   Session(std::unique_ptr<env::Connection> connection, env::Executor& executor, const Serve& serve,
           const Options& options, env::Task ended);
@@ -33,7 +47,9 @@ class Session : public std::enable_shared_from_this<Session> {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
+  void set_exit(Exit exit) { exit_ = std::move(exit); }  // before it starts
   void start();
+  void start_with(Parser parser, Request request);  // of a connection that has moved
   // Whether it has no request in a handler's hands, so that closing it cancels nothing.
   bool is_idle() const { return state_ != State::kServing && state_ != State::kStreaming; }
   bool is_sending() const { return state_ == State::kSending; }
@@ -70,6 +86,9 @@ class Session : public std::enable_shared_from_this<Session> {
   void input_ended();
   void watch_client(std::int64_t after_us);
   void serve_next();
+  void serve(Request& request);
+  void leave(Exit::Take take, Request request);
+  void read_for_end();
   void read_rest_of_body();
   void received_whole_body(std::size_t taken_bytes, Result<Slice, env::NetworkError> body);
   void serve_body();
@@ -88,6 +107,7 @@ class Session : public std::enable_shared_from_this<Session> {
   const Serve& serve_;
   const Options options_;
   env::Task ended_;
+  Exit exit_;
 
   std::unique_ptr<env::Connection> connection_;
   Parser parser_;

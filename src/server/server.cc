@@ -6,10 +6,7 @@
 #include "broker/cluster/identity.h"
 #include "cli/version.h"
 #include "env/loopback.h"
-#include "gateway/gateway.h"
-#include "http/late_pages.h"
 #include "http/pages.h"
-#include "http/server.h"
 #include "mirror/puller.h"
 #include "posix/asio_executor.h"
 #include "posix/asio_network.h"
@@ -24,6 +21,7 @@
 #include "posix/workers.h"
 #include "server/audit_log.h"
 #include "server/broker_time.h"
+#include "server/http_port.h"
 #include "server/local_clients.h"
 #include "server/mirror_options.h"
 #include "server/providers.h"
@@ -67,8 +65,6 @@ constexpr std::size_t kWalFiles = 4;
 constexpr std::size_t kReadCacheBytes = 256U << 20;  // of all shards together
 constexpr std::size_t kOwnFiles = 512;               // logs, other brokers, the operator's pages
 constexpr std::size_t kOwnFilesPerShard = 512;       // segments that are kept open, and other brokers
-constexpr std::size_t kProbeConnections =
-    64;  // of the HTTP port, beyond those that streams and workers may hold
 
 // Every connection and open segment takes a descriptor; the soft limit is often 1024 for no reason of ours.
 void raise_descriptor_limit() {
@@ -234,7 +230,7 @@ class Server {
     broker_time_.follow(broker_->clock());
     if (providers_) providers_->start();
     show_pages();
-    gateway_->open(*broker_);
+    http_->open(*broker_);
     puller_.emplace(mirror_executor_, broker_time_, networks_.plain(), networks_.peers(), *broker_,
                     mirror_options(config_, http_workers_));
     mirror_executor_.start("mirror");
@@ -251,13 +247,10 @@ class Server {
     executors_[0]->run();
     for (std::size_t i = 1; i < executors_.size(); ++i) executors_[i]->join();
     signals_.reset();
-    http_executor_.stop();
-    http_executor_.join();
+    http_->end();
     mirror_executor_.stop();
     mirror_executor_.join();
     puller_.reset();
-    http_.reset();
-    gateway_.reset();
     broker_.reset();
     audit_.reset();
     log(LogLevel::kInfo, "stopped");
@@ -305,22 +298,15 @@ class Server {
     options.report_keys = access_.report_keys;
     options.audit = access_.audit;
     options.run_aside = std::bind_front(&posix::Workers::add_revocable, &http_workers_);
-    gateway_.emplace(http_executor_, broker_time_, networks_.peers(), options, pages_.handler());
-    auto server = http::Server::start(networks_.http(), http_executor_,
-                                      {.listen = config_.http,
-                                       .connections_max = options.requests_max + kProbeConnections,
-                                       .session = {.clock = &clock_}},
-                                      [this](const http::Request& request, http::Exchange exchange) {
-                                        gateway_->serve(request, std::move(exchange));
-                                      });
+    http_.emplace(executors_.size(), clock_);
+    const auto server =
+        http_->start(networks_.http(), config_.http, networks_.peers(), broker_time_, options);
     if (!server) {
       fatal(server.error() == env::NetworkError::kAddressInUse ? Reason::kPortInUse : Reason::kUsage,
             fmt::format(
                 "Cannot listen on --http {}: {}. Choose another address or end the process that has it.",
                 config_.http.text(), env::to_string(server.error())));
     }
-    http_ = std::move(*server);
-    http_executor_.start("http");
   }
 
   void show_pages() {
@@ -344,7 +330,7 @@ class Server {
     views.readiness = [this, of_broker = std::move(views.readiness)] {
       return stopping_ ? http::while_stopping() : of_broker();
     };
-    pages_.open(*executors_[0], http::pages(std::move(views), clock_));
+    http_->pages().open(*executors_[0], http::pages(std::move(views), clock_));
   }
 
   void look_after_memory() {
@@ -398,7 +384,7 @@ class Server {
     log(LogLevel::kInfo,
         "stopping; a second signal ends the broker at once, and loses no acknowledged message");
     end_at_signals();
-    gateway_->stop(*http_, [this] { executors_[0]->post([this] { stop_broker(); }); });
+    http_->stop([this] { executors_[0]->post([this] { stop_broker(); }); });
   }
 
   void stop_broker() {
@@ -423,11 +409,8 @@ class Server {
   std::unique_ptr<broker::Broker> broker_;
   std::optional<ServiceWatch> service_;
   std::optional<Reload> reload_;
-  posix::AsioExecutor http_executor_;
   posix::Workers http_workers_{default_shards(), "http-work"};
-  http::LatePages pages_{http_executor_, clock_};
-  std::optional<gateway::Gateway> gateway_;
-  std::unique_ptr<http::Server> http_;
+  std::optional<HttpPort> http_;
   posix::AsioExecutor mirror_executor_;
   std::optional<mirror::Puller> puller_;
   std::unique_ptr<posix::SignalWait> signals_;

@@ -1,5 +1,7 @@
 #include "tasks/budget.h"
 
+#include <algorithm>
+
 namespace kontiki::tasks {
 namespace {
 
@@ -10,6 +12,7 @@ constexpr std::size_t kReservesPerBudget = 8;
 
 void Budget::Hold::resize(std::size_t bytes) {
   budget_.held_bytes_ = budget_.held_bytes_ - bytes_ + bytes;
+  if (budget_.shared_ != nullptr && bytes != bytes_) *budget_.shared_ += bytes - bytes_;
   if (std::exchange(bytes_, bytes) <= bytes) return;
   if (!budget_.is_overdrawn() || (budget_.overdrawer_ == this && bytes == 0)) budget_.overdrawer_ = nullptr;
   budget_.freed_.notify();
@@ -17,7 +20,7 @@ void Budget::Hold::resize(std::size_t bytes) {
 
 bool Budget::Hold::may_grow_to(std::size_t bytes) const {
   const std::size_t all = budget_.bytes_max_;
-  const std::size_t others = budget_.held_bytes_ - bytes_;
+  const std::size_t others = budget_.held_bytes() - bytes_;
   const std::size_t reserve = all / kReservesPerBudget;
   if (bytes <= all / kSmallHoldsPerBudget) return others + bytes <= all + reserve;
   if (bytes_ > 0) return others + bytes <= all;
@@ -57,8 +60,11 @@ Task<> Budget::wait_while_overdrawn(std::int64_t patience_us) {
 }
 
 Task<> Budget::wait_for_room(std::int64_t deadline_us) {
-  const bool is_in_time = co_await freed_.wait_until(deadline_us);
-  if (!is_in_time)
+  // Another thread frees its bytes without a signal.
+  const std::int64_t until_us =
+      shared_ == nullptr ? deadline_us : std::min(deadline_us, loop_.now_us() + 20 * kMillisecondUs);
+  const bool is_woken = co_await freed_.wait_until(until_us);
+  if (!is_woken && until_us == deadline_us)
     co_await refuse(Code::kUnavailable,
                     "Other HTTP requests use all the memory that they may have. Try again.");
 }

@@ -5,6 +5,7 @@
 // Holds that have memory and need more would wait for each other, so one of them at a time may overdraw the budget.
 #pragma once
 
+#include "base/across_threads.h"
 #include "tasks/loop.h"
 
 #include <cstddef>
@@ -35,11 +36,13 @@ class Budget {
     std::size_t bytes_ = 0;
   };
 
-  Budget(const Loop& loop, std::size_t bytes_max) : loop_(loop), bytes_max_(bytes_max), freed_(loop) {}
+  // Budgets of several threads may count their bytes together in `shared`. Each keeps its own line and its own overdraft.
+  Budget(const Loop& loop, std::size_t bytes_max, CommonCount* shared = nullptr)
+      : loop_(loop), bytes_max_(bytes_max), shared_(shared), freed_(loop) {}
 
   std::size_t bytes_max() const { return bytes_max_; }
-  std::size_t held_bytes() const { return held_bytes_; }
-  bool is_overdrawn() const { return held_bytes_ > bytes_max_; }
+  std::size_t held_bytes() const { return shared_ == nullptr ? held_bytes_ : shared_->load(); }
+  bool is_overdrawn() const { return held_bytes() > bytes_max_; }
   // For work whose size shows only when it is done: it begins after this, and is counted before its next wait. So the
   // budget is overdrawn by one such work at most.
   Task<> wait_while_overdrawn(std::int64_t patience_us = 10 * kSecondUs);
@@ -49,6 +52,7 @@ class Budget {
 
   const Loop& loop_;
   const std::size_t bytes_max_;
+  CommonCount* const shared_;
   std::size_t held_bytes_ = 0;
   std::list<const Hold*> line_;  // large holds that wait for their first bytes
   const Hold* overdrawer_ = nullptr;

@@ -159,7 +159,8 @@ Task<Login> Access::check_password(const Call& call, std::string user, std::stri
   login.credentials = co_await services_.broker.credentials_of(user);
   const std::int64_t now_us = services_.loop.now_us();
   const Guesses::Attempt tried{broker::host_of(call.request.remote), user, password};
-  const Guesses::Verdict verdict = guesses_.check(tried, login.credentials, now_us);
+  const Guesses::Verdict verdict = services_.commons->guesses.use(
+      [&](Guesses& guesses) { return guesses.check(tried, login.credentials, now_us); });
   if (verdict == Guesses::Verdict::kRight) co_return login;
   if (verdict == Guesses::Verdict::kNotChecked)
     co_await refuse(Code::kTooMany,

@@ -2,7 +2,6 @@
 // brokers apply them to the user's Client. docs/build/http.md has the rules. Owned by the Gateway.
 #pragma once
 
-#include "gateway/calls/guesses.h"
 #include "gateway/calls/routes.h"
 #include "gateway/calls/sessions.h"
 
@@ -36,7 +35,6 @@ class Access {
 
   Services& services_;
   Sessions sessions_;
-  Guesses guesses_;
   bool has_warned_of_proxy_ = false;
 };
 

@@ -28,10 +28,10 @@ std::size_t work_bytes_of(std::size_t bytes, std::size_t values) {
 
 }  // namespace
 
-BodyMemory::BodyMemory(const Loop& loop, std::size_t bytes)
+BodyMemory::BodyMemory(const Loop& loop, std::size_t bytes, Commons* commons)
     : body_bytes_max(std::min(kBodyBytesMax, bytes / kMemoryPerBodyByte)),
-      texts(loop, bytes / kMemoryPerBodyByte),
-      work(loop, bytes - bytes / kMemoryPerBodyByte) {}
+      texts(loop, bytes / kMemoryPerBodyByte, commons == nullptr ? nullptr : &commons->text_bytes),
+      work(loop, bytes - bytes / kMemoryPerBodyByte, commons == nullptr ? nullptr : &commons->work_bytes) {}
 
 Body::Body(const Loop& loop, BodyMemory& memory, const http::Request& request, const http::Exchange& exchange)
     : loop_(loop),

@@ -5,6 +5,7 @@
 // turns, and never wait for each other.
 #pragma once
 
+#include "gateway/calls/commons.h"
 #include "gateway/calls/inflater.h"
 #include "gateway/calls/json_spans.h"
 #include "gateway/cluster/imports.h"
@@ -23,7 +24,7 @@ inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 // For all bodies of a gateway.
 struct BodyMemory {
-  BodyMemory(const Loop& loop, std::size_t bytes);
+  BodyMemory(const Loop& loop, std::size_t bytes, Commons* commons = nullptr);
 
   const std::size_t body_bytes_max;
   Budget texts;

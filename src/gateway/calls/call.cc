@@ -69,9 +69,10 @@ Services::Services(env::Executor& executor, const env::Clock& clock, env::Networ
       broker(loop, peers),
       questions(loop, broker),
       logins(loop, broker),
-      bodies(loop, options.memory_bytes),
-      answers(loop, options.memory_bytes),
-      clients(loop, broker, answers, kLinksPerRequest * options.requests_max) {}
+      bodies(loop, options.memory_bytes, options.commons.get()),
+      answers(loop, options.memory_bytes, options.commons ? &commons->answer_bytes : nullptr),
+      clients(loop, broker, answers,
+              kLinksPerRequest * options.requests_max / std::max<std::size_t>(1, options.job_threads)) {}
 
 // ---- answers --------------------------------------------------------------------------------------------
 

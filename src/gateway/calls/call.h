@@ -30,6 +30,7 @@ struct Services {
   Services(env::Executor& executor, const env::Clock& clock, env::Network& peers, Options its_options);
 
   const Options options;
+  const std::shared_ptr<Commons> commons = options.commons ? options.commons : std::make_shared<Commons>();
   const Loop loop;
   LocalBroker broker;
   Questions questions;

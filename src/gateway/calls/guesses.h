@@ -1,6 +1,6 @@
 // Guesses: checks passwords, and bounds the wrong ones. Behind a proxy all clients have one address, so wrong passwords
 // count for their user only. A program that repeats an old password is one guess, and leaves room for the new one.
-// Owned by Access; it has no clock of its own.
+// Owned by the Commons; it has no clock of its own.
 //
 // Bounded: it remembers a second of wrong passwords, by their hashes.
 #pragma once

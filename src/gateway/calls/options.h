@@ -6,10 +6,13 @@
 #include "tasks/aside.h"
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <vector>
 
 namespace kontiki::gateway {
+
+struct Commons;
 
 struct Options {
   bool is_on_localhost = true;  // the port listens on a loopback address only
@@ -26,6 +29,8 @@ struct Options {
   bool sqs_accepts_unenforced = false;    // policies and encryption, which have no effect
   std::size_t requests_max = 4000;        // under way, streams included; fewer than the port's connections
   std::size_t memory_bytes = 512u << 20;  // for the bodies of requests, and as much for answers
+  std::shared_ptr<Commons> commons = {};  // null: the broker has one gateway
+  std::size_t job_threads = 0;            // above 0: this gateway runs on one of so many
 
   // Of the Kafka address, for the settings of clients that the console shows.
   bool clients_have_tls = false;
