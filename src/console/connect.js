@@ -21,8 +21,18 @@ const sqsHints = ({ login }) => [
   login ? [h("code", {}, "kontiki user key add USER"), " shows KEY_ID and KEY_SECRET."] : "This cluster takes any key.",
 ];
 
+/** @param {Cluster["clients"]} clients */
+const libraryHints = (clients) => [
+  h("code", {}, "make libraries"),
+  " in Kontiki's source folder builds the packages for pip and npm. ",
+  "List the HTTP address of each broker, unless this one is that of a load balancer. ",
+  ...kafkaHints(clients),
+];
+
 /** @param {Cluster} cluster @param {typeof LANGUAGES[number]} language */
 function settings({ brokers, clients }, language) {
+  const isLibrary = language.path.endsWith("-jobs");
+  const hints = isLibrary ? libraryHints : language.path === "sqs" ? sqsHints : kafkaHints;
   /** @param {string} title @param {string[]} addresses */
   const network = (title, addresses) => {
     const target = { ...clients, addresses: addresses.filter(isPlainAddress), url: new URL(".", location.href).href };
@@ -46,12 +56,13 @@ function settings({ brokers, clients }, language) {
       `With ${language.client}`,
       brokers.map(({ address }) => address),
     ),
-    !["http", "sqs"].includes(language.path) &&
+    !isLibrary &&
+      !["http", "sqs"].includes(language.path) &&
       network(
         "From the external network",
         brokers.flatMap(({ external_address }) => external_address ?? []),
       ),
-    h("p", {}, muted(...(language.path === "sqs" ? sqsHints(clients) : kafkaHints(clients)))),
+    h("p", {}, muted(...hints(clients))),
   ];
 }
 

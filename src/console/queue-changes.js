@@ -11,7 +11,8 @@ import { actions, changeButton } from "./widgets.js";
 /** @import {Place, Queue} from "#api" */
 
 /** @param {Queue} queue @param {() => void} done */
-function addJob({ name, unique_ms }, done) {
+function addJob({ name, unique_ms, unique_until }, done) {
+  const isUnique = unique_ms > 0 || Boolean(unique_until);
   ask({
     title: `Add a job to ${name}`,
     fields: [
@@ -25,12 +26,12 @@ function addJob({ name, unique_ms }, done) {
       const { value, id, key } = values;
       const delay = durationIn(values, "delay");
       const headers = headersOf(values.headers);
-      if (id !== "" && !unique_ms) headers.push({ name: "x-opt-delivery-id", value: id });
+      if (id !== "" && !isUnique) headers.push({ name: "x-opt-delivery-id", value: id });
       /** @type {Place} */
       const { is_repeat } = await send(
         "POST",
         withQuery(topicPath(name, "/messages"), { delay: delay ? `${delay}ms` : null }),
-        { key: key === "" ? null : key, value, headers, unique_id: id !== "" && unique_ms ? id : undefined },
+        { key: key === "" ? null : key, value, headers, unique_id: id !== "" && isUnique ? id : undefined },
       );
       if (is_repeat) throw new Error("The queue has dropped the job, because its id came before. Give it another id.");
       return delay ? "The job is added, and waits for its time." : "The job is added.";

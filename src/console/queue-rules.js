@@ -12,6 +12,13 @@ import { changeButton, facts, link, muted, section } from "./widgets.js";
 /** @type {Record<string, string>} */
 const RATE_UNITS = { s: "second", m: "minute", h: "hour" };
 
+/** @type {[string, string][]} */
+const UNTIL = [
+  ["", "off"],
+  ["finished", "its job has finished"],
+  ["started", "its job has started"],
+];
+
 /** @param {string} label @param {HTMLElement} amount @param {HTMLElement} unit */
 function withUnit(label, amount, unit) {
   amount.setAttribute("aria-label", label);
@@ -65,10 +72,11 @@ function rateField(label, name, rate) {
 /**
  * @typedef {object} Rule
  * @property {keyof QueueChange & keyof Queue} name as in the API
- * @property {"count" | "duration" | "rate" | "switch" | "topic"} form
+ * @property {"count" | "duration" | "rate" | "switch" | "topic" | "choice"} form
  * @property {string} label
  * @property {string} [none] the word for an empty field that means null
  * @property {string} [zero] the word for an empty field that means 0
+ * @property {[string, string][]} [choices] values and their words; an empty value means null
  */
 
 /**
@@ -108,9 +116,10 @@ const RULE_FORM = [
   {
     title: "Storage",
     lines: [
+      [{ name: "keep_ms", form: "duration", label: "Keep finished jobs for", none: "ever" }],
       [
-        { name: "keep_ms", form: "duration", label: "Keep finished jobs for", none: "ever" },
         { name: "unique_ms", form: "duration", label: "Drop a repeated id within", zero: "off" },
+        { name: "unique_until", form: "choice", label: "Or drop it until", choices: UNTIL },
       ],
       [{ name: "dead_letters", form: "topic", label: "Dead letters go to", none: "nowhere: failed jobs are dropped" }],
     ],
@@ -118,7 +127,7 @@ const RULE_FORM = [
 ];
 
 /** A rule that the user may not see has no field. @param {Rule} rule @param {Queue} queue */
-function ruleField({ name, form, label, none, zero }, queue) {
+function ruleField({ name, form, label, none, zero, choices = [] }, queue) {
   const value = queue[name];
   if (value === undefined) return false;
   const text = value === null || (zero && value === 0) ? null : String(value);
@@ -131,6 +140,8 @@ function ruleField({ name, form, label, none, zero }, queue) {
       return rateField(label, name, text);
     case "switch":
       return checkbox(name, label, value === true);
+    case "choice":
+      return field(label, select(name, choices, text ?? ""));
     case "topic":
       return field(label, input(name, { value: text, placeholder: none }));
   }
@@ -147,6 +158,7 @@ function ruleIn({ name, form, none }, values) {
       return values[name] ? `${Number(values[name])}/${values[`${name}_unit`]}` : null;
     case "switch":
       return name in values;
+    case "choice":
     case "topic":
       return values[name].trim() || null;
   }
@@ -236,6 +248,12 @@ function backoffWords({ backoff_ms: first, backoff_max_ms: last }) {
 }
 
 /** @param {Queue} queue */
+function repeatWords({ unique_ms: ms, unique_until: until }) {
+  if (until) return `are dropped until their job has ${until}`;
+  return ms ? `are dropped for ${duration(ms)}` : "are allowed";
+}
+
+/** @param {Queue} queue */
 export function rulesSection(queue) {
   const { name, keep_ms: keep, dead_letters: letters } = queue;
   return section(
@@ -256,7 +274,7 @@ export function rulesSection(queue) {
           "Finished jobs",
           keep === undefined ? muted("not shown to you") : `stay for ${keep === null ? "ever" : duration(keep)}`,
         ],
-        ["Repeated ids", queue.unique_ms ? `are dropped for ${duration(queue.unique_ms)}` : "are allowed"],
+        ["Repeated ids", repeatWords(queue)],
       ]),
       facts([
         ["Limit of the queue", limitWords(queue.rate, queue.concurrency)],

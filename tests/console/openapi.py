@@ -159,6 +159,8 @@ class OpenApi(ConsoleTest):
         self.filled("keys", "GET /api/queues/{queue}/keys", queue="mail")
         self.call("POST /api/queues/{queue}/jobs/run", {"ids": ["a"]}, queue="mail")
         self.call("POST /api/queues/{queue}/jobs/cancel", {"jobs": [{"partition": 0, "offset": 1}]}, queue="mail")
+        job = {"value": "v", "key": "k", "id": "b", "delay": "1h", "token": "t"}
+        self.call("POST /queues/{queue}/add", {"jobs": [job]}, queue="mail")
         self.call("GET /api/queues/{queue}/stats", queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", status=409)
         for verb in "pause", "resume", "purge":

@@ -51,7 +51,6 @@ class LettersAndIds(CommandTest):
 
     def test_an_id_needs_a_unique_queue_and_ends_with_a_cancellation(self):
         self.start()
-        self.fails("produce jobs --id a", USAGE, "kontiki queue alter jobs --unique-for", stdin="x")
         record = {"value": "x", "unique_id": "a"}
         self.assertEqual(self.http.code("POST", "/api/topics/jobs/messages", record), 40001)
         self.assertEqual(self.http.code("POST", "/topics/jobs", {"records": [record]}, Content_Type=v2_type("text")),

@@ -28,6 +28,7 @@ const PAGES = [
   ["access", "--users"],
   ["access/rules", "no effect"],
   ["connect", "bootstrap.servers"],
+  ["connect/python-jobs", "kontiki.Worker"],
   ["connect/sqs", "takes any key"],
 ];
 

@@ -93,7 +93,8 @@ TEST(QueueRuleText, JsonHasNullForNoLimitAndNoTopic) {
       boost::json::value(remote::queue_json(remote::Queue{"q", 2, {.tries = -1}})),
       boost::json::parse(R"({"name": "q", "partitions": 2, "paused": false, "tries": null, "backoff_ms": 1000,
               "backoff_max_ms": 300000, "lock_ms": 30000, "ordered": false, "unique_ms": 0, "dead_letters": null,
-              "rate": null, "concurrency": null, "key_rate": null, "key_concurrency": null, "fair": false})"));
+              "rate": null, "concurrency": null, "key_rate": null, "key_concurrency": null, "fair": false,
+              "unique_until": null})"));
   EXPECT_EQ(
       by_json(R"({"tries": null, "keep_ms": null, "dead_letters": null, "lock_ms": 0, "paused": true})"),
       "queue.dead.letters=;queue.lock.ms=0;queue.paused=true;queue.tries=-1;retention.finished.ms=-1;");
