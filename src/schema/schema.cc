@@ -57,7 +57,8 @@ Result<Parsed, Invalid> parse(const Source& source, Age age) {
   try {
     Parsed parsed = parse_format(within_bounds(source), age);
     Allowance(kTextBytesMax, "bytes of canonical text").spend(parsed->canonical().size());
-    if (age == Age::kNew) Allowance(kTextBytesMax, "bytes of normalized text").spend(parsed->normalized().size());
+    if (age == Age::kNew)
+      Allowance(kTextBytesMax, "bytes of normalized text").spend(parsed->normalized().size());
     return parsed;
   } catch (const Fault& fault) {
     return unexpected(Invalid{fault.text(), fault.too_large});
@@ -77,9 +78,11 @@ Result<std::string, std::string> Schema::decode(std::string_view data) const {
   }
 }
 
-std::vector<std::string> incompatibilities(const Schema& new_schema, const Schema& old_schema, Direction direction, Policy policy) {
+std::vector<std::string> incompatibilities(const Schema& new_schema, const Schema& old_schema,
+                                           Direction direction, Policy policy) {
   if (new_schema.format() != old_schema.format())
-    return {fmt::format("(top level): the new schema is {}, and the old schema is {}", name_of(new_schema.format()), name_of(old_schema.format()))};
+    return {fmt::format("(top level): the new schema is {}, and the old schema is {}",
+                        name_of(new_schema.format()), name_of(old_schema.format()))};
   Findings findings(direction, policy);
   try {
     if (direction == Direction::kBackward)
@@ -88,7 +91,9 @@ std::vector<std::string> incompatibilities(const Schema& new_schema, const Schem
       old_schema.check_reads(new_schema, findings);
   } catch (const Fault& fault) {
     if (auto lines = findings.take(); !lines.empty()) return lines;
-    return {fmt::format("(top level): the schemas are too complex to compare: {}; simplify them, or use the level NONE", fault.text())};
+    return {fmt::format(
+        "(top level): the schemas are too complex to compare: {}; simplify them, or use the level NONE",
+        fault.text())};
   }
   return findings.take();
 }

@@ -14,12 +14,13 @@
 
 namespace kontiki::schema {
 
-constexpr std::size_t kTextBytesMax = 1 << 20;     // of one schema, as sent and as printed
-constexpr std::size_t kReferencesMax = 1000;       // direct and indirect ones together
-constexpr std::size_t kSourceBytesMax = 8 << 20;   // of a schema with all that it refers to
-constexpr std::size_t kDepthMax = 200;             // of brackets in a schema, and of a record's values
-constexpr std::size_t kTokensMax = 500'000;  // JSON's values or Protobuf's tokens, with those of the references
-constexpr std::size_t kComparedDepthMax = 600;  // of types within each other, also by their names
+constexpr std::size_t kTextBytesMax = 1 << 20;    // of one schema, as sent and as printed
+constexpr std::size_t kReferencesMax = 1000;      // direct and indirect ones together
+constexpr std::size_t kSourceBytesMax = 8 << 20;  // of a schema with all that it refers to
+constexpr std::size_t kDepthMax = 200;            // of brackets in a schema, and of a record's values
+constexpr std::size_t kTokensMax =
+    500'000;  // JSON's values or Protobuf's tokens, with those of the references
+constexpr std::size_t kComparedDepthMax = 600;     // of types within each other, also by their names
 constexpr std::size_t kStepsMax = 2'000'000;       // of one comparison
 constexpr std::size_t kDecodedBytesMax = 8 << 20;  // of the JSON of one record
 
@@ -85,7 +86,7 @@ Result<Parsed, Invalid> parse(const Source& source, Age age);
 
 // Empty if compatible. Else at most 20 lines of "field: reason", which speak of "the new schema" and "the old schema".
 // Different formats are incompatible, and so is a pair whose comparison exceeds kStepsMax or kComparedDepthMax.
-std::vector<std::string> incompatibilities(const Schema& new_schema, const Schema& old_schema, Direction direction,
-                                           Policy policy = Policy::kStrict);
+std::vector<std::string> incompatibilities(const Schema& new_schema, const Schema& old_schema,
+                                           Direction direction, Policy policy = Policy::kStrict);
 
 }  // namespace kontiki::schema

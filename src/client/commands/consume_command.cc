@@ -11,6 +11,7 @@
 #include "client/connection/silence.h"
 #include "client/records/ends.h"
 #include "client/records/loss_watch.h"
+#include "client/records/message_decoder.h"
 #include "client/records/message_writer.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
@@ -122,7 +123,9 @@ class Reading {
         if (ends_) ends_->read(message->partition, message->offset);
         const RecordView record = view_of(*message);
         if (!is_in_time(record)) continue;
-        if (auto written = writer_.write(record); !written) return unless_interrupted(written);
+        const auto decoded = decoder_.decode(client_.session(), record);
+        if (!decoded) return unless_interrupted(unexpected(decoded.error()));
+        if (auto written = writer_.write(record, *decoded); !written) return unless_interrupted(written);
         progress.show(writer_.messages());
       } else if (auto noted = note(*message); !noted) {
         return noted;
@@ -212,6 +215,7 @@ class Reading {
   std::optional<Ends> ends_;                                // if it is to stop there
   SteadyClock::time_point looked_at_ = SteadyClock::now();  // for added partitions
   MessageWriter writer_;
+  MessageDecoder decoder_{client_.session().client(), io_.err, options_.work.decodes};
 };
 
 }  // namespace
@@ -307,6 +311,8 @@ void add_consume_command(Syntax kontiki) {
   command.boolean("-e,--exit-at-end", options.exit_at_end,
                   "stop after the messages that exist when the command starts");
   command.text("-f,--format FORMAT", options.format, kFormatHelp);
+  command.boolean("--decode", options.work.decodes,
+                  "write keys and values of Avro, Protobuf and JSON Schema as JSON");
   command.json(options.json);
 }
 

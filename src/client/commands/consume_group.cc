@@ -5,6 +5,7 @@
 #include "client/connection/silence.h"
 #include "client/records/ends.h"
 #include "client/records/loss_watch.h"
+#include "client/records/message_decoder.h"
 #include "client/records/message_writer.h"
 #include "client/records/range_reader.h"
 #include "client/records/topic_watch.h"
@@ -136,9 +137,12 @@ class Member {
   }
 
   Outcome<void> write(const rd_kafka_message_t& message) {
+    const RecordView record = view_of(message);
+    const auto decoded = decoder_.decode(client_.session(), record);
+    if (!decoded) return unexpected(decoded.error());
     if (ends_) ends_->read(message.partition, message.offset);
     next_[message.partition] = message.offset + 1;
-    return writer_.write(view_of(message));
+    return writer_.write(record, *decoded);
   }
 
   // What has gone out counts as read.
@@ -240,6 +244,7 @@ class Member {
   Client& client_;
   const ConsumeOptions& options_;
   MessageWriter writer_;
+  MessageDecoder decoder_{client_.session().client(), io_.err, options_.work.decodes};
   TopicWatch watch_;
   std::map<std::int32_t, std::int64_t> next_;     // after what was written since the last flush, by partition
   std::map<std::int32_t, std::int64_t> flushed_;  // after what has gone out since the last store()

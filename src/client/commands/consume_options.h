@@ -26,7 +26,7 @@ struct ConsumeOptions {
   bool is_from_given = false;
   std::optional<std::int64_t> until_ms;  // only older messages
   std::string share_group;               // empty: none
-  WorkOptions work;                      // --exec and the flags that need it
+  WorkOptions work;                      // --decode, --exec and the flags that need it
   std::string group;                     // empty: none
   std::uint64_t count = 0;               // stop after so many; 0: no such end
   bool exit_at_end = false;

@@ -3,6 +3,7 @@
 #include "cli/units.h"
 #include "client/commands/backlog_end.h"
 #include "client/commands/job_run.h"
+#include "client/records/message_decoder.h"
 #include "client/records/message_writer.h"
 #include "remote/job_source.h"
 #include "remote/new_group.h"
@@ -58,6 +59,7 @@ class JobWorker {
         source_(client, wanted),
         end_(*client, io.err),
         writer_(io, options.format, options.json),
+        decoder_(*client, io.err, options.decodes),
         changed_(loop_) {}
 
   tasks::Task<> run() {
@@ -151,14 +153,18 @@ class JobWorker {
   tasks::Task<> handle(const remote::Jobs& taken) {
     using Kind = remote::Verdict::Kind;
     busy_us_ = loop_.now_us();
+    std::vector<records::Decoded> decoded(taken.jobs.size());
+    if (options_.decodes) co_await decode(taken, decoded);
+    auto next = decoded.begin();
     const bool is_late = is_stopping() && source_.gives_back();
     if (!is_late && !options_.exec.empty()) {
-      for (const remote::Job& job : taken.jobs) jobs_.push_back(execute({job, taken.queue, taken.lock_ms}));
+      for (const remote::Job& job : taken.jobs)
+        jobs_.push_back(execute({job, taken.queue, taken.lock_ms}, std::move(*next++)));
       co_return;
     }
     std::vector<remote::Verdict> verdicts;
     for (const remote::Job& job : taken.jobs) {
-      if (!is_late && local_outcome_) local_outcome_ = writer_.write(job.record);
+      if (!is_late && local_outcome_) local_outcome_ = writer_.write(job.record, *next++);
       verdicts.push_back({job.receipt, Kind::kAccept});
     }
     if (local_outcome_) local_outcome_ = writer_.flush();
@@ -170,9 +176,29 @@ class JobWorker {
     co_await settle(taken.queue, taken.lock_ms, verdicts);
   }
 
-  tasks::Task<> execute(HeldJob held) {
+  // Without the registry the jobs go back, so that no command gets bytes in place of JSON.
+  tasks::Task<> decode(const remote::Jobs& taken, std::vector<records::Decoded>& decoded) {
+    for (std::size_t i = 0; i < decoded.size(); ++i) {
+      const tasks::Task<records::Decoded> decoding = decoder_.decode(taken.jobs[i].record);
+      auto one = co_await attempt(decoding);
+      if (one) {
+        decoded[i] = std::move(*one);
+        continue;
+      }
+      std::vector<remote::Verdict> verdicts;
+      for (const remote::Job& job : taken.jobs) {
+        verdicts.push_back({job.receipt, remote::Verdict::Kind::kGiveBack});
+        verdicts.back().keeps_place = true;
+      }
+      taken_ -= verdicts.size();
+      co_await settle(taken.queue, taken.lock_ms, verdicts);
+      co_await unexpected(one.error());
+    }
+  }
+
+  tasks::Task<> execute(HeldJob held, records::Decoded decoded) {
     ++running_;
-    const JobCommand command{options_.exec, std::string(writer_.formatted(held.job.record)),
+    const JobCommand command{options_.exec, std::string(writer_.formatted(held.job.record, decoded)),
                              options_.job_timeout_ms, fileno(io_.err)};
     JobResult result = co_await run_job(loop_, source_, held, command);
     report(held, result);
@@ -283,6 +309,7 @@ class JobWorker {
   remote::JobSource source_;
   BacklogEnd end_;
   MessageWriter writer_;
+  MessageDecoder decoder_;
   tasks::Signal changed_;
 
   std::uint64_t taken_ = 0;

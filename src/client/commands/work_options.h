@@ -16,6 +16,7 @@ struct WorkOptions {
   bool exit_at_end = false;
   std::string format = "%s\\n";
   bool json = false;
+  bool decodes = false;  // by the schemas of the registry
 };
 
 }  // namespace kontiki::client

@@ -1,5 +1,7 @@
 #include "client/records/message_writer.h"
 
+#include <boost/json/serialize.hpp>
+
 #include <cerrno>
 #include <cstdio>
 #include <stdio_ext.h>
@@ -15,20 +17,24 @@ Failure output_failure() {
 
 }  // namespace
 
-std::string_view MessageWriter::formatted(const RecordView& record) {
+std::string_view MessageWriter::formatted(const RecordView& record, const records::Decoded& decoded) {
   line_.clear();
   if (json_) {
-    line_ = to_json_line(record);
+    records::json::object message = records::to_json(record);
+    decoded.add_to(message);
+    line_ = records::json::serialize(message) + '\n';
+  } else if (!decoded.key.text.empty() || !decoded.value.text.empty()) {
+    append_formatted(line_, format_, decoded.over(record));
   } else {
     append_formatted(line_, format_, record);
   }
   return line_;
 }
 
-Outcome<void> MessageWriter::write(const RecordView& record) {
+Outcome<void> MessageWriter::write(const RecordView& record, const records::Decoded& decoded) {
   ++messages_;
   written_any_ = true;
-  const std::string_view line = formatted(record);
+  const std::string_view line = formatted(record, decoded);
   if (std::fwrite(line.data(), 1, line.size(), io_.out) != line.size()) return unexpected(output_failure());
   return {};
 }

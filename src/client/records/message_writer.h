@@ -3,6 +3,7 @@
 
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
+#include "records/decoded.h"
 
 #include <cstdint>
 #include <string>
@@ -16,8 +17,8 @@ class MessageWriter {
   MessageWriter(Io& io, std::string format, bool json) : io_(io), format_(std::move(format)), json_(json) {}
 
   // The text that write() would write; valid until the next call.
-  std::string_view formatted(const RecordView& record);
-  Outcome<void> write(const RecordView& record);
+  std::string_view formatted(const RecordView& record, const records::Decoded& decoded = {});
+  Outcome<void> write(const RecordView& record, const records::Decoded& decoded = {});
   // What was written is seen from here on.
   Outcome<void> flush();
   // Forgets what is not seen yet: nobody waits for whoever reads it any more.

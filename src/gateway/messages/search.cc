@@ -7,6 +7,7 @@
 #include "records/json_escapes.h"
 #include "records/json_record.h"
 #include "remote/reader.h"
+#include "remote/schemas/record_decoder.h"
 
 #include <algorithm>
 #include <deque>
@@ -79,17 +80,17 @@ bool cut_short(std::optional<std::string_view>& bytes) {
 
 class Search {
  public:
-  Search(Call& call, Cursor& cursor, std::size_t limit, bool is_whole)
+  Search(Call& call, Cursor& cursor, std::size_t limit, bool is_whole, bool decodes)
       : call_(call),
         lanes_(std::move(cursor.lanes)),
         goes_back_(cursor.goes_back),
         times_(cursor.times),
         limit_(limit),
-        is_whole_(is_whole) {}
+        is_whole_(is_whole),
+        decodes_(decodes) {}
 
   // A merge of the lanes: the one whose next message comes first gives it, or reads on if it has none yet.
   Task<json::object> run() {
-    const std::int64_t deadline_us = call_.services.loop.now_us() + kSearchUs;
     std::priority_queue<std::pair<std::int64_t, std::size_t>> turns;
     for (std::size_t i = 0; i < lanes_.size(); ++i) turns.emplace(urgency(lanes_[i]), i);
     json::array messages;
@@ -100,8 +101,7 @@ class Search {
       if (!lane.matches.empty()) {
         messages.push_back(std::move(lane.matches.front().shown));
         lane.matches.pop_front();
-      } else if (lane.start < lane.end && found_bytes_ < kFoundBytesMax &&
-                 call_.services.loop.now_us() < deadline_us) {
+      } else if (lane.start < lane.end && found_bytes_ < kFoundBytesMax && has_time()) {
         co_await read(lane);
       } else {
         continue;
@@ -127,6 +127,8 @@ class Search {
   }
 
  private:
+  bool has_time() const { return call_.services.loop.now_us() < deadline_us_; }
+
   std::int64_t urgency(const Lane& lane) const {
     const auto time_ms = lane.matches.empty() ? lane.reached_ms : lane.matches.front().timestamp_ms;
     return !time_ms ? INT64_MAX : goes_back_ ? *time_ms : ~*time_ms;
@@ -138,10 +140,17 @@ class Search {
   }
 
   // Keeps the matches that come first in the answer, and leaves the others unread.
-  void keep(Lane& lane, const records::RecordView& record) {
-    const std::size_t bytes = shown_bytes(record, is_whole_);
+  void keep(Lane& lane, const records::RecordView& record, records::Decoded& decoded) {
+    json::object shown = shown_message(record, is_whole_);
+    for (std::string* text : {&decoded.key.text, &decoded.value.text})
+      if (std::optional<std::string_view> start = *text; !is_whole_ && cut_short(start)) {
+        text->resize(start->size());
+        shown["is_cut"] = true;
+      }
+    decoded.add_to(shown);
+    const std::size_t bytes = shown_bytes(record, is_whole_) + decoded.json_bytes_max();
     lane.matches.insert(goes_back_ ? lane.matches.begin() : lane.matches.end(),
-                        Match{record.offset, record.timestamp_ms, bytes, shown_message(record, is_whole_)});
+                        Match{record.offset, record.timestamp_ms, bytes, std::move(shown)});
     found_bytes_ += bytes;
     if (!goes_back_ || (lane.matches.size() <= limit_ && found_bytes_ < 2 * kFoundBytesMax) ||
         lane.matches.size() == 1)
@@ -157,24 +166,32 @@ class Search {
     std::int64_t next = goes_back_ ? std::max(lane.start, end - lane.window) : lane.start;
     if (goes_back_) lane.end = next;
     const std::size_t bytes_before = read_bytes_;
+    std::size_t decoded_bytes = 0;
     bool is_first = true;
     do {
       const auto fetched = co_await fetch_once(*call_.client, lane.from, next);
       next = fetched.next_offset > next ? fetched.next_offset : end;
-      for (const records::RecordView& record : fetched.records) {
-        if (record.offset >= end) break;
-        if (!goes_back_ && (lane.matches.size() >= limit_ || found_bytes_ >= kFoundBytesMax)) {
+      std::span<const records::RecordView> unread = fetched.records;
+      while (!unread.empty() && unread.back().offset >= end) unread = unread.first(unread.size() - 1);
+      for (std::deque<records::Decoded> decoded; !unread.empty(); unread = unread.subspan(1)) {
+        const records::RecordView& record = unread.front();
+        const bool is_late = decodes_ && decoded.empty() && !is_first && !has_time();
+        if (!goes_back_ && (is_late || lane.matches.size() >= limit_ || found_bytes_ >= kFoundBytesMax)) {
           next = record.offset;
           break;
         }
         ++read_messages_;
         read_bytes_ += size_of(record);
         if (std::exchange(is_first, false) || !goes_back_) lane.reached_ms = record.timestamp_ms;
-        if (is_wanted(record)) keep(lane, record);
+        if (decodes_ && decoded.empty()) decoded = co_await decoder_.decode_some(unread);
+        if (!decodes_) decoded.emplace_back();
+        decoded_bytes += decoded.front().json_bytes_max();
+        if (is_wanted(decoded.front().over(record))) keep(lane, record, decoded.front());
+        decoded.pop_front();
       }
     } while (goes_back_ && next < end);
     if (!goes_back_) lane.start = next;
-    const std::size_t bytes = read_bytes_ - bytes_before;
+    const std::size_t bytes = read_bytes_ - bytes_before + decoded_bytes;
     lane.window =
         std::clamp<std::int64_t>(bytes < kWindowBytes ? 2 * lane.window : lane.window / 2, 1, 16384);
   }
@@ -185,6 +202,10 @@ class Search {
   const Times times_;
   const std::size_t limit_;
   const bool is_whole_;
+  const bool decodes_;
+  const std::int64_t deadline_us_ = call_.services.loop.now_us() + kSearchUs;
+  remote::RecordDecoder decoder_{*call_.client, remote::RecordDecoder::OnOutage::kNote,
+                                 call_.services.options.run_aside};
   const std::string key_ = call_.parameter("key").value_or("");
   const std::string value_ = call_.parameter("value").value_or("");
   const std::string text_ = call_.parameter("text").value_or("");
@@ -197,6 +218,7 @@ class Search {
 Task<Answer> search(Call& call, std::deque<Cursor>& cursors) {
   const std::int64_t limit = co_await call.number("limit", 100, 1, 500);
   const bool is_whole = co_await call.flag("whole");
+  const bool decodes = co_await call.flag("decode");
   Cursor cursor;
   if (const auto name = call.parameter("cursor")) {
     const auto found = std::ranges::find(cursors, *name, &Cursor::name);
@@ -214,7 +236,7 @@ Task<Answer> search(Call& call, std::deque<Cursor>& cursors) {
         cursor.lanes.push_back({partition, start, span.ends.at(partition)});
   }
   co_await call.hold_for_answer(2 * kFoundBytesMax);
-  Search running(call, cursor, static_cast<std::size_t>(limit), is_whole);
+  Search running(call, cursor, static_cast<std::size_t>(limit), is_whole, decodes);
   json::object page = co_await running.run();
   cursor.lanes = running.rest();
   if (cursor.lanes.empty()) co_return Answer(page);
@@ -257,7 +279,7 @@ json::object shown_message(records::RecordView record, bool is_whole) {
 
 void add_search_route(Routes& routes) {
   routes.add({"GET", "/api/topics/{}/messages", Effect::kReads,
-              "from until partition key value text header limit cursor whole",
+              "from until partition key value text header limit cursor whole decode",
               [cursors = std::deque<Cursor>()](Call& call) mutable { return search(call, cursors); }});
 }
 

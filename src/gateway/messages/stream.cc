@@ -6,6 +6,7 @@
 #include "gateway/messages/span.h"
 #include "records/json_record.h"
 #include "remote/reader.h"
+#include "remote/schemas/record_decoder.h"
 #include "remote/topic_mark.h"
 
 #include <fmt/format.h>
@@ -25,6 +26,7 @@ constexpr std::int64_t kStepUs = 5 * kSecondUs;  // then a silent stream gets an
 constexpr std::size_t kStreamsAtOnce = 8;
 constexpr std::int64_t kBetweenStreamsUs = 2 * kMillisecondUs;
 constexpr std::size_t kStreamUnsentBytes = 16u << 10;
+constexpr std::size_t kStepDecodedBytesMax = 16u << 20;
 constexpr std::size_t kIdPartitionsMax = 500;  // the id comes back in a header
 
 // All that decides the next text of a stream.
@@ -38,13 +40,14 @@ struct Place {
   Times times;
   std::int64_t mark = 0;  // of the topic
   std::string key = {};
+  std::shared_ptr<remote::RecordDecoder> decoder = {};  // null: the stream does not decode
 
   bool is_finished() const { return ends && positions.empty(); }
   void settle() {
     if (ends) std::erase_if(positions, [this](const auto& one) { return one.second >= ends->at(one.first); });
-    key = fmt::format("{} {} {} {} {} {} {} {} {}", fmt::ptr(client.get()), topic, mark, is_events,
-                      takes_new_partitions, id_of(positions), ends ? id_of(*ends) : "follow", times.from_ms,
-                      times.until_ms.value_or(-1));
+    key = fmt::format("{} {} {} {} {} {} {} {} {} {}", fmt::ptr(client.get()), decoder != nullptr, topic,
+                      mark, is_events, takes_new_partitions, id_of(positions), ends ? id_of(*ends) : "follow",
+                      times.from_ms, times.until_ms.value_or(-1));
   }
   // The line of an event that says where the stream goes on. The id names its first partition twice, at first with the mark of the
   // topic in place of an offset. An older broker takes the later number.
@@ -100,6 +103,20 @@ struct Step {
   Task<> work;
 };
 
+// One result for each record.
+Task<std::deque<records::Decoded>> decode_step(remote::RecordDecoder& decoder,
+                                               std::span<const records::RecordView> views) {
+  std::deque<records::Decoded> all;
+  for (std::size_t bytes = 0; all.size() < views.size() && bytes < kStepDecodedBytesMax;) {
+    const auto rest = views.subspan(all.size());
+    std::deque<records::Decoded> some = co_await decoder.decode_some(rest);
+    for (records::Decoded& one : some) bytes += all.emplace_back(std::move(one)).json_bytes_max();
+  }
+  while (all.size() < views.size())
+    all.emplace_back().value.error = "Too many messages came at once. A search decodes this one.";
+  co_return all;
+}
+
 Task<> read_step(Step& step) {
   Place& place = step.place;
   const TopicRef topic = co_await place.client->topic(place.topic);
@@ -115,11 +132,17 @@ Task<> read_step(Step& step) {
   co_await require_mark(*place.client, place.topic, place.mark, "The position of the stream");
 
   std::string text;
-  for (const records::RecordView& record : fetched.records) {
+  std::deque<records::Decoded> decoded;
+  const std::span<const records::RecordView> views = fetched.records;
+  if (place.decoder) decoded = co_await decode_step(*place.decoder, views);
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    const records::RecordView& record = views[i];
     if (place.ends && record.offset >= place.ends->at({place.topic, record.partition})) continue;
     if (!place.times.contain(record.timestamp_ms)) continue;
     if (place.is_events) text += text.empty() ? "data: " : "\ndata: ";
-    text.append(json_text(records::to_json(record))).append("\n");
+    json::value message = records::to_json(record);
+    if (place.decoder) decoded[i].add_to(message.get_object());
+    text.append(json_text(message)).append("\n");
   }
   text += place.id_line();
   if (place.is_events || (text.empty() && !place.ends)) text += '\n';
@@ -148,6 +171,10 @@ class Streams {
                 std::move(span.ends),
                 span.times};
     first.mark = remote::mark_of(topic->topic_id);
+    const bool decodes = co_await call.flag("decode");
+    if (decodes)
+      first.decoder = std::make_shared<remote::RecordDecoder>(
+          *call.client, remote::RecordDecoder::OnOutage::kNote, services_.options.run_aside);
     if (follows) first.ends.reset();
     if (const auto id = call.request.field("last-event-id"); id && (follows || first.is_events))
       co_await resume(*id, first);
@@ -214,7 +241,7 @@ class Streams {
 }  // namespace
 
 void add_stream_route(Routes& routes, Services& services) {
-  routes.add({"GET", "/topics/{}/messages", Effect::kReads, "from until follow partition",
+  routes.add({"GET", "/topics/{}/messages", Effect::kReads, "from until follow partition decode",
               [streams = std::make_shared<Streams>(services)](Call& call) { return streams->serve(call); },
               true, true});
 }

@@ -10,8 +10,25 @@
 
 namespace kontiki::schema {
 
-enum class AvroKind : std::uint8_t { kNull, kBoolean, kInt, kLong, kFloat, kDouble, kBytes, kString, kArray, kMap, kRecord, kEnum, kFixed, kUnion };
-constexpr std::array<std::string_view, 14> kAvroKindNames{"null", "boolean", "int", "long", "float", "double", "bytes", "string", "array", "map", "record", "enum", "fixed", "union"};
+enum class AvroKind : std::uint8_t {
+  kNull,
+  kBoolean,
+  kInt,
+  kLong,
+  kFloat,
+  kDouble,
+  kBytes,
+  kString,
+  kArray,
+  kMap,
+  kRecord,
+  kEnum,
+  kFixed,
+  kUnion
+};
+constexpr std::array<std::string_view, 14> kAvroKindNames{"null",   "boolean", "int",    "long",  "float",
+                                                          "double", "bytes",   "string", "array", "map",
+                                                          "record", "enum",    "fixed",  "union"};
 
 struct AvroType {
   struct Field {
@@ -24,7 +41,7 @@ struct AvroType {
   const Json* json = nullptr;  // its definition
   bool is_referenced = false;  // a reference defines it
   std::string full_name;
-  std::set<std::string> aliases;                    // full names
+  std::set<std::string> aliases;  // full names
   std::vector<Field> fields;
   std::map<std::string_view, std::size_t> members;  // the positions of fields or symbols
   std::vector<const AvroType*> inner;               // a union's branches, or the one type of items or values
@@ -32,9 +49,13 @@ struct AvroType {
 
   bool is_named() const { return !full_name.empty(); }
   std::string_view name() const { return std::string_view(full_name).substr(full_name.rfind('.') + 1); }
-  std::string_view space() const { return std::string_view(full_name).substr(0, full_name.contains('.') ? full_name.rfind('.') : 0); }
+  std::string_view space() const {
+    return std::string_view(full_name).substr(0, full_name.contains('.') ? full_name.rfind('.') : 0);
+  }
   std::string_view kind_name() const { return kAvroKindNames[static_cast<std::size_t>(kind)]; }
-  std::string shown() const { return is_named() ? fmt::format("{} {}", kind_name(), cited(full_name)) : std::string(kind_name()); }
+  std::string shown() const {
+    return is_named() ? fmt::format("{} {}", kind_name(), cited(full_name)) : std::string(kind_name());
+  }
 };
 
 class AvroSchema final : public Schema {

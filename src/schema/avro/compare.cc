@@ -15,8 +15,10 @@ class AvroComparison {
     } else if (reader.kind == AvroKind::kUnion) {
       find_branch(reader, writer);
     } else if (!matches(reader, writer)) {
-      findings_.fail(reader.kind == writer.kind ? "{reader} has {0}, and {writer} has {1}; keep the name, or add an alias"
-                                                : "{reader} has {0}, which cannot read the {1} of {writer}", reader.shown(), writer.shown());
+      findings_.fail(reader.kind == writer.kind
+                         ? "{reader} has {0}, and {writer} has {1}; keep the name, or add an alias"
+                         : "{reader} has {0}, which cannot read the {1} of {writer}",
+                     reader.shown(), writer.shown());
     } else if (reader.kind > AvroKind::kString) {
       findings_.once({&reader, &writer, 0}, [&] { compare_contents(reader, writer); });
     }
@@ -26,8 +28,10 @@ class AvroComparison {
   bool matches(const AvroType& reader, const AvroType& writer) {
     using enum AvroKind;
     findings_.step(reader.full_name.size() + writer.full_name.size());
-    if (reader.kind == writer.kind) return reader.name() == writer.name() || reader.aliases.contains(writer.full_name);
-    if (reader.kind == kBytes || reader.kind == kString) return writer.kind == kBytes || writer.kind == kString;
+    if (reader.kind == writer.kind)
+      return reader.name() == writer.name() || reader.aliases.contains(writer.full_name);
+    if (reader.kind == kBytes || reader.kind == kString)
+      return writer.kind == kBytes || writer.kind == kString;
     return kInt <= writer.kind && writer.kind < reader.kind && reader.kind <= kDouble;
   }
 
@@ -35,7 +39,8 @@ class AvroComparison {
     std::vector<const AvroType*> candidates;
     for (const AvroType* branch : reader.inner)
       if (matches(*branch, writer)) candidates.push_back(branch);
-    if (candidates.empty()) return findings_.fail("the union of {reader} has no branch for the {0} of {writer}", writer.shown());
+    if (candidates.empty())
+      return findings_.fail("the union of {reader} has no branch for the {0} of {writer}", writer.shown());
     for (std::size_t i = 1; i < candidates.size(); ++i)
       if (findings_.holds([&] { compare(*candidates[i], writer); })) return;
     compare(*candidates[0], writer);
@@ -44,15 +49,18 @@ class AvroComparison {
   void compare_contents(const AvroType& reader, const AvroType& writer) {
     if (!reader.inner.empty()) findings_.at("[]", [&] { compare(*reader.inner[0], *writer.inner[0]); });
     if (reader.size != writer.size)
-      findings_.fail("the size is {0} in {reader}, and {1} in {writer}", std::to_string(reader.size), std::to_string(writer.size));
-    for (const AvroType::Field& field : reader.fields) findings_.at(field.name, [&] { compare_field(field, writer); });
+      findings_.fail("the size is {0} in {reader}, and {1} in {writer}", std::to_string(reader.size),
+                     std::to_string(writer.size));
+    for (const AvroType::Field& field : reader.fields)
+      findings_.at(field.name, [&] { compare_field(field, writer); });
     if (reader.kind != AvroKind::kEnum) return;
     const Json* fallback = reader.json->find("default");
     if (fallback != nullptr && fallback->is_string() && reader.members.contains(fallback->text)) return;
     for (const auto& [symbol, position] : writer.members) {
       findings_.step(symbol.size());
       if (!reader.members.contains(symbol))
-        findings_.fail("the {0} of {reader} lacks the symbol {1} of {writer}, and has no default", reader.shown(), cited(symbol));
+        findings_.fail("the {0} of {reader} lacks the symbol {1} of {writer}, and has no default",
+                       reader.shown(), cited(symbol));
     }
   }
 
@@ -63,7 +71,8 @@ class AvroComparison {
       if (found == writer.members.end()) found = writer.members.find(alias.text);
     }
     if (found != writer.members.end()) return compare(*field.type, *writer.fields[found->second].type);
-    if (field.json->find("default") == nullptr) findings_.fail("the field has no default in {reader}, and is missing in {writer}");
+    if (field.json->find("default") == nullptr)
+      findings_.fail("the field has no default in {reader}, and is missing in {writer}");
   }
 
   Findings& findings_;

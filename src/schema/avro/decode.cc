@@ -20,9 +20,11 @@ class AvroDecoder {
       else
         read(root);
     } catch (const Fault& fault) {
-      throw Fault{field_.empty() ? fault.message : fmt::format("in the field {}, {}", cited(field_), fault.message)};
+      throw Fault{field_.empty() ? fault.message
+                                 : fmt::format("in the field {}, {}", cited(field_), fault.message)};
     }
-    if (!in_.rest().empty()) throw Fault{fmt::format("the data goes on behind its last value (bytes left: {})", in_.rest().size())};
+    if (!in_.rest().empty())
+      throw Fault{fmt::format("the data goes on behind its last value (bytes left: {})", in_.rest().size())};
     return out_.take();
   }
 
@@ -30,29 +32,43 @@ class AvroDecoder {
   void read(const AvroType& type) {
     using enum AvroKind;
     switch (type.kind) {
-      case kNull: return out_.literal("null");
-      case kBoolean: return out_.literal(below(2, in_.take(1).front(), "boolean") == 1 ? "true" : "false");
+      case kNull:
+        return out_.literal("null");
+      case kBoolean:
+        return out_.literal(below(2, in_.take(1).front(), "boolean") == 1 ? "true" : "false");
       case kInt:
       case kLong: {
         const std::int64_t value = in_.zigzag();
-        if (type.kind == kInt && !std::in_range<std::int32_t>(value)) throw Fault{"an int has more than 32 bits"};
+        if (type.kind == kInt && !std::in_range<std::int32_t>(value))
+          throw Fault{"an int has more than 32 bits"};
         return out_.literal(std::to_string(value));
       }
-      case kFloat: return read_real<float>();
-      case kDouble: return read_real<double>();
-      case kBytes: return write_bytes(type, sized());
-      case kFixed: return write_bytes(type, in_.take(type.size));
-      case kString: return out_.string(sized());
-      case kEnum: return out_.string(type.json->items_of("symbols")[below(type.members.size(), in_.zigzag(), "symbol")].text);
-      case kUnion: return read(*type.inner[below(type.inner.size(), in_.zigzag(), "branch")]);
+      case kFloat:
+        return read_real<float>();
+      case kDouble:
+        return read_real<double>();
+      case kBytes:
+        return write_bytes(type, sized());
+      case kFixed:
+        return write_bytes(type, in_.take(type.size));
+      case kString:
+        return out_.string(sized());
+      case kEnum:
+        return out_.string(
+            type.json->items_of("symbols")[below(type.members.size(), in_.zigzag(), "symbol")].text);
+      case kUnion:
+        return read(*type.inner[below(type.inner.size(), in_.zigzag(), "branch")]);
       case kArray:
-      case kMap: return read_blocks(*type.inner[0], type.kind == kMap);
-      case kRecord: return read_record(type);
+      case kMap:
+        return read_blocks(*type.inner[0], type.kind == kMap);
+      case kRecord:
+        return read_record(type);
     }
   }
 
   static std::size_t below(std::size_t count, std::int64_t index, std::string_view noun) {
-    if (static_cast<std::size_t>(index) >= count) throw Fault{fmt::format("no {} has the number {}", noun, index)};
+    if (static_cast<std::size_t>(index) >= count)
+      throw Fault{fmt::format("no {} has the number {}", noun, index)};
     return static_cast<std::size_t>(index);
   }
 

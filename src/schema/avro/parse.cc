@@ -19,7 +19,8 @@ const Json& needed_member(const Json& object, std::string_view key) {
 }
 
 std::string_view string_in(const Json& value) {
-  if (!value.is_string()) value.reject(fmt::format("{} must be a string", value.key.empty() ? "this" : cited(value.key)));
+  if (!value.is_string())
+    value.reject(fmt::format("{} must be a string", value.key.empty() ? "this" : cited(value.key)));
   return value.text;
 }
 
@@ -38,27 +39,38 @@ bool is_avro_value(const AvroType& type, const Json& value, Allowance& steps) {
   using enum AvroKind;
   steps.spend(1 + type.fields.size() + value.text.size() / 64);
   switch (type.kind) {
-    case kNull: return value.is_null();
-    case kBoolean: return value.is_bool();
-    case kInt: return std::in_range<std::int32_t>(value.integer().value_or(INT64_MAX));
-    case kLong: return value.integer().has_value();
+    case kNull:
+      return value.is_null();
+    case kBoolean:
+      return value.is_bool();
+    case kInt:
+      return std::in_range<std::int32_t>(value.integer().value_or(INT64_MAX));
+    case kLong:
+      return value.integer().has_value();
     case kFloat:
-    case kDouble: return value.is_number() || value.text == "NaN" || value.text == "Infinity" || value.text == "-Infinity";
+    case kDouble:
+      return value.is_number() || value.text == "NaN" || value.text == "Infinity" ||
+             value.text == "-Infinity";
     case kBytes:
     case kString:
-    case kFixed: return value.is_string();
-    case kEnum: return value.is_string() && type.members.contains(value.text);
+    case kFixed:
+      return value.is_string();
+    case kEnum:
+      return value.is_string() && type.members.contains(value.text);
     case kArray:
     case kMap:
       return (type.kind == kArray ? value.is_array() : value.is_object()) &&
-             std::ranges::all_of(value.items, [&](const Json& item) { return is_avro_value(*type.inner[0], item, steps); });
+             std::ranges::all_of(
+                 value.items, [&](const Json& item) { return is_avro_value(*type.inner[0], item, steps); });
     case kRecord:
       return value.is_object() && std::ranges::all_of(type.fields, [&](const AvroType::Field& field) {
                const Json* given = value.find(field.name);
-               return given != nullptr ? is_avro_value(*field.type, *given, steps) : field.json->find("default") != nullptr;
+               return given != nullptr ? is_avro_value(*field.type, *given, steps)
+                                       : field.json->find("default") != nullptr;
              });
     case kUnion:
-      return std::ranges::any_of(type.inner, [&](const AvroType* branch) { return is_avro_value(*branch, value, steps); });
+      return std::ranges::any_of(
+          type.inner, [&](const AvroType* branch) { return is_avro_value(*branch, value, steps); });
   }
   return false;
 }
@@ -70,13 +82,16 @@ class AvroParser {
   const AvroType* read_document(const Json& document, Age age) {
     age_ = age;
     const std::size_t first = types_.size();
-    for (std::size_t i = first; i > 0 && !types_[i - 1].is_referenced; --i) types_[i - 1].is_referenced = true;
+    for (std::size_t i = first; i > 0 && !types_[i - 1].is_referenced; --i)
+      types_[i - 1].is_referenced = true;
     const AvroType* root = read(document, "");
     Allowance steps(kStepsMax, "steps to check defaults");
     for (std::size_t i = first; age == Age::kNew && i < types_.size(); ++i)
       for (const AvroType::Field& field : types_[i].fields)
-        if (const Json* value = field.json->find("default"); value != nullptr && !is_avro_value(*field.type, *value, steps))
-          value->reject(fmt::format("the default of the field {} does not fit its type, {}", cited(field.name), field.type->shown()));
+        if (const Json* value = field.json->find("default");
+            value != nullptr && !is_avro_value(*field.type, *value, steps))
+          value->reject(fmt::format("the default of the field {} does not fit its type, {}",
+                                    cited(field.name), field.type->shown()));
     return root;
   }
 
@@ -84,13 +99,15 @@ class AvroParser {
   const AvroType* read(const Json& json, std::string_view space) {
     using enum AvroKind;
     if (json.is_array()) return read_union(json, space);
-    if (!json.is_string() && !json.is_object()) json.reject("a type must be a name in quotes, an object or an array");
+    if (!json.is_string() && !json.is_object())
+      json.reject("a type must be a name in quotes, an object or an array");
     const Json& name = json.is_object() ? needed_member(json, "type") : json;
     const auto kind = avro_kind_named(string_in(name), json.is_object() ? kFixed : kString);
     if (!kind) return known(name, space);
     AvroType& type = add(*kind, json);
     if (*kind >= kRecord) define(type, space);
-    if (*kind == kArray || *kind == kMap) type.inner.push_back(read(needed_member(json, *kind == kArray ? "items" : "values"), space));
+    if (*kind == kArray || *kind == kMap)
+      type.inner.push_back(read(needed_member(json, *kind == kArray ? "items" : "values"), space));
     if (*kind == kRecord) read_fields(type);
     if (*kind == kEnum) read_symbols(type);
     if (*kind == kFixed) {
@@ -118,28 +135,35 @@ class AvroParser {
     auto found = named_.find(qualified(name.text, space));
     if (found == named_.end()) found = named_.find(name.text);
     if (found == named_.end() || name.text.starts_with('.'))
-      name.reject(fmt::format("the type {} is unknown; define it before its use, or add a reference", cited(name.text)));
+      name.reject(fmt::format("the type {} is unknown; define it before its use, or add a reference",
+                              cited(name.text)));
     return found->second;
   }
 
   // Letters beyond ASCII pass, as in Avro's Java library.
   void check_name(std::string_view name, const Json& where) const {
-    const auto is_letter = [](char c) { return c == '_' || (c & 0x80) != 0 || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z'); };
+    const auto is_letter = [](char c) {
+      return c == '_' || (c & 0x80) != 0 || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+    };
     const auto is_part = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9'); };
-    if (name.empty() || (age_ == Age::kNew && (!is_letter(name.front()) || !std::ranges::all_of(name, is_part))))
-      where.reject(fmt::format("the name {} must consist of letters, digits and '_', and not begin with a digit", cited(name)));
+    if (name.empty() ||
+        (age_ == Age::kNew && (!is_letter(name.front()) || !std::ranges::all_of(name, is_part))))
+      where.reject(fmt::format(
+          "the name {} must consist of letters, digits and '_', and not begin with a digit", cited(name)));
   }
 
   // Several references may each spell out a type that they share. So only a second definition in one text is wrong.
   void define(AvroType& type, std::string_view space) {
     const Json& name = needed_member(*type.json, "name");
-    if (const Json* own = type.json->find("namespace"); own != nullptr && !own->is_null()) space = string_in(*own);
+    if (const Json* own = type.json->find("namespace"); own != nullptr && !own->is_null())
+      space = string_in(*own);
     type.full_name = qualified(string_in(name), space);
     check_name(type.name(), name);
     if (type.full_name.starts_with('.')) name.reject("a namespace must not begin with a dot");
     const AvroType*& entry = named_[type.full_name];
     if ((entry != nullptr && !entry->is_referenced) || avro_kind_named(type.full_name, AvroKind::kString))
-      name.reject(fmt::format("the type {} is already defined; refer to it by its name", cited(type.full_name)));
+      name.reject(
+          fmt::format("the type {} is already defined; refer to it by its name", cited(type.full_name)));
     entry = &type;
     for (const Json& alias : aliases_in(*type.json)) type.aliases.insert(qualified(alias.text, type.space()));
   }
@@ -155,7 +179,9 @@ class AvroParser {
       const Json& name = needed_member(field, "name");
       add_member(type, name);
       aliases_in(field);
-      if (const Json* order = field.find("order"); order != nullptr && age_ == Age::kNew && order->text != "ascending" && order->text != "descending" && order->text != "ignore")
+      if (const Json* order = field.find("order"); order != nullptr && age_ == Age::kNew &&
+                                                   order->text != "ascending" &&
+                                                   order->text != "descending" && order->text != "ignore")
         order->reject("'order' must be ascending, descending or ignore");
       type.fields.push_back({name.text, read(needed_member(field, "type"), type.space()), &field});
     }
@@ -164,7 +190,8 @@ class AvroParser {
   void read_symbols(AvroType& type) const {
     for (const Json& symbol : array_in(needed_member(*type.json, "symbols"))) add_member(type, symbol);
     const Json* fallback = type.json->find("default");
-    if (age_ == Age::kNew && fallback != nullptr && !fallback->is_null() && !type.members.contains(string_in(*fallback)))
+    if (age_ == Age::kNew && fallback != nullptr && !fallback->is_null() &&
+        !type.members.contains(string_in(*fallback)))
       fallback->reject(fmt::format("the default of the {} must be one of its symbols", type.shown()));
   }
 
@@ -174,7 +201,8 @@ class AvroParser {
     for (const Json& item : json.items) {
       if (item.is_array()) item.reject("a union must not hold another union");
       const AvroType* branch = type.inner.emplace_back(read(item, space));
-      if (!seen.emplace(branch->kind, branch->full_name).second) item.reject(fmt::format("the union has {} twice", branch->shown()));
+      if (!seen.emplace(branch->kind, branch->full_name).second)
+        item.reject(fmt::format("the union has {} twice", branch->shown()));
     }
     return &type;
   }
@@ -191,7 +219,9 @@ AvroSchema::AvroSchema(const Source& source, Age age) {
   Allowance values(kTokensMax, "JSON values");
   AvroParser parser(types_);
   for (const Referenced& one : source.references)
-    in_reference(one.name, [&] { parser.read_document(documents_.emplace_back(read_json(one.text, values)), Age::kKnown); });
+    in_reference(one.name, [&] {
+      parser.read_document(documents_.emplace_back(read_json(one.text, values)), Age::kKnown);
+    });
   root_ = parser.read_document(documents_.emplace_back(read_json(source.text, values)), age);
 }
 

@@ -36,7 +36,9 @@ class AvroPrinter {
     } else {
       out_ += '{';
       copy(*type.json, "type");
-      const std::string_view inner = type.inner.empty() ? "type" : type.kind == AvroKind::kMap ? "values" : "items";
+      const std::string_view inner = type.inner.empty()            ? "type"
+                                     : type.kind == AvroKind::kMap ? "values"
+                                                                   : "items";
       if (!type.inner.empty()) {
         key(inner);
         use(*type.inner[0], space);
@@ -51,7 +53,8 @@ class AvroPrinter {
       if (style_ != Style::kFlat) return define(type, space);
       waiting_.push_back(&type);
     }
-    const bool is_short = !sorts_ && type.space() == space && std::ranges::count(kAvroKindNames, type.name()) == 0;
+    const bool is_short =
+        !sorts_ && type.space() == space && std::ranges::count(kAvroKindNames, type.name()) == 0;
     out_ += json_string(is_short ? type.name() : std::string_view(type.full_name));
   }
 
@@ -60,9 +63,12 @@ class AvroPrinter {
     out_ += '{';
     copy(json, "type");
     put("name", json_string(sorts_ ? std::string_view(type.full_name) : type.name()));
-    if (type.space() != space && (!sorts_ || type.space().empty())) put("namespace", json_string(type.space()));
+    if (type.space() != space && (!sorts_ || type.space().empty()))
+      put("namespace", json_string(type.space()));
     copy(json, "doc");
-    const std::string_view body = type.kind == AvroKind::kRecord ? "fields" : type.kind == AvroKind::kEnum ? "symbols" : "size";
+    const std::string_view body = type.kind == AvroKind::kRecord ? "fields"
+                                  : type.kind == AvroKind::kEnum ? "symbols"
+                                                                 : "size";
     if (type.kind == AvroKind::kRecord) {
       put(body, "[");
       for (const AvroType::Field& field : type.fields) print_field(field, type.space());
@@ -73,7 +79,8 @@ class AvroPrinter {
     copy(json, "default");
     copy_others(json, {"type", "name", "namespace", "doc", body, "default", "aliases"});
     std::set<std::string> aliases;
-    for (const std::string& alias : type.aliases) aliases.insert(fmt::format("{}{}", alias.contains('.') || type.space().empty() ? "" : ".", alias));
+    for (const std::string& alias : type.aliases)
+      aliases.insert(fmt::format("{}{}", alias.contains('.') || type.space().empty() ? "" : ".", alias));
     print_aliases(json, aliases);
     out_ += '}';
   }
@@ -87,7 +94,8 @@ class AvroPrinter {
     use(*field.type, space);
     copy(json, "doc");
     if (const Json* value = json.find("default")) put("default", default_text(*field.type, *value));
-    if (const Json* order = json.find("order"); order != nullptr && order->text != "ascending") copy(json, "order");
+    if (const Json* order = json.find("order"); order != nullptr && order->text != "ascending")
+      copy(json, "order");
     std::set<std::string> aliases;
     for (const Json& alias : json.items_of("aliases")) aliases.insert(alias.text);
     print_aliases(json, aliases);
@@ -97,7 +105,8 @@ class AvroPrinter {
 
   // Clients print a schema again before they look it up, and 1.0 becomes 1 in JavaScript.
   std::string default_text(const AvroType& type, const Json& value) const {
-    if (style_ == Style::kFlat && value.is_number() && type.kind != AvroKind::kLong) return fmt::format("{:.19g}", value.number());
+    if (style_ == Style::kFlat && value.is_number() && type.kind != AvroKind::kLong)
+      return fmt::format("{:.19g}", value.number());
     return compact(value, sorts_);
   }
 
@@ -124,11 +133,13 @@ class AvroPrinter {
     out_ += text;
   }
   void copy(const Json& json, std::string_view name) {
-    if (const Json* member = json.find(name); member != nullptr && !member->is_null()) put(name, compact(*member, sorts_));
+    if (const Json* member = json.find(name); member != nullptr && !member->is_null())
+      put(name, compact(*member, sorts_));
   }
   void copy_others(const Json& json, Keys printed) {
     for (std::size_t i = 0; i < json.items.size(); ++i)
-      if (const Json& member = json.items[sorts_ ? json.by_key[i] : i]; std::ranges::count(printed, member.key) == 0)
+      if (const Json& member = json.items[sorts_ ? json.by_key[i] : i];
+          std::ranges::count(printed, member.key) == 0)
         put(member.key, compact(member, sorts_));
   }
 

@@ -19,7 +19,8 @@ void Findings::fail(std::string_view reason, std::string_view first, std::string
   const bool is_backward = direction_ == Direction::kBackward;
   const std::string_view reader = is_backward ? "the new schema" : "the old schema";
   const std::string_view writer = is_backward ? "the old schema" : "the new schema";
-  line.append(": ").append(fmt::format(fmt::runtime(reason), first, second, fmt::arg("reader", reader), fmt::arg("writer", writer)));
+  line.append(": ").append(fmt::format(fmt::runtime(reason), first, second, fmt::arg("reader", reader),
+                                       fmt::arg("writer", writer)));
   step(line.size());
   if (std::ranges::count(lines_, line) == 0) lines_.push_back(std::move(line));
 }

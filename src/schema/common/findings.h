@@ -13,7 +13,8 @@ namespace kontiki::schema {
 class Findings {
  public:
   using Check = std::function<void()>;
-  using Pair = std::tuple<const void*, const void*, unsigned>;  // the number tells different checks of a pair apart
+  using Pair =
+      std::tuple<const void*, const void*, unsigned>;  // the number tells different checks of a pair apart
 
   Findings(Direction direction, Policy policy) : direction_(direction), policy_(policy) {}
 

@@ -38,7 +38,9 @@ class TreeReader {
       value.kind = first == '[' ? Json::Kind::kArray : Json::Kind::kObject;
       read_items(value);
     } else {
-      value.kind = first == 'n' ? Json::Kind::kNull : first == 't' || first == 'f' ? Json::Kind::kBool : Json::Kind::kNumber;
+      value.kind = first == 'n'                   ? Json::Kind::kNull
+                   : first == 't' || first == 'f' ? Json::Kind::kBool
+                                                  : Json::Kind::kNumber;
       value.text = take(rest_.find_first_of(" \t\r\n,]}/"));
     }
     return value;
@@ -84,7 +86,8 @@ class TreeReader {
     std::iota(value.by_key.begin(), value.by_key.end(), 0u);
     std::ranges::sort(value.by_key, {}, key_of);
     if (const auto twin = std::ranges::adjacent_find(value.by_key, {}, key_of); twin != value.by_key.end())
-      value.items[std::max(twin[0], twin[1])].reject(fmt::format("the key {} occurs twice; remove one", cited(key_of(*twin))));
+      value.items[std::max(twin[0], twin[1])].reject(
+          fmt::format("the key {} occurs twice; remove one", cited(key_of(*twin))));
   }
 
   std::string_view rest_;
@@ -121,7 +124,8 @@ long double Json::number() const {
 }
 
 const Json* Json::find(std::string_view name) const {
-  const auto found = std::ranges::lower_bound(by_key, name, {}, [this](std::uint32_t i) { return std::string_view(items[i].key); });
+  const auto found = std::ranges::lower_bound(
+      by_key, name, {}, [this](std::uint32_t i) { return std::string_view(items[i].key); });
   return found != by_key.end() && items[*found].key == name ? &items[*found] : nullptr;
 }
 
@@ -141,7 +145,8 @@ void check_json(std::string_view text, bool allows_comments) {
   if (!error) return;
   Place place{1, 1};
   advance_place(place, text.substr(0, read));
-  if (error == boost::json::error::too_deep) throw Fault{fmt::format("the JSON is nested deeper than {} levels", kDepthMax), place};
+  if (error == boost::json::error::too_deep)
+    throw Fault{fmt::format("the JSON is nested deeper than {} levels", kDepthMax), place};
   throw Fault{fmt::format("this is not valid JSON ({})", error.message()), place};
 }
 

@@ -5,9 +5,8 @@
 #include "schema/json/json_schema.h"
 #include "schema/json/scalars.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
+#include <re2/re2.h>
 #include <set>
 #include <span>
 
@@ -100,20 +99,25 @@ class JsonComparison {
       bool is_read = (types & type) == 0;
       for (std::size_t i = 0; !is_read && i < choice.items.size(); ++i) {
         const Json& branch = choice.items[(position + i) % choice.items.size()];
-        if (std::ranges::any_of(parts_of(branch), [&](const Json* one) { return (types_of(*one) & type) == 0; })) continue;
+        if (std::ranges::any_of(parts_of(branch),
+                                [&](const Json* one) { return (types_of(*one) & type) == 0; }))
+          continue;
         if (closest == nullptr) closest = &branch;
         is_read = findings_.holds([&] { compare(branch, writer, type); });
       }
       if (!is_read && closest != nullptr) compare(*closest, writer, type);
       if (!is_read && closest == nullptr) missing |= type;
     }
-    if (missing != 0) findings_.fail("the {0} of {reader} has no branch for the {1} of {writer}", choice.key, names_of_types(missing));
+    if (missing != 0)
+      findings_.fail("the {0} of {reader} has no branch for the {1} of {writer}", choice.key,
+                     names_of_types(missing));
   }
 
   void compare_keywords(const Json& reader, const Json& writer, JsonTypes types) {
     if (reader.is_false()) return findings_.fail("{reader} forbids this, and {writer} allows it");
     if ((types & ~types_of(reader)) != 0)
-      return findings_.fail("{reader} takes {0}, and {writer} allows {1}", names_of_types(types_of(reader)), names_of_types(types));
+      return findings_.fail("{reader} takes {0}, and {writer} allows {1}", names_of_types(types_of(reader)),
+                            names_of_types(types));
     for (const Json& member : reader.items) compare_by_rule(member, reader, writer, types);
     compare_scalars(reader, writer, types, findings_);
     if ((types & kArrays) != 0) compare_items(reader, writer);
@@ -128,9 +132,11 @@ class JsonComparison {
     findings_.step(keyword != nullptr ? member.text.size() : 0);
     if (keyword == nullptr || (keyword->types & types) == 0) return;
     const Json* written = writer.find(member.key);
-    const bool must_stay = keyword->rule == Keyword::Rule::kSame || (member.key == "$ref" && target_of(member) == nullptr);
+    const bool must_stay =
+        keyword->rule == Keyword::Rule::kSame || (member.key == "$ref" && target_of(member) == nullptr);
     if (must_stay && !are_same(&member, written)) fail_keyword(member, writer, findings_);
-    if (keyword->rule == Keyword::Rule::kWider) findings_.at(member.key, [&] { compare(member, or_any(written)); });
+    if (keyword->rule == Keyword::Rule::kWider)
+      findings_.at(member.key, [&] { compare(member, or_any(written)); });
     if (member.key == "not" && (written == nullptr || !findings_.holds([&] { compare(*written, member); })))
       fail_keyword(member, writer, findings_);
     for (const std::string_view tied : keyword->tied)
@@ -144,12 +150,14 @@ class JsonComparison {
 
   void require_same(const Json* a, const Json* b) {
     if (a == b) return;
-    if (a == nullptr || b == nullptr || a->kind != b->kind || a->items.size() != b->items.size()) return findings_.fail("differs");
+    if (a == nullptr || b == nullptr || a->kind != b->kind || a->items.size() != b->items.size())
+      return findings_.fail("differs");
     findings_.once({a, b, 0}, [&] {
       findings_.step(a->text.size() + a->key.size());
       if (a->text != b->text) return findings_.fail("differs");
       require_same(target_of(*a), target_of(*b));
-      for (std::size_t i = 0; i < a->items.size(); ++i) require_same(&a->items[i], a->is_array() ? &b->items[i] : b->find(a->items[i].key));
+      for (std::size_t i = 0; i < a->items.size(); ++i)
+        require_same(&a->items[i], a->is_array() ? &b->items[i] : b->find(a->items[i].key));
     });
   }
 
@@ -158,7 +166,8 @@ class JsonComparison {
     const Json* items = schema.find("items");
     const bool is_tuple = items != nullptr && items->is_array();
     const Json* rest = is_tuple ? schema.find("additionalItems") : items;
-    return {schema.items_of(is_tuple ? "items" : "prefixItems"), rest != nullptr ? rest : &or_any(schema.find("unevaluatedItems"))};
+    return {schema.items_of(is_tuple ? "items" : "prefixItems"),
+            rest != nullptr ? rest : &or_any(schema.find("unevaluatedItems"))};
   }
 
   void compare_items(const Json& reader, const Json& writer) {
@@ -167,7 +176,8 @@ class JsonComparison {
     const std::size_t count = std::max(read.first.size(), written.first.size());
     for (std::size_t i = 0; i <= count; ++i)
       findings_.at(i < count ? std::to_string(i) : "[]", [&] {
-        compare(i < read.first.size() ? read.first[i] : *read.second, i < written.first.size() ? written.first[i] : *written.second);
+        compare(i < read.first.size() ? read.first[i] : *read.second,
+                i < written.first.size() ? written.first[i] : *written.second);
       });
   }
 
@@ -186,7 +196,9 @@ class JsonComparison {
       const auto [entry, is_new] = patterns_.try_emplace(one.key, one.key, options);
       findings_.step((is_new ? kPatternBytesMax : 0) + (1 + name.size()) * one.key.size());
       if (!entry->second.ok())
-        findings_.fail("the pattern {0} is beyond the syntax of RE2, so it is unknown whether it covers this property", cited(one.key));
+        findings_.fail(
+            "the pattern {0} is beyond the syntax of RE2, so it is unknown whether it covers this property",
+            cited(one.key));
       else if (RE2::PartialMatch(name, entry->second))
         found.push_back(&one);
     }
@@ -203,20 +215,24 @@ class JsonComparison {
         const Json& allowed = patterns.empty() ? other_properties(writer) : *patterns[0];
         if (!parts_of(allowed).empty()) return compare(property, allowed);
         if (!findings_.is_lenient() && !parts_of(property).empty())
-          findings_.fail("only {reader} has this property, and the open object of {writer} allows any value for it; "
-                         "use \"additionalProperties\": false from the first version, or the compatibilityPolicy LENIENT");
+          findings_.fail(
+              "only {reader} has this property, and the open object of {writer} allows any value for it; "
+              "use \"additionalProperties\": false from the first version, or the compatibilityPolicy LENIENT");
       });
-    const bool has_same_patterns = are_same(reader.find("patternProperties"), writer.find("patternProperties"));
+    const bool has_same_patterns =
+        are_same(reader.find("patternProperties"), writer.find("patternProperties"));
     for (const Json& property : written.items)
       findings_.at(property.key, [&] {
         const bool is_kept = read.find(property.key) != nullptr;
         if (is_kept && has_same_patterns) return;
         const Parts patterns = matching(reader, property.key);
         for (const Json* pattern : patterns)
-          if (or_any(writer.find("patternProperties")).find(pattern->key) == nullptr) compare(*pattern, property);
+          if (or_any(writer.find("patternProperties")).find(pattern->key) == nullptr)
+            compare(*pattern, property);
         if (is_kept || !patterns.empty() || property.is_false()) return;
         if (!other_properties(reader).is_false()) return compare(other_properties(reader), property);
-        if (!findings_.is_lenient()) findings_.fail("only {writer} has this property, and the closed object of {reader} forbids it");
+        if (!findings_.is_lenient())
+          findings_.fail("only {writer} has this property, and the closed object of {reader} forbids it");
       });
   }
 
@@ -233,7 +249,8 @@ class JsonComparison {
       findings_.at(pattern.key, [&] {
         if (read.find(pattern.key) == nullptr) compare(other_properties(reader), pattern);
       });
-    findings_.at("additionalProperties", [&] { compare(other_properties(reader), other_properties(writer)); });
+    findings_.at("additionalProperties",
+                 [&] { compare(other_properties(reader), other_properties(writer)); });
   }
 
   std::set<std::string_view> further_names(const std::vector<Json>& read, const std::vector<Json>& written) {
@@ -246,15 +263,20 @@ class JsonComparison {
   }
 
   void compare_required(const Json& reader, const Json& writer) {
-    for (const std::string_view name : further_names(reader.items_of("required"), writer.items_of("required")))
+    for (const std::string_view name :
+         further_names(reader.items_of("required"), writer.items_of("required")))
       if (or_any(or_any(reader.find("properties")).find(name)).find("default") == nullptr)
-        findings_.at(name, [&] { findings_.fail("{reader} requires this property without a default, and {writer} does not require it"); });
+        findings_.at(name, [&] {
+          findings_.fail(
+              "{reader} requires this property without a default, and {writer} does not require it");
+        });
     for (const std::string_view key : {"dependencies", "dependentRequired", "dependentSchemas"})
       for (const Json& needs : reader.items_of(key))
         findings_.at(needs.key, [&] {
           const Json& before = or_any(or_any(writer.find(key)).find(needs.key));
           if (!needs.is_array()) return compare(needs, before, kObjects);
-          for (const std::string_view name : further_names(needs.items, (before.is_array() ? before : any_).items))
+          for (const std::string_view name :
+               further_names(needs.items, (before.is_array() ? before : any_).items))
             findings_.fail("{reader} requires {0} beside this property, and {writer} does not", cited(name));
         });
   }

@@ -14,7 +14,8 @@ namespace {
 std::string resolved_address(std::string_view base, std::string_view address) {
   if (address.empty()) return std::string(base);
   if (address.find(':') < address.find('/')) return std::string(address);
-  const std::size_t host_end = base.contains("://") ? std::min(base.size(), base.find('/', base.find("://") + 3)) : 0;
+  const std::size_t host_end =
+      base.contains("://") ? std::min(base.size(), base.find('/', base.find("://") + 3)) : 0;
   std::filesystem::path path(host_end > 0 && host_end == base.size() ? "/" : base.substr(host_end));
   return std::string(base.substr(0, host_end)) + path.replace_filename(address).lexically_normal().string();
 }
@@ -30,7 +31,8 @@ const Json* follow_pointer(const Json* at, std::string_view pointer) {
         byte = pointer[1] == '0' ? '~' : '/';
         length = 2;
       } else if (byte == '%' && pointer.size() >= 3) {
-        length = static_cast<std::size_t>(std::from_chars(pointer.data() + 1, pointer.data() + 3, byte, 16).ptr - pointer.data());
+        length = static_cast<std::size_t>(
+            std::from_chars(pointer.data() + 1, pointer.data() + 3, byte, 16).ptr - pointer.data());
       }
       key += static_cast<char>(byte);
       pointer.remove_prefix(length);
@@ -48,17 +50,27 @@ std::string_view missed_shape(Keyword::Shape shape, const Json& value) {
   const auto is_type = [](const Json& one) { return one.is_string() && json_types_named(one.text) != 0; };
   switch (shape) {
     case kNumber:
-    case kNumberOrBool: return value.is_number() || (shape == kNumberOrBool && value.is_bool()) ? "" : "a number";
-    case kBool: return value.is_bool() ? "" : "true or false";
-    case kString: return value.is_string() ? "" : "a string";
+    case kNumberOrBool:
+      return value.is_number() || (shape == kNumberOrBool && value.is_bool()) ? "" : "a number";
+    case kBool:
+      return value.is_bool() ? "" : "true or false";
+    case kString:
+      return value.is_string() ? "" : "a string";
     case kArray:
-    case kSchemas: return value.is_array() ? "" : "an array";
-    case kNames: return value.is_array() && std::ranges::all_of(value.items, &Json::is_string) ? "" : "an array of names";
+    case kSchemas:
+      return value.is_array() ? "" : "an array";
+    case kNames:
+      return value.is_array() && std::ranges::all_of(value.items, &Json::is_string) ? ""
+                                                                                    : "an array of names";
     case kTypes:
-      return is_type(value) || (value.is_array() && std::ranges::all_of(value.items, is_type)) ? "" : "null, boolean, integer, number, string, array or object in quotes, or an array of these";
+      return is_type(value) || (value.is_array() && std::ranges::all_of(value.items, is_type))
+                 ? ""
+                 : "null, boolean, integer, number, string, array or object in quotes, or an array of these";
     case kSchemaMap:
-    case kDependencies: return value.is_object() ? "" : "an object";
-    default: return "";
+    case kDependencies:
+      return value.is_object() ? "" : "an object";
+    default:
+      return "";
   }
 }
 
@@ -78,7 +90,9 @@ class JsonLinker {
       if (const Json* target = target_of(ref->text, *scope))
         targets[ref] = target;
       else if (scope->age == Age::kNew && !ref->text.contains("://json-schema.org/"))
-        ref->reject(fmt::format("{} is not in the schema or its references; nothing is fetched, so define it or add a reference of that name", cited(ref->text)));
+        ref->reject(fmt::format(
+            "{} is not in the schema or its references; nothing is fetched, so define it or add a reference of that name",
+            cited(ref->text)));
     }
     return targets;
   }
@@ -103,7 +117,8 @@ class JsonLinker {
         anchors_[{scope->root, std::string_view(name->text).substr(key.ends_with("id") ? 1 : 0)}] = &schema;
       } else {
         const Scope* outer = scope;
-        scope = &scopes_.emplace_back(address_in(*scope, name->text.substr(0, name->text.find('#'))), &schema, scope->age);
+        scope = &scopes_.emplace_back(address_in(*scope, name->text.substr(0, name->text.find('#'))), &schema,
+                                      scope->age);
         outer_[scope] = outer;
         addresses_.emplace(scope->address, &schema);
       }
@@ -114,7 +129,8 @@ class JsonLinker {
   void visit(const Json& schema, const Scope* scope) {
     using enum Keyword::Shape;
     const bool is_checked = scope->age == Age::kNew;
-    if (is_checked && !schema.is_object() && !schema.is_bool()) schema.reject("a schema must be an object, true or false");
+    if (is_checked && !schema.is_object() && !schema.is_bool())
+      schema.reject("a schema must be an object, true or false");
     if (scope_of_.contains(&schema)) return;
     scope = note_names(schema, scope);
     scope_of_[&schema] = scope;
@@ -143,14 +159,16 @@ class JsonLinker {
       return nullptr;
     }
     for (const std::string& name : {address, address_in(scope, address), ref})
-      if (const auto found = addresses_.find(name); found != addresses_.end()) return target_in(found->second, fragment);
+      if (const auto found = addresses_.find(name); found != addresses_.end())
+        return target_in(found->second, fragment);
     return nullptr;
   }
 
   const Json* target_in(const Json* root, std::string_view fragment) {
     address_bytes_.spend(fragment.size());
     if (const auto found = anchors_.find({root, fragment}); found != anchors_.end()) return found->second;
-    const Json* target = fragment.empty() || fragment.starts_with('/') ? follow_pointer(root, fragment) : nullptr;
+    const Json* target =
+        fragment.empty() || fragment.starts_with('/') ? follow_pointer(root, fragment) : nullptr;
     if (target == nullptr || (!target->is_object() && !target->is_bool())) return nullptr;
     visit(*target, scope_of_.at(root));  // it may lie under a key that is no keyword
     return target;
@@ -171,7 +189,9 @@ JsonSchema::JsonSchema(const Source& source, Age age) {
   Allowance values(kTokensMax, "JSON values");
   JsonLinker linker;
   for (const Referenced& one : source.references)
-    in_reference(one.name, [&] { linker.add(documents_.emplace_back(read_json(one.text, values)), one.name, Age::kKnown); });
+    in_reference(one.name, [&] {
+      linker.add(documents_.emplace_back(read_json(one.text, values)), one.name, Age::kKnown);
+    });
   const Json& root = documents_.emplace_back(read_json(source.text, values));
   if (!root.is_object() && !root.is_bool()) root.reject("a schema must be an object, true or false");
   linker.add(root, "", age);

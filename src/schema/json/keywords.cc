@@ -7,7 +7,13 @@
 namespace kontiki::schema {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, JsonTypes>, 7> kJsonTypeNames{{{"null", kNulls}, {"boolean", kBooleans}, {"number", kNumbers}, {"integer", kIntegers}, {"string", kStrings}, {"array", kArrays}, {"object", kObjects}}};
+constexpr std::array<std::pair<std::string_view, JsonTypes>, 7> kJsonTypeNames{{{"null", kNulls},
+                                                                                {"boolean", kBooleans},
+                                                                                {"number", kNumbers},
+                                                                                {"integer", kIntegers},
+                                                                                {"string", kStrings},
+                                                                                {"array", kArrays},
+                                                                                {"object", kObjects}}};
 
 JsonTypes type_of_value(const Json& value) {
   if (value.is_number()) return std::floor(value.number()) == value.number() ? kIntegers : kFractions;
@@ -52,7 +58,8 @@ JsonTypes allowed_types(const Json& schema) {
 const Keyword* keyword_named(std::string_view name) {
   using enum Keyword::Shape;
   using enum Keyword::Rule;
-  static const std::vector<std::string_view> kEvaluating{"$ref", "allOf", "anyOf", "oneOf", "if", "then", "else", "contains", "dependentSchemas"};
+  static const std::vector<std::string_view> kEvaluating{"$ref", "allOf", "anyOf",    "oneOf",           "if",
+                                                         "then", "else",  "contains", "dependentSchemas"};
   static const std::map<std::string_view, Keyword> kKeywords{
       {"$ref", {kString, kStructure}},
       {"$defs", {kSchemaMap, kStructure}},

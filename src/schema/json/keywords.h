@@ -8,7 +8,8 @@ namespace kontiki::schema {
 
 // Sets of the types of JSON's values.
 using JsonTypes = unsigned;
-constexpr JsonTypes kNulls = 1, kBooleans = 2, kIntegers = 4, kFractions = 8, kStrings = 16, kArrays = 32, kObjects = 64;
+constexpr JsonTypes kNulls = 1, kBooleans = 2, kIntegers = 4, kFractions = 8, kStrings = 16, kArrays = 32,
+                    kObjects = 64;
 constexpr JsonTypes kNumbers = kIntegers | kFractions, kAllTypes = 127;
 
 JsonTypes json_types_named(std::string_view name);  // 0: unknown
@@ -17,7 +18,21 @@ std::string names_of_types(JsonTypes types);
 JsonTypes allowed_types(const Json& schema);
 
 struct Keyword {
-  enum class Shape : std::uint8_t { kAny, kNumber, kNumberOrBool, kBool, kString, kArray, kNames, kTypes, kSchema, kSchemas, kSchemaOrSchemas, kSchemaMap, kDependencies };
+  enum class Shape : std::uint8_t {
+    kAny,
+    kNumber,
+    kNumberOrBool,
+    kBool,
+    kString,
+    kArray,
+    kNames,
+    kTypes,
+    kSchema,
+    kSchemas,
+    kSchemaOrSchemas,
+    kSchemaMap,
+    kDependencies
+  };
   enum class Rule : std::uint8_t {
     kStructure,  // it holds or combines schemas, and constrains nothing itself
     kOwn,        // the comparison has code for it

@@ -25,11 +25,13 @@ void compare_listed(const Json& keyword, const Json& writer, Findings& findings)
   for (const Json& value : listed_values(keyword)) accepted.insert(comparable_value(value, findings));
   for (const Json& value : listed_values(*written))
     if (!accepted.contains(comparable_value(value, findings)))
-      findings.fail("{reader} lacks the value {0} of {writer}", cited(value.is_string() ? value.text : compact(value, false)));
+      findings.fail("{reader} lacks the value {0} of {writer}",
+                    cited(value.is_string() ? value.text : compact(value, false)));
 }
 
 struct NumberBound {
-  std::pair<long double, bool> tightness{-HUGE_VALL, false};  // the bound, negated if upper, and whether it is exclusive
+  std::pair<long double, bool> tightness{-HUGE_VALL,
+                                         false};  // the bound, negated if upper, and whether it is exclusive
   const Json* keyword = nullptr;
 };
 
@@ -69,10 +71,12 @@ void compare_numbers(const Json& reader, const Json& writer, JsonTypes types, Fi
 
 void fail_keyword(const Json& keyword, const Json& writer, Findings& findings) {
   const Json* written = writer.find(keyword.key);
-  if (written == nullptr) return findings.fail("{reader} has the constraint '{0}', and {writer} does not", keyword.key);
+  if (written == nullptr)
+    return findings.fail("{reader} has the constraint '{0}', and {writer} does not", keyword.key);
   if (keyword.text == written->text || keyword.text.empty() || written->text.empty())
     return findings.fail("the constraint '{0}' of {reader} differs from that of {writer}", keyword.key);
-  findings.fail("{0} in {reader}, and {1} in {writer}", fmt::format("{} is {}", keyword.key, cited(keyword.text)), cited(written->text));
+  findings.fail("{0} in {reader}, and {1} in {writer}",
+                fmt::format("{} is {}", keyword.key, cited(keyword.text)), cited(written->text));
 }
 
 void compare_scalars(const Json& reader, const Json& writer, JsonTypes types, Findings& findings) {
@@ -82,9 +86,12 @@ void compare_scalars(const Json& reader, const Json& writer, JsonTypes types, Fi
     if (keyword == nullptr || (keyword->types & types) == 0) continue;
     const Json* written = writer.find(member.key);
     if (member.key == "enum" || member.key == "const") compare_listed(member, writer, findings);
-    const bool is_raised = keyword->rule == Keyword::Rule::kLower && member.number() > (written != nullptr ? written->number() : 0);
-    const bool is_lowered = keyword->rule == Keyword::Rule::kUpper && (written == nullptr || member.number() < written->number());
-    const bool is_made_unique = member.key == "uniqueItems" && (types & kArrays) != 0 && member.is_true() && (written == nullptr || !written->is_true());
+    const bool is_raised = keyword->rule == Keyword::Rule::kLower &&
+                           member.number() > (written != nullptr ? written->number() : 0);
+    const bool is_lowered =
+        keyword->rule == Keyword::Rule::kUpper && (written == nullptr || member.number() < written->number());
+    const bool is_made_unique = member.key == "uniqueItems" && (types & kArrays) != 0 && member.is_true() &&
+                                (written == nullptr || !written->is_true());
     if (is_raised || is_lowered || is_made_unique) fail_keyword(member, writer, findings);
   }
 }

@@ -16,12 +16,18 @@ pb::FieldDescriptor::Type wire_family(const pb::FieldDescriptor& field) {
     case Field::TYPE_UINT32:
     case Field::TYPE_UINT64:
     case Field::TYPE_BOOL:
-    case Field::TYPE_ENUM: return Field::TYPE_INT64;
-    case Field::TYPE_SINT32: return Field::TYPE_SINT64;
-    case Field::TYPE_STRING: return Field::TYPE_BYTES;
-    case Field::TYPE_SFIXED32: return Field::TYPE_FIXED32;
-    case Field::TYPE_SFIXED64: return Field::TYPE_FIXED64;
-    default: return field.type();
+    case Field::TYPE_ENUM:
+      return Field::TYPE_INT64;
+    case Field::TYPE_SINT32:
+      return Field::TYPE_SINT64;
+    case Field::TYPE_STRING:
+      return Field::TYPE_BYTES;
+    case Field::TYPE_SFIXED32:
+      return Field::TYPE_FIXED32;
+    case Field::TYPE_SFIXED64:
+      return Field::TYPE_FIXED64;
+    default:
+      return field.type();
   }
 }
 
@@ -31,8 +37,10 @@ class ProtoComparison {
 
   void compare(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer) {
     if (reader.package() != writer.package())
-      return findings_.fail("the package is {0} in {reader}, and {1} in {writer}", cited(reader.package()), cited(writer.package()));
-    for (int i = 0; i < writer.message_type_count(); ++i) add(reader.FindMessageTypeByName(writer.message_type(i)->name()), writer.message_type(i));
+      return findings_.fail("the package is {0} in {reader}, and {1} in {writer}", cited(reader.package()),
+                            cited(writer.package()));
+    for (int i = 0; i < writer.message_type_count(); ++i)
+      add(reader.FindMessageTypeByName(writer.message_type(i)->name()), writer.message_type(i));
     for (; !waiting_.empty(); waiting_.pop_front()) {
       const auto pair = waiting_.front();
       findings_.at(pair.second->full_name(), [&] {
@@ -48,34 +56,42 @@ class ProtoComparison {
   }
 
   void compare_messages(const pb::Descriptor& reader, const pb::Descriptor& writer) {
-    for (int i = 0; i < writer.nested_type_count(); ++i) add(reader.FindNestedTypeByName(writer.nested_type(i)->name()), writer.nested_type(i));
+    for (int i = 0; i < writer.nested_type_count(); ++i)
+      add(reader.FindNestedTypeByName(writer.nested_type(i)->name()), writer.nested_type(i));
     for (int i = 0; i < writer.field_count(); ++i) {
       const pb::FieldDescriptor& written = *writer.field(i);
       findings_.at(written.name(), [&] { compare_fields(reader, written); });
     }
     for (int i = 0; i < reader.field_count(); ++i)
-      if (const auto* read = reader.field(i); read->is_required() && writer.FindFieldByNumber(read->number()) == nullptr)
-        findings_.at(read->name(), [&] { findings_.fail("the field is required in {reader}, and missing in {writer}"); });
+      if (const auto* read = reader.field(i);
+          read->is_required() && writer.FindFieldByNumber(read->number()) == nullptr)
+        findings_.at(read->name(),
+                     [&] { findings_.fail("the field is required in {reader}, and missing in {writer}"); });
     for (int i = 0; i < reader.real_oneof_decl_count(); ++i) compare_oneof(*reader.oneof_decl(i), writer);
   }
 
   void compare_fields(const pb::Descriptor& reader, const pb::FieldDescriptor& written) {
     const pb::FieldDescriptor* read = reader.FindFieldByNumber(written.number());
     if (const auto* oneof = written.real_containing_oneof()) {
-      const bool has_left = read == nullptr || (read->real_containing_oneof() == nullptr && reader.FindOneofByName(oneof->name()) != nullptr);
-      if (has_left) findings_.fail("the oneof {0} has this field in {writer}, and not in {reader}", cited(oneof->name()));
+      const bool has_left = read == nullptr || (read->real_containing_oneof() == nullptr &&
+                                                reader.FindOneofByName(oneof->name()) != nullptr);
+      if (has_left)
+        findings_.fail("the oneof {0} has this field in {writer}, and not in {reader}", cited(oneof->name()));
     }
     if (read == nullptr) {
       if (written.is_required()) findings_.fail("the field is required in {writer}, and missing in {reader}");
       return;
     }
     if (!reads_type(*read, written))
-      return findings_.fail("{reader} has {0}, which cannot read the {1} of {writer}", proto_type_of(*read), proto_type_of(written));
+      return findings_.fail("{reader} has {0}, which cannot read the {1} of {writer}", proto_type_of(*read),
+                            proto_type_of(written));
     const std::string_view label = proto_label_of(*read);
     const std::string_view before = proto_label_of(written);
     const bool is_number = pb::FieldDescriptor::IsTypePackable(read->type());
-    if (read->is_required() != written.is_required() || (is_number && !label.empty() && !before.empty() && label != before))
-      findings_.fail("the field is {0} in {reader}, and {1} in {writer}", label.empty() ? "optional" : label, before.empty() ? "optional" : before);
+    if (read->is_required() != written.is_required() ||
+        (is_number && !label.empty() && !before.empty() && label != before))
+      findings_.fail("the field is {0} in {reader}, and {1} in {writer}", label.empty() ? "optional" : label,
+                     before.empty() ? "optional" : before);
   }
 
   bool reads_type(const pb::FieldDescriptor& read, const pb::FieldDescriptor& written) {
@@ -83,7 +99,9 @@ class ProtoComparison {
     const pb::Descriptor* reader = read.message_type();
     const pb::Descriptor* writer = written.message_type();
     if (reader == nullptr) return true;
-    if (read.is_map()) return reads_type(*reader->field(0), *writer->field(0)) && reads_type(*reader->field(1), *writer->field(1));
+    if (read.is_map())
+      return reads_type(*reader->field(0), *writer->field(0)) &&
+             reads_type(*reader->field(1), *writer->field(1));
     if (reader->full_name() != writer->full_name()) return false;
     add(reader, writer);
     return true;
@@ -99,7 +117,11 @@ class ProtoComparison {
       if (origin == nullptr) origin = written;
       if (home == nullptr) home = origin;
       if (origin != home)
-        findings_.at(written->name(), [&] { findings_.fail("{reader} has this field in the oneof {0}, and {writer} can set it beside another field of that oneof", cited(oneof.name())); });
+        findings_.at(written->name(), [&] {
+          findings_.fail(
+              "{reader} has this field in the oneof {0}, and {writer} can set it beside another field of that oneof",
+              cited(oneof.name()));
+        });
     }
   }
 

@@ -3,10 +3,9 @@
 #include "schema/common/decoding.h"
 #include "schema/protobuf/proto_schema.h"
 
+#include <algorithm>
 #include <google/protobuf/unknown_field_set.h>
 #include <google/protobuf/util/time_util.h>
-
-#include <algorithm>
 
 namespace kontiki::schema {
 namespace {
@@ -19,7 +18,8 @@ const pb::Descriptor& indexed_message(const pb::FileDescriptor& file, DataReader
     const std::int64_t index = count > 0 ? in.zigzag() : count;
     if (index < 0 || index >= (type != nullptr ? type->nested_type_count() : file.message_type_count()))
       throw Fault{fmt::format("the schema has no message at position {}", index)};
-    type = type != nullptr ? type->nested_type(static_cast<int>(index)) : file.message_type(static_cast<int>(index));
+    type = type != nullptr ? type->nested_type(static_cast<int>(index))
+                           : file.message_type(static_cast<int>(index));
   }
   return *type;
 }
@@ -35,9 +35,11 @@ void weigh_message(const pb::Descriptor* type, DataReader& in, Allowance& memory
     const auto number = static_cast<int>(tag >> 3);
     const std::uint32_t wire = tag & 7;
     const pb::FieldDescriptor* field = type != nullptr ? type->FindFieldByNumber(number) : nullptr;
-    if (type != nullptr && field == nullptr) field = type->file()->pool()->FindExtensionByNumber(type, number);
+    if (type != nullptr && field == nullptr)
+      field = type->file()->pool()->FindExtensionByNumber(type, number);
     const pb::Descriptor* inner = field != nullptr ? field->message_type() : nullptr;
-    if (type != nullptr && type->options().message_set_wire_format()) throw Fault{"message sets are not supported"};
+    if (type != nullptr && type->options().message_set_wire_format())
+      throw Fault{"message sets are not supported"};
     if (wire == kGroupEnd) return;
     if (wire == kVarint) in.varint();
     if (wire == kFixed64 || wire == kFixed32) in.take(wire == kFixed64 ? 8 : 4);
@@ -59,12 +61,14 @@ class ProtoJson {
     if (access.GetUnknownFields(message).empty() && write_well_known(message)) return;
     out_.open('{');
     for (int i = 0; i < type.field_count(); ++i)
-      if (const auto* field = type.field(i); !field->has_presence() || access.HasField(message, field)) write_field(message, field);
+      if (const auto* field = type.field(i); !field->has_presence() || access.HasField(message, field))
+        write_field(message, field);
     std::vector<const pb::FieldDescriptor*> present;
     if (type.extension_range_count() > 0) access.ListFields(message, &present);
     for (const auto* field : present)
       if (field->is_extension()) write_field(message, field);
-    if (std::string unknown; access.GetUnknownFields(message).SerializeToString(&unknown) && !unknown.empty()) {
+    if (std::string unknown;
+        access.GetUnknownFields(message).SerializeToString(&unknown) && !unknown.empty()) {
       out_.key("@unknown");
       out_.bytes(unknown);
     }
@@ -82,8 +86,9 @@ class ProtoJson {
     }
     if (type.file()->name() != "google/protobuf/timestamp.proto") return false;
     pb::Timestamp time;
-    if (!time.ParseFromString(message.SerializeAsString()) || time.seconds() < TimeUtil::kTimestampMinSeconds ||
-        time.seconds() > TimeUtil::kTimestampMaxSeconds || time.nanos() < 0 || time.nanos() > 999'999'999)
+    if (!time.ParseFromString(message.SerializeAsString()) ||
+        time.seconds() < TimeUtil::kTimestampMinSeconds || time.seconds() > TimeUtil::kTimestampMaxSeconds ||
+        time.nanos() < 0 || time.nanos() > 999'999'999)
       return false;
     out_.string(TimeUtil::ToString(time));
     return true;
@@ -120,16 +125,27 @@ class ProtoJson {
     using Field = pb::FieldDescriptor;
     using Access = pb::Reflection;
     const Access& access = *message.GetReflection();
-    const auto get = [&](auto single, auto repeated) { return index < 0 ? (access.*single)(message, field) : (access.*repeated)(message, field, index); };
-    const auto plain = [&](auto single, auto repeated) { out_.literal(fmt::format("{}", get(single, repeated))); };
+    const auto get = [&](auto single, auto repeated) {
+      return index < 0 ? (access.*single)(message, field) : (access.*repeated)(message, field, index);
+    };
+    const auto plain = [&](auto single, auto repeated) {
+      out_.literal(fmt::format("{}", get(single, repeated)));
+    };
     switch (field->cpp_type()) {
-      case Field::CPPTYPE_INT32: return plain(&Access::GetInt32, &Access::GetRepeatedInt32);
-      case Field::CPPTYPE_INT64: return plain(&Access::GetInt64, &Access::GetRepeatedInt64);
-      case Field::CPPTYPE_UINT32: return plain(&Access::GetUInt32, &Access::GetRepeatedUInt32);
-      case Field::CPPTYPE_UINT64: return plain(&Access::GetUInt64, &Access::GetRepeatedUInt64);
-      case Field::CPPTYPE_BOOL: return plain(&Access::GetBool, &Access::GetRepeatedBool);
-      case Field::CPPTYPE_FLOAT: return out_.real(get(&Access::GetFloat, &Access::GetRepeatedFloat));
-      case Field::CPPTYPE_DOUBLE: return out_.real(get(&Access::GetDouble, &Access::GetRepeatedDouble));
+      case Field::CPPTYPE_INT32:
+        return plain(&Access::GetInt32, &Access::GetRepeatedInt32);
+      case Field::CPPTYPE_INT64:
+        return plain(&Access::GetInt64, &Access::GetRepeatedInt64);
+      case Field::CPPTYPE_UINT32:
+        return plain(&Access::GetUInt32, &Access::GetRepeatedUInt32);
+      case Field::CPPTYPE_UINT64:
+        return plain(&Access::GetUInt64, &Access::GetRepeatedUInt64);
+      case Field::CPPTYPE_BOOL:
+        return plain(&Access::GetBool, &Access::GetRepeatedBool);
+      case Field::CPPTYPE_FLOAT:
+        return out_.real(get(&Access::GetFloat, &Access::GetRepeatedFloat));
+      case Field::CPPTYPE_DOUBLE:
+        return out_.real(get(&Access::GetDouble, &Access::GetRepeatedDouble));
       case Field::CPPTYPE_ENUM: {
         const int number = get(&Access::GetEnumValue, &Access::GetRepeatedEnumValue);
         const auto* value = field->enum_type()->FindValueByNumber(number);
@@ -139,7 +155,9 @@ class ProtoJson {
         const std::string text = get(&Access::GetString, &Access::GetRepeatedString);
         return field->type() == Field::TYPE_BYTES ? out_.bytes(text) : out_.string(text);
       }
-      case Field::CPPTYPE_MESSAGE: return write(index < 0 ? access.GetMessage(message, field) : access.GetRepeatedMessage(message, field, index));
+      case Field::CPPTYPE_MESSAGE:
+        return write(index < 0 ? access.GetMessage(message, field)
+                               : access.GetRepeatedMessage(message, field, index));
     }
   }
 

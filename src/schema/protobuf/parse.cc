@@ -4,10 +4,9 @@
 #include "schema/protobuf/built_in.h"
 #include "schema/protobuf/proto_schema.h"
 
+#include <algorithm>
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-
-#include <algorithm>
 #include <map>
 
 namespace kontiki::schema {
@@ -22,10 +21,12 @@ class ProtoErrors final : public pb::io::ErrorCollector, public pb::DescriptorPo
     if (text.ends_with('.')) text.pop_back();
     first_ = Fault{std::move(text), {line + 1, column + 1}};
   }
-  void AddError(const std::string&, const std::string& element, const pb::Message* part, ErrorLocation location, const std::string& message) override {
+  void AddError(const std::string&, const std::string& element, const pb::Message* part,
+                ErrorLocation location, const std::string& message) override {
     int line = -1;
     int column = 0;
-    if (!places.Find(part, location, &line, &column) && !places.Find(part, NAME, &line, &column)) places.FindImport(part, element, &line, &column);
+    if (!places.Find(part, location, &line, &column) && !places.Find(part, NAME, &line, &column))
+      places.FindImport(part, element, &line, &column);
     AddError(line, column, line >= 0 ? message : fmt::format("{}: {}", cited(element), message));
   }
   void check(bool has_succeeded) const {
@@ -39,7 +40,8 @@ class ProtoErrors final : public pb::io::ErrorCollector, public pb::DescriptorPo
 };
 
 const pb::FileDescriptor* library_file(const std::string& path) {
-  return path.starts_with("google/protobuf/") ? pb::DescriptorPool::generated_pool()->FindFileByName(path) : nullptr;
+  return path.starts_with("google/protobuf/") ? pb::DescriptorPool::generated_pool()->FindFileByName(path)
+                                              : nullptr;
 }
 
 class ProtoLinker {
@@ -59,7 +61,9 @@ class ProtoLinker {
       if (provide(imported)) continue;
       Place place;
       errors.places.FindImport(&file, imported, &place.line, &place.column);
-      throw Fault{fmt::format("the import {} is unknown; no file is read, so add a reference of that name", cited(imported)), {place.line + 1, place.column + 1}};
+      throw Fault{fmt::format("the import {} is unknown; no file is read, so add a reference of that name",
+                              cited(imported)),
+                  {place.line + 1, place.column + 1}};
     }
     const pb::FileDescriptor* linked = pool_.BuildFileCollectingErrors(file, &errors);
     errors.check(linked != nullptr);
@@ -72,9 +76,11 @@ class ProtoLinker {
     const auto bytes = sasl::from_base64(text.substr(0, text.find_last_not_of(" \r\n") + 1));
     if (!bytes) return false;
     bounds_.check_descriptor(*bytes);
-    if (!file.ParseFromString(*bytes) || (!file.has_name() && file.message_type().empty() && file.enum_type().empty()))
+    if (!file.ParseFromString(*bytes) ||
+        (!file.has_name() && file.message_type().empty() && file.enum_type().empty()))
       throw Fault{"this is neither a .proto file nor a FileDescriptorProto in base64", {1, 1}};
-    if (file.syntax() == "editions") throw Fault{"Protobuf editions are not supported; use the syntax proto2 or proto3"};
+    if (file.syntax() == "editions")
+      throw Fault{"Protobuf editions are not supported; use the syntax proto2 or proto3"};
     return true;
   }
 
@@ -97,10 +103,12 @@ class ProtoLinker {
     bool uses_meta = false;
     if (text.contains("(confluent."))
       with_tokens([&](pb::io::Tokenizer& tokens) {
-        while (tokens.Next()) uses_meta |= tokens.previous().text == "(" && tokens.current().text == "confluent";
+        while (tokens.Next())
+          uses_meta |= tokens.previous().text == "(" && tokens.current().text == "confluent";
         return true;
       });
-    if (uses_meta && std::ranges::none_of(file.dependency(), is_meta)) file.add_dependency("confluent/meta.proto");
+    if (uses_meta && std::ranges::none_of(file.dependency(), is_meta))
+      file.add_dependency("confluent/meta.proto");
   }
 
   bool provide(const std::string& path) {
@@ -135,7 +143,8 @@ ProtoSchema::ProtoSchema(const Source& source) {
     if (library_file(one.name) != nullptr || pool_.FindFileByName(one.name) != nullptr) continue;
     in_reference(one.name, [&] {
       const pb::FileDescriptor* file = linker.add(one.name, one.text);
-      if (!built_in_proto(one.name)) bytes.spend(texts.emplace(one.name, print(*file, true)).first->second.size());
+      if (!built_in_proto(one.name))
+        bytes.spend(texts.emplace(one.name, print(*file, true)).first->second.size());
     });
   }
   for (const auto& [name, text] : texts) referenced_.append(name).append(text);

@@ -4,12 +4,11 @@
 // position that counts those entries, so this printer keeps each message in its position.
 #include "schema/protobuf/proto_schema.h"
 
+#include <algorithm>
+#include <deque>
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/stubs/strutil.h>
 #include <google/protobuf/text_format.h>
-
-#include <algorithm>
-#include <deque>
 #include <map>
 #include <set>
 #include <utility>
@@ -39,7 +38,8 @@ std::string usual_json_name(std::string_view name) {
 }
 
 std::string number_range(int first, int last, int highest) {
-  return first == last ? std::to_string(first) : fmt::format("{} to {}", first, last == highest ? "max" : std::to_string(last));
+  return first == last ? std::to_string(first)
+                       : fmt::format("{} to {}", first, last == highest ? "max" : std::to_string(last));
 }
 
 bool is_group(const pb::FieldDescriptor* field) {
@@ -48,7 +48,8 @@ bool is_group(const pb::FieldDescriptor* field) {
 
 class ProtoPrinter {
  public:
-  ProtoPrinter(const pb::FileDescriptor& file, pb::MessageFactory& factory, bool sorts) : file_(file), factory_(factory), sorts_(sorts) {
+  ProtoPrinter(const pb::FileDescriptor& file, pb::MessageFactory& factory, bool sorts)
+      : file_(file), factory_(factory), sorts_(sorts) {
     values_.SetSingleLineMode(true);
     values_.SetHideUnknownFields(true);
     values_.SetUseShortRepeatedPrimitives(true);
@@ -58,11 +59,13 @@ class ProtoPrinter {
     line(fmt::format("syntax = \"{}\";", pb::FileDescriptor::SyntaxName(file_.syntax())));
     if (!file_.package().empty()) line(fmt::format("package {};", file_.package()));
     auto imports = listed(file_, file_.dependency_count(), &pb::FileDescriptor::dependency);
-    const auto passed_on = listed(file_, file_.public_dependency_count(), &pb::FileDescriptor::public_dependency);
+    const auto passed_on =
+        listed(file_, file_.public_dependency_count(), &pb::FileDescriptor::public_dependency);
     if (sorts_) std::ranges::sort(imports, {}, &pb::FileDescriptor::name);
     if (!imports.empty()) line("");
     for (const auto* one : imports)
-      line(fmt::format("import {}{};", std::ranges::count(passed_on, one) > 0 ? "public " : "", proto_string(one->name())));
+      line(fmt::format("import {}{};", std::ranges::count(passed_on, one) > 0 ? "public " : "",
+                       proto_string(one->name())));
     if (!options_of(file_.options()).empty()) line("");
     option_lines(file_.options());
     line("");
@@ -102,10 +105,12 @@ class ProtoPrinter {
     options->GetReflection()->ListFields(*options, &fields);
     Texts texts;
     for (const pb::FieldDescriptor* one : fields)
-      for (int i = 0; i < (one->is_repeated() ? options->GetReflection()->FieldSize(*options, one) : 1); ++i) {
+      for (int i = 0; i < (one->is_repeated() ? options->GetReflection()->FieldSize(*options, one) : 1);
+           ++i) {
         std::string value;
         values_.PrintFieldValueToString(*options, one, one->is_repeated() ? i : -1, &value);
-        texts.push_back(fmt::format("{} = {}", option_name(*one), one->message_type() != nullptr ? fmt::format("{{ {}}}", value) : value));
+        texts.push_back(fmt::format("{} = {}", option_name(*one),
+                                    one->message_type() != nullptr ? fmt::format("{{ {}}}", value) : value));
         option_bytes_.spend(texts.back().size());
       }
     return texts;
@@ -115,20 +120,25 @@ class ProtoPrinter {
   std::string option_name(const pb::FieldDescriptor& option) const {
     if (!option.is_extension()) return option.name();
     const std::string& name = option.full_name();
-    const bool is_hidden = (file_.package() + '.').contains(fmt::format(".{}.", name.substr(0, name.find('.'))));
+    const bool is_hidden =
+        (file_.package() + '.').contains(fmt::format(".{}.", name.substr(0, name.find('.'))));
     return fmt::format("({}{})", is_hidden ? "." : "", name);
   }
 
   void option_lines(const pb::Message& options) {
     for (const std::string& text : options_of(options)) line(fmt::format("option {};", text));
   }
-  static std::string bracketed(const Texts& texts) { return texts.empty() ? "" : fmt::format(" [{}]", fmt::join(texts, ", ")); }
+  static std::string bracketed(const Texts& texts) {
+    return texts.empty() ? "" : fmt::format(" [{}]", fmt::join(texts, ", "));
+  }
 
   template <class Type>
   void reserved(const Type& type, int past_end, int highest) {
     std::map<int, int> ranges;
-    for (const auto* range : listed(type, type.reserved_range_count(), &Type::reserved_range)) ranges[range->start] = range->end;
-    for (const auto& [start, end] : ranges) line(fmt::format("reserved {};", number_range(start, end > INT32_MIN ? end - past_end : end, highest)));
+    for (const auto* range : listed(type, type.reserved_range_count(), &Type::reserved_range))
+      ranges[range->start] = range->end;
+    for (const auto& [start, end] : ranges)
+      line(fmt::format("reserved {};", number_range(start, end > INT32_MIN ? end - past_end : end, highest)));
     std::set<std::string> names;
     for (int i = 0; i < type.reserved_name_count(); ++i) names.insert(type.reserved_name(i));
     for (const std::string& name : names) line(fmt::format("reserved {};", proto_string(name)));
@@ -138,13 +148,16 @@ class ProtoPrinter {
     option_lines(type.options());
     reserved(type, 1, pb::FieldDescriptor::kMaxNumber);
     for (const auto* range : listed(type, type.extension_range_count(), &pb::Descriptor::extension_range))
-      line(fmt::format("extensions {};", number_range(range->start, range->end - 1, pb::FieldDescriptor::kMaxNumber)));
-    members(type, listed(type, type.nested_type_count(), &pb::Descriptor::nested_type), listed(type, type.field_count(), &pb::Descriptor::field));
+      line(fmt::format("extensions {};",
+                       number_range(range->start, range->end - 1, pb::FieldDescriptor::kMaxNumber)));
+    members(type, listed(type, type.nested_type_count(), &pb::Descriptor::nested_type),
+            listed(type, type.field_count(), &pb::Descriptor::field));
     close();
   }
 
   Fields in_order(Fields fields) const {
-    if (sorts_ && std::ranges::none_of(fields, is_group)) std::ranges::sort(fields, {}, &pb::FieldDescriptor::number);
+    if (sorts_ && std::ranges::none_of(fields, is_group))
+      std::ranges::sort(fields, {}, &pb::FieldDescriptor::number);
     return fields;
   }
 
@@ -156,14 +169,17 @@ class ProtoPrinter {
       for (const pb::FieldDescriptor* one : *list) {
         if (!one->is_map() && !is_group(one)) continue;
         const auto position = static_cast<std::size_t>(one->message_type()->index());
-        if (position >= unwritten.size() || std::exchange(unwritten[position], nullptr) != one->message_type())
+        if (position >= unwritten.size() ||
+            std::exchange(unwritten[position], nullptr) != one->message_type())
           throw Fault{fmt::format("the field {} needs a nested type of its own", cited(one->full_name()))};
       }
     std::set<const pb::OneofDescriptor*> written;
     for (const pb::FieldDescriptor* one : in_order(fields)) {
       const pb::OneofDescriptor* oneof = one->real_containing_oneof();
       if (oneof != nullptr && !written.insert(oneof).second) continue;
-      const Fields together = oneof != nullptr ? in_order(listed(*oneof, oneof->field_count(), &pb::OneofDescriptor::field)) : Fields{one};
+      const Fields together =
+          oneof != nullptr ? in_order(listed(*oneof, oneof->field_count(), &pb::OneofDescriptor::field))
+                           : Fields{one};
       for (const auto* each : together) messages_before(each, unwritten);
       if (oneof != nullptr) {
         open("oneof", oneof->name());
@@ -201,13 +217,18 @@ class ProtoPrinter {
       pb::FieldDescriptorProto plain;
       one.CopyTo(&plain);
       const bool is_text = one.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING;
-      options.push_back(fmt::format("default = {}", is_text ? proto_string(one.default_value_string()) : plain.default_value()));
+      options.push_back(fmt::format(
+          "default = {}", is_text ? proto_string(one.default_value_string()) : plain.default_value()));
     }
-    if (!one.json_name().empty() && one.json_name() != usual_json_name(one.name())) options.push_back(fmt::format("json_name = {}", proto_string(one.json_name())));
+    if (!one.json_name().empty() && one.json_name() != usual_json_name(one.name()))
+      options.push_back(fmt::format("json_name = {}", proto_string(one.json_name())));
     std::string label(proto_label_of(one));
     if (!label.empty()) label += ' ';
-    if (!is_group(&one)) return line(fmt::format("{}{} {} = {}{};", label, proto_type_of(one), one.name(), one.number(), bracketed(options)));
-    open(label + "group", fmt::format("{} = {}{}", one.message_type()->name(), one.number(), bracketed(options)));
+    if (!is_group(&one))
+      return line(fmt::format("{}{} {} = {}{};", label, proto_type_of(one), one.name(), one.number(),
+                              bracketed(options)));
+    open(label + "group",
+         fmt::format("{} = {}{}", one.message_type()->name(), one.number(), bracketed(options)));
     message_body(*one.message_type());
   }
 
@@ -217,8 +238,11 @@ class ProtoPrinter {
     option_lines(type.options());
     reserved(type, 0, INT32_MAX);
     auto values = listed(type, type.value_count(), &pb::EnumDescriptor::value);
-    if (sorts_) std::ranges::sort(values.begin() + 1, values.end(), {}, [](const auto* one) { return std::pair(one->number(), one->index()); });
-    for (const auto* one : values) line(fmt::format("{} = {}{};", one->name(), one->number(), bracketed(options_of(one->options()))));
+    if (sorts_)
+      std::ranges::sort(values.begin() + 1, values.end(), {},
+                        [](const auto* one) { return std::pair(one->number(), one->index()); });
+    for (const auto* one : values)
+      line(fmt::format("{} = {}{};", one->name(), one->number(), bracketed(options_of(one->options()))));
     close();
   }
 
@@ -226,7 +250,9 @@ class ProtoPrinter {
     open("service", type.name());
     option_lines(type.options());
     for (const auto* one : listed(type, type.method_count(), &pb::ServiceDescriptor::method)) {
-      open("rpc", fmt::format("{} ({}.{}) returns ({}.{})", one->name(), one->client_streaming() ? "stream " : "", one->input_type()->full_name(), one->server_streaming() ? "stream " : "", one->output_type()->full_name()));
+      open("rpc", fmt::format("{} ({}.{}) returns ({}.{})", one->name(),
+                              one->client_streaming() ? "stream " : "", one->input_type()->full_name(),
+                              one->server_streaming() ? "stream " : "", one->output_type()->full_name()));
       option_lines(one->options());
       close();
     }
@@ -247,7 +273,8 @@ class ProtoPrinter {
 
 std::string proto_type_of(const pb::FieldDescriptor& field) {
   const pb::Descriptor* message = field.message_type();
-  if (field.is_map()) return fmt::format("map<{}, {}>", proto_type_of(*message->field(0)), proto_type_of(*message->field(1)));
+  if (field.is_map())
+    return fmt::format("map<{}, {}>", proto_type_of(*message->field(0)), proto_type_of(*message->field(1)));
   if (message == nullptr && field.enum_type() == nullptr) return field.type_name();
   return fmt::format(".{}", message != nullptr ? message->full_name() : field.enum_type()->full_name());
 }

@@ -1,0 +1,32 @@
+// MessageDecoder: `--decode` of a command. It tells on standard error why a message stays bytes. Owned by one command.
+#pragma once
+
+#include "client/connection/session.h"
+#include "remote/schemas/record_decoder.h"
+
+#include <cstdio>
+#include <set>
+
+namespace kontiki::client {
+
+class MessageDecoder {
+ public:
+  // Unless `is_on`, all results are empty.
+  MessageDecoder(remote::Client& client, std::FILE* err, bool is_on)
+      : decoder_(client, remote::RecordDecoder::OnOutage::kFail), err_(err), is_on_(is_on) {}
+
+  // Fails only while the registry does not answer.
+  tasks::Task<records::Decoded> decode(const records::RecordView& record);
+  // Blocks, and outlasts an outage unless Ctrl-C comes.
+  Outcome<records::Decoded> decode(Session& session, const records::RecordView& record);
+
+ private:
+  void report(const records::RecordView& record, std::string_view part, const std::string& reason);
+
+  remote::RecordDecoder decoder_;
+  std::FILE* const err_;
+  const bool is_on_;
+  std::set<std::string> reported_;  // emptied at 1000 reasons
+};
+
+}  // namespace kontiki::client
