@@ -62,7 +62,7 @@ RULES = [
          "wait for the event, or move the fake clock of tests/sim",
          not_in=(*MACHINE, "bench/", "tools/demo/", "tests/process/")),
     Rule("throw", r"\bthrow\b", "return a Result for what can be expected, CHECK what cannot happen",
-         only_in=("src/",), not_in=MACHINE),
+         only_in=("src/",), not_in=(*MACHINE, "src/schema/")),  # schema.cc catches the faults of its recursive walks
     Rule("log read", r"\b(storage::Piece|read_from_offset|find_timestamp|find_max_timestamp)\b",
          "read a partition with a Cursor or a TimeLookup of src/broker/log, which never waits for the disk",
          only_in=("src/broker/",), not_in=("src/broker/log/",)),
