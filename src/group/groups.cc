@@ -208,6 +208,7 @@ void Groups::execute(CommitOffsets&& command) {
 
 void Groups::commit(Group& group, const TopicPartition& partition, Committed&& committed) {
   const auto [it, is_new] = group.offsets.try_emplace(partition);
+  if (!is_new && !committed.replaces(it->second)) return;
   if (is_new)
     has_one_more(partition.topic);
   else

@@ -11,6 +11,8 @@ Committed committed_of(const CommitRequest& request, const CommitRequest::Partit
                        std::int64_t wall_ms) {
   Committed committed{partition.offset, partition.leader_epoch, partition.metadata, wall_ms,
                       kNoTime,          partition.topic_id};
+  if (committed.leader_epoch == kCopiedEpoch) committed.leader_epoch = -1;
+  if (request.is_copied) committed.leader_epoch = kCopiedEpoch;
   if (request.retention_ms < 0) return committed;
   if (__builtin_add_overflow(wall_ms, request.retention_ms, &committed.expire_ms))
     committed.expire_ms = std::numeric_limits<std::int64_t>::max();
@@ -57,6 +59,7 @@ Error Coordinator::check_commit(const LiveGroup* group, const CommitRequest& req
   if (group == nullptr) return caller.generation < 0 ? Error::kNone : Error::kIllegalGeneration;
   if (group->state == State::kDead) return Error::kCoordinatorNotAvailable;
   if (group->is_share()) return Error::kGroupIdNotFound;  // what it has done stands in the partitions
+  if (request.is_copied) return Error::kNone;
   if (caller.generation < 0 && group->state == State::kEmpty) return Error::kNone;
   if (caller.generation < 0 && caller.member_id.empty() && !caller.instance_id)
     // A consumer without membership must not touch what members use.
@@ -134,6 +137,8 @@ void Coordinator::commit_offsets(RequestToken token, const CommitRequest& reques
     Error& error = body.parts.emplace_back(Error::kNone);
     Committed committed = committed_of(request, partition, now_ms + wall_ahead_.dating_ms);
     const Committed* known = committed_at(partition.partition, offsets, replicated);
+    if (known != nullptr && !committed.replaces(*known))
+      continue;  // saves an entry in each round of a mirror
     const std::size_t bytes_before = known == nullptr ? 0 : bytes_of(partition.partition, *known);
     const std::size_t bytes = bytes_of(partition.partition, committed);
     const std::size_t more = bytes - std::min(bytes, bytes_before);

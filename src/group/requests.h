@@ -74,6 +74,7 @@ struct CommitRequest {
   std::vector<Partition> partitions;
   std::int64_t retention_ms = -1;               // versions 2 to 4; -1: the group's
   std::optional<Transaction> transaction = {};  // the commit counts once that is committed
+  bool is_copied = false;                       // by a mirror; the group may have members
 };
 
 struct DeleteOffsetsRequest {

@@ -140,6 +140,9 @@ inline constexpr std::int32_t kJoinEpoch = 0;
 inline constexpr std::int32_t kLeaveEpoch = -1;
 inline constexpr std::int32_t kAwayEpoch = -2;
 
+// In place of a leader epoch: a mirror has committed the offset. Clients neither see nor set it.
+inline constexpr std::int32_t kCopiedEpoch = -0x4D495252;
+
 struct Committed {
   Offset offset = kNoOffset;
   std::int32_t leader_epoch = -1;
@@ -150,6 +153,11 @@ struct Committed {
   // Of the command that brought it: of two offsets the later one counts, also if it was in a transaction that
   // ended first. Meaningful while there are open ones.
   Index sent = {};
+
+  // A mirror may take back its own offsets, but not those of this cluster's consumers.
+  bool replaces(const Committed& known) const {
+    return leader_epoch != kCopiedEpoch || known.leader_epoch == kCopiedEpoch || offset > known.offset;
+  }
   friend bool operator==(const Committed& a, const Committed& b) {
     const auto facts = [](const Committed& c) {
       return std::tie(c.offset, c.leader_epoch, c.metadata, c.commit_ms, c.expire_ms, c.topic_id);

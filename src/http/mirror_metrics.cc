@@ -29,7 +29,9 @@ void show_mirrors(Page& page, const broker::MirrorsProgress& mirrors) {
     for (const auto& mirror : mirrors)
       for (const Topic& topic : mirror.topics)
         // A gauge is unknown until the source has answered for a partition.
-        if (topic.*field >= 0 && (type == MetricType::Counter || topic.partitions > 0))
+        // In a trouble, a lag of 0 is only that of the last contact.
+        if (topic.*field >= (field == &Topic::lag && !topic.state.empty() ? 1 : 0) &&
+            (type == MetricType::Counter || topic.partitions > 0))
           page.series({{"mirror", mirror.name}, {"topic", printable(topic.name)}},
                       static_cast<double>(topic.*field) / unit);
   };

@@ -99,7 +99,8 @@
   API(32035, CopyJobs, 0, 0, 0, 0, 0, kLevelOfMirrors, kNo)                   \
   API(32036, MirrorProgress, 0, 0, 0, 0, 0, kLevelOfMirrors, kNo)             \
   API(32038, ScheduleTimes, 0, 0, 0, 0, 0, kLevelOfSchedules, kNo)            \
-  API(32044, RunSchedule, 0, 0, 0, 0, 0, kLevelOfScheduleRuns, kYes)
+  API(32044, RunSchedule, 0, 0, 0, 0, 0, kLevelOfScheduleRuns, kYes)          \
+  API(32050, InspectSource, 0, 0, 0, 0, 0, kLevelOfTeamMoves, kYes)
 
 // One line per message that travels as bytes inside others, with a version of its own:
 //   MESSAGE(name, versions of the codec); none is flexible

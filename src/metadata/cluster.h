@@ -260,6 +260,9 @@ class Cluster {
   bool has_mirror_state() const;
   void write_mirrors(ByteWriter& out) const;
   bool read_mirrors(ByteReader& in);
+  bool has_mirror_selections() const;
+  void write_mirror_selections(ByteWriter& out) const;
+  bool read_mirror_selections(ByteReader& in);
   bool read_stored_quotas(ByteReader& in);
   bool read_schedules(ByteReader& in);
   bool read_rules(ByteReader& in);

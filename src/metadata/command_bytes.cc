@@ -18,6 +18,8 @@ constexpr std::uint8_t kPlacedByHand = 51;  // the kind of a command that create
 constexpr std::uint8_t kSpreadPartition = 53;
 constexpr std::uint8_t kChangeScheduleWithSkip = 57;
 constexpr std::uint8_t kMakeSpreadQueue = 80;
+constexpr std::uint8_t kSelectiveMirrorChange = 62;
+constexpr std::uint8_t kStopCopiedPartition = 64;
 
 // clang-format off
 using Kinds = CommandKinds<CommandBody,
@@ -52,7 +54,9 @@ using Kinds = CommandKinds<CommandBody,
     KindRow<56, ChangeSchedule>,
     KindRow<kChangeScheduleWithSkip, ChangeSchedule>,
     KindRow<60, ChangeMirror>,
-    KindRow<61, ChangeCopy>>;
+    KindRow<61, ChangeCopy>,
+    KindRow<kSelectiveMirrorChange, ChangeMirror>,
+    KindRow<kStopCopiedPartition, ChangeCopy>>;
 // clang-format on
 
 std::uint8_t kind_of(const CommandBody& body) {
@@ -64,6 +68,10 @@ std::uint8_t kind_of(const CommandBody& body) {
     return kMakeSpreadQueue;
   const auto* configs = std::get_if<SetTopicConfigs>(&body);
   if (configs != nullptr && !configs->expected.empty()) return kSetExpectedTopicConfigs;
+  const auto* mirror = std::get_if<ChangeMirror>(&body);
+  if (mirror != nullptr && mirror->is_selective()) return kSelectiveMirrorChange;
+  const auto* copy = std::get_if<ChangeCopy>(&body);
+  if (copy != nullptr && copy->stop_partition >= 0) return kStopCopiedPartition;
   const auto* moved = std::get_if<ReassignPartition>(&body);
   if (moved != nullptr && !moved->is_by_hand) return kSpreadPartition;
   const auto* scheduled = std::get_if<ChangeSchedule>(&body);
@@ -146,10 +154,16 @@ struct CommandFields : MetadataFields {
        self.bytes_per_second, self.now_ms, self.attempt, self.refusal);
     io.require_known(self.step >= ChangeMirror::Step::kCreate &&
                      self.step <= ChangeMirror::Step::kRefusePromotion);
+    if (kind != kSelectiveMirrorChange) return;
+    io(self.exclude, self.only, self.promoted);
+    io.require(self.is_selective());
   }
   void fields(auto& io, Is<ChangeCopy> auto& self) const {
     io(self.mirror, self.id, self.name, self.source_id, self.existing, self.added, self.set, self.remove,
        self.stop, self.stop_reason);
+    if (kind != kStopCopiedPartition) return;
+    io(self.stop_partition);
+    io.require(self.stop_partition >= 0);
   }
 
   std::uint8_t kind;

@@ -55,6 +55,8 @@ inline constexpr std::uint32_t kLevelOfReleasedLocks = 9;  // by an operator
 inline constexpr std::uint32_t kLevelOfJobsById = 8;
 inline constexpr std::uint32_t kLevelOfSchedules = 8;
 inline constexpr std::uint32_t kLevelOfMirrors = 8;
+// Checks of promotions, promotions and exclusions of single topics, stops of single partitions, cuts and copied offsets.
+inline constexpr std::uint32_t kLevelOfTeamMoves = 9;
 inline constexpr std::uint32_t kLevelOfAddTokens = 9;  // also of queue.unique.until
 inline constexpr std::uint32_t kLevelOfNotedGaps = 9;
 inline constexpr std::uint32_t kLevelOfJobFilters = 9;

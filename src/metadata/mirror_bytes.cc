@@ -44,4 +44,29 @@ bool Cluster::read_mirrors(ByteReader& in) {
   return true;
 }
 
+bool Cluster::has_mirror_selections() const {
+  const auto selects = [](const auto& one) {
+    return !one.second.exclude.empty() || !one.second.only.empty();
+  };
+  const auto stops_partitions = [](const auto& one) {
+    return was_copied(one) && !one.second.copy->stopped_partitions.empty();
+  };
+  return std::ranges::any_of(mirrors_, selects) || std::ranges::any_of(topics_, stops_partitions);
+}
+
+void Cluster::write_mirror_selections(ByteWriter& out) const {
+  FieldWriter writer(out, MetadataFields{});
+  for (const auto& [name, one] : mirrors_) writer(one.exclude, one.only);
+  for (const auto& [name, one] : topics_)
+    if (one.copy) writer(one.copy->stopped_partitions);
+}
+
+bool Cluster::read_mirror_selections(ByteReader& in) {
+  FieldReader reader(in, MetadataFields{});
+  for (auto& [name, one] : mirrors_) reader(one.exclude, one.only);
+  for (auto& [name, one] : topics_)
+    if (one.copy) reader(one.copy->stopped_partitions);
+  return in.ok();
+}
+
 }  // namespace kontiki::metadata

@@ -3,12 +3,14 @@
 
 #include "base/limits.h"
 #include "metadata/cluster.h"
+#include "metadata/lineage.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 namespace kontiki::metadata {
 namespace {
@@ -20,22 +22,39 @@ bool fits_mirror(const std::optional<std::string>& text,
   return !text || text->size() <= bytes_max;
 }
 
-Error check_source(const ChangeMirror& command, const std::string& known, const Uuid& own_cluster) {
-  const bool is_sound = fits_mirror(command.from) && command.from != "" && fits_mirror(command.topics) &&
-                        fits_mirror(command.secret, kMirrorSecretBytesMax) &&
-                        fits_mirror(command.source_cluster_id) && command.bytes_per_second >= -1;
+Error check_source(const ChangeMirror& command, const std::string& known, const Cluster& cluster) {
+  const bool has_team_moves = cluster.level() >= kLevelOfTeamMoves;
+  const bool is_sound =
+      fits_mirror(command.from) && command.from != "" && fits_mirror(command.topics) &&
+      fits_mirror(command.secret, has_team_moves ? kMirrorSecretBytesMax : kEarlyMirrorSecretBytesMax) &&
+      fits_mirror(command.exclude) && fits_mirror(command.source_cluster_id) &&
+      command.bytes_per_second >= -1;
   if (!is_sound) return Error::kInvalidRequest;
   if (!command.source_cluster_id) return Error::kNone;
   const std::string& id = *command.source_cluster_id;
-  return id == own_cluster.text() || (!known.empty() && id != known) ? Error::kOtherSource : Error::kNone;
+  const bool is_source = known.empty() || id == known || (has_team_moves && is_recovered_from(id, known));
+  return is_source && id != cluster.cluster_id().text() ? Error::kNone : Error::kOtherSource;
 }
 
 void set_source(const ChangeMirror& command, Mirror& mirror) {
   mirror.from = command.from.value_or(mirror.from);
   mirror.topics = command.topics.value_or(mirror.topics);
+  mirror.exclude = command.exclude.value_or(mirror.exclude);
   mirror.secret = command.secret.value_or(mirror.secret);
   mirror.source_cluster_id = command.source_cluster_id.value_or(mirror.source_cluster_id);
   if (command.bytes_per_second >= 0) mirror.bytes_per_second = command.bytes_per_second;
+}
+
+// The stop of a partition does not narrow that of its topic.
+void set_stop(const ChangeCopy& command, Topic& topic) {
+  Copy& copy = *topic.copy;
+  const bool is_of_partition = command.stop_partition >= 0;
+  if (is_of_partition && copy.has_ended()) return;
+  if (is_of_partition) copy.stopped_partitions.insert(command.stop_partition);
+  if (!is_of_partition || copy.stopped_partitions.size() == topic.partitions.size())
+    copy.stopped_partitions.clear();
+  copy.stop = *command.stop;
+  copy.stop_reason = command.stop->empty() ? "" : command.stop_reason;
 }
 
 CreateTopic creation_of(const ChangeCopy& command) {
@@ -65,28 +84,30 @@ const Mirror* Cluster::mirror(const Uuid& id) const {
 Error Cluster::check_command(const ChangeMirror& command) const {
   if (level_ < kLevelOfMirrors || command.id.is_zero() || !fits_mirror(command.refusal))
     return Error::kInvalidRequest;
+  if (command.is_selective() && (level_ < kLevelOfTeamMoves || !fits_mirror(command.only)))
+    return Error::kInvalidRequest;
   const auto at = mirrors_.find(command.name);
   const bool is_known = at != mirrors_.end() && at->second.id == command.id;
   if (command.step == MirrorStep::kCreate) {
     if (at != mirrors_.end()) return is_known ? Error::kNone : Error::kMirrorExists;
     if (!is_valid_topic_name(command.name) || !command.from || mirror(command.id) != nullptr)
       return Error::kInvalidRequest;
-    return mirrors_.size() < kMirrorsMax ? check_source(command, "", cluster_id_) : Error::kLimit;
+    return mirrors_.size() < kMirrorsMax ? check_source(command, "", *this) : Error::kLimit;
   }
   if (!is_known) return Error::kUnknownMirror;
   const Mirror& known = at->second;
   if (command.step == MirrorStep::kAlter)
-    return known.phase == MirrorPhase::kPromoted
-               ? Error::kPromoted
-               : check_source(command, known.source_cluster_id, cluster_id_);
+    return known.phase == MirrorPhase::kPromoted ? Error::kPromoted
+                                                 : check_source(command, known.source_cluster_id, *this);
   if (command.step == MirrorStep::kDelete) {
     const auto is_its_copy = [&](const auto& one) {
       return one.second.is_copy() && one.second.copy->mirror == known.id;
     };
     return std::ranges::any_of(topics_, is_its_copy) ? Error::kIsCopy : Error::kNone;
   }
-  if (command.step == MirrorStep::kPromote || command.step == MirrorStep::kForcePromotion)
-    return Error::kNone;
+  if (command.step == MirrorStep::kForcePromotion) return Error::kNone;
+  if (known.phase == MirrorPhase::kPromoting && known.only != command.only) return Error::kNotAsExpected;
+  if (command.step == MirrorStep::kPromote) return Error::kNone;
   // A puller that was replaced may answer an attempt that is over.
   const bool is_current = known.phase == MirrorPhase::kPromoting && known.attempt == command.attempt;
   return is_current ? Error::kNone : Error::kNotAsExpected;
@@ -100,8 +121,10 @@ void Cluster::execute(const ChangeMirror& command, ApplyResult& result) {
   if (command.step == MirrorStep::kDelete) return void(mirrors_.erase(at));
   if (command.step == MirrorStep::kCreate || changed_one.phase == MirrorPhase::kPromoted) return;
   changed_one.refusal.clear();
+  changed_one.only.clear();
   if (command.step == MirrorStep::kPromote) {
     changed_one.phase = MirrorPhase::kPromoting;
+    changed_one.only = command.only;
     ++changed_one.attempt;
     return;
   }
@@ -110,10 +133,16 @@ void Cluster::execute(const ChangeMirror& command, ApplyResult& result) {
     changed_one.refusal = command.refusal;
     return;
   }
-  changed_one.phase = MirrorPhase::kPromoted;
-  changed_one.secret.clear();
+  const bool is_whole = command.only.empty();
+  if (!is_whole && command.step == MirrorStep::kForcePromotion &&
+      changed_one.phase == MirrorPhase::kPromoting)
+    changed_one.refusal = "A forced promotion of some topics has ended the attempt.";
+  changed_one.phase = is_whole ? MirrorPhase::kPromoted : MirrorPhase::kCopying;
+  if (is_whole) changed_one.secret.clear();
+  const std::set<TopicId> chosen(command.promoted.begin(), command.promoted.end());
   for (auto& [name, one] : topics_) {
     if (!one.is_copy() || one.copy->mirror != command.id) continue;
+    if (!is_whole && !chosen.contains(one.id)) continue;
     one.copy->is_promoted = true;
     result.changes.emplace_back(ConfigChanged{one.id});
   }
@@ -124,12 +153,16 @@ Error Cluster::check_command(const ChangeCopy& command) const {
   if (owner == nullptr) return Error::kUnknownMirror;
   if (owner->phase == MirrorPhase::kPromoted) return Error::kPromoted;
   if (!fits_mirror(command.stop) || !fits_mirror(command.stop_reason)) return Error::kInvalidRequest;
+  if (command.stop_partition >= 0 &&
+      (level_ < kLevelOfTeamMoves || command.creates() || command.stop.value_or("").empty()))
+    return Error::kInvalidRequest;
   if (is_queue(command.set) && hold_count_ >= limits::kTopicHoldsMax) return Error::kLimit;
   if (command.creates())
     return is_internal_topic(command.name) ? Error::kInvalidName : check_command(creation_of(command));
   const Topic* found = topic(command.id);
   if (found == nullptr) return Error::kUnknownTopic;
   if (!found->is_copy() || found->copy->mirror != command.mirror) return Error::kTopicExists;
+  if (command.stop_partition >= std::ssize(found->partitions)) return Error::kInvalidRequest;
   const Error error = command.added.empty() ? Error::kNone : check_growth(growth_of(command));
   return error != Error::kNone ? error : check_command(settings_change_of(command));
 }
@@ -145,8 +178,7 @@ void Cluster::execute(const ChangeCopy& command, const PreparedEntry& entry, App
   Topic& copied = topic_for_change(command.id);
   if (is_queue(command.set)) add_hold(copied.name, copied.id, TopicHold{}, result);
   if (!command.stop) return;
-  copied.copy->stop = *command.stop;
-  copied.copy->stop_reason = command.stop->empty() ? "" : command.stop_reason;
+  set_stop(command, copied);
   result.changes.emplace_back(ConfigChanged{command.id});
 }
 

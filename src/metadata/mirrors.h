@@ -14,7 +14,9 @@
 namespace kontiki::metadata {
 
 inline constexpr std::size_t kMirrorsMax = 100;
-inline constexpr std::size_t kMirrorSecretBytesMax = 64u << 10;
+inline constexpr std::size_t kMirrorSecretBytesMax = 512u
+                                                     << 10;  // holds two bundles of a system's authorities
+inline constexpr std::size_t kEarlyMirrorSecretBytesMax = 64u << 10;  // below kLevelOfTeamMoves
 
 struct ChangeMirror {
   enum class Step : std::uint8_t {  // never renumber
@@ -38,6 +40,12 @@ struct ChangeMirror {
   std::int64_t now_ms = 0;             // kCreate
   std::int64_t attempt = 0;            // that is finished or refused
   std::string refusal = {};
+  std::optional<std::string> exclude = {};  // kCreate and kAlter
+  // Not empty: the promotion is for the topics of this expression. Its last step names them in `promoted`.
+  std::string only = {};
+  std::vector<TopicId> promoted = {};
+
+  bool is_selective() const { return exclude || !only.empty() || !promoted.empty(); }
   friend bool operator==(const ChangeMirror&, const ChangeMirror&) = default;
 };
 
@@ -53,6 +61,7 @@ struct ChangeCopy {
   std::vector<std::string> remove = {};
   std::optional<std::string> stop = {};  // none: as it is
   std::string stop_reason = {};
+  std::int32_t stop_partition = -1;  // -1: all
 
   bool creates() const { return !name.empty(); }
   friend bool operator==(const ChangeCopy&, const ChangeCopy&) = default;

@@ -41,6 +41,7 @@ bool is_sound(const PartitionInfo& partition) {
 
 std::uint16_t Cluster::needed_version() const {
   if (!schedules_.skipping().empty()) return kVersionOfLevel9;
+  if (has_mirror_selections()) return kVersionOfLevel9;
   if (has_mirror_state() || !schedules_.all().empty()) return kVersionOfMirrors;
   if (!seeds_.empty() || has_healing_state()) return kVersionOfHealing;
   if (!quotas_.empty()) return kVersionOfQuotas;
@@ -85,6 +86,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfMirrors) write_mirrors(out);
   if (version >= kVersionOfMirrors) schedules_.write(out);
   if (version >= kVersionOfLevel9) schedules_.write_skipping(out);
+  if (version >= kVersionOfLevel9) write_mirror_selections(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -112,6 +114,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfMirrors || read_mirrors(in)) &&
          (version < kVersionOfMirrors || read_schedules(in)) &&
          (version < kVersionOfLevel9 || schedules_.read_skipping(in)) &&
+         (version < kVersionOfLevel9 || read_mirror_selections(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -119,6 +120,8 @@ struct Mirror {
   MirrorPhase phase = MirrorPhase::kCopying;
   std::int64_t attempt = 0;  // so many promotions were asked for
   std::string refusal = {};  // of the last one
+  std::string exclude = {};  // an expression for names that get no copy; empty means none
+  std::string only = {};     // an expression for the topics of the running promotion; empty means all
   friend bool operator==(const Mirror&, const Mirror&) = default;
 };
 using Mirrors = std::map<std::string, Mirror, std::less<>>;  // by name
@@ -130,6 +133,12 @@ struct Copy {
   bool is_promoted = false;
   std::string stop = {};  // the puller's word for the cause; empty while the copy follows its source
   std::string stop_reason = {};
+  std::set<std::int32_t> stopped_partitions = {};  // empty: a stop is for the whole topic
+
+  bool has_ended() const { return !stop.empty() && stopped_partitions.empty(); }
+  bool follows(std::int32_t partition) const {
+    return !has_ended() && !stopped_partitions.contains(partition);
+  }
   friend bool operator==(const Copy&, const Copy&) = default;
 };
 

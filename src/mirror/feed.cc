@@ -182,7 +182,7 @@ Task<> Feed::drop_other_histories(const std::vector<LaneVerdict>& verdicts) {
 }
 
 Task<> Feed::stop_copy(LaneRef lane, Trouble trouble) {
-  const Task<> stopping = work_.stop_copy(lane->at.topic, lane->source_id, trouble);
+  const Task<> stopping = work_.stop_copy(lane->at.topic, lane->source_id, trouble, lane->at.partition);
   const Outcome<> stopped = co_await attempt(stopping);
   if (!stopped) work_.journal.raise("topic " + lane->at.topic, trouble);
 }
@@ -196,8 +196,7 @@ Task<> Feed::stop_cut_lane(LaneTurn held, LaneVerdict verdict) {
           ? fmt::format("The source has cut {} back to offset {} or below", place_of(lane), verdict.offset)
           : fmt::format("The source has an older state of {}", place_of(lane));
   const Trouble trouble{states::kCutBack,
-                        fmt::format("{}, and the copy ends at {}. Delete the copy to copy the topic again.",
-                                    finding, lane.end)};
+                        fmt::format("{}, and the copy ends at {}. {}", finding, lane.end, kSaveTheCopy)};
   if (lane.setback.trouble.state != states::kCutBack) lane.setback.since_us = work_.loop.now_us();
   if (is_measured || work_.loop.now_us() - lane.setback.since_us >= kOlderLeaderUs) {
     const Task<> stopping = stop_copy(held.lane, trouble);

@@ -9,44 +9,11 @@
 namespace kontiki::mirror {
 namespace {
 
-using GroupsOffsets = std::map<std::string, remote::GroupOffsets>;
-
 bool has_committed(const remote::GroupOffsets& present, const TopicPartition& at,
                    const remote::Committed& wanted) {
   const auto found = present.find(at);
   return found != present.end() && found->second.offset == wanted.offset &&
          found->second.metadata == wanted.metadata;
-}
-
-// Of the groups that are no share groups.
-Task<GroupsOffsets> read_committed(Client& client, const std::vector<remote::Group>& groups) {
-  constexpr std::size_t kGroupsAtOnce = 200;
-  std::map<std::int32_t, std::vector<std::vector<std::string>>> by_coordinator;
-  for (const remote::Group& group : groups) {
-    if (group.is_share()) continue;
-    auto& requests = by_coordinator[group.coordinator];
-    if (requests.empty() || requests.back().size() == kGroupsAtOnce) requests.emplace_back();
-    requests.back().push_back(group.name);
-  }
-  GroupsOffsets all;
-  std::vector<std::string> missing;
-  for (const auto& of_broker : by_coordinator)
-    for (const std::vector<std::string>& names : of_broker.second) {
-      GroupsOffsets found = co_await remote::offsets_of_groups(client, of_broker.first, names, false);
-      for (const std::string& name : names)
-        if (!found.contains(name)) missing.push_back(name);
-      all.merge(found);
-    }
-  // A coordinator has moved, or it is a Kafka that takes one group in a request.
-  const std::function<Task<>(std::size_t)> ask_alone = [&](std::size_t i) -> Task<> {
-    const auto asking = remote::offsets_of_group(client, missing[i], false);
-    auto offsets = co_await attempt(asking);
-    if (!offsets && offsets.error().code == Code::kNoGroup) co_return;
-    remote::GroupOffsets found = co_await std::move(offsets);
-    all[missing[i]] = std::move(found);
-  };
-  co_await run_each(missing.size(), ask_alone);
-  co_return all;
 }
 
 }  // namespace
@@ -61,49 +28,56 @@ remote::GroupOffsets offsets_to_commit(const remote::GroupOffsets& wanted,
   return due;
 }
 
-Task<> GroupKeeper::copy_offsets(const FollowedTopics& topics, const std::vector<remote::Group>& groups) {
-  OffsetsByGroup wanted = co_await read_committed(work_.source.client(), groups);
+Task<> GroupKeeper::copy_offsets(const FollowedTopics& topics, const std::vector<remote::Group>& groups,
+                                 bool is_last) {
+  GroupSurvey survey = co_await survey_groups(work_, topics, groups);
+  remember(survey);
+  if (groups.empty() && !topics.empty())
+    notes_.emplace_back("The mirror's user sees no group at the source, so no offsets are copied.");
+  Checklist verdicts;
+  if (is_last) judge_groups(survey, verdicts);
+  for (auto& one : survey.groups)
+    std::erase_if(one.second.wanted,
+                  [&one](const auto& offset) { return one.second.held.contains(offset.first.topic); });
+  co_await commit_changes(topics, survey);
+  if (!survey.failed.empty()) co_await unexpected(survey.failed.begin()->second);
+  if (const auto refusal = verdicts.refusal()) co_await refuse(Code::kConflict, *refusal);
+}
+
+void GroupKeeper::remember(const GroupSurvey& survey) {
+  with_members_ = survey.in_use;
   with_offsets_.clear();
-  for (auto& [group, offsets] : wanted) {
-    std::erase_if(offsets, [&topics](const auto& one) {
-      const auto topic = topics.find(one.first.topic);
-      return topic == topics.end() || one.first.partition >= topic->second.partitions;
-    });
-    if (!offsets.empty()) with_offsets_.insert(group);
+  notes_.clear();
+  for (const auto& [name, group] : survey.groups) {
+    with_offsets_.insert(name);
+    for (const std::string& topic : group.held)
+      notes_.push_back(fmt::format(
+          "The group '{}' is in use in this cluster, so its offsets in the topic '{}' are not copied.", name,
+          topic));
   }
-  if (groups.empty()) co_return;
+  if (!survey.hidden.empty())
+    notes_.push_back(fmt::format(
+        "The mirror's user may not describe {} of the source's groups. `kontiki mirror check` names them.",
+        survey.hidden.size()));
+}
 
+Task<> GroupKeeper::commit_changes(const FollowedTopics& topics, const GroupSurvey& survey) {
   Client& home = work_.home.client();
-  const std::string any;
-  const auto listing = at_home(remote::list_groups(home, any, false));
-  std::vector<remote::Group> local = co_await listing;
-  with_members_.clear();
-  for (const remote::Group& group : local)
-    if (!group.members.empty() || (group.is_share() && with_offsets_.contains(group.name)))
-      with_members_.insert(group.name);
-  const auto is_skipped = [this](const std::string& name) {
-    return with_members_.contains(name) || !with_offsets_.contains(name);
-  };
-  std::erase_if(local, [&](const remote::Group& group) { return is_skipped(group.name); });
-  std::erase_if(wanted, [&](const auto& one) { return is_skipped(one.first); });
-  const auto reading = at_home(read_committed(home, local));
-  OffsetsByGroup present = co_await reading;
-
   std::set<TopicPartition> differing;
-  for (const auto& [group, offsets] : wanted)
-    for (const auto& [at, one] : offsets)
-      if (!has_committed(present[group], at, one)) differing.insert(at);
+  for (const auto& [name, group] : survey.groups)
+    for (const auto& [at, one] : group.wanted)
+      if (!has_committed(group.present, at, one)) differing.insert(at);
   if (differing.empty()) co_return;
   const std::vector<TopicPartition> asked(differing.begin(), differing.end());
   Offsets ends = co_await remote::known_offsets_at(home, asked, remote::kEnd);
   const HistoryGuard::Doubts doubts = co_await guard_.doubts(topics, asked);
   for (const auto& [at, problem] : doubts) ends.erase(at);
   std::vector<std::pair<std::string, remote::GroupOffsets>> due;
-  for (const auto& [group, offsets] : wanted)
-    if (auto changed = offsets_to_commit(offsets, present[group], ends); !changed.empty())
-      due.emplace_back(group, std::move(changed));
+  for (const auto& [name, group] : survey.groups)
+    if (auto changed = offsets_to_commit(group.wanted, group.present, ends); !changed.empty())
+      due.emplace_back(name, std::move(changed));
   const std::function<Task<>(std::size_t)> commit_one = [&](std::size_t i) {
-    return commit(due[i].first, due[i].second);
+    return commit(due[i].first, due[i].second, survey.marks_offsets);
   };
   co_await work_.current_view();  // a forced promotion may have ended the mirror meanwhile
   co_await run_each(due.size(), commit_one);
@@ -112,17 +86,12 @@ Task<> GroupKeeper::copy_offsets(const FollowedTopics& topics, const std::vector
 }
 
 // The leader epoch stays -1. One of the source would stop a Java consumer here.
-Task<> GroupKeeper::commit(const std::string& group, const remote::GroupOffsets& offsets) {
-  const remote::Member outsider;
+Task<> GroupKeeper::commit(const std::string& group, const remote::GroupOffsets& offsets, bool is_marked) {
+  const remote::Member outsider{.is_mirror = is_marked};
   const Task<> committing = at_home(remote::commit(work_.home.client(), group, outsider, offsets));
   Outcome<> committed = co_await attempt(committing);
   if (committed) co_return;
-  const ErrorCode error = committed.error().error;
-  if (committed.error().code == Code::kConflict || error == ErrorCode::kIllegalGeneration ||
-      error == ErrorCode::kRebalanceInProgress) {
-    with_members_.insert(group);
-    co_return;
-  }
+
   committed.error().message =
       fmt::format("The group '{}' lacks its offsets. {}", group, committed.error().message);
   co_await std::move(committed);
@@ -150,7 +119,13 @@ Task<> GroupKeeper::copy_settings(const std::set<std::string>& readers) {
 Task<> GroupKeeper::copy_settings_of(const std::string& group) {
   constexpr auto kOfGroup = remote::SettingsOf::kGroup;
   Client& home = work_.home.client();
-  const auto theirs = co_await remote::read_settings(work_.source.client(), kOfGroup, group);
+  const auto asking = remote::read_settings(work_.source.client(), kOfGroup, group);
+  auto answer = co_await attempt(asking);
+  if (!answer && answer.error().code == Code::kForbidden && with_offsets_.contains(group)) {
+    left_out_[group] = {{"values", answer.error().message}};  // a consumer group loses no message by that
+    co_return;
+  }
+  const auto theirs = co_await std::move(answer);
   const auto reading = at_home(remote::read_settings(home, kOfGroup, group));
   const auto ours = co_await reading;
   const remote::SettingChanges changes =
@@ -175,10 +150,7 @@ Task<> GroupKeeper::copy_settings_of(const std::string& group) {
 }
 
 void GroupKeeper::report(std::vector<std::string>& notes) const {
-  for (const std::string& group : with_members_)
-    if (with_offsets_.contains(group))
-      notes.push_back(
-          fmt::format("The group '{}' is in use in this cluster, so its offsets are not copied.", group));
+  notes.insert(notes.end(), notes_.begin(), notes_.end());
   for (const auto& [group, settings] : left_out_)
     for (const auto& [setting, why] : settings)
       notes.push_back(fmt::format("The group '{}' lacks its setting {}. {}", group, setting, why));

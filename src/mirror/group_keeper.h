@@ -1,7 +1,8 @@
 // GroupKeeper: copies the offsets of consumer groups, and the settings of all groups. It compares the two clusters in each
-// round, so it follows a rewind, too. A group that has members here is left alone. Owned by the Steward.
+// round, so it follows a rewind, too. The coordinator keeps progress that was made here. Owned by the Steward.
 #pragma once
 
+#include "mirror/group_survey.h"
 #include "mirror/history_guard.h"
 
 #include <map>
@@ -21,20 +22,23 @@ class GroupKeeper {
   GroupKeeper(Work& work, HistoryGuard& guard) : work_(work), guard_(guard) {}
 
   // `groups` are those of the source. A failure of one group does not stop the others.
-  Task<> copy_offsets(const FollowedTopics& topics, const std::vector<remote::Group>& groups);
+  // With `is_last` it fails if a group could skip messages.
+  Task<> copy_offsets(const FollowedTopics& topics, const std::vector<remote::Group>& groups, bool is_last);
   // `readers`: the share groups that read the copies.
   Task<> copy_settings(const std::set<std::string>& readers);
   void report(std::vector<std::string>& notes) const;
 
  private:
-  using OffsetsByGroup = std::map<std::string, remote::GroupOffsets>;
-  Task<> commit(const std::string& group, const remote::GroupOffsets& offsets);
+  void remember(const GroupSurvey& survey);
+  Task<> commit_changes(const FollowedTopics& topics, const GroupSurvey& survey);
+  Task<> commit(const std::string& group, const remote::GroupOffsets& offsets, bool is_marked);
   Task<> copy_settings_of(const std::string& group);
 
   Work& work_;
   HistoryGuard& guard_;
   std::set<std::string> with_offsets_;             // in the copies
-  std::set<std::string> with_members_;             // here; they are left alone
+  std::set<std::string> with_members_;             // here; their settings are left alone
+  std::vector<std::string> notes_;                 // of the last round
   std::set<std::string> configured_;               // by this keeper
   std::map<std::string, SettingValues> left_out_;  // by group
 };

@@ -67,7 +67,7 @@ Task<> HistoryGuard::compare(const FollowedTopics& topics, const std::vector<Top
       } else if (tail.finding == Tail::Finding::kDiffers) {
         const Trouble trouble{states::kCutBack, difference_of(tail)};
         open.at(tail.at) = Problem(Code::kConflict, trouble.reason);
-        const Task<> stopping = work_.stop_copy(tail.at.topic, tail.source_id, trouble);
+        const Task<> stopping = work_.stop_copy(tail.at.topic, tail.source_id, trouble, tail.at.partition);
         co_await stopping;
       } else if (tail.problem || !checked) {
         open.at(tail.at) = checked ? *tail.problem : checked.error();

@@ -10,9 +10,11 @@ namespace {
 
 // Calls `visit` with the number and the log of each partition of a copy that needs this broker's puller.
 void for_each_led(const broker::ShardContext& shard, const metadata::Topic& topic, const auto& visit) {
-  if (!topic.is_copy() || !topic.copy->stop.empty()) return;
+  if (!topic.is_copy()) return;
   for (std::size_t number = 0; number < topic.partitions.size(); ++number)
-    if (const LogId log_id = topic.partitions[number].log_id; shard.leader_of(log_id).node == shard.self())
+    if (const LogId log_id = topic.partitions[number].log_id;
+        shard.leader_of(log_id).node == shard.self() &&
+        topic.copy->follows(static_cast<std::int32_t>(number)))
       visit(static_cast<std::int32_t>(number), log_id);
 }
 
@@ -36,11 +38,16 @@ View::Version version_in(broker::Broker& broker) {
 View view_in(const broker::ShardContext& shard, const View::Version& version) {
   View view{.version = version};
   if (version == View::Version{}) return view;
+  view.level = shard.cluster().level();
   view.size = shard.cluster().topics().size();
   for (const auto& [name, mirror] : shard.cluster().mirrors())
     if (mirror.phase != metadata::MirrorPhase::kPromoted) view.mirrors[mirror.id] = {name, mirror, {}};
   for (const auto& [name, topic] : shard.cluster().topics()) {
-    if (version.is_steward) view.topics.insert(view.topics.end(), name);
+    view.topics.insert(view.topics.end(), name);
+    if (topic.copy && topic.copy->is_promoted) {
+      const metadata::Mirror* maker = shard.cluster().mirror(topic.copy->mirror);
+      view.moved[name] = {*topic.copy, maker == nullptr ? "" : maker->source_cluster_id};
+    }
     const auto owner = topic.is_copy() ? view.mirrors.find(topic.copy->mirror) : view.mirrors.end();
     if (owner == view.mirrors.end()) continue;
     CopyView& copy = owner->second.copies[name];

@@ -21,7 +21,13 @@ struct CopyView {
   metadata::Copy copy = {};
   std::int32_t partitions = 0;
   metadata::Configs configs = {};
-  std::vector<std::int32_t> led = {};  // by this broker; empty if the copy has stopped
+  std::vector<std::int32_t> led = {};  // by this broker, and not stopped
+};
+
+// A copy that is promoted.
+struct MovedTopic {
+  metadata::Copy copy = {};
+  std::string source_cluster_id = {};  // empty if its mirror is deleted
 };
 
 struct MirrorView {
@@ -40,8 +46,10 @@ struct View {
   };
   Version version = {};
   std::map<Uuid, MirrorView> mirrors = {};
-  std::set<std::string> topics = {};  // all names; only for the steward
+  std::set<std::string> topics = {};  // all names
   std::size_t size = 0;               // the topics and partitions that a look reads
+  std::map<std::string, MovedTopic> moved = {};
+  std::uint32_t level = 0;
 };
 using ViewRef = std::shared_ptr<const View>;
 

@@ -2,7 +2,9 @@
 
 #include "broker/broker.h"
 #include "mirror/copier.h"
+#include "mirror/inspector.h"
 #include "mirror/steward.h"
+#include "mirror/stop_finding.h"
 
 #include <algorithm>
 #include <map>
@@ -33,7 +35,7 @@ class Mirroring {
     // A promotion ends the steward's rounds, so that no older state of a group arrives after the last one.
     if (!is_steward || promotion != promotion_) steward_.reset();
     promotion_ = promotion;
-    if (is_steward && !steward_) steward_.emplace(work_, promotion);
+    if (is_steward && !steward_) steward_.emplace(work_, view.mirror);
   }
 
   MirrorProgress progress() const {
@@ -66,6 +68,12 @@ class Puller::Parts {
 
   void begin(const std::weak_ptr<Parts>& self) {
     home_.broker().post([self, &executor = home_.loop.executor](broker::Broker& broker) {
+      broker.set_source_inspector(
+          [self, &executor](kafka::InspectSourceRequest request, Inspector::Done done) {
+            executor.post([self, asked = std::move(request), then = std::move(done)]() mutable {
+              if (const auto parts = self.lock()) parts->inspector_.begin(std::move(asked), std::move(then));
+            });
+          });
       broker.set_mirror_reporter([self, &executor](const std::string& name, Reported done) {
         executor.post([self, name, then = std::move(done)]() mutable {
           if (const auto parts = self.lock()) parts->report(name, std::move(then));
@@ -84,6 +92,7 @@ class Puller::Parts {
       const ViewRef view = co_await home_.view();
       if (view != followed) follow(*view);
       followed = view;
+      tell_health();
       const auto for_size_us = static_cast<std::int64_t>(view->size) * kLookUsPerPartition;
       co_await home_.loop.pause(view->mirrors.empty() ? kSecondUs
                                                       : std::clamp(for_size_us, kLookUs, kSecondUs));
@@ -99,6 +108,18 @@ class Puller::Parts {
       mirrors_.try_emplace(id, home_, one).first->second.follow(one, view.version.is_steward);
   }
 
+  void tell_health() {
+    if (home_.loop.now_us() < next_health_us_) return;
+    next_health_us_ = home_.loop.now_us() + kSecondUs;
+    std::vector<MirrorProgress> all;
+    for (const auto& [id, one] : mirrors_) all.push_back(one.progress());
+    std::vector<Finding> now = stop_findings(NodeId(home_.broker().id()), all);
+    if (std::exchange(findings_, now) == now) return;
+    home_.broker().post([raised = std::move(now)](broker::Broker& broker) {
+      broker.shard(0).findings().replace(FindingKind::kStoppedMirror, raised);
+    });
+  }
+
   void report(const std::string& name, Reported done) {
     broker::MirrorsProgress all;
     for (const auto& [id, one] : mirrors_)
@@ -108,6 +129,9 @@ class Puller::Parts {
   }
 
   Home home_;
+  Inspector inspector_{home_};
+  std::vector<Finding> findings_;
+  std::int64_t next_health_us_ = 0;
   std::map<Uuid, Mirroring> mirrors_;  // those that are not promoted
   Task<> running_;
 };

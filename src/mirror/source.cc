@@ -1,5 +1,6 @@
 #include "mirror/source.h"
 
+#include "metadata/lineage.h"
 #include "sasl/jwt.h"
 
 #include <fmt/format.h>
@@ -15,28 +16,36 @@ constexpr std::int64_t kSourcePatienceUs = 5 * kSecondUs;
 constexpr std::int64_t kSweepUs = 30 * kSecondUs;
 constexpr const char* kReplaceSettings = "`kontiki mirror alter --from-config` replaces the settings.";
 
-class CountingDialer : public remote::NetworkDialer {
+}  // namespace
+
+// An address that the source advertises may lead to another cluster, even to this one.
+class Source::VerifyingDialer : public remote::NetworkDialer {
  public:
-  CountingDialer(Home& own, NetworkDialer::Options its_options, std::uint64_t& opened)
-      : NetworkDialer(own.loop, own.sources, std::move(its_options)), opened_(opened) {}
+  VerifyingDialer(Source& source, NetworkDialer::Options its_options)
+      : NetworkDialer(source.home_.loop, source.home_.sources, std::move(its_options)), source_(source) {}
 
   Task<std::unique_ptr<remote::Link>> dial(std::int32_t node) override {
     auto link = co_await NetworkDialer::dial(node);
-    ++opened_;
+    ++source_.connections_;
+    const kafka::MetadataRequest no_topics;
+    const auto asking = link->call(no_topics);
+    auto answer = co_await attempt(asking);
+    if (!answer && node == remote::kAnyBroker) change_home();
+    const kafka::MetadataResponse response = co_await std::move(answer);
+    co_await source_.check_identity(response, node);
     co_return link;
   }
 
  private:
-  std::uint64_t& opened_;
+  Source& source_;
 };
 
-}  // namespace
-
-Source::Source(Home& home, const metadata::Mirror& mirror) : home_(home), from_(mirror.from) {
+Source::Source(Home& home, const metadata::Mirror& mirror)
+    : home_(home), from_(mirror.from), cluster_id_(mirror.source_cluster_id) {
   remote::NetworkDialer::Options options{
       .first = remote::parse_brokers(from_), .client_id = "kontiki-mirror", .has_resting_loop = false};
   if (const auto opened = open(mirror.secret, options); !opened) unusable_ = opened.error();
-  auto dialer = std::make_unique<CountingDialer>(home, std::move(options), connections_);
+  auto dialer = std::make_unique<VerifyingDialer>(*this, std::move(options));
   dialer_ = dialer.get();
   client_.emplace(home.loop, std::move(dialer), answers_, kSourcePatienceUs);
 }
@@ -93,20 +102,31 @@ Task<kafka::MetadataResponse> Source::survey(kafka::MetadataRequest request, std
     home_.client().sweep();
   }
   request.allow_auto_topic_creation = false;
+  cluster_id_ = std::move(cluster_id);
   auto response = co_await client_->ask_metadata(request);
-  const std::string found = response.cluster_id.value_or("");
-  if (found.empty()) co_await check(ErrorCode::kLeaderNotAvailable, "use a source that tells no cluster id");
-  if (cluster_id.empty() || found == cluster_id) co_return response;
-  client_->close_idle_links();
-  dialer_->change_home();
-  const Problem other(
-      Code::kConflict,
-      fmt::format("The cluster at {} has the id {}, but the copies come from {}. Start that cluster, "
-                  "or give its address with `kontiki mirror alter --from`.",
-                  from_, found, cluster_id),
-      ErrorCode::kInconsistentClusterId);
-  co_await unexpected(other);
+  Outcome<> identity = check_identity(response, remote::kAnyBroker);
+  if (!identity) client_->close_idle_links();
+  co_await std::move(identity);
   co_return response;
+}
+
+Outcome<> Source::check_identity(const kafka::MetadataResponse& response, std::int32_t node) {
+  const std::string found = response.cluster_id.value_or("");
+  if (found.empty()) return check(ErrorCode::kLeaderNotAvailable, "use a source that tells no cluster id");
+  if (cluster_id_.empty()) cluster_id_ = found;
+  if (found == cluster_id_ || metadata::is_recovered_from(found, cluster_id_)) return {};
+  if (node == remote::kAnyBroker) dialer_->change_home();
+  std::string text = fmt::format(
+      "The cluster at {} has the id {}, but the copies come from {}. Start that cluster, "
+      "or give its address with `kontiki mirror alter --from`.",
+      from_, found, cluster_id_);
+  for (const auto& broker : dialer_->brokers())
+    if (broker.id == node)
+      text = fmt::format(
+          "The source {} advertises its broker {} at {}, but the cluster there has the id {} and not {}. "
+          "Let the source advertise addresses that lead to it from these brokers.",
+          from_, node, broker.address, found, cluster_id_);
+  return unexpected(Problem(Code::kConflict, std::move(text), ErrorCode::kInconsistentClusterId));
 }
 
 Trouble Source::trouble_of(const Problem& problem) const {

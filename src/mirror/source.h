@@ -23,16 +23,20 @@ class Source {
 
   Client& client() { return *client_; }
   // Every conversation begins with this. It fails if the cluster has another id, unless `cluster_id` is empty.
+  // Each new connection is checked against that id, too.
   Task<kafka::MetadataResponse> survey(kafka::MetadataRequest request, std::string cluster_id);
   Trouble trouble_of(const Problem& problem) const;
   std::uint64_t connections() const { return connections_; }  // that were ever opened
 
  private:
+  class VerifyingDialer;
+  Outcome<> check_identity(const kafka::MetadataResponse& response, std::int32_t node);
   Outcome<> open(const std::string& secret, remote::NetworkDialer::Options& into);
   Task<> keep_token(remote::ProviderLogin provider);
 
   Home& home_;
   const std::string from_;
+  std::string cluster_id_;           // empty until a broker has told one
   std::optional<Problem> unusable_;  // no connection can succeed
   std::uint64_t connections_ = 0;
   std::string token_;

@@ -24,22 +24,6 @@ void drop_reached(Offsets& wanted, const Offsets& now) {
   std::erase_if(wanted, [&now](const auto& one) { return remote::offset_in(now, one.first) >= one.second; });
 }
 
-Task<> await_decisions(Work& work, Offsets open) {
-  for (const std::int64_t since_us = work.loop.now_us(); !open.empty();) {
-    const std::vector<TopicPartition> asked = keys_of(open);
-    const Offsets decided = co_await remote::offsets_at(work.source.client(), asked, remote::kEnd);
-    drop_reached(open, decided);
-    if (open.empty()) break;
-    if (work.loop.now_us() - since_us >= kMarkersUs)
-      co_await refuse(
-          Code::kConflict,
-          fmt::format("The source has an open transaction in partition {} of the topic '{}'. End it, or "
-                      "stop its producer and wait for its timeout.",
-                      open.begin()->first.partition, open.begin()->first.topic));
-    co_await work.loop.pause(kPollUs);
-  }
-}
-
 // Returns the partitions that are still behind when none has moved for `patience_us`, or at `until_us`.
 Task<Offsets> await_copies(Work& work, Offsets behind, std::int64_t time_ms, std::int64_t patience_us,
                            std::int64_t until_us = INT64_MAX) {
@@ -58,6 +42,22 @@ Task<Offsets> await_copies(Work& work, Offsets behind, std::int64_t time_ms, std
 }
 
 }  // namespace
+
+Task<> await_decisions(Work& work, Offsets open) {
+  for (const std::int64_t since_us = work.loop.now_us(); !open.empty();) {
+    const std::vector<TopicPartition> asked = keys_of(open);
+    const Offsets decided = co_await remote::offsets_at(work.source.client(), asked, remote::kEnd);
+    drop_reached(open, decided);
+    if (open.empty()) break;
+    if (work.loop.now_us() - since_us >= kMarkersUs)
+      co_await refuse(
+          Code::kConflict,
+          fmt::format("The source has an open transaction in partition {} of the topic '{}'. End it, or "
+                      "stop its producer and wait for its timeout.",
+                      open.begin()->first.partition, open.begin()->first.topic));
+    co_await work.loop.pause(kPollUs);
+  }
+}
 
 Task<bool> reach_soon(Work& work, Offsets ends) {
   constexpr std::int64_t kRestingUs = 2 * kSecondUs;

@@ -2,11 +2,11 @@
 // offsets and jobs. It keeps nothing that a new leader needs. Owned by the Puller.
 #pragma once
 
-#include "mirror/group_keeper.h"
-#include "mirror/job_keeper.h"
+#include "mirror/promotion.h"
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,8 +15,8 @@ namespace kontiki::mirror {
 class Steward {
  public:
   static constexpr std::int64_t kNoPromotion = -1;
-  // With the attempt of a promotion, it only finishes or refuses that.
-  Steward(Work& work, std::int64_t promotion);
+  // During a promotion, its rounds leave out the topics of that.
+  Steward(Work& work, const metadata::Mirror& mirror);
 
   void report(MirrorProgress& mirror, TopicsProgress& topics) const;
 
@@ -24,20 +24,12 @@ class Steward {
   Task<> follow_topics();
   Task<> follow_groups();
   Task<> follow_jobs();
-  Task<> copy_offsets(const FollowedTopics& topics, std::vector<remote::Group>& groups);
-  Task<> copy_jobs(const FollowedTopics& topics, const std::vector<remote::Group>& groups, bool is_last);
+  Task<> follow_companion(Companion& companion, Setback& setback);
   void note(Setback& setback, const std::string& subject, const Outcome<>& outcome);
 
-  Task<> promote(std::int64_t promotion);
-  Task<> take_last_state();
-  Task<> reach_ends(const FollowedTopics& topics);
-  Task<FollowedTopics> settled_topics();
-
   Work& work_;
-  TopicKeeper topic_keeper_{work_};
-  HistoryGuard guard_{work_};
-  GroupKeeper group_keeper_{work_, guard_};
-  JobKeeper job_keeper_{work_, guard_};
+  Keepers keepers_;
+  std::optional<Promotion> promotion_;
 
   std::shared_ptr<const FollowedTopics> topics_;              // null unless the last round has succeeded
   std::shared_ptr<const std::vector<remote::Group>> groups_;  // likewise
@@ -46,6 +38,7 @@ class Steward {
   Setback of_topics_;
   Setback of_groups_;
   Setback of_jobs_;
+  std::vector<Setback> of_companions_;
   std::vector<Task<>> running_;
 };
 

@@ -6,6 +6,7 @@
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "mirror/old_messages.h"
+#include "mirror/trouble.h"
 #include "model/record_batch.h"
 
 #include <fmt/format.h>
@@ -231,8 +232,8 @@ Task<> check_tails(Home& home, std::int32_t node, remote::Link& source, std::vec
 std::string difference_of(const Tail& tail) {
   return fmt::format(
       "The source has another message than the copy at offset {} in partition {} of the topic '{}', so it was put back "
-      "to an older state. Delete the copy to copy the topic again.",
-      tail.offset, tail.at.partition, tail.at.topic);
+      "to an older state. {}",
+      tail.offset, tail.at.partition, tail.at.topic, kSaveTheCopy);
 }
 
 }  // namespace kontiki::mirror

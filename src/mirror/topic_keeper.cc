@@ -1,6 +1,8 @@
 #include "mirror/topic_keeper.h"
 
+#include "base/check.h"
 #include "metadata/key_partitioner.h"
+#include "metadata/levels.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
 #include "remote/copied_state.h"
@@ -9,7 +11,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <re2/re2.h>
 #include <utility>
 
 namespace kontiki::mirror {
@@ -23,12 +24,6 @@ Trouble deleted_topic() {
   return {states::kDeleted, "The source has deleted the topic. The copy stays as it is."};
 }
 
-Trouble topic_made_anew() {
-  return {
-      states::kMadeAnew,
-      "The source has a new topic of this name. The copy keeps the old one; delete it to copy the new one."};
-}
-
 Problem listing_problem(const std::string& topic, ErrorCode error) {
   return check(error == ErrorCode::kNone ? ErrorCode::kLeaderNotAvailable : error,
                fmt::format("use the topic '{}' at the source", topic))
@@ -39,7 +34,8 @@ Problem listing_problem(const std::string& topic, ErrorCode error) {
 
 std::vector<TopicPartition> partitions_in(const std::string& name, const Followed& topic) {
   std::vector<TopicPartition> all;
-  for (std::int32_t number = 0; number < topic.partitions; ++number) all.push_back({name, number});
+  for (std::int32_t number = 0; number < topic.partitions; ++number)
+    if (topic.follows(number)) all.push_back({name, number});
   return all;
 }
 
@@ -51,7 +47,7 @@ std::vector<TopicPartition> partitions_in(const FollowedTopics& topics) {
 }
 
 bool is_chosen_by(const metadata::Mirror& mirror, const std::string& topic) {
-  return mirror.topics.empty() || re2::RE2::FullMatch(topic, re2::RE2(mirror.topics, re2::RE2::Quiet));
+  return Scope(mirror).has(topic);
 }
 
 std::string setting_of(const Followed& topic, std::string_view name) {
@@ -82,8 +78,11 @@ Task<FollowedTopics> TopicKeeper::round() {
   const auto surveying = work_.source.survey(everything, now.mirror.mirror.source_cluster_id);
   const kafka::MetadataResponse listing = co_await surveying;
   offers_ = co_await offers_of(work_.source.client());
-  if (now.mirror.mirror.source_cluster_id.empty()) co_await pin_cluster(*listing.cluster_id);
+  const std::string& pinned = now.mirror.mirror.source_cluster_id;  // a recovery of the source changes its id
+  if (pinned.empty() || (pinned != *listing.cluster_id && view->level >= metadata::kLevelOfTeamMoves))
+    co_await pin_cluster(*listing.cluster_id);
   sort_listed(now, listing);
+  note_choice(now, listing);
   co_await ask_for_unlisted(now, listing);
   co_await stop_gone(now);
   co_await read_settings(now);
@@ -95,15 +94,34 @@ Task<FollowedTopics> TopicKeeper::round() {
   stopped_.clear();
   for (const auto& [name, copy] : after->mirrors.at(work_.id).copies) {
     const auto wanted = now.wanted.find(name);
-    if (!copy.copy.stop.empty())
-      stopped_[name] = copy.copy;
-    else if (wanted != now.wanted.end() && wanted->second.settings)
-      followed[name] = {copy.id, copy.partitions, std::move(*wanted->second.settings), copy.copy.source_id};
+    if (!copy.copy.stop.empty() && scope_.has(name)) stopped_[name] = copy.copy;
+    if (!copy.copy.has_ended() && wanted != now.wanted.end() && wanted->second.settings)
+      followed[name] = {copy.id, copy.partitions, std::move(*wanted->second.settings), copy.copy.source_id,
+                        copy.copy.stopped_partitions};
   }
   std::erase_if(left_out_,
                 [&](const auto& one) { return one.second.empty() || !followed.contains(one.first); });
   note_missing_targets(now, followed);
+  check_invariants(followed);
   co_return followed;
+}
+
+void TopicKeeper::check_invariants(const FollowedTopics& followed) const {
+  for (const auto& [name, topic] : followed) {
+    CHECK(scope_.has(name), "two keepers never share a topic");
+    CHECK(stopped_.contains(name) == !topic.stopped.empty(),
+          "a stopped partition is reported, and is not followed");
+  }
+}
+
+void TopicKeeper::note_choice(const Round& now, const kafka::MetadataResponse& listing) {
+  choice_notes_ = pattern_warnings(now.mirror, listing);
+  const Scope chosen(now.mirror.mirror);
+  for (const Listed& listed : listing.topics)
+    if (has_moved(*now.view, now.mirror.mirror, listed) && chosen.has(*listed.name) &&
+        now.view->moved.at(*listed.name).copy.mirror != work_.id)
+      choice_notes_.push_back(fmt::format(
+          "The topic '{}' was promoted by an earlier mirror, and is not copied again.", *listed.name));
 }
 
 Task<> TopicKeeper::pin_cluster(const std::string& cluster_id) {
@@ -113,23 +131,20 @@ Task<> TopicKeeper::pin_cluster(const std::string& cluster_id) {
 }
 
 void TopicKeeper::sort_listed(Round& now, const kafka::MetadataResponse& listing) const {
-  const re2::RE2 pattern(now.mirror.mirror.topics, re2::RE2::Quiet);
+  const Scope chosen(now.mirror.mirror);
   for (const Listed& listed : listing.topics) {
     const std::string name = listed.name.value_or("");
     const auto copy = now.mirror.copies.find(name);
     const bool has_copy = copy != now.mirror.copies.end();
-    const bool is_chosen = !listed.is_internal && !remote::is_internal_at_any_cluster(name) &&
-                           (pattern.pattern().empty() || re2::RE2::FullMatch(name, pattern));
-    if (!has_copy && !is_chosen) continue;
+    const bool is_chosen =
+        is_users_topic(listed) && chosen.has(name) && !has_moved(*now.view, now.mirror.mirror, listed);
+    if (!scope_.has(name) || (!has_copy && !is_chosen)) continue;
     if (listed.error_code != ErrorCode::kNone || listed.partitions.empty())
       now.troubles[name] = work_.source.trouble_of(listing_problem(name, listed.error_code));
     else if (has_copy)
       sort_copy(now, listed, copy->second);
     else if (now.view->topics.contains(name))
-      now.troubles[name] = {
-          states::kNameTaken,
-          "This cluster has a topic of that name, which the mirror leaves alone. Delete it, or "
-          "leave it out with `kontiki mirror alter --topics`."};
+      now.troubles[name] = taken_name();
     else
       now.wanted[name].listed = &listed;
   }
@@ -148,14 +163,14 @@ void TopicKeeper::sort_copy(Round& now, const Listed& listed, const CopyView& co
   }
   // Only an older list of the source can have stopped it.
   if (was_gone) now.lifts.push_back({.name = name, .source_topic_id = copy.copy.source_id, .stop = ""});
-  if (was_gone || stop.empty()) now.wanted[name].listed = &listed;
+  if (was_gone || !copy.copy.has_ended()) now.wanted[name].listed = &listed;
 }
 
 // A list also leaves out the topics that the user may not describe.
 Task<> TopicKeeper::ask_for_unlisted(Round& now, const kafka::MetadataResponse& listing) {
   kafka::MetadataRequest request;
   for (const auto& [name, copy] : now.mirror.copies)
-    if (copy.copy.stop.empty() &&
+    if (!copy.copy.has_ended() && scope_.has(name) &&
         !std::ranges::binary_search(listing.topics, std::optional(name), {}, &Listed::name)) {
       request.topics->emplace_back().name = name;
       now.troubles[name] = work_.source.trouble_of(listing_problem(name, ErrorCode::kNone));
@@ -306,6 +321,7 @@ std::optional<std::string> TopicKeeper::diverged() const {
 void TopicKeeper::report(TopicsProgress& into, std::vector<std::string>& notes) const {
   notes.insert(notes.end(), offers_.notes.begin(), offers_.notes.end());
   notes.insert(notes.end(), missing_targets_.begin(), missing_targets_.end());
+  notes.insert(notes.end(), choice_notes_.begin(), choice_notes_.end());
   for (const auto& [name, setback] : setbacks_) {
     if (!setback.is_shown) continue;
     into[name].state = setback.trouble.state;

@@ -3,11 +3,13 @@
 #pragma once
 
 #include "mirror/source_offers.h"
+#include "mirror/topic_choice.h"
 #include "mirror/work.h"
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,12 +22,17 @@ struct Followed {
   std::int32_t partitions = 0;
   SettingValues settings = {};
   TopicId source_id = {};
+  std::set<std::int32_t> stopped = {};  // partitions; partitions_in() leaves them out
+
+  bool follows(std::int32_t partition) const {
+    return partition >= 0 && partition < partitions && !stopped.contains(partition);
+  }
 };
 using FollowedTopics = std::map<std::string, Followed>;
 std::vector<TopicPartition> partitions_in(const std::string& name, const Followed& topic);
 std::vector<TopicPartition> partitions_in(const FollowedTopics& topics);
 
-// Whether the mirror's expression for topics has the name.
+// Whether the mirror's expressions for topics choose the name.
 bool is_chosen_by(const metadata::Mirror& mirror, const std::string& topic);
 // Empty if the topic has none.
 std::string setting_of(const Followed& topic, std::string_view name);
@@ -36,7 +43,8 @@ remote::SettingChanges changes_towards(const SettingValues& wanted, const Settin
 
 class TopicKeeper {
  public:
-  explicit TopicKeeper(Work& work) : work_(work) {}
+  // It leaves the topics outside of `scope` alone.
+  TopicKeeper(Work& work, Scope scope) : work_(work), scope_(std::move(scope)) {}
 
   // A topic that has trouble fails no round.
   Task<FollowedTopics> round();
@@ -69,9 +77,13 @@ class TopicKeeper {
   Task<> read_settings(Round& now);
   Task<> change_copies(Round& now);
   void note_missing_targets(const Round& now, const FollowedTopics& followed);
+  void note_choice(const Round& now, const kafka::MetadataResponse& listing);
+  void check_invariants(const FollowedTopics& followed) const;
   void note_troubles(std::map<std::string, Trouble> troubles);
 
   Work& work_;
+  const Scope scope_;
+  std::vector<std::string> choice_notes_;  // sentences
   SourceOffers offers_;
   std::vector<std::string> missing_targets_;  // sentences
   // All by topic.

@@ -61,14 +61,18 @@ Task<std::vector<kafka::CopyTopicsResponse::Topic>> Work::change_copies(
   co_return answers;
 }
 
-Task<> Work::stop_copy(std::string topic, TopicId source_id, Trouble why) {
+Task<> Work::stop_copy(std::string topic, TopicId source_id, Trouble why, std::int32_t partition) {
   std::vector<kafka::CopyTopicsRequest::Topic> one(1);
-  one[0] = {
-      .name = topic, .source_topic_id = source_id, .stop = std::string(why.state), .stop_reason = why.reason};
+  one[0] = {.name = topic,
+            .source_topic_id = source_id,
+            .stop = std::string(why.state),
+            .stop_reason = why.reason,
+            .stop_partition = partition};
   const auto changing = change_copies(std::move(one));
   const auto answers = co_await changing;
   co_await check(answers[0].error_code, fmt::format("stop the copy '{}'", topic), answers[0].error_message);
-  journal.warn(fmt::format("has stopped topic {} ({}). {}", topic, why.state, why.reason));
+  journal.warn(fmt::format("has stopped topic {} ({}){}. {}", topic, why.state,
+                           partition < 0 ? "" : fmt::format(" in partition {}", partition), why.reason));
 }
 
 Task<> run_each(std::size_t count, const std::function<Task<>(std::size_t)>& step) {

@@ -23,8 +23,8 @@ struct Work {
   // The answers, in the order of `topics`.
   Task<std::vector<kafka::CopyTopicsResponse::Topic>> change_copies(
       std::vector<kafka::CopyTopicsRequest::Topic> topics);
-  // Stores the trouble in the metadata, and logs it.
-  Task<> stop_copy(std::string topic, TopicId source_id, Trouble why);
+  // Stores the trouble in the metadata, and logs it. The partition -1 stands for all.
+  Task<> stop_copy(std::string topic, TopicId source_id, Trouble why, std::int32_t partition = -1);
 
   Home& home;
   const Loop& loop;

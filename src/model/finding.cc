@@ -39,6 +39,7 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"certificate_expired", Severity::kDegraded},
     {"no_room", Severity::kUnavailable},
     {"zone_risk", Severity::kWarning},
+    {"stopped_mirror", Severity::kWarning},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

@@ -44,8 +44,9 @@ enum class FindingKind : std::uint8_t {
   kCertificateExpired = 20,
   kNoRoom = 21,    // a partition takes no messages
   kZoneRisk = 22,  // the loss of one rack would stop a partition or the metadata
+  kStoppedMirror = 23,
 };
-inline constexpr std::size_t kFindingKinds = 23;
+inline constexpr std::size_t kFindingKinds = 24;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };

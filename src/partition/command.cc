@@ -26,6 +26,7 @@ enum class Kind : std::uint8_t {  // never renumber
   kFollowSource = 40,
   kPromoteCopy = 41,
   kNoteJobs = 42,
+  kPromoteCopyWithCut = 49,
   kNoteGaps = 50,
 };
 
@@ -80,8 +81,8 @@ Slice encode(const Command& command) {
     begin(out, Kind::kFollowSource);
     out.fixed(follow->start.value);
     out.fixed(follow->epoch);
-  } else if (std::holds_alternative<PromoteCopy>(command)) {
-    begin(out, Kind::kPromoteCopy);
+  } else if (const auto* promotion = std::get_if<PromoteCopy>(&command)) {
+    begin(out, promotion->notes_cut ? Kind::kPromoteCopyWithCut : Kind::kPromoteCopy);
   } else if (const auto* noted = std::get_if<NoteGaps>(&command)) {
     begin(out, Kind::kNoteGaps);
     noted->gaps.write(out);
@@ -155,6 +156,9 @@ std::optional<Command> decode(Bytes bytes) {
       break;
     case Kind::kFollowSource:
       command = FollowSource{Offset(in.fixed<std::int64_t>()), in.fixed<std::int32_t>()};
+      break;
+    case Kind::kPromoteCopyWithCut:
+      command = PromoteCopy{.notes_cut = true};
       break;
     case Kind::kPromoteCopy:
       command = PromoteCopy{};

@@ -6,6 +6,11 @@
 #include <algorithm>
 
 namespace kontiki::partition {
+namespace {
+
+constexpr std::uint8_t kPromotedWithCut = 2;  // in place of the flag; the cut follows
+
+}  // namespace
 
 void CopyState::apply(const FollowSource& follow, Offset end) {
   if (is_promoted_) return;
@@ -17,9 +22,10 @@ void CopyState::apply(const FollowSource& follow, Offset end) {
 }
 
 // A start that the copy has not reached must not delete what producers write later.
-void CopyState::promote() {
+void CopyState::promote(Offset cut) {
   *this = CopyState();
   is_promoted_ = true;
+  cut_ = cut;
 }
 
 void CopyState::write(ByteWriter& out) const {
@@ -27,7 +33,8 @@ void CopyState::write(ByteWriter& out) const {
   out.fixed(announced_.epoch);
   out.fixed(epoch_from_.value);
   out.fixed(earlier_epoch_);
-  out.fixed(static_cast<std::uint8_t>(is_promoted_));
+  out.fixed(cut_ == kNoOffset ? static_cast<std::uint8_t>(is_promoted_) : kPromotedWithCut);
+  if (cut_ != kNoOffset) out.fixed(cut_.value);
 }
 
 bool CopyState::read(ByteReader& in) {
@@ -36,9 +43,13 @@ bool CopyState::read(ByteReader& in) {
   epoch_from_ = Offset(in.fixed<std::int64_t>());
   earlier_epoch_ = in.fixed<std::int32_t>();
   const auto promoted = in.fixed<std::uint8_t>();
-  if (promoted == 1 && !is_empty()) return false;
-  is_promoted_ = promoted == 1;
-  return in.ok() && promoted <= 1 && announced_.start >= Offset(0) && epoch_from_ >= Offset(0);
+  if (promoted != 0 && !is_empty()) return false;
+  is_promoted_ = promoted != 0;
+  if (promoted == kPromotedWithCut) {
+    cut_ = Offset(in.fixed<std::int64_t>());
+    if (cut_ < Offset(0)) return false;
+  }
+  return in.ok() && promoted <= kPromotedWithCut && announced_.start >= Offset(0) && epoch_from_ >= Offset(0);
 }
 
 void Partition::follow_source_start() {
@@ -46,9 +57,9 @@ void Partition::follow_source_start() {
 }
 
 // The mover schedules the records from scheduled_end() on by itself, and would find some of them twice.
-void Partition::apply_promotion() {
+void Partition::apply_promotion(const PromoteCopy& command) {
   if (copy().is_promoted()) return;
-  rare_.edit().copy.promote();
+  rare_.edit().copy.promote(command.notes_cut ? high_watermark_ : kNoOffset);
   CancelRecords unscheduled;
   for (const WaitingRecord& record : moves_->waiting().all())
     if (record.offset >= moves_->scheduled_end()) unscheduled.records.push_back(record);

@@ -18,6 +18,7 @@ struct FollowSource {
 
 // No mirrored batch stands behind it, and no producer's batch before it.
 struct PromoteCopy {
+  bool notes_cut = false;  // from kLevelOfTeamMoves on
   friend bool operator==(const PromoteCopy&, const PromoteCopy&) = default;
 };
 
@@ -30,10 +31,12 @@ class CopyState {
     return end > epoch_from_ ? announced_.epoch : earlier_epoch_;
   }
   bool is_promoted() const { return is_promoted_; }
+  // The log's end at the promotion. kNoOffset before it, and if the command has not asked for it.
+  Offset cut() const { return cut_; }
   bool is_empty() const { return *this == CopyState(); }
 
   void apply(const FollowSource& follow, Offset end);
-  void promote();
+  void promote(Offset cut);
 
   void write(ByteWriter& out) const;
   bool read(ByteReader& in);  // false, and an unspecified value, on bytes that write() does not make
@@ -44,7 +47,8 @@ class CopyState {
   // A leader may end between the command and its batches. The epoch before it counts until one of them is applied.
   Offset epoch_from_{0};
   std::int32_t earlier_epoch_ = -1;
-  bool is_promoted_ = false;  // Invariant: then the other fields are empty.
+  bool is_promoted_ = false;  // Invariant: then the fields above are empty.
+  Offset cut_ = kNoOffset;
 };
 
 }  // namespace kontiki::partition

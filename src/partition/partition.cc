@@ -285,8 +285,8 @@ void Partition::apply_command(const Entry& entry) {
   } else if (const auto* follow = std::get_if<FollowSource>(&*command)) {
     rare_.edit().copy.apply(*follow, high_watermark_);
     follow_source_start();
-  } else if (std::holds_alternative<PromoteCopy>(*command)) {
-    apply_promotion();
+  } else if (const auto* promotion = std::get_if<PromoteCopy>(&*command)) {
+    apply_promotion(*promotion);
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
     apply_beginning(opened->event, entry.header);
   } else if (auto* change = std::get_if<share::Change>(&*command)) {

@@ -228,7 +228,7 @@ class Partition {
   void apply_note(const share::NoteJobs& note);
   void delete_below(Offset offset);
   void follow_source_start();
-  void apply_promotion();
+  void apply_promotion(const PromoteCopy& command);
   void pop_pending(const EntryHeader& header);
   bool read_state(ByteReader& in, std::uint16_t version);
 

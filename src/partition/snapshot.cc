@@ -26,8 +26,8 @@ share::Form form_of_groups(std::uint16_t version) {
 }  // namespace
 
 Slice Partition::snapshot() const {
-  const bool has_level9_state =
-      !spent_keys().is_empty() || uniqueness_->has_more() || job_notes_->has_traces();
+  const bool has_level9_state = copy().cut() != kNoOffset || !spent_keys().is_empty() ||
+                                uniqueness_->has_more() || job_notes_->has_traces();
   const bool has_gaps = has_level9_state || !gaps().is_empty();
   const bool has_level8_state =
       has_gaps || !copy().is_empty() || share_groups_->has_spent() || !job_notes_->is_empty();

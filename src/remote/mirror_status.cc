@@ -37,7 +37,9 @@ void add_progress(const kafka::MirrorProgressResponse::Topic& told, JoinedTopic&
 }
 
 void add_topics(std::map<std::string, JoinedTopic> topics, MirrorStatus& status) {
-  bool knows_lag = status.state != mirror_state::kPromoted;
+  bool knows_lag = status.state != mirror_state::kPromoted && status.state != mirror_state::kStarting &&
+                   !status.stored.hides_topics;
+  bool is_doubtful = is_mirror_trouble(status.state);
   status.lag = status.lag_ms = 0;
   for (auto& [name, topic] : topics) {
     MirrorStatus::Topic& shown = topic.shown;
@@ -47,13 +49,18 @@ void add_topics(std::map<std::string, JoinedTopic> topics, MirrorStatus& status)
     const bool is_known = follows && topic.told_partitions >= shown.partitions;
     if (shown.state.empty()) shown.state = is_known ? mirror_state::kCopying : mirror_state::kStarting;
     if (!is_known) shown.lag = shown.lag_ms = -1;
-    knows_lag = knows_lag && (is_known || !follows);
+    if (shown.lag == 0 && is_mirror_trouble(shown.state)) shown.lag = -1;  // the source may have more by now
+    knows_lag = knows_lag &&
+                (is_known || shown.state == mirror_state::kPromoted || shown.state == mirror_state::kDeleted);
+    is_doubtful = is_doubtful || (is_known && shown.lag < 0);
     status.lag += std::max<std::int64_t>(shown.lag, 0);
     status.lag_ms = std::max(status.lag_ms, shown.lag_ms);
     if (is_mirror_trouble(shown.state)) ++status.troubled_topics;
     status.topics.push_back(std::move(shown));
   }
   if (!knows_lag) status.lag = status.lag_ms = -1;
+  if (is_doubtful && status.lag == 0) status.lag = -1;
+  if (is_doubtful && status.lag_ms == 0) status.lag_ms = -1;
 }
 
 // The source may send any bytes.
@@ -82,15 +89,18 @@ MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
   for (const auto& copy : std::exchange(stored.copies, {})) {
     JoinedTopic& topic = topics[copy.topic];
     topic.shown.partitions = copy.partitions;
-    topic.shown.state = is_promoted ? mirror_state::kPromoted : copy.stop;
+    const bool is_writable = is_promoted || copy.is_promoted;
+    if (!is_writable) topic.shown.stopped_partitions = copy.stopped_partitions;
+    topic.shown.state = is_writable ? mirror_state::kPromoted : copy.stop;
     topic.shown.reason =
-        is_promoted && !copy.stop.empty() ? "It had stopped before: " + copy.stop + "." : copy.stop_reason;
+        is_writable && !copy.stop.empty() ? "It had stopped before: " + copy.stop + "." : copy.stop_reason;
     topic.is_final = !topic.shown.state.empty();
   }
   MirrorStatus status{.stored = std::move(stored), .state = mirror_state::kStarting};
   for (const auto& one : told) {
     if (is_promoted || one.name != status.stored.name) continue;
     for (const auto& topic : one.topics) add_progress(topic, topics[topic.name]);
+    status.stored.hides_topics = status.stored.hides_topics || one.hides_topics;
     if (one.state.empty()) continue;
     status.state = one.state;
     status.reason = one.reason;
@@ -99,6 +109,8 @@ MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
   }
   if (phase == metadata::MirrorPhase::kPromoting) status.state = mirror_state::kPromoting;
   if (is_promoted) status.state = mirror_state::kPromoted;
+  if (status.stored.hides_topics && !is_promoted)
+    status.notes.emplace_back("You may not describe all topics of the mirror, so its lag is not shown.");
   add_topics(std::move(topics), status);
   return status;
 }
@@ -110,6 +122,7 @@ boost::json::object mirror_json(const MirrorStatus& status) {
       {"name", stored.name},
       {"from", stored.from},
       {"topic_pattern", mirror_text(stored.topics)},
+      {"exclude_pattern", mirror_text(stored.exclude)},
       {"has_config", stored.has_secret},
       {"source_cluster_id", mirror_text(stored.source_cluster_id)},
       {"bytes_per_second", records::number_json(stored.bytes_per_second > 0 ? stored.bytes_per_second : -1)},
@@ -126,6 +139,8 @@ boost::json::object mirror_json(const MirrorStatus& status) {
 }
 
 boost::json::object mirror_topic_json(const MirrorStatus::Topic& topic) {
+  boost::json::array cut;
+  for (const std::int64_t offset : topic.cut) cut.push_back(records::number_json(offset));
   return {{"name", printable(topic.name)},
           {"state", topic.state},
           {"reason", mirror_text(topic.reason)},
@@ -133,6 +148,9 @@ boost::json::object mirror_topic_json(const MirrorStatus::Topic& topic) {
           {"lag", records::number_json(topic.lag)},
           {"lag_ms", records::number_json(topic.lag_ms)},
           {"last_contact_ms", records::number_json(topic.contact_ms)},
+          {"promoted_at_offsets", std::move(cut)},
+          {"stopped_partitions",
+           boost::json::array(topic.stopped_partitions.begin(), topic.stopped_partitions.end())},
           {"lost_offsets", topic.lost_offsets},
           {"may_lack_deletions", topic.may_lack_deletions},
           {"left_out_settings", mirror_texts(topic.left_out)}};

@@ -1,8 +1,11 @@
 #include "remote/mirrors.h"
 
+#include "kafka/messages/list_offsets.h"
 #include "metadata/levels.h"
 #include "metadata/types.h"
+#include "remote/inspection.h"
 #include "remote/network_dialer.h"
+#include "remote/offsets.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -33,6 +36,10 @@ Task<> require_mirrors(Client& client) {
 Task<StoredMirrors> ask_mirrors(Client& client, const MirrorsRequest& request, std::string_view verb) {
   const std::string action =
       request.name.empty() ? "list the mirrors" : fmt::format("{} the mirror '{}'", verb, request.name);
+  const char* novelty =
+      request.long_secret.empty() ? "choose single topics" : "store settings of more than 32,767 bytes";
+  if (request.exclude || !request.only.empty() || !request.long_secret.empty())
+    co_await require_team_moves(client, novelty);
   bool has_asked = false;
   auto step = [&]() -> Task<StoredMirrors> {
     const bool is_repeat = std::exchange(has_asked, true);
@@ -50,8 +57,11 @@ Task<StoredMirrors> ask_mirrors(Client& client, const MirrorsRequest& request, s
 
 Outcome<MirrorsRequest> mirror_change_request(std::int8_t action, const std::string& name,
                                               const MirrorChange& change) {
-  MirrorsRequest request{
-      .action = action, .name = name, .topics = change.topics, .bytes_per_second = change.bytes_per_second};
+  MirrorsRequest request{.action = action,
+                         .name = name,
+                         .topics = change.topics,
+                         .bytes_per_second = change.bytes_per_second,
+                         .exclude = change.exclude};
   if (change.from) {
     request.from.emplace();
     for (const env::Address& address : parse_brokers(*change.from))
@@ -62,7 +72,10 @@ Outcome<MirrorsRequest> mirror_change_request(std::int8_t action, const std::str
   if (!change.access) return request;
   auto secret = secret_of(*change.access);
   if (!secret) return unexpected(secret.error());
-  request.secret = std::move(*secret);
+  if (secret->size() > kafka::kTextBytesMax)
+    request.long_secret = Slice::copy_of(*secret);
+  else
+    request.secret = std::move(*secret);
   return request;
 }
 
@@ -90,6 +103,33 @@ bool is_promoted_mirror(const kafka::MirrorsResponse::Mirror& mirror) {
   return static_cast<metadata::MirrorPhase>(mirror.phase) == metadata::MirrorPhase::kPromoted;
 }
 
+// The listing of a partial promotion has only its copies.
+bool shows_promotion(const kafka::MirrorsResponse::Mirror& mirror) {
+  return is_promoted_mirror(mirror) ||
+         ((!mirror.copies.empty() || mirror.hides_topics) &&
+          std::ranges::all_of(mirror.copies, &kafka::MirrorsResponse::Copy::is_promoted));
+}
+
+Task<> try_source(Client& client, const MirrorsRequest& change) {
+  const MirrorsRequest listing{.name = change.name, .lists_copies = false};
+  const StoredMirrors listed = co_await ask_mirrors(client, listing, "change");
+  const auto* stored = co_await only_entry(listed);
+  // The broker refuses these changes, unless the addresses stay the same.
+  if (is_promoted_mirror(*stored) || (stored->has_secret && !change.secret && change.long_secret.empty()))
+    co_return;
+  const kafka::InspectSourceRequest request{
+      .action = kafka::InspectSourceRequest::kTrySettings,
+      .name = change.name,
+      .from = change.from.value_or(""),
+      .secret = change.secret ? Slice::copy_of(*change.secret) : change.long_secret};
+  const Inspection tried = co_await inspect_source(client, request, "try the new settings");
+  if (is_blocked(tried))
+    co_await refuse(
+        Code::kConflict,
+        fmt::format("The mirror '{}' stays as it was. {} A forced change is stored without a try.",
+                    change.name, tried.lines.back().message));
+}
+
 // A broker that lags would still refuse a write. One that does not answer takes none.
 Task<> await_promoted_brokers(Client& client, const MirrorsRequest& listing) {
   const std::int64_t until_us = client.loop().now_us() + client.patience_us();
@@ -98,7 +138,7 @@ Task<> await_promoted_brokers(Client& client, const MirrorsRequest& listing) {
     while (client.loop().now_us() < until_us) {
       const auto asking = client.call(broker, listing);
       const auto answer = co_await attempt(asking);
-      if (!answer || std::ranges::all_of(answer->mirrors, is_promoted_mirror)) break;
+      if (!answer || std::ranges::all_of(answer->mirrors, shows_promotion)) break;
       co_await client.loop().pause(kMirrorPollUs / 10);
     }
 }
@@ -151,8 +191,10 @@ Task<MirrorStatus> create_mirror(Client& client, const std::string& name, const 
 Task<> alter_mirror(Client& client, const std::string& name, const MirrorChange& change) {
   const MirrorsRequest request = co_await mirror_change_request(MirrorsRequest::kAlter, name, change);
   co_await require_mirrors(client);
+  const bool can_try = co_await client.has_level(metadata::kLevelOfTeamMoves);
+  if (can_try && !change.is_forced && (change.from || change.access)) co_await try_source(client, request);
   co_await ask_mirrors(client, request, "change");
-  if (change.from) co_await check_new_source(client, name);
+  if (!can_try && !change.is_forced && change.from) co_await check_new_source(client, name);
 }
 
 Task<> delete_mirror(Client& client, const std::string& name) {
@@ -174,29 +216,62 @@ Task<MirrorStatus> describe_mirror(Client& client, const std::string& name) {
   co_return *only;
 }
 
-Task<std::int64_t> begin_promotion(Client& client, const std::string& name, bool is_forced) {
+Task<> add_cuts(Client& client, MirrorStatus& status) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& topic : status.topics)
+    for (std::int32_t number = 0; topic.state == kafka::mirror_state::kPromoted && number < topic.partitions;
+         ++number)
+      partitions.push_back({topic.name, number});
+  if (partitions.empty()) co_return;
+  const bool has_cuts = co_await client.has_level(metadata::kLevelOfTeamMoves);
+  Offsets cuts;
+  if (has_cuts) cuts = co_await known_offsets_at(client, partitions, kafka::kPromotionTimestamp);
+  for (const TopicPartition& at : partitions)
+    std::ranges::lower_bound(status.topics, at.topic, {}, &MirrorStatus::Topic::name)
+        ->cut.push_back(offset_in(cuts, at));
+}
+
+Task<std::vector<kafka::MirrorsResponse::Copy>> copies_of(Client& client, const WantedPromotion& wanted) {
+  const MirrorsRequest listing{.name = wanted.name, .only = wanted.only};
+  const StoredMirrors listed = co_await ask_mirrors(client, listing, "show");
+  const auto* mirror = co_await only_entry(listed);
+  co_return mirror->copies;
+}
+
+Task<std::int64_t> begin_promotion(Client& client, const WantedPromotion& wanted) {
   const MirrorsRequest request{
-      .action = is_forced ? MirrorsRequest::kForcePromotion : MirrorsRequest::kPromote, .name = name};
+      .action = wanted.is_forced ? MirrorsRequest::kForcePromotion : MirrorsRequest::kPromote,
+      .name = wanted.name,
+      .only = wanted.only};
   co_await require_mirrors(client);
   const StoredMirrors changed = co_await ask_mirrors(client, request, "promote");
   const auto* mirror = co_await only_entry(changed);
   co_return mirror->attempt;
 }
 
-Task<bool> await_promotion(Client& client, const std::string& name, std::int64_t promotion,
+Task<bool> await_promotion(Client& client, const WantedPromotion& wanted, std::int64_t promotion,
                            std::int64_t patience_us) {
-  const MirrorsRequest listing{.name = name, .lists_copies = false};
+  const MirrorsRequest listing{
+      .name = wanted.name, .lists_copies = !wanted.only.empty(), .only = wanted.only};
   const std::int64_t until_us = client.loop().now_us() + patience_us;
   while (true) {
     const StoredMirrors listed = co_await ask_mirrors(client, listing, "promote");
     const auto* mirror = co_await only_entry(listed);
-    if (is_promoted_mirror(*mirror)) break;
-    if (static_cast<metadata::MirrorPhase>(mirror->phase) == metadata::MirrorPhase::kCopying &&
-        mirror->attempt >= promotion)
+    if (is_promoted_mirror(*mirror) || wanted.is_forced) break;
+    const bool runs =
+        static_cast<metadata::MirrorPhase>(mirror->phase) == metadata::MirrorPhase::kPromoting &&
+        mirror->only == wanted.only;
+    if (!runs && mirror->attempt >= promotion) {
+      if (mirror->attempt == promotion ? !wanted.only.empty() && mirror->refusal.empty()
+                                       : shows_promotion(*mirror) && !mirror->hides_topics)
+        break;
+      const std::string reason =
+          mirror->refusal.empty() ? "Another promotion has followed this one. Try again." : mirror->refusal;
       co_await refuse(
           Code::kConflict,
-          fmt::format("The mirror '{}' is not promoted. {} A forced promotion takes what has arrived.", name,
-                      mirror->refusal));
+          fmt::format("The mirror '{}' is not promoted. {} A forced promotion takes what has arrived.",
+                      wanted.name, reason));
+    }
     if (client.loop().now_us() >= until_us) co_return false;
     co_await client.loop().pause(kMirrorPollUs);
   }

@@ -29,6 +29,8 @@ struct MirrorStatus {
     std::int64_t lost_offsets = 0;
     bool may_lack_deletions = false;
     std::vector<std::string> left_out = {};
+    std::vector<std::int32_t> stopped_partitions = {};  // empty unless others go on
+    std::vector<std::int64_t> cut = {};  // the end of each partition at its promotion; add_cuts() sets it
   };
   kafka::MirrorsResponse::Mirror stored = {};  // without its copies
   std::string state = {};
@@ -55,20 +57,31 @@ struct MirrorChange {
   std::optional<std::string> topics = {};
   std::optional<AccessSettings> access = {};
   std::int64_t bytes_per_second = -1;  // 0: unlimited
+  std::optional<std::string> exclude = {};
+  bool is_forced = false;  // new addresses and settings are stored without a try
 };
 
 // Waits for the first contact. If that fails, it deletes the mirror again, and tells why.
 Task<MirrorStatus> create_mirror(Client& client, const std::string& name, const MirrorChange& change);
-// With new addresses it waits for the first contact, and fails if another cluster answers. The change stays.
+// It tries new addresses and settings first. Below level 9 it stores them, and then fails if another cluster answers.
 Task<> alter_mirror(Client& client, const std::string& name, const MirrorChange& change);
 Task<> delete_mirror(Client& client, const std::string& name);
 Task<std::vector<MirrorStatus>> list_mirrors(Client& client);  // by name
 Task<MirrorStatus> describe_mirror(Client& client, const std::string& name);
 
+Task<> add_cuts(Client& client, MirrorStatus& status);
+
+struct WantedPromotion {
+  std::string name = {};
+  std::string only = {};  // an expression for topics; empty means the whole mirror
+  bool is_forced = false;
+};
+// The copies that it is for.
+Task<std::vector<kafka::MirrorsResponse::Copy>> copies_of(Client& client, const WantedPromotion& wanted);
 // Returns the attempt. It goes on in the cluster, whatever happens to this client.
-Task<std::int64_t> begin_promotion(Client& client, const std::string& name, bool is_forced);
+Task<std::int64_t> begin_promotion(Client& client, const WantedPromotion& wanted);
 // False if the attempt still runs after `patience_us`. Code::kConflict if it is refused.
-Task<bool> await_promotion(Client& client, const std::string& name, std::int64_t promotion,
+Task<bool> await_promotion(Client& client, const WantedPromotion& wanted, std::int64_t promotion,
                            std::int64_t patience_us);
 
 }  // namespace kontiki::remote

@@ -262,6 +262,7 @@ Task<> commit(Client& client, const std::string& group, const Member& member, co
   auto step = [&]() -> Task<> {
     const std::int32_t coordinator = co_await client.coordinator_of(group);
     request.member_id = member.id;
+    request.is_copied = member.is_mirror;
     request.generation_id_or_member_epoch = member.epoch;
     const auto response = co_await client.call(coordinator, request);
     for (const auto& topic : response.topics)

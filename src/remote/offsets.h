@@ -66,6 +66,7 @@ Task<GroupOffsets> offsets_of_group(Client& client, const std::string& group, bo
 struct Member {
   std::string id = {};
   std::int32_t epoch = -1;  // -1: the caller is no member
+  bool is_mirror = false;
 };
 Task<> commit(Client& client, const std::string& group, const Member& member, const GroupOffsets& offsets);
 // Makes the group if it does not exist. It must have no members.

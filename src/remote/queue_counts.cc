@@ -65,6 +65,7 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
     counts.waiting += one.backing_off + one.delayed + one.behind_key;
     counts.behind_key += one.behind_key;
     counts.delayed += one.delayed;
+    counts.is_copy = counts.is_copy || one.is_copy;
     counts.dead += one.dead_letters_pending;
     counts.oldest_ready_ms = std::max(counts.oldest_ready_ms, one.oldest_ready_ms);
     counts.written += one.end_offset - one.gap_offsets;

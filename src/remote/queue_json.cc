@@ -80,6 +80,7 @@ records::json::object queue_json(const Queue& queue, const JobCounts& counts) {
   shown["retrying"] = number_json(counts.retrying());
   shown["oldest_ready_ms"] = number_json(counts.oldest_ready_ms);
   shown["written"] = number_json(counts.written);
+  if (counts.is_copy) shown["copy"] = true;
   shown["limited_by"] = nullptr;
   if (counts.limited_by != BindingLimit::kNone)
     shown["limited_by"] = counts.limited_by == BindingLimit::kRate ? "rate" : "concurrency";

@@ -3,6 +3,7 @@
 #include "base/printable.h"
 #include "base/utf8.h"
 #include "kafka/field.h"
+#include "metadata/mirrors.h"
 #include "records/json_fields.h"
 
 #include <boost/json/serialize.hpp>
@@ -125,13 +126,13 @@ Outcome<std::string> secret_of(const AccessSettings& settings) {
   boost::json::object all;
   for (const auto& [key, value] : settings) all[key] = value;
   std::string secret = all.empty() ? std::string() : boost::json::serialize(all);
-  if (secret.size() <= kafka::kTextBytesMax) return secret;
+  if (secret.size() <= metadata::kMirrorSecretBytesMax) return secret;
   const auto largest =
       std::ranges::max_element(settings, {}, [](const auto& one) { return one.second.size(); });
   return wrong_access(fmt::format(
       "{} has {} bytes, but all settings and their files may have {} together. Of a bundle of authorities, give only "
       "the one that the source needs, or give none to use the authorities of the brokers' machines",
-      largest->first, largest->second.size(), kafka::kTextBytesMax));
+      largest->first, largest->second.size(), metadata::kMirrorSecretBytesMax));
 }
 
 Outcome<SourceAccess> source_access_in(std::string_view secret) {

@@ -12,6 +12,7 @@
 #include "broker/shard/shard_context.h"
 #include "env/clock.h"
 #include "env/disk.h"
+#include "kafka/messages/inspect_source.h"
 #include "metadata/seeds.h"
 #include "multiraft/node.h"
 
@@ -91,6 +92,10 @@ class ClusterNode : public multiraft::NodeEvents {
   void report_mirrors(const std::string& name, MirrorsReported done) {
     mirror_reporter_ ? mirror_reporter_(name, std::move(done)) : done({});
   }
+  using SourceInspected = std::move_only_function<void(kafka::InspectSourceResponse)>;
+  using SourceInspector = std::function<void(kafka::InspectSourceRequest request, SourceInspected done)>;
+  void set_source_inspector(SourceInspector inspector) { source_inspector_ = std::move(inspector); }
+  const SourceInspector& source_inspector() const { return source_inspector_; }  // null without a puller
 
   // The way to the other brokers as a new process would have it, without cached names. Null if it cannot be tried.
   virtual std::shared_ptr<env::Network> new_peer_network() = 0;
@@ -123,6 +128,7 @@ class ClusterNode : public multiraft::NodeEvents {
 
   Reporter reporter_;
   MirrorReporter mirror_reporter_;
+  SourceInspector source_inspector_;
   std::size_t shards_open_ = 0;
   std::size_t shards_caught_up_ = 0;
   bool is_writing_cluster_ = false;  // or will try again

@@ -19,9 +19,9 @@ void PartitionHost::follow_copy_role() {
   const auto ref = shard_.cluster().partition(id_);
   if (!ref || !ref->topic->copy) return;
   const metadata::Copy& copy = *ref->topic->copy;
-  copy_role_ = copy.is_promoted    ? CopyRole::kPromoted
-               : copy.stop.empty() ? CopyRole::kFollows
-                                   : CopyRole::kStopped;
+  copy_role_ = copy.is_promoted               ? CopyRole::kPromoted
+               : copy.follows(ref->partition) ? CopyRole::kFollows
+                                              : CopyRole::kStopped;
   promote_in(0);
 }
 
@@ -37,8 +37,8 @@ void PartitionHost::promote_in(std::int64_t delay_us) {
     if (host == nullptr) return;
     host->is_promoting_ = is_due(*host);
     if (!host->is_promoting_) return;
-    host->propose(partition::PromoteCopy{}, shard.clock().monotonic_us() + kPromotionPatienceUs,
-                  [host](kafka::ErrorCode) {
+    host->propose(partition::PromoteCopy{shard.cluster().level() >= metadata::kLevelOfTeamMoves},
+                  shard.clock().monotonic_us() + kPromotionPatienceUs, [host](kafka::ErrorCode) {
                     host->is_promoting_ = false;
                     host->promote_in(kPromotionAgainUs);
                   });

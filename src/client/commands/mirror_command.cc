@@ -6,6 +6,8 @@
 #include "client/terminal/json.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/table.h"
+#include "metadata/levels.h"
+#include "remote/mirror_checks.h"
 #include "remote/mirrors.h"
 
 #include <fmt/format.h>
@@ -13,6 +15,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,7 +29,9 @@ struct MirrorOptions {
   std::string name;
   remote::MirrorChange change;
   std::string from_config;
+  std::string only;
   bool is_forced = false;
+  bool is_dry_run = false;
   bool json = false;
 };
 
@@ -49,6 +54,14 @@ void print_mirror_remarks(Io& io, const MirrorStatus& status) {
       fmt::print(io.out, "{}: {}\n", printable(topic.name), printable(sentence));
     };
     if (!topic.reason.empty() && topic.reason != status.reason) remark(topic.reason);
+    if (!topic.stopped_partitions.empty())
+      remark(
+          fmt::format("Only these partitions have stopped: {}.", fmt::join(topic.stopped_partitions, ", ")));
+    std::vector<std::string> cut;
+    for (const std::int64_t offset : topic.cut)
+      cut.push_back(fmt::format("{}:{}", cut.size(), offset < 0 ? "unknown" : std::to_string(offset)));
+    if (!cut.empty())
+      remark(fmt::format("It was promoted at these offsets, by partition: {}", fmt::join(cut, " ")));
     if (topic.lost_offsets > 0)
       remark(fmt::format("The source deleted {} offsets before they were copied.", topic.lost_offsets));
     if (topic.may_lack_deletions)
@@ -61,7 +74,72 @@ void print_mirror_remarks(Io& io, const MirrorStatus& status) {
 }
 
 Outcome<MirrorStatus> status_of_mirror(Session& session, const std::string& name) {
-  return session.run(remote::describe_mirror(session.client(), name), fmt::format("show mirror '{}'", name));
+  const std::string what = fmt::format("show mirror '{}'", name);
+  auto status = session.run(remote::describe_mirror(session.client(), name), what);
+  if (!status) return status;
+  if (const auto added = session.run(remote::add_cuts(session.client(), *status), what); !added)
+    return unexpected(added.error());
+  return status;
+}
+
+Outcome<void> print_inspection(Io& io, const remote::Inspection& found, bool as_json,
+                               std::string_view summary) {
+  if (as_json) {
+    print_json(io.out, remote::inspection_json(found));
+  } else {
+    for (const auto& line : found.lines)
+      fmt::print(io.out, "{:8} {}\n", remote::verdict_of(line), printable(line.message));
+    if (found.omitted_lines > 0) fmt::print(io.out, "{} more lines are left out\n", found.omitted_lines);
+    fmt::print(io.out, "{}\n", summary);
+  }
+  if (remote::is_blocked(found)) return failed(ExitCode::kDegraded, "");
+  return {};
+}
+
+Outcome<void> run_mirror_check(Io& io, Session& session, const MirrorOptions& options) {
+  const remote::WantedPromotion wanted{options.name, options.only};
+  const auto found = session.run(remote::check_promotion(session.client(), wanted, true),
+                                 fmt::format("check mirror '{}'", options.name));
+  if (!found) return unexpected(found.error());
+  return print_inspection(
+      io, *found, options.json,
+      remote::is_blocked(*found) ? "a promotion would be refused" : "ready for `kontiki mirror promote`");
+}
+
+Outcome<void> run_mirror_copy_access(Io& io, Session& session, const MirrorOptions& options) {
+  const auto found =
+      session.run(remote::copy_mirror_access(session.client(), options.name, options.is_dry_run),
+                  "copy rules and quotas");
+  if (!found) return unexpected(found.error());
+  return print_inspection(io, *found, options.json,
+                          options.is_dry_run           ? "nothing was changed"
+                          : remote::is_blocked(*found) ? "not all rules and quotas are copied"
+                                                       : "copied the rules and quotas");
+}
+
+// Prints the check's warnings of one kind, or of all. Its problems may pass, so the promotion itself judges them.
+Outcome<void> print_mirror_warnings(Io& io, Session& session, const MirrorOptions& options,
+                                    std::string_view kind) {
+  constexpr std::size_t kShownOfKindMax = 10;
+  const auto can_check =
+      session.run(session.client().has_level(metadata::kLevelOfTeamMoves), "check the mirror");
+  if (!can_check) return unexpected(can_check.error());
+  if (!*can_check) return {};
+  const remote::WantedPromotion wanted{options.name, options.only};
+  const auto found =
+      session.run(remote::check_promotion(session.client(), wanted, false), "check the mirror");
+  if (!found) return unexpected(found.error());
+  auto& stream = options.json ? io.err : io.out;
+  std::map<std::string, std::size_t> counts;
+  for (const auto& line : found->lines)
+    if (line.verdict == remote::Inspection::Line::kWarns && (kind.empty() || line.kind == kind) &&
+        ++counts[line.kind] <= kShownOfKindMax)
+      fmt::print(stream, "warning: {}\n", printable(line.message));
+  for (const auto& [subject, count] : counts)
+    if (count > kShownOfKindMax)
+      fmt::print(stream, "warning: `kontiki mirror check` has {} more about {}s.\n", count - kShownOfKindMax,
+                 subject);
+  return {};
 }
 
 Outcome<remote::MirrorChange> wanted_mirror_change(const MirrorOptions& options, bool needs_source) {
@@ -70,7 +148,7 @@ Outcome<remote::MirrorChange> wanted_mirror_change(const MirrorOptions& options,
     auto config = read_source_config(options.from_config);
     if (!config) return unexpected(config.error());
     change.access = std::move(config->access);
-    if (needs_source && !change.from && !config->brokers.empty()) change.from = config->brokers;
+    if (!change.from && !config->brokers.empty()) change.from = config->brokers;
   }
   if (needs_source && !change.from)
     return failed(ExitCode::kUsage,
@@ -101,8 +179,8 @@ Outcome<void> run_mirror_create(Io& io, Session& session, const MirrorOptions& o
 Outcome<void> run_mirror_alter(Io& io, Session& session, const MirrorOptions& options) {
   const auto change = wanted_mirror_change(options, false);
   if (!change) return unexpected(change.error());
-  if (!change->from && !change->topics && !change->access && change->bytes_per_second < 0)
-    return failed(ExitCode::kUsage, "give --from, --from-config, --topics or --rate");
+  if (!change->from && !change->topics && !change->exclude && !change->access && change->bytes_per_second < 0)
+    return failed(ExitCode::kUsage, "give --from, --from-config, --topics, --exclude or --rate");
   if (auto changed = session.run(remote::alter_mirror(session.client(), options.name, *change),
                                  fmt::format("alter mirror '{}'", options.name));
       !changed)
@@ -111,6 +189,7 @@ Outcome<void> run_mirror_alter(Io& io, Session& session, const MirrorOptions& op
     print_json(io.out, {{"name", options.name}, {"altered", true}});
   else
     fmt::print(io.out, "altered mirror {0}; `kontiki mirror status {0}` shows its state\n", options.name);
+  if (change->topics || change->exclude) return print_mirror_warnings(io, session, options, "pattern");
   return {};
 }
 
@@ -119,6 +198,7 @@ void print_mirror_status(Io& io, const MirrorStatus& status) {
   fmt::print(io.out, "mirror {} of {}: {}\n", stored.name, stored.from, status.state);
   if (!status.reason.empty()) fmt::print(io.out, "{}\n", printable(status.reason));
   if (!stored.topics.empty()) fmt::print(io.out, "topics: {}\n", printable(stored.topics));
+  if (!stored.exclude.empty()) fmt::print(io.out, "without: {}\n", printable(stored.exclude));
   if (stored.bytes_per_second > 0)
     fmt::print(io.out, "rate: {} on each broker\n",
                byte_rate_text(static_cast<double>(stored.bytes_per_second)));
@@ -155,47 +235,57 @@ Outcome<void> run_mirror_list(Io& io, Session& session, const MirrorOptions& opt
   return {};
 }
 
-Outcome<void> await_mirror_promotion(Io& io, Session& session, const std::string& name,
+Outcome<void> await_mirror_promotion(Io& io, Session& session, const remote::WantedPromotion& wanted,
                                      std::int64_t promotion) {
   Progress progress(io.err, "promoting:");
   while (true) {
     const auto is_done =
-        session.run(remote::await_promotion(session.client(), name, promotion, 2 * tasks::kSecondUs), {},
+        session.run(remote::await_promotion(session.client(), wanted, promotion, 2 * tasks::kSecondUs), {},
                     "`kontiki mirror status` shows whether the mirror is promoted");
     if (!is_done) return unexpected(is_done.error());
     if (*is_done) return {};
-    const auto status = session.wait(remote::describe_mirror(session.client(), name));
-    if (status && status->lag >= 0) progress.say(fmt::format("{} messages are left", status->lag));
+    const auto status = session.wait(remote::describe_mirror(session.client(), wanted.name));
+    if (status && status->lag >= 0 && wanted.only.empty())
+      progress.say(fmt::format("{} messages are left", status->lag));
   }
 }
 
 Outcome<void> run_mirror_promote(Io& io, Session& session, const MirrorOptions& options) {
-  const std::string what = fmt::format("promote mirror '{}'", options.name);
-  if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
+  const remote::WantedPromotion wanted{options.name, options.only, options.is_forced};
+  const std::string part =
+      options.only.empty() ? "" : fmt::format("the topics '{}' of ", printable(options.only));
+  const std::string what = fmt::format("promote {}mirror '{}'", part, options.name);
   const auto before = status_of_mirror(session, options.name);
   if (!before) return unexpected(before.error());
-  const auto promotion =
-      session.run(remote::begin_promotion(session.client(), options.name, options.is_forced), what,
-                  "`kontiki mirror status` shows whether the mirror is promoted");
+  if (before->state != kafka::mirror_state::kPromoted) {
+    if (options.is_forced && !options.json) print_mirror_status(io, *before);
+    if (!options.is_forced)
+      if (auto warned = print_mirror_warnings(io, session, options, ""); !warned) return warned;
+  }
+  if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
+  const auto promotion = session.run(remote::begin_promotion(session.client(), wanted), what,
+                                     "`kontiki mirror status` shows whether the mirror is promoted");
   if (!promotion) return unexpected(promotion.error());
-  if (auto awaited = await_mirror_promotion(io, session, options.name, *promotion); !awaited) return awaited;
-  const auto status = status_of_mirror(session, options.name);
+  if (auto awaited = await_mirror_promotion(io, session, wanted, *promotion); !awaited) return awaited;
+  auto status = status_of_mirror(session, options.name);
   if (!status) return unexpected(status.error());
   if (options.json) {
     print_mirror_json(io, *status);
     return {};
   }
+  const auto copies = session.run(remote::copies_of(session.client(), wanted), "list the promoted topics");
+  if (!copies) return unexpected(copies.error());
   fmt::print(io.out,
-             "promoted mirror {}: {} can be written to; start producers and consumers on this cluster\n",
-             options.name, count_of(status->topics.size(), "topic"));
-  if (options.is_forced && before->lag > 0)
+             "promoted {}mirror {}: {} can be written to; start producers and consumers on this cluster\n",
+             part, options.name, count_of(copies->size(), "topic"));
+  if (options.is_forced && options.only.empty() && before->lag > 0)
     fmt::print(io.out, "the copies lacked {} at the last contact\n",
                count_of(static_cast<std::size_t>(before->lag), "offset"));
-  for (const auto& topic : before->topics)
-    if (topic.partitions == 0)
-      fmt::print(io.out, "{}: It has no copy ({}).\n", printable(topic.name), topic.state);
-  for (const std::string& note : before->notes) fmt::print(io.out, "{}\n", printable(note));
-  print_mirror_remarks(io, *status);
+  std::erase_if(status->topics, [&copies](const auto& topic) {
+    return !std::ranges::binary_search(*copies, topic.name, {}, &kafka::MirrorsResponse::Copy::topic);
+  });
+  status->notes.clear();
+  if (options.is_forced) print_mirror_remarks(io, *status);
   return {};
 }
 
@@ -225,6 +315,8 @@ void add_source_flags(Syntax command, MirrorOptions& options) {
                "a client file with TLS and the login for the source; the cluster stores what it says");
   command.on_value("--topics PATTERN", take_optional_text(options.change.topics),
                    "a regular expression for whole names (default: all but internal topics)");
+  command.on_value("--exclude PATTERN", take_optional_text(options.change.exclude),
+                   "a regular expression for whole names that get no copy");
   const auto take_rate = [&options](const std::string& text) -> Syntax::Taken {
     const auto bytes = text == "unlimited" ? 0 : cli::parse_size_bytes(text);
     if (!bytes) return unexpected(bytes.error());
@@ -235,6 +327,17 @@ void add_source_flags(Syntax command, MirrorOptions& options) {
   };
   command.on_value("--rate SIZE", take_rate,
                    "the bytes a second that each broker fetches (default: unlimited)");
+}
+
+// An empty variable of a script must not promote everything.
+void add_only_flag(Syntax command, MirrorOptions& options) {
+  const auto take = [&options](const std::string& text) -> Syntax::Taken {
+    if (text.empty()) return unexpected<std::string>("must not be empty");
+    options.only = text;
+    return {};
+  };
+  command.on_value("--topics PATTERN", take,
+                   "only the copies whose whole name matches; the others go on copying");
 }
 
 MirrorOptions& add_named_mirror(Syntax command, Outcome<void> (*run)(Io&, Session&, const MirrorOptions&)) {
@@ -267,13 +370,27 @@ void add_mirror_commands(Syntax kontiki) {
   const Syntax alter = mirror.command("alter", "Replace the addresses, the login, the topics or the rate",
                                       "kontiki mirror alter eu --from-config eu.conf\n"
                                       "kontiki mirror alter old --rate 20MiB");
-  add_source_flags(alter, add_named_mirror(alter, run_mirror_alter));
+  MirrorOptions& altered = add_named_mirror(alter, run_mirror_alter);
+  add_source_flags(alter, altered);
+  alter.boolean("--force", altered.change.is_forced, "store new addresses and settings without trying them");
+
+  const Syntax access =
+      mirror.command("copy-access", "Copy access rules and quotas, and name the users that need passwords",
+                     "kontiki mirror copy-access old");
+  access.boolean("--dry-run", add_named_mirror(access, run_mirror_copy_access).is_dry_run, "change nothing");
+
+  const Syntax checking =
+      mirror.command("check", "List what a promotion brings and leaves; exit with 8 if it would be refused",
+                     "kontiki mirror check old\nkontiki mirror check old --topics 'billing.*'");
+  add_only_flag(checking, add_named_mirror(checking, run_mirror_check));
 
   const Syntax promote = mirror.command(
       "promote",
       "Take the last messages and offsets, and make the copies writable; stop the source's clients first",
-      "kontiki mirror promote old\nkontiki mirror promote eu --force");
-  promote.boolean("--force", add_named_mirror(promote, run_mirror_promote).is_forced,
+      "kontiki mirror promote old\nkontiki mirror promote old --topics 'billing.*'\nkontiki mirror promote eu --force");
+  MirrorOptions& promoted = add_named_mirror(promote, run_mirror_promote);
+  add_only_flag(promote, promoted);
+  promote.boolean("--force", promoted.is_forced,
                   "do not ask the source; messages that have not arrived are left behind");
   add_yes_flag(promote);
 

@@ -129,7 +129,8 @@ Outcome<void> run_queue_list(Io& io, Session& session, const QueueOptions& optio
     rows.push_back(remote::queue_json(queue, jobs));
     table.add({queue.name, number_text(jobs.ready), number_text(jobs.locked), number_text(jobs.waiting),
                number_text(jobs.dead), age_of_jobs(jobs),
-               queue.rules.is_paused                    ? "paused"
+               jobs.is_copy                             ? "copy"
+               : queue.rules.is_paused                  ? "paused"
                : jobs.limited_by != BindingLimit::kNone ? "limited"
                                                         : "running"});
   }
@@ -153,6 +154,8 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
         io.out,
         "  retrying      {} of the waiting jobs; `kontiki queue job count {} --state retrying` shows their errors\n",
         jobs.retrying(), options.name);
+  if (jobs.is_copy)
+    fmt::print(io.out, "it is a mirror's copy, and hands out no job until `kontiki mirror promote`\n");
   print_rules(io, report->queue);
   if (report->keep_ms)
     fmt::print(io.out, "  keep          {}\n",

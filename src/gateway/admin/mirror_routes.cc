@@ -1,6 +1,7 @@
 // Mirrors: their list and state; making, changing, promoting and deleting them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
+#include "remote/mirror_checks.h"
 #include "remote/mirrors.h"
 
 #include <string>
@@ -17,6 +18,9 @@ remote::MirrorChange mirror_change_in(const json::value& body, const JsonFields&
   if (is_given("from")) change.from = fields.text("from");
   if (is_given("topic_pattern"))
     change.topics = fields.has("topic_pattern") ? fields.text("topic_pattern") : "";
+  if (is_given("exclude_pattern"))
+    change.exclude = fields.has("exclude_pattern") ? fields.text("exclude_pattern") : "";
+  change.is_forced = fields.flag("force");
   if (is_given("config"))
     change.access = fields.has("config") ? fields.texts("config") : remote::AccessSettings();
   if (is_given("bytes_per_second"))
@@ -42,7 +46,8 @@ Task<Answer> show_mirrors(Call& call) {
 Task<Answer> show_mirror(Call& call) {
   const Page wanted = co_await Page::of(call);
   const Sorting sorting = co_await Sorting::of(call, "name state lag lag_ms last_contact_ms");
-  const remote::MirrorStatus status = co_await remote::describe_mirror(*call.client, call.arguments[0]);
+  remote::MirrorStatus status = co_await remote::describe_mirror(*call.client, call.arguments[0]);
+  co_await remote::add_cuts(*call.client, status);
   Page page = sorting.needed_for(wanted);
   json::array topics;
   for (const auto& topic : status.topics)
@@ -54,7 +59,8 @@ Task<Answer> show_mirror(Call& call) {
 }
 
 Task<Answer> make_mirror(Call& call) {
-  const json::value body = co_await call.json_body("name from topic_pattern config bytes_per_second");
+  const json::value body =
+      co_await call.json_body("name from topic_pattern exclude_pattern config bytes_per_second");
   std::string error;
   const JsonFields fields(body, error);
   const std::string name(fields.text("name"));
@@ -67,7 +73,8 @@ Task<Answer> make_mirror(Call& call) {
 }
 
 Task<Answer> change_mirror(Call& call) {
-  const json::value body = co_await call.json_body("from topic_pattern config bytes_per_second");
+  const json::value body =
+      co_await call.json_body("from topic_pattern exclude_pattern force config bytes_per_second");
   std::string error;
   const remote::MirrorChange change = mirror_change_in(body, JsonFields(body, error));
   co_await check_body(error);
@@ -78,16 +85,38 @@ Task<Answer> change_mirror(Call& call) {
 }
 
 Task<Answer> promote_mirror(Call& call) {
-  const json::value body = co_await call.json_body("force");
+  const json::value body = co_await call.json_body("force topic_pattern");
   std::string error;
-  const bool is_forced = JsonFields(body, error).flag("force");
+  const JsonFields fields(body, error);
+  remote::WantedPromotion wanted{.name = call.arguments[0], .is_forced = fields.flag("force")};
+  if (fields.has("topic_pattern")) {
+    wanted.only = fields.text("topic_pattern");
+    if (wanted.only.empty()) fields.reject("topic_pattern", "an expression that is not empty");
+  }
   co_await check_body(error);
   call.change = json_text(body);
   const std::string& name = call.arguments[0];
-  const std::int64_t promotion = co_await remote::begin_promotion(*call.client, name, is_forced);
-  co_await remote::await_promotion(*call.client, name, promotion, kPromotionAnswerUs);
+  const std::int64_t promotion = co_await remote::begin_promotion(*call.client, wanted);
+  co_await remote::await_promotion(*call.client, wanted, promotion, kPromotionAnswerUs);
   const remote::MirrorStatus status = co_await remote::describe_mirror(*call.client, name);
   co_return Answer(remote::mirror_json(status));
+}
+
+Task<Answer> check_mirror(Call& call) {
+  const remote::WantedPromotion wanted{call.arguments[0], call.parameter("topic_pattern").value_or("")};
+  const remote::Inspection found = co_await remote::check_promotion(*call.client, wanted, true);
+  co_return Answer(remote::inspection_json(found));
+}
+
+Task<Answer> copy_access_of_source(Call& call) {
+  const json::value body = co_await call.json_body("dry_run");
+  std::string error;
+  const bool is_dry_run = JsonFields(body, error).flag("dry_run");
+  co_await check_body(error);
+  call.change = json_text(body);
+  const remote::Inspection found =
+      co_await remote::copy_mirror_access(*call.client, call.arguments[0], is_dry_run);
+  co_return Answer(remote::inspection_json(found));
 }
 
 Task<Answer> remove_mirror(Call& call) {
@@ -103,6 +132,8 @@ void add_mirror_routes(Routes& routes) {
   routes.add({"GET", "/api/mirrors/{}", Effect::kReads, "filter skip limit sort", show_mirror});
   routes.add({"PATCH", "/api/mirrors/{}", Effect::kChanges, "", change_mirror});
   routes.add({"DELETE", "/api/mirrors/{}", Effect::kChanges, "", remove_mirror});
+  routes.add({"GET", "/api/mirrors/{}/check", Effect::kReads, "topic_pattern", check_mirror});
+  routes.add({"POST", "/api/mirrors/{}/copy-access", Effect::kChanges, "", copy_access_of_source});
   routes.add({"POST", "/api/mirrors/{}/promote", Effect::kChanges, "", promote_mirror});
 }
 

@@ -34,6 +34,7 @@ struct CopyTopicsRequest {
     // Not null: the copy stops, and nothing else changes. The empty word lets it go on.
     std::optional<std::string> stop = {};
     std::string stop_reason = {};
+    std::int32_t stop_partition = -1;  // only this one stops; below level 9 all do
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>
@@ -44,6 +45,7 @@ struct CopyTopicsRequest {
       v("configs", configs);
       v("stop", stop);
       v("stop_reason", stop_reason);
+      v.tagged("stop_partition", stop_partition, 0, since(0), std::int32_t{-1});
     }
   };
 

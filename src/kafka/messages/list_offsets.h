@@ -11,6 +11,9 @@
 
 namespace kontiki::kafka {
 
+// In place of a time, from level 9 on: the offset at which a mirror's copy was promoted, or -1.
+inline constexpr std::int64_t kPromotionTimestamp = -32'000;
+
 struct ListOffsetsRequest {
   struct Partition {
     std::int32_t partition_index = 0;

@@ -78,6 +78,7 @@ struct MirrorProgressResponse {
     std::vector<std::string> notes = {};  // sentences about groups that are not copied
     std::int64_t copied_bytes = 0;
     std::vector<Topic> topics = {};  // by name
+    bool hides_topics = false;       // the user may not describe some
 
     friend bool operator==(const Mirror&, const Mirror&) = default;
     template <class V>
@@ -89,6 +90,7 @@ struct MirrorProgressResponse {
       v("notes", notes);
       v("copied_bytes", copied_bytes);
       v("topics", topics);
+      v.tagged("hides_topics", hides_topics, 0, since(0));
     }
   };
 

@@ -3,6 +3,7 @@
 // the secret. See docs/design/mirroring.md.
 #pragma once
 
+#include "base/slice.h"
 #include "base/uuid.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
@@ -41,6 +42,11 @@ struct MirrorsRequest {
   std::string refusal = {};            // kRefusePromotion: a sentence
   bool lists_copies = true;            // kList
   std::int32_t timeout_ms = 10'000;
+  // From level 9 on:
+  std::optional<std::string> exclude = {};  // kCreate and kAlter
+  std::string only = {};  // an expression for the copies that are promoted or listed; empty means all
+  std::vector<Uuid> promoted = {};  // kFinishPromotion with `only`: the copies that the puller has checked
+  Slice long_secret = {};           // in place of a `secret` that is too long for a text
 
   friend bool operator==(const MirrorsRequest&, const MirrorsRequest&) = default;
   template <class V>
@@ -57,6 +63,10 @@ struct MirrorsRequest {
     v("refusal", refusal);
     v("lists_copies", lists_copies);
     v("timeout_ms", timeout_ms);
+    v.tagged("exclude", exclude, 0, since(0));
+    v.tagged("only", only, 1, since(0));
+    v.tagged("promoted", promoted, 2, since(0));
+    v.tagged("long_secret", long_secret, 3, since(0));
   }
 };
 
@@ -68,6 +78,8 @@ struct MirrorsResponse {
     std::int32_t partitions = 0;
     std::string stop = {};  // the puller's word for the cause; empty while the copy follows its source
     std::string stop_reason = {};
+    bool is_promoted = false;
+    std::vector<std::int32_t> stopped_partitions = {};  // empty: a stop is for all
 
     friend bool operator==(const Copy&, const Copy&) = default;
     template <class V>
@@ -78,6 +90,8 @@ struct MirrorsResponse {
       v("partitions", partitions);
       v("stop", stop);
       v("stop_reason", stop_reason);
+      v.tagged("is_promoted", is_promoted, 0, since(0));
+      v.tagged("stopped_partitions", stopped_partitions, 1, since(0));
     }
   };
   struct Mirror {
@@ -93,6 +107,9 @@ struct MirrorsResponse {
     std::int64_t attempt = 0;
     std::string refusal = {};       // of the last attempt
     std::vector<Copy> copies = {};  // by name
+    std::string exclude = {};
+    std::string only = {};      // of the running promotion
+    bool hides_topics = false;  // the user may not describe some copies
 
     friend bool operator==(const Mirror&, const Mirror&) = default;
     template <class V>
@@ -109,6 +126,9 @@ struct MirrorsResponse {
       v("attempt", attempt);
       v("refusal", refusal);
       v("copies", copies);
+      v.tagged("exclude", exclude, 0, since(0));
+      v.tagged("only", only, 1, since(0));
+      v.tagged("hides_topics", hides_topics, 2, since(0));
     }
   };
 

@@ -52,6 +52,7 @@ struct OffsetCommitRequest {
   std::optional<std::string> group_instance_id;
   std::int64_t retention_time_ms = -1;  // -1: as the broker has it
   std::vector<Topic> topics;
+  bool is_copied = false;  // Kontiki's own, from level 9 on: a mirror commits for its copies
 
   friend bool operator==(const OffsetCommitRequest&, const OffsetCommitRequest&) = default;
   template <class V>
@@ -62,6 +63,7 @@ struct OffsetCommitRequest {
     v("group_instance_id", group_instance_id, since(7));
     v("retention_time_ms", retention_time_ms, between(2, 4));
     v("topics", topics);
+    v.tagged("is_copied", is_copied, 32000, since(8));
   }
 };
 

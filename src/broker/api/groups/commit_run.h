@@ -58,6 +58,10 @@ void commit_offsets(ShardContext& shard, Request& request, group::CommitRequest 
         partition.error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
         continue;
       }
+      if (commit.is_copied && !known->is_copy()) {
+        partition.error_code = kafka::ErrorCode::kPolicyViolation;
+        continue;
+      }
       run.places.emplace_back(run.response.topics.size() - 1, shown.partitions.size() - 1);
       commit.partitions.push_back({.partition = {topic.name, wanted.partition_index},
                                    .offset = Offset(wanted.committed_offset),

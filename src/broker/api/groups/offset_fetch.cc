@@ -47,7 +47,8 @@ kafka::OffsetFetchResponse::Partition show(std::int32_t number, const group::Com
   shown.committed_offset = -1;
   if (committed == nullptr) return shown;
   shown.committed_offset = committed->offset.value;
-  shown.committed_leader_epoch = committed->leader_epoch;
+  shown.committed_leader_epoch =
+      committed->leader_epoch == group::kCopiedEpoch ? -1 : committed->leader_epoch;
   shown.metadata = committed->metadata;
   return shown;
 }

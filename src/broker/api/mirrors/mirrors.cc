@@ -6,6 +6,7 @@
 #include "base/utf8.h"
 #include "broker/admin/admin_error.h"
 #include "broker/admin/admin_timeout.h"
+#include "broker/admin/topic_pattern.h"
 #include "broker/api/handlers.h"
 #include "broker/shard/shard_context.h"
 #include "env/network.h"
@@ -32,23 +33,53 @@ static_assert(MirrorsRequest::kCreate == std::to_underlying(metadata::ChangeMirr
                   std::to_underlying(metadata::ChangeMirror::Step::kRefusePromotion));
 
 std::vector<MirrorsResponse::Mirror> listed_mirrors(const metadata::Cluster& cluster, const std::string& only,
-                                                    bool lists_copies) {
+                                                    bool lists_copies, const std::string& topics) {
   std::vector<MirrorsResponse::Mirror> shown;
   std::map<Uuid, std::size_t> places;
   for (const auto& [name, mirror] : cluster.mirrors()) {
     if (!only.empty() && name != only) continue;
     places[mirror.id] = shown.size();
-    shown.push_back({name, mirror.id, mirror.from, mirror.topics, !mirror.secret.empty(),
-                     mirror.source_cluster_id, mirror.bytes_per_second, mirror.created_ms,
-                     static_cast<std::int8_t>(mirror.phase), mirror.attempt, mirror.refusal});
+    shown.push_back({name,
+                     mirror.id,
+                     mirror.from,
+                     mirror.topics,
+                     !mirror.secret.empty(),
+                     mirror.source_cluster_id,
+                     mirror.bytes_per_second,
+                     mirror.created_ms,
+                     static_cast<std::int8_t>(mirror.phase),
+                     mirror.attempt,
+                     mirror.refusal,
+                     {},
+                     mirror.exclude,
+                     mirror.only});
   }
   if (!lists_copies || shown.empty()) return shown;
-  for (const auto& [name, topic] : cluster.topics())
-    if (const auto place = topic.copy ? places.find(topic.copy->mirror) : places.end(); place != places.end())
-      shown[place->second].copies.push_back({name, topic.id, topic.copy->source_id,
-                                             static_cast<std::int32_t>(topic.partitions.size()),
-                                             topic.copy->stop, topic.copy->stop_reason});
+  const re2::RE2 expression(topics, re2::RE2::Quiet);
+  for (const auto& [name, topic] : cluster.topics()) {
+    const auto place = topic.copy ? places.find(topic.copy->mirror) : places.end();
+    if (place == places.end() || (!topics.empty() && !re2::RE2::FullMatch(name, expression))) continue;
+    const metadata::Copy& copy = *topic.copy;
+    shown[place->second].copies.push_back(
+        {name, topic.id, copy.source_id, static_cast<std::int32_t>(topic.partitions.size()), copy.stop,
+         copy.stop_reason, copy.is_promoted,
+         std::vector(copy.stopped_partitions.begin(), copy.stopped_partitions.end())});
+  }
   return shown;
+}
+
+// A forced promotion has no puller to name its copies.
+AdminResult<std::vector<TopicId>> copies_to_force(const metadata::Cluster& cluster,
+                                                  const MirrorsRequest& request) {
+  std::vector<TopicId> ids;
+  for (const auto& mirror : listed_mirrors(cluster, request.name, true, request.only))
+    for (const auto& copy : mirror.copies) ids.push_back(copy.topic_id);
+  if (!ids.empty()) return ids;
+  std::vector<std::string> names;
+  for (const auto& mirror : listed_mirrors(cluster, request.name, true, ""))
+    for (const auto& copy : mirror.copies) names.push_back(copy.topic);
+  return refused(ErrorCode::kPolicyViolation,
+                 unmatched_pattern("--topics", request.only, names).value_or(""));
 }
 
 AdminResult<void> check_mirror_source(const MirrorsRequest& request) {
@@ -61,15 +92,8 @@ AdminResult<void> check_mirror_source(const MirrorsRequest& request) {
       if (const auto address = env::parse_address(std::string(part.begin(), part.end())); !address)
         return refused(kInvalid, fmt::format("An address of the source is not valid: {}.", address.error()));
   }
-  if (request.topics) {
-    if (request.topics->size() > limits::kMetadataTextBytesMax)
-      return refused(kInvalid, fmt::format("The expression for topics may have {} bytes.",
-                                           limits::kMetadataTextBytesMax));
-    const re2::RE2 expression(*request.topics, re2::RE2::Quiet);
-    if (!expression.ok())
-      return refused(ErrorCode::kInvalidRegularExpression,
-                     fmt::format("The expression for topics is not valid: {}.", expression.error()));
-  }
+  for (const std::string& pattern : {request.topics.value_or(""), request.exclude.value_or(""), request.only})
+    if (auto checked = check_topic_pattern(pattern); !checked) return checked;
   if (request.secret && request.secret->size() > metadata::kMirrorSecretBytesMax)
     return refused(kInvalid, fmt::format("The client's settings and their files may have {} KiB together.",
                                          metadata::kMirrorSecretBytesMax >> 10));
@@ -83,6 +107,11 @@ AdminResult<metadata::ChangeMirror> plan_mirror_change(ShardContext& shard, Mirr
   if (creates && !metadata::is_valid_topic_name(request.name))
     return refused(ErrorCode::kInvalidRequest,
                    "The name of a mirror is 1 to 249 of a-z, A-Z, 0-9, '.', '_' and '-'.");
+  if ((request.exclude || !request.only.empty() || !request.long_secret.empty()) &&
+      shard.cluster().level() < metadata::kLevelOfTeamMoves)
+    return refused(ErrorCode::kUnsupportedVersion,
+                   metadata::level_refusal("That needs", metadata::kLevelOfTeamMoves));
+  if (!request.long_secret.empty()) request.secret = request.long_secret.text();
   if (creates && !request.from) request.from = "";
   if (auto checked = check_mirror_source(request); !checked) return unexpected(checked.error());
   const auto known = shard.cluster().mirrors().find(request.name);
@@ -92,6 +121,14 @@ AdminResult<metadata::ChangeMirror> plan_mirror_change(ShardContext& shard, Mirr
   if (!creates && request.from && *request.from != known->second.from && !known->second.secret.empty() &&
       !request.secret)
     return refused(ErrorCode::kInvalidRequest, "With other addresses, give the client's settings again.");
+  if (request.action == MirrorsRequest::kPromote &&
+      known->second.phase == metadata::MirrorPhase::kPromoting && known->second.only != request.only)
+    return refused(ErrorCode::kPolicyViolation, "A promotion of other topics is running. Wait for its end.");
+  if (request.action == MirrorsRequest::kForcePromotion && !request.only.empty()) {
+    auto ids = copies_to_force(shard.cluster(), request);
+    if (!ids) return unexpected(ids.error());
+    request.promoted = std::move(*ids);
+  }
   if (request.id.is_zero()) request.id = creates ? Uuid::random(shard.prng()) : known->second.id;
   return metadata::ChangeMirror{.step = static_cast<metadata::ChangeMirror::Step>(request.action),
                                 .name = std::move(request.name),
@@ -103,7 +140,10 @@ AdminResult<metadata::ChangeMirror> plan_mirror_change(ShardContext& shard, Mirr
                                 .bytes_per_second = request.bytes_per_second,
                                 .now_ms = shard.clock().wall_ms(),
                                 .attempt = request.attempt,
-                                .refusal = short_text(request.refusal, kMirrorRefusalBytesMax)};
+                                .refusal = short_text(request.refusal, kMirrorRefusalBytesMax),
+                                .exclude = std::move(request.exclude),
+                                .only = std::move(request.only),
+                                .promoted = std::move(request.promoted)};
 }
 
 AdminError explain_for_mirror(const SubmitResult& result) {
@@ -124,15 +164,17 @@ AdminError explain_for_mirror(const SubmitResult& result) {
 void handle(const RequestContext& context, MirrorsRequest request, Respond<MirrorsResponse> respond) {
   ShardContext& shard = context.shard;
   const bool lists = request.action == MirrorsRequest::kList;
-  auto answer = [&shard, name = request.name, lists_copies = lists && request.lists_copies,
+  auto answer = [&shard, name = request.name, topics = request.only,
+                 lists_copies = lists && request.lists_copies,
                  to = std::move(respond)](const AdminError& error) mutable {
     shard.count_error(error.code);
     MirrorsResponse response{error.code, error.message};
     if (error.code == ErrorCode::kNone)
-      response.mirrors = listed_mirrors(shard.cluster(), name, lists_copies);
+      response.mirrors = listed_mirrors(shard.cluster(), name, lists_copies, topics);
     to(response);
   };
   if (lists) {
+    if (const auto checked = check_topic_pattern(request.only); !checked) return answer(checked.error());
     const bool is_missing = !request.name.empty() && !shard.cluster().mirrors().contains(request.name);
     return answer(is_missing ? explain(metadata::Error::kUnknownMirror) : AdminError());
   }

@@ -76,7 +76,8 @@ Permit<kafka::FindCoordinatorResponse> permit(const CallerRef& caller,
 
 Permit<kafka::OffsetCommitResponse> permit(const CallerRef& caller, kafka::OffsetCommitRequest& request) {
   using Response = kafka::OffsetCommitResponse;
-  const bool may_group = caller->may(AclOperation::kRead, AclResource::kGroup, request.group_id);
+  const bool may_group = caller->may(AclOperation::kRead, AclResource::kGroup, request.group_id) &&
+                         (!request.is_copied || caller->may_cluster(AclOperation::kAlter));
   const ErrorCode error =
       may_group ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kGroupAuthorizationFailed;
   return take_out(

@@ -4,6 +4,7 @@
 #include "kafka/messages/copy_jobs.h"
 #include "kafka/messages/copy_records.h"
 #include "kafka/messages/copy_topics.h"
+#include "kafka/messages/inspect_source.h"
 #include "kafka/messages/mirror_progress.h"
 #include "kafka/messages/mirrors.h"
 
@@ -15,7 +16,9 @@ Permit<kafka::MirrorsResponse> permit(const CallerRef& caller, kafka::MirrorsReq
       need_cluster<kafka::MirrorsResponse>(caller, lists ? AclOperation::kDescribe : AclOperation::kAlter),
       [caller](kafka::MirrorsResponse& response) {
         for (kafka::MirrorsResponse::Mirror& mirror : response.mirrors) {
+          const std::size_t all = mirror.copies.size();
           drop_hidden(*caller, mirror.copies, &kafka::MirrorsResponse::Copy::topic);
+          mirror.hides_topics = mirror.copies.size() < all;
           hide_topics_in_text(*caller, {}, mirror.refusal);
         }
       });
@@ -25,12 +28,22 @@ Permit<kafka::MirrorProgressResponse> permit(const CallerRef& caller, kafka::Mir
   using Response = kafka::MirrorProgressResponse;
   return amended(need_cluster<Response>(caller, AclOperation::kDescribe), [caller](Response& response) {
     for (Response::Mirror& mirror : response.mirrors) {
+      const std::size_t all = mirror.topics.size();
       drop_hidden(*caller, mirror.topics, &Response::Topic::name);
+      mirror.hides_topics = mirror.topics.size() < all;
       for (Response::Topic& topic : mirror.topics) hide_topics_in_text(*caller, {}, topic.reason);
       hide_topics_in_text(*caller, {}, mirror.reason);
       for (std::string& note : mirror.notes) hide_topics_in_text(*caller, {}, note);
     }
   });
+}
+
+// The answer names the source's topics, groups and users. A user who may alter the cluster can give itself any right.
+Permit<kafka::InspectSourceResponse> permit(const CallerRef& caller, kafka::InspectSourceRequest& request) {
+  const bool sets_quotas = request.action == kafka::InspectSourceRequest::kCopyAccess;
+  return need_cluster<kafka::InspectSourceResponse>(
+      caller, sets_quotas && caller->may_cluster(AclOperation::kAlter) ? AclOperation::kAlterConfigs
+                                                                       : AclOperation::kAlter);
 }
 
 Permit<kafka::CopyTopicsResponse> permit(const CallerRef& caller, kafka::CopyTopicsRequest& request) {

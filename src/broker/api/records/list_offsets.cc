@@ -35,8 +35,15 @@ struct ListOffsetsLookup {
 
 void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
   if (PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(lookup.log_id)) {
-    lookup.answer =
-        host->reader().list_offsets(lookup.want, lookup.version, lookup.isolation_level, lookup.search);
+    const bool wants_cut = lookup.want.timestamp == kafka::kPromotionTimestamp;
+    kafka::ListOffsetsRequest::Partition want = lookup.want;
+    if (wants_cut) want.timestamp = -1;
+    lookup.answer = host->reader().list_offsets(want, lookup.version, lookup.isolation_level, lookup.search);
+    if (wants_cut && lookup.answer.error_code == kafka::ErrorCode::kNone) {
+      lookup.answer.offset = host->partition().copy().cut().value;
+      if (host->is_copy())
+        lookup.answer.error_code = kafka::ErrorCode::kLeaderNotAvailable;  // its log lacks the promotion
+    }
     if (!lookup.is_confirmed && lookup.answer.error_code == kafka::ErrorCode::kNone) {
       lookup.search = {};
       lookup.answer = {.partition_index = lookup.want.partition_index};

@@ -105,7 +105,7 @@ PlannedCommand plan_for_topic(const RequestContext& context, const std::string& 
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (auto change = checked(cluster, *command); !change || !*change) return change;
   // The puller would put the source's values back. It leaves a stopped copy alone.
-  if (const metadata::Topic& topic = *cluster.topic(name); topic.is_copy() && topic.copy->stop.empty())
+  if (const metadata::Topic& topic = *cluster.topic(name); topic.is_copy() && !topic.copy->has_ended())
     return refused(ErrorCode::kPolicyViolation, metadata::copy_refusal(name));
   const bool is_conditional = !command->expected.empty();
   const auto view = view_of(shard);

@@ -1,0 +1,34 @@
+#include "mirror/stop_finding.h"
+
+#include "remote/mirrors.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
+
+namespace kontiki::mirror {
+
+std::vector<Finding> stop_findings(NodeId broker, const std::vector<MirrorProgress>& mirrors) {
+  std::vector<std::string> stopped;
+  for (const MirrorProgress& mirror : mirrors) {
+    std::set<std::string> causes{mirror.state};
+    for (const auto& topic : mirror.topics) causes.insert(topic.state);
+    // A topic that the source has deleted leaves nothing to copy.
+    std::erase_if(causes, [](const std::string& state) {
+      return state.empty() || state == states::kDeleted || !remote::is_mirror_trouble(state);
+    });
+    if (!causes.empty())
+      stopped.push_back(fmt::format("the mirror {} ({})", mirror.name, fmt::join(causes, ", ")));
+  }
+  if (stopped.empty()) return {};
+  return {
+      Finding{FindingKind::kStoppedMirror,
+              broker,
+              {},
+              fmt::format("broker {} has stopped copying all or a part of {}", broker.value,
+                          fmt::join(stopped, " and ")),
+              "The copies fall behind their source. `kontiki mirror status NAME` says why, and what to do."}};
+}
+
+}  // namespace kontiki::mirror

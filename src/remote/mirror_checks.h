@@ -1,0 +1,15 @@
+// `mirror check` and `mirror copy-access`, for the commands and the HTTP API alike. Arguments outlive the Tasks.
+#pragma once
+
+#include "remote/inspection.h"
+#include "remote/mirrors.h"
+
+#include <string>
+
+namespace kontiki::remote {
+
+// Changes nothing.
+Task<Inspection> check_promotion(Client& client, const WantedPromotion& wanted, bool watches_writers);
+Task<Inspection> copy_mirror_access(Client& client, const std::string& name, bool is_dry_run);
+
+}  // namespace kontiki::remote
