@@ -170,11 +170,12 @@ class MirrorRun {
     hire(workers_, target_, work_round, 300, jobs);
   }
 
-  Task<kafka::MirrorsResponse> ask_mirrors(std::int8_t action) {
+  Task<kafka::MirrorsResponse> ask_mirrors(std::int8_t action, const char* only = "") {
     kafka::MirrorsRequest request;
     request.action = action;
     request.name = kMirrorName;
     request.id = mirror_id_;
+    request.only = only;
     request.timeout_ms = SiteClient::kTimeoutMs;
     if (action == kafka::MirrorsRequest::kCreate) {
       request.from.emplace();
@@ -239,8 +240,26 @@ class MirrorRun {
     co_await pause(2 * kSecond);  // for its markers, and for the last dead letters
   }
 
+  Task<> promote_one_topic() {
+    for (std::int8_t action = kafka::MirrorsRequest::kPromote;;) {
+      co_await ask_mirrors(action, kPlainTopic);
+      co_await pause(300'000);
+      const kafka::MirrorsResponse response = co_await ask_mirrors(kafka::MirrorsRequest::kList);
+      const auto& mirror = response.mirrors.at(0);
+      bool is_done = false;
+      for (const auto& copy : mirror.copies) {
+        if (copy.is_promoted && copy.topic != kPlainTopic)
+          verdicts_.unsafe("mirror", "a promotion of another topic has taken " + copy.topic);
+        is_done = is_done || copy.is_promoted;
+      }
+      if (is_done) co_return;
+      action = mirror.only.empty() ? kafka::MirrorsRequest::kPromote : kafka::MirrorsRequest::kList;
+    }
+  }
+
   Task<> promote() {
     ledger_.may_be_promoted = true;
+    if (!is_forced_ && prng_.chance(1, 2)) co_await promote_one_topic();
     for (auto phase = metadata::MirrorPhase::kCopying; phase != metadata::MirrorPhase::kPromoted;) {
       const std::int8_t action = phase == metadata::MirrorPhase::kPromoting ? kafka::MirrorsRequest::kList
                                  : is_forced_ ? kafka::MirrorsRequest::kForcePromotion
@@ -348,6 +367,7 @@ class MirrorRun {
       const std::int64_t end = native == copy.records.end() ? copy.end : native->offset;
       copy.records.erase(native, copy.records.end());
       const bool is_exact = place.topic != kKeyedTopic && place.topic != kJobsTopic;
+      cuts_[place] = original.end;
       if (is_exact ? end != original.end || copy.start != original.start || copy.records != original.records
                    : end < original.end)
         verdicts_.unsafe("mirror",
@@ -374,6 +394,9 @@ class MirrorRun {
         if (host == nullptr) continue;
         if (first == nullptr) first = &host->partition();
         if (host->is_copy() || host->partition().applied() != first->applied()) return false;
+        if (cuts_.contains(place) && first->copy().cut() != Offset(cuts_.at(place)))
+          verdicts_.unsafe("mirror", fmt::format("{}-{} has noted another cut than its source's end",
+                                                 place.topic, place.partition));
         if (!host->partition().same_state(*first))
           verdicts_.unsafe("mirror",
                            fmt::format("the replicas of {}-{} differ", place.topic, place.partition));
@@ -399,6 +422,7 @@ class MirrorRun {
   const Uuid mirror_id_ = Uuid::random(prng_);
   bool is_source_dead_ = false;
   std::string step_;
+  std::map<Place, std::int64_t> cuts_;  // the source's ends, after a promotion without force
   Crew of_source_, late_ones_, of_target_, workers_, faults_, last_faults_;
   std::vector<Task<>> changes_;
   Task<> script_;
