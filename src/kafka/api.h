@@ -100,7 +100,10 @@
   API(32036, MirrorProgress, 0, 0, 0, 0, 0, kLevelOfMirrors, kNo)             \
   API(32038, ScheduleTimes, 0, 0, 0, 0, 0, kLevelOfSchedules, kNo)            \
   API(32044, RunSchedule, 0, 0, 0, 0, 0, kLevelOfScheduleRuns, kYes)          \
-  API(32050, InspectSource, 0, 0, 0, 0, 0, kLevelOfTeamMoves, kYes)
+  API(32050, InspectSource, 0, 0, 0, 0, 0, kLevelOfTeamMoves, kYes)           \
+  API(32053, ListFacts, 0, 0, 0, 0, 0, kLevelOfQueueState, kNo)               \
+  API(32054, SetFacts, 0, 0, 0, 0, 0, kLevelOfQueueState, kYes)               \
+  API(32055, DescribeTies, 0, 0, 0, 0, 0, kLevelOfQueueState, kNo)
 
 // One line per message that travels as bytes inside others, with a version of its own:
 //   MESSAGE(name, versions of the codec); none is flexible

@@ -343,17 +343,6 @@ Error Cluster::check_command(const SetGroupConfigs& command) const {
   return command.set.empty() || has_room ? Error::kNone : Error::kLimit;
 }
 
-void Cluster::execute(const SetGroupConfigs& command, ApplyResult&) {
-  Configs configs = changed(configs_of_group(command.group), command);
-  if (configs.empty() || !command.set.empty()) deleted_groups_.erase(command.group);
-  if (configs.empty())
-    group_configs_.erase(command.group);
-  else
-    group_configs_[command.group] = std::move(configs);
-  if (group_configs_.size() > limits::kGroupsWithConfigsMax && !deleted_groups_.empty())
-    forget_oldest_deleted_group();
-}
-
 Error Cluster::check_command(const SetBrokerConfigs& command) const {
   if (level_ < kLevelOfBrokerConfigs) return Error::kInvalidRequest;
   if (command.node != kAllBrokers && !nodes_.contains(command.node)) return Error::kUnknownNode;
@@ -414,13 +403,16 @@ void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
   const auto it = topics_.find(names_.at(command.id));
   for (const PartitionInfo& partition : it->second.partitions) {
     places_.remove_from(partition.log_id);
+    count_replicas(partition, -1);
     reassigning_.erase(partition.log_id);
     schedules_.remove_all_in(partition.log_id);
   }
   collisions_.erase(collision_key(it->first));
   names_.erase(command.id);
   hold_count_ -= holds_of(command.id).size();
+  for (const auto& [group, hold] : holds_of(command.id)) holds_by_group_.erase({group, command.id});
   holds_.erase(command.id);
+  links_.change_topic(it->first, it->second.configs, {});
   result.changes.push_back(TopicDeleted{std::move(it->second)});
   topics_.erase(it);
 }
@@ -462,6 +454,7 @@ void Cluster::execute(const SetTopicConfigs& command, ApplyResult& result) {
   Topic& topic = topic_for_change(command.id);
   Configs configs = changed(topic.configs, command);
   if (configs == topic.configs) return;
+  links_.change_topic(topic.name, topic.configs, configs);
   topic.configs = std::move(configs);
   result.changes.push_back(ConfigChanged{command.id});
 }
@@ -483,6 +476,7 @@ void Cluster::add_partitions(Topic& topic, const PreparedEntry& entry) {
     places_.add(first, to - from, {topic.id, static_cast<std::int32_t>(from)});
     next_log_id_ = std::max(next_log_id_, LogId(first.value + (to - from)));
   }
+  for (std::size_t i = before; i < topic.partitions.size(); ++i) count_replicas(topic.partitions[i], 1);
   for (std::size_t i = before; i < topic.partitions.size(); ++i)
     if (topic.partitions[i].reassignment) reassigning_.insert(topic.partitions[i].log_id);
   for (std::size_t i = before; i < topic.partitions.size() && !gone_.empty(); ++i)
@@ -491,6 +485,7 @@ void Cluster::add_partitions(Topic& topic, const PreparedEntry& entry) {
 
 void Cluster::index_names(const Topic& topic) {
   names_[topic.id] = topic.name;
+  links_.change_topic(topic.name, {}, topic.configs);
   collisions_[collision_key(topic.name)] = topic.name;
 }
 

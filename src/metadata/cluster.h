@@ -11,6 +11,7 @@
 #include "base/saved_state.h"
 #include "base/slice.h"
 #include "metadata/command.h"
+#include "metadata/link_index.h"
 #include "metadata/partition_index.h"
 #include "metadata/prepared_entry.h"
 #include "metadata/types.h"
@@ -159,6 +160,13 @@ class Cluster {
   const Configs& configs_of_group(std::string_view group) const;
   const TopicHolds& holds_of(const TopicId& id) const;  // the share groups that read the topic
   bool holds_any_topic(std::string_view group) const;
+  const LinkIndex& links() const { return links_; }
+  struct ReplicaCount {
+    std::int64_t all = 0;
+    std::int64_t preferred = 0;  // as the leader
+    friend bool operator==(const ReplicaCount&, const ReplicaCount&) = default;
+  };
+  const std::map<NodeId, ReplicaCount>& replica_counts() const { return replica_counts_; }  // none is 0
   const Configs& configs_of_broker(NodeId node) const;            // or of kAllBrokers
   std::size_t partition_count() const { return places_.size(); }  // of all topics
   LogId next_log_id() const { return next_log_id_; }
@@ -206,6 +214,7 @@ class Cluster {
   Error check_command(const HoldTopic& command) const;
   Error check_command(const ReleaseTopics& command) const;
   Error check_command(const MakeQueue& command) const;
+  Error check_command(const NoteLineage& command) const;
   Error check_replicas(const std::vector<Replicas>& partitions, std::size_t replication_factor) const;
 
   // Carry out a command that check_command() has passed.
@@ -213,6 +222,7 @@ class Cluster {
   void execute(const RegisterNode& command, ApplyResult& result);
   void execute(const CreateTopic& command, const PreparedEntry& entry, ApplyResult& result);
   void execute(const DeleteTopic& command, ApplyResult& result);
+  void execute(const NoteLineage& command, ApplyResult& result);
   void execute(const CreatePartitions& command, const PreparedEntry& entry, ApplyResult& result);
   void execute(const ChangeMirror& command, ApplyResult& result);
   void execute(const ChangeCopy& command, const PreparedEntry& entry, ApplyResult& result);
@@ -249,6 +259,10 @@ class Cluster {
   void add_partitions(Topic& topic, const PreparedEntry& entry);
   void remember(const Uuid& token, const Outcome& outcome);
   void index_names(const Topic& topic);
+  void count_replicas(const PartitionInfo& info, int step);
+  void set_replicas(PartitionInfo& info, Replicas replicas);
+  std::map<TopicId, std::vector<TopicId>> lineages() const;
+  bool read_lineages(ByteReader& in);
   std::uint16_t needed_version() const;
   void write_state(ByteWriter& out) const;
   // False, and an unspecified value, on bytes that write_state() does not make.
@@ -309,6 +323,9 @@ class Cluster {
   std::unordered_map<TopicId, std::string> names_;           // topic id -> name
   std::unordered_map<std::string, std::string> collisions_;  // name with '.' as '_' -> name
   PartitionIndex places_;
+  LinkIndex links_;
+  std::map<NodeId, ReplicaCount> replica_counts_;
+  std::set<std::pair<std::string, TopicId>> holds_by_group_;
   std::set<LogId> reassigning_;
   std::size_t hold_count_ = 0;  // bounded by kTopicHoldsMax
 };

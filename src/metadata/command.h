@@ -223,7 +223,7 @@ using CommandBody =
                  AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, SetAccessKey,
                  RemoveNode, ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic,
                  ReleaseTopics, MakeQueue, MoveReplicas, MarkBroker, KeepSeeds, SetQuotas, ChangeMirror,
-                 ChangeCopy, ChangeSchedule>;
+                 ChangeCopy, ChangeSchedule, NoteLineage>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

@@ -56,6 +56,7 @@ using Kinds = CommandKinds<CommandBody,
     KindRow<60, ChangeMirror>,
     KindRow<61, ChangeCopy>,
     KindRow<kSelectiveMirrorChange, ChangeMirror>,
+    KindRow<63, NoteLineage>,
     KindRow<kStopCopiedPartition, ChangeCopy>>;
 // clang-format on
 
@@ -158,6 +159,7 @@ struct CommandFields : MetadataFields {
     io(self.exclude, self.only, self.promoted);
     io.require(self.is_selective());
   }
+  void fields(auto& io, Is<NoteLineage> auto& self) const { io(self.id, self.earlier_ids); }
   void fields(auto& io, Is<ChangeCopy> auto& self) const {
     io(self.mirror, self.id, self.name, self.source_id, self.existing, self.added, self.set, self.remove,
        self.stop, self.stop_reason);

@@ -67,6 +67,14 @@ struct ChangeCopy {
   friend bool operator==(const ChangeCopy&, const ChangeCopy&) = default;
 };
 
+// Sets the earlier_ids of a copy. It needs level 9.
+struct NoteLineage {
+  static constexpr std::size_t kIdsMax = 256;  // beyond, the oldest is forgotten
+  TopicId id = {};
+  std::vector<TopicId> earlier_ids = {};
+  friend bool operator==(const NoteLineage&, const NoteLineage&) = default;
+};
+
 // For every write to a topic whose is_copy() holds. The error is POLICY_VIOLATION.
 std::string copy_refusal(std::string_view topic);
 

@@ -87,13 +87,11 @@ std::vector<NodeLoad> node_loads(const Cluster& cluster, const std::function<boo
   std::map<NodeId, NodeLoad> loads;
   for (const auto& [id, node] : cluster.nodes())
     if (usable(id)) loads[id] = {.node = id, .rack = node.rack};
-  for (const auto& [name, topic] : cluster.topics())
-    for (const PartitionInfo& partition : topic.partitions)
-      for (const NodeId replica : partition.replicas)
-        if (const auto it = loads.find(replica); it != loads.end()) {
-          ++it->second.replicas;
-          if (replica == partition.replicas.front()) ++it->second.leaders;
-        }
+  for (const auto& [id, count] : cluster.replica_counts())
+    if (const auto it = loads.find(id); it != loads.end()) {
+      it->second.replicas = static_cast<decltype(NodeLoad::replicas)>(count.all);
+      it->second.leaders = static_cast<decltype(NodeLoad::leaders)>(count.preferred);
+    }
   std::vector<NodeLoad> out;
   for (auto& [id, load] : loads) out.push_back(std::move(load));
   return out;

@@ -56,6 +56,21 @@ const PartitionInfo* Cluster::partition(const TopicId& id, std::int32_t number) 
   return found == nullptr ? nullptr : partition(found->name, number);
 }
 
+void Cluster::count_replicas(const PartitionInfo& info, int step) {
+  for (const NodeId broker : info.replicas) {
+    ReplicaCount& count = replica_counts_[broker];
+    count.all += step;
+    if (broker == info.replicas.front()) count.preferred += step;
+    if (count.all == 0) replica_counts_.erase(broker);
+  }
+}
+
+void Cluster::set_replicas(PartitionInfo& info, Replicas replicas) {
+  count_replicas(info, -1);
+  info.replicas = std::move(replicas);
+  count_replicas(info, 1);
+}
+
 PartitionInfo& Cluster::partition_for_change(const TopicId& id, std::int32_t number) {
   return topic_for_change(id).partitions.edit(static_cast<std::size_t>(number));
 }
@@ -91,14 +106,14 @@ PartitionInfo& Cluster::reassign(const TopicId& id, std::int32_t partition, cons
   for (const NodeId node : target) gone_.erase(node);
   const bool same_nodes = without(target, info.replicas).empty() && without(info.replicas, target).empty();
   if (!info.reassignment && same_nodes) {
-    info.replicas = target;  // another preferred leader
+    set_replicas(info, target);  // another preferred leader
     return info;
   }
   ++info.reassignments;
   for (const NodeId node : without(target, info.replicas))
     info.memberships.push_back({.node = node, .since = info.reassignments, .term = info.term});
   const Replicas before = info.reassignment ? info.reassignment->before : info.replicas;
-  info.replicas = both(target, info.replicas);
+  set_replicas(info, both(target, info.replicas));
   info.reassignment = Reassignment{before, target};
   reassigning_.insert(info.log_id);
   return info;
@@ -113,7 +128,7 @@ Error Cluster::check_command(const FinishReassignment& command) const {
 
 void Cluster::execute(const FinishReassignment& command, ApplyResult& result) {
   PartitionInfo& info = partition_for_change(command.id, command.partition);
-  info.replicas = std::move(info.reassignment->target);
+  set_replicas(info, std::move(info.reassignment->target));
   info.reassignment.reset();
   std::erase_if(info.memberships,
                 [&](const Membership& membership) { return !has(info.replicas, membership.node); });

@@ -40,6 +40,7 @@ void Cluster::recover(const Recovery& recovery) {
     next_log_id_ = std::max(next_log_id_, log_id + 1);
     places_.add(log_id, 1, {adopted.id, 0});
     index_names(adopted);
+    for (const PartitionInfo& info : adopted.partitions) count_replicas(info, 1);
     topics_.emplace(adopted.name, adopted);
   }
   for (const Recovery::Kept& kept : recovery.kept) {
@@ -52,7 +53,7 @@ void Cluster::recover(const Recovery& recovery) {
           std::ranges::find_if(target, [&](NodeId node) { return !has(recovery.survivors, node); });
       (absent == target.end() ? target.back() : *absent) = kept.keeper;
     }
-    info.replicas = {kept.keeper};
+    set_replicas(info, {kept.keeper});
     info.memberships.clear();
     info.reassignment.reset();
     info.reassignments = kept.epoch;

@@ -42,6 +42,7 @@ bool is_sound(const PartitionInfo& partition) {
 std::uint16_t Cluster::needed_version() const {
   if (!schedules_.skipping().empty()) return kVersionOfLevel9;
   if (has_mirror_selections()) return kVersionOfLevel9;
+  if (!lineages().empty()) return kVersionOfLevel9;
   if (has_mirror_state() || !schedules_.all().empty()) return kVersionOfMirrors;
   if (!seeds_.empty() || has_healing_state()) return kVersionOfHealing;
   if (!quotas_.empty()) return kVersionOfQuotas;
@@ -87,6 +88,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfMirrors) schedules_.write(out);
   if (version >= kVersionOfLevel9) schedules_.write_skipping(out);
   if (version >= kVersionOfLevel9) write_mirror_selections(out);
+  if (version >= kVersionOfLevel9) writer(lineages());
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -115,6 +117,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfMirrors || read_schedules(in)) &&
          (version < kVersionOfLevel9 || schedules_.read_skipping(in)) &&
          (version < kVersionOfLevel9 || read_mirror_selections(in)) &&
+         (version < kVersionOfLevel9 || read_lineages(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }
@@ -135,6 +138,7 @@ bool Cluster::read_topics(ByteReader& in) {
         return false;
       if (places_.find(partition.log_id)) return false;
       places_.add(partition.log_id, 1, {topic.id, number++});
+      count_replicas(partition, 1);
       if (partition.reassignment) reassigning_.insert(partition.log_id);
     }
     index_names(topic);
@@ -161,7 +165,9 @@ bool Cluster::read_rules(ByteReader& in) {
 }
 
 bool Cluster::read_level_and_group_configs(ByteReader& in) {
-  return read_fields(in, MetadataFields{}, level_, group_configs_) && level_ > 0 &&
+  if (!read_fields(in, MetadataFields{}, level_, group_configs_)) return false;
+  for (const auto& [name, configs] : group_configs_) links_.change_group(name, {}, configs);
+  return level_ > 0 &&
          std::ranges::none_of(group_configs_, [](const auto& group) { return group.second.empty(); });
 }
 

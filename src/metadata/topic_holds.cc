@@ -24,7 +24,8 @@ const TopicHolds& Cluster::holds_of(const TopicId& id) const {
 }
 
 bool Cluster::holds_any_topic(std::string_view group) const {
-  return std::ranges::any_of(holds_, [&](const auto& topic) { return topic.second.contains(group); });
+  const auto at = holds_by_group_.lower_bound({std::string(group), TopicId()});
+  return at != holds_by_group_.end() && at->first == group;
 }
 
 Error Cluster::check_command(const HoldTopic& command) const {
@@ -43,6 +44,7 @@ void Cluster::add_hold(const std::string& group, const TopicId& id, const TopicH
                        ApplyResult& result) {
   if (!holds_[id].emplace(group, hold).second) return;
   ++hold_count_;
+  holds_by_group_.emplace(group, id);
   deleted_groups_.erase(group);
   result.changes.emplace_back(TopicHeld{id, group});
 }
@@ -88,18 +90,33 @@ Error Cluster::check_command(const ReleaseTopics& command) const {
 void Cluster::execute(const ReleaseTopics& command, ApplyResult&) {
   const auto release = [&](auto at) {
     hold_count_ -= at->second.erase(command.group);
-    return at->second.empty() ? holds_.erase(at) : std::next(at);
+    holds_by_group_.erase({command.group, at->first});
+    if (at->second.empty()) holds_.erase(at);
   };
   for (const TopicId& id : command.ids)
     if (const auto at = holds_.find(id); at != holds_.end()) release(at);
   if (!command.ids.empty()) return;
-  for (auto at = holds_.begin(); at != holds_.end();) at = release(at);
+  while (holds_any_topic(command.group))
+    release(holds_.find(holds_by_group_.lower_bound({command.group, TopicId()})->second));
   if (group_configs_.contains(command.group)) deleted_groups_[command.group] = applied_;
+}
+
+void Cluster::execute(const SetGroupConfigs& command, ApplyResult&) {
+  Configs configs = changed(configs_of_group(command.group), command);
+  links_.change_group(command.group, configs_of_group(command.group), configs);
+  if (configs.empty() || !command.set.empty()) deleted_groups_.erase(command.group);
+  if (configs.empty())
+    group_configs_.erase(command.group);
+  else
+    group_configs_[command.group] = std::move(configs);
+  if (group_configs_.size() > limits::kGroupsWithConfigsMax && !deleted_groups_.empty())
+    forget_oldest_deleted_group();
 }
 
 void Cluster::forget_oldest_deleted_group() {
   const auto oldest =
       std::ranges::min_element(deleted_groups_, {}, [](const auto& group) { return group.second; });
+  links_.change_group(oldest->first, configs_of_group(oldest->first), {});
   group_configs_.erase(oldest->first);
   deleted_groups_.erase(oldest);
 }
@@ -117,6 +134,7 @@ bool Cluster::read_holds(ByteReader& in) {
   reader.each<std::pair<TopicId, std::pair<std::string, TopicHold>>>([this](const auto& entry) {
     const auto& [id, hold] = entry;
     ++hold_count_;
+    holds_by_group_.emplace(hold.first, id);
     return names_.contains(id) && holds_[id].insert(hold).second;
   });
   reader(deleted_groups_);

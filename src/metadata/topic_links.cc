@@ -110,9 +110,7 @@ std::optional<BrokenLink> check_target(const TopicsView& before, const TopicsVie
   if (!new_fault(before, after, {LinkKind::kLettersOfQueue, "/", name}) &&
       !new_fault(before, after, {LinkKind::kLettersOfGroup, "/", name}))
     return std::nullopt;
-  const TopicLinks links = all_links(before.cluster);
-  for (auto [at, end] = links.equal_range(name); at != end; ++at) {
-    const TopicLink& link = at->second;
+  for (const TopicLink& link : before.cluster.links().to(name)) {
     const bool stays =
         link.kind == LinkKind::kLettersOfGroup || target_of(link.kind, *after.find(link.source)) == name;
     if (const auto fault = new_fault(before, after, link); fault && stays)
@@ -146,18 +144,29 @@ std::string why_unfit(const TopicLink& link, LinkFault fault) {
 
 }  // namespace
 
-TopicLinks all_links(const Cluster& cluster) {
-  TopicLinks links;
-  const auto add = [&](LinkKind kind, const std::string& source, const Configs& configs) {
-    if (const std::string target(target_of(kind, configs)); !target.empty())
-      links.emplace(target, TopicLink{kind, source, target});
-  };
-  for (const auto& [name, topic] : cluster.topics()) {
-    add(LinkKind::kDelivery, name, topic.configs);
-    add(LinkKind::kLettersOfQueue, name, topic.configs);
+const std::set<TopicLink>& LinkIndex::to(std::string_view target) const {
+  static const std::set<TopicLink> kNoLinks;
+  const auto at = by_target_.find(target);
+  return at == by_target_.end() ? kNoLinks : at->second;
+}
+
+void LinkIndex::change_topic(const std::string& name, const Configs& before, const Configs& after) {
+  change(LinkKind::kDelivery, name, before, after);
+  change(LinkKind::kLettersOfQueue, name, before, after);
+}
+
+void LinkIndex::change_group(const std::string& name, const Configs& before, const Configs& after) {
+  change(LinkKind::kLettersOfGroup, name, before, after);
+}
+
+void LinkIndex::change(LinkKind kind, const std::string& source, const Configs& before,
+                       const Configs& after) {
+  if (const auto at = by_target_.find(target_of(kind, before)); at != by_target_.end()) {
+    at->second.erase({kind, source, at->first});
+    if (at->second.empty()) by_target_.erase(at);
   }
-  for (const auto& [name, configs] : cluster.group_configs()) add(LinkKind::kLettersOfGroup, name, configs);
-  return links;
+  if (const std::string target(target_of(kind, after)); !target.empty())
+    by_target_[target].insert(TopicLink{kind, source, target});
 }
 
 std::optional<BrokenLink> broken_link(const Cluster& cluster, const CommandBody& command) {

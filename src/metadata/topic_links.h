@@ -16,17 +16,6 @@
 
 namespace kontiki::metadata {
 
-struct TopicLink {
-  enum class Kind : std::uint8_t { kDelivery, kLettersOfQueue, kLettersOfGroup };
-  Kind kind = Kind::kDelivery;
-  std::string source = {};  // a topic, or a group
-  std::string target = {};
-};
-using TopicLinks = std::multimap<std::string, TopicLink, std::less<>>;  // by target
-
-// It looks at every topic and group.
-TopicLinks all_links(const Cluster& cluster);
-
 struct BrokenLink {
   enum class Fault : std::uint8_t { kCircle, kDelays, kCompacted, kTakesNoLetters };
   TopicLink link = {};

@@ -134,7 +134,10 @@ struct Copy {
   std::string stop = {};  // the puller's word for the cause; empty while the copy follows its source
   std::string stop_reason = {};
   std::set<std::int32_t> stopped_partitions = {};  // empty: a stop is for the whole topic
+  std::vector<TopicId> earlier_ids = {};           // the lineage() of the source, if that was a copy too
 
+  // The other ids that dead letters may have for this topic, the newest first.
+  std::vector<TopicId> lineage() const;
   bool has_ended() const { return !stop.empty() && stopped_partitions.empty(); }
   bool follows(std::int32_t partition) const {
     return !has_ended() && !stopped_partitions.contains(partition);

@@ -27,7 +27,8 @@ constexpr std::int64_t kCopyAgainUs = 30 * kSecondUs;  // the tries of a job may
 std::uint64_t digest_of(const kafka::CopyJobsRequest& page) {
   std::vector<std::int64_t> numbers{page.from_offset, page.end_offset};
   for (const kafka::UnfinishedRun& run : page.runs)
-    numbers.insert(numbers.end(), {run.first_offset, run.last_offset, run.delivery_count, run.due_ms});
+    numbers.insert(numbers.end(), {run.first_offset, run.last_offset, run.delivery_count, run.due_ms,
+                                   run.rank_offset, run.rank_turn});
   return fnv1a(std::as_bytes(std::span(numbers)));
 }
 
@@ -47,10 +48,13 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<remote::
   ++round_;
   topics_ = &topics;
   late_targets_.clear();
+  are_redriven_late_ = false;
   Client& source = work_.source.client();
   has_own_apis_ = co_await source.has_own_apis();
   lists_unfinished_ = false;
   if (has_own_apis_) lists_unfinished_ = co_await source.has_level(metadata::kLevelOfUnfinishedLists);
+  if (is_last) copied_.clear();
+  co_await read_ties();
   const std::vector<Reader> readers = co_await find_readers(topics, groups, is_last);
   std::vector<Spot> spots;
   const std::function<Task<>(std::size_t)> find = [&](std::size_t i) {
@@ -68,6 +72,14 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<remote::
           {.at = std::move(at), .topic = &topic, .target = setting_of(topic, metadata::kDeliveryTopic)});
   }
 
+  // A copy frees the records that all of its groups have finished, so it must know them all first.
+  std::erase_if(spots, [&](const Spot& spot) {
+    const auto is_missing = [&](const std::string& group) {
+      return group != remote::own_share_group(spot.at.topic, spot.topic->settings) &&
+             !holds_[group].contains(spot.at.topic);
+    };
+    return !found && std::ranges::any_of(ties_[spot.at.topic].readers, is_missing);
+  });
   std::set<TopicPartition> places;
   for (const Spot& spot : spots) places.insert(spot.at);
   const std::vector<TopicPartition> asked(places.begin(), places.end());
@@ -80,14 +92,21 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<remote::
   const Task<> copying = run_each(spots.size(), copy);
   Outcome<> copied = co_await attempt(copying);
   shown_late_targets_ = late_targets_;
+  late_letters_.clear();
+  for (const Spot& spot : spots)
+    if (spot.awaits_redriven)
+      late_letters_.push_back(fmt::format(
+          "A copy is behind, so the redriven letters of '{}' stay open in this cluster.", spot.at.topic));
   std::erase_if(copied_, [this](const auto& one) { return one.second.round != round_; });
   std::erase_if(holds_, [this](const auto& one) { return !readers_.contains(one.first); });
+  co_await copy_lineages();
   co_await std::move(found);
   co_await std::move(copied);
 }
 
 void JobKeeper::report(std::vector<std::string>& notes) const {
   for (const std::string& target : shown_late_targets_) notes.push_back(late_target_text(target));
+  notes.insert(notes.end(), late_letters_.begin(), late_letters_.end());
 }
 
 // The coordinators know neither a group that has only settings, nor every group of a queue or a redrive.
@@ -102,6 +121,7 @@ Task<std::vector<JobKeeper::Reader>> JobKeeper::find_readers(const FollowedTopic
     if (configured || configured.error().code != Code::kForbidden)
       free_groups = co_await std::move(configured);
   }
+  for (const auto& [name, ties] : ties_) free_groups.insert(ties.readers.begin(), ties.readers.end());
   for (const remote::Group& group : groups)
     group.is_share() ? void(free_groups.insert(group.name)) : void(free_groups.erase(group.name));
   for (const auto& topic : topics) {
@@ -192,7 +212,7 @@ Task<> JobKeeper::hold_topics(const std::string& group, const std::map<std::stri
 Task<> JobKeeper::copy_unless_late(Spot& spot, bool is_last) {
   const Task<> copying = copy_spot(spot);
   Outcome<> copied = co_await attempt(copying);
-  if (copied || is_last || !late_targets_.contains(spot.target)) {
+  if (copied || is_last || !(late_targets_.contains(spot.target) || spot.awaits_redriven)) {
     co_await std::move(copied);
     co_return;
   }
@@ -223,13 +243,14 @@ Task<> JobKeeper::copy_spot(Spot& spot) {
   if (!is_whole)
     co_await check(ErrorCode::kRequestTimedOut, fmt::format("copy the jobs of the group '{}'", spot.group),
                    "it goes back again and again");
+  co_await copy_facts(spot, copied);
   copied.counts = spot.counts;
   copied.copy_end = spot.copy_end;
   copied.at_us = work_.loop.now_us();
 }
 
 // False if the group has gone back, so that the pages are needed again.
-Task<bool> JobKeeper::copy_unfinished(const Spot& spot, Copied& copied) {
+Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
   Client& source = work_.source.client();
   const std::set<std::uint64_t> before = std::exchange(copied.pages, {});
   const std::string action =
@@ -255,11 +276,15 @@ Task<bool> JobKeeper::copy_unfinished(const Spot& spot, Copied& copied) {
     std::vector<kafka::CopyJobsRequest> pages = unfinished_pages(from, listed, *aside);
     for (kafka::CopyJobsRequest& page : pages) {
       const std::uint64_t digest = digest_of(page);
-      const bool is_within_copy = page.end_offset <= spot.copy_end;
+      const bool is_within_copy =
+          page.end_offset <= spot.copy_end && std::ranges::all_of(page.runs, [&spot](const auto& run) {
+            return run.rank_offset <= spot.copy_end;
+          });
       if (!before.contains(digest)) {
+        co_await await_redriven(spot, copied, page);
         const Task<bool> sending = apply(spot, std::move(page));
         const bool has_begun_anew = co_await sending;
-        if (has_begun_anew) copied.pages.clear();
+        if (has_begun_anew) copied = {.round = round_};
         if (has_begun_anew) co_return false;
       }
       if (is_within_copy) copied.pages.insert(digest);

@@ -3,8 +3,10 @@
 #pragma once
 
 #include "kafka/messages/copy_jobs.h"
+#include "mirror/fact_follower.h"
 #include "mirror/history_guard.h"
 #include "remote/copied_state.h"
+#include "remote/queue_state.h"
 
 #include <array>
 #include <cstdint>
@@ -37,7 +39,8 @@ class JobKeeper {
     std::int64_t start = -1;  // -1: the group has not begun here
     Counts counts = {};
     std::int64_t copy_end = -1;
-    std::string target = {};  // of its dead letters or due records; empty: none
+    std::string target = {};       // of its dead letters or due records; empty: none
+    bool awaits_redriven = false;  // the jobs of its finished letters have not arrived
   };
   struct Copied {
     Counts counts = {};
@@ -45,6 +48,8 @@ class JobKeeper {
     std::int64_t at_us = 0;
     std::set<std::uint64_t> pages = {};  // digests
     std::uint64_t round = 0;
+    std::int64_t first_finished = 0;  // offsets of the first page
+    FactFollower facts = {};
   };
   struct Reader {
     std::string group;
@@ -58,7 +63,14 @@ class JobKeeper {
   Task<std::string> letter_topic_of(const Reader& reader);
   Task<> copy_unless_late(Spot& spot, bool is_last);
   Task<> copy_spot(Spot& spot);
-  Task<bool> copy_unfinished(const Spot& spot, Copied& copied);
+  Task<bool> copy_unfinished(Spot& spot, Copied& copied);
+
+  // job_keeper_state.cc
+  Task<> read_ties();
+  Task<> copy_lineages();
+  Task<> copy_facts(const Spot& spot, Copied& copied);
+  Task<> await_redriven(Spot& spot, Copied& copied, const kafka::CopyJobsRequest& page);
+
   Task<> copy_waiting(const Spot& spot);
   Task<bool> has_arrived(const std::string& target);
   Task<bool> apply(const Spot& spot, kafka::CopyJobsRequest page);
@@ -71,6 +83,10 @@ class JobKeeper {
   std::set<std::string> shown_late_targets_;  // in the last one
   bool has_own_apis_ = false;                 // the source
   bool lists_unfinished_ = false;
+  bool are_redriven_late_ = false;         // in this round
+  bool copies_facts_ = false;              // both clusters have level 9
+  remote::TiesByTopic ties_;               // at the source; empty below level 9
+  std::vector<std::string> late_letters_;  // sentences, of the last round
   std::uint64_t round_ = 0;
   std::set<std::string> readers_;
   std::map<std::string, std::map<std::string, TopicId>> holds_;  // by reader

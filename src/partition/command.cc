@@ -28,6 +28,7 @@ enum class Kind : std::uint8_t {  // never renumber
   kNoteJobs = 42,
   kPromoteCopyWithCut = 49,
   kNoteGaps = 50,
+  kAdoptNotes = 60,
 };
 
 void begin(ByteWriter& out, Kind kind) {
@@ -65,6 +66,9 @@ Slice encode(const Command& command) {
   } else if (const auto* note = std::get_if<share::NoteJobs>(&command)) {
     begin(out, Kind::kNoteJobs);
     share::write(out, *note);
+  } else if (const auto* adopted = std::get_if<share::AdoptNotes>(&command)) {
+    begin(out, Kind::kAdoptNotes);
+    share::write(out, *adopted);
   } else if (const auto* jobs = std::get_if<UniqueJobs>(&command)) {
     begin(out, jobs->has_more() ? Kind::kMoreUniqueJobs : Kind::kUniqueJobs);
     write(out, *jobs);
@@ -135,6 +139,9 @@ std::optional<Command> decode(Bytes bytes) {
       break;
     case Kind::kCancelJobs:
       if (CancelJobs jobs; read(in, jobs)) command = std::move(jobs);
+      break;
+    case Kind::kAdoptNotes:
+      if (share::AdoptNotes adopted; share::read(in, adopted)) command = std::move(adopted);
       break;
     case Kind::kNoteJobs:
       if (share::NoteJobs note; share::read(in, note)) command = std::move(note);

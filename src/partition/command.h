@@ -53,7 +53,7 @@ struct NoteGaps {
 using Command =
     std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords, MovePlan,
                  EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs, FollowSource, PromoteCopy,
-                 ForgetSchedules, share::NoteJobs, NoteGaps, IdPage, SkipTime>;
+                 ForgetSchedules, share::NoteJobs, NoteGaps, IdPage, SkipTime, share::AdoptNotes>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

@@ -78,6 +78,7 @@ class Moves {
   std::int64_t skipped_time_of(Index schedule) const;  // the newest; 0: none
   std::uint64_t runs_of(Index schedule) const;
   void apply(const SkipTime& skip);
+  std::int64_t done_until(Index schedule, std::string_view name) const;  // also by the jobs of a mirror
   void apply(const ForgetSchedules& forget);
 
   bool is_empty() const { return *this == Moves(); }

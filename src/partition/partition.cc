@@ -320,6 +320,11 @@ void Partition::apply_command(const Entry& entry) {
     if (Uniqueness* ids = uniqueness_.find()) ids->cancel(offsets_of(cancelled->cancel));
   } else if (const auto* note = std::get_if<share::NoteJobs>(&*command)) {
     apply_note(*note);
+  } else if (const auto* adopted = std::get_if<share::AdoptNotes>(&*command)) {
+    job_notes_.edit().apply(*adopted, share_groups_.edit());
+    if (Uniqueness* ids = uniqueness_.find())
+      for (const share::Change& one : adopted->changes) ids->follow(one, *share_groups_);
+    if (share_groups_->is_empty()) share_groups_.reset();
   } else if (const auto* jobs = std::get_if<UniqueJobs>(&*command)) {
     apply_unique(*jobs, entry.header);
   } else if (const auto* page = std::get_if<IdPage>(&*command)) {
@@ -337,7 +342,9 @@ void Partition::delete_below(Offset offset) {
   log_start_ = std::max(log_start_, std::min(offset, high_watermark_));
   epochs_.cut(log_start_);
   if (Moves* moves = moves_.find()) moves->delete_below(log_start_);
-  if (Uniqueness* unique = uniqueness_.find()) unique->delete_below(log_start_);
+  // A copy follows the retention of its source this way, and ids outlast that.
+  if (Uniqueness* unique = uniqueness_.find(); unique != nullptr && log_start_ > copy().source_start())
+    unique->delete_below(log_start_);
   forget_fates(log_start_, limits::kFatesBytesKept);
 }
 

@@ -7,6 +7,7 @@
 #include "model/record_batch.h"
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 namespace kontiki::partition {
@@ -25,6 +26,13 @@ struct SkipTime {
 };
 void write(ByteWriter& out, const SkipTime& skip);
 bool read(ByteReader& in, SkipTime& skip);  // false on bytes that write() does not make
+
+bool is_scheduled_job(const RecordBatchView& batch);
+// Ids mean nothing in another cluster, so a mirrored job counts for this id, which no schedule has.
+Index copied_schedule_id(std::string_view name);
+bool is_copied_schedule_id(Index schedule);
+// Requires is_scheduled_job(), and level 9.
+ProducerStamp copied_schedule_stamp(const RecordBatchView& job);
 
 // The command. These schedules are deleted, so the partition forgets those whose last time is not after `up_to_ms`.
 struct ForgetSchedules {

@@ -1,7 +1,9 @@
 // Counts the jobs of queues, and removes them.
 #include "kafka/dead_letter.h"
+#include "metadata/levels.h"
 #include "metadata/topic_configs.h"
 #include "remote/groups.h"
+#include "remote/queue_state.h"
 #include "remote/queues.h"
 #include "remote/share_records.h"
 
@@ -81,16 +83,37 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
   co_return counts;
 }
 
+// Of the queue and its dead letters. Below level 9 that takes a look at all queues and groups.
+Task<TiesByTopic> ties_of_queue(Client& client, const Queue& queue, bool needs_readers) {
+  const std::vector<std::string> names{queue.name, queue.rules.dead_letter_topic};
+  const bool is_served = co_await client.has_level(metadata::kLevelOfQueueState);
+  if (is_served) co_return co_await describe_ties(client, names);
+  TiesByTopic ties;
+  const std::vector<Queue> queues = co_await find_queues(client);
+  for (const Queue& other : queues) ties[other.rules.dead_letter_topic].senders.push_back(other.name);
+  if (!needs_readers) co_return ties;
+  const std::string any_name;
+  const std::vector<Group> groups = co_await list_groups(client, any_name);
+  const auto is_here = [&](const auto& one) { return one.first.topic == queue.name; };
+  for (const Group& group : groups)
+    if (group.is_share() && std::ranges::any_of(group.offsets, is_here))
+      ties[queue.name].readers.push_back(group.name);
+  co_return ties;
+}
+
 // Whether the queue's dead letters are in a topic that exists for it alone.
-Task<bool> owns_letters(Client& client, const Queue& queue, const std::vector<Queue>& queues) {
+Task<bool> owns_letters(Client& client, const Queue& queue, const std::vector<std::string>& senders) {
   const std::string& target = queue.rules.dead_letter_topic;
   if (target != metadata::own_dead_letter_topic(queue.name)) co_return false;
   const auto finding = client.current_topic(target);
   const auto topic = co_await attempt(finding);
   if (!topic && topic.error().code == Code::kNoTopic) co_return false;
-  co_return std::ranges::none_of(queues, [&](const Queue& other) {
-    return other.name == target || (other.name != queue.name && other.rules.dead_letter_topic == target);
-  });
+  const auto asking = find_queue(client, target);
+  const auto as_queue = co_await attempt(asking);
+  if (as_queue) co_return false;
+  if (as_queue.error().code != Code::kNoTopic && as_queue.error().code != Code::kForbidden)
+    co_await unexpected(as_queue.error());
+  co_return std::ranges::count(senders, queue.name) == std::ssize(senders);
 }
 
 Task<> refuse_loss(Client& client, const Queue& whole, bool loses_written_letters) {
@@ -107,18 +130,16 @@ Task<> refuse_loss(Client& client, const Queue& whole, bool loses_written_letter
 }
 
 // It sees only the groups that the user may describe.
-Task<> refuse_loss_of_other_groups(Client& client, const std::string& name) {
-  const std::string any_name;
-  const std::vector<Group> groups = co_await list_groups(client, any_name);
-  for (const Group& group : groups) {
-    const auto is_here = [&](const auto& one) { return one.first.topic == name; };
-    if (!group.is_share() || group.name == name || std::ranges::none_of(group.offsets, is_here)) continue;
-    auto step = [&] { return counts_in(client, name, group.name); };
+Task<> refuse_loss_of_other_groups(Client& client, const std::string& name,
+                                   const std::vector<std::string>& readers) {
+  for (const std::string& group : readers) {
+    if (group == name) continue;
+    auto step = [&] { return counts_in(client, name, group); };
     const std::vector<PartitionCounts> partitions = co_await client.insist(step);
     if (const std::int64_t jobs = unfinished_in(partitions); jobs > 0)
       co_await refuse(Code::kConflict,
                       fmt::format("The queue '{}' is not empty (unfinished jobs of the group '{}': {}). {}",
-                                  name, group.name, jobs, kForceAdvice));
+                                  name, group, jobs, kForceAdvice));
   }
 }
 
@@ -208,16 +229,17 @@ Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
 
 Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
   const Queue queue = co_await find_queue(client, name);
-  const std::vector<Queue> queues = co_await find_queues(client);
-  for (const Queue& other : queues)
-    if (!is_forced && other.rules.dead_letter_topic == name)
-      co_await refuse(
-          Code::kConflict,
-          fmt::format("The queue '{}' sends its dead letters to '{}'. Change or delete that queue first.",
-                      other.name, name));
-  const bool has_own_letters = co_await owns_letters(client, queue, queues);
+  TiesByTopic ties = co_await ties_of_queue(client, queue, !is_forced);
+  const kafka::TopicTies& own = ties[name];
+  if (!is_forced && !own.senders.empty())
+    co_await refuse(
+        Code::kConflict,
+        fmt::format("The queue '{}' sends its dead letters to '{}'. Change or delete that queue first.",
+                    own.senders.front(), name));
+  const bool has_own_letters =
+      co_await owns_letters(client, queue, ties[queue.rules.dead_letter_topic].senders);
   if (!is_forced) co_await refuse_loss(client, queue, has_own_letters);
-  if (!is_forced) co_await refuse_loss_of_other_groups(client, name);
+  if (!is_forced) co_await refuse_loss_of_other_groups(client, name, own.readers);
   co_await delete_topic(client, name);
   if (has_own_letters) {
     const std::string redrive = kafka::redrive_group(queue.rules.dead_letter_topic);

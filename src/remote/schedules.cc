@@ -29,6 +29,8 @@ constexpr ScheduleProblem kScheduleWithoutLeader{
     "unknown", "The leader of the schedule's partition does not answer. See `kontiki cluster health`."};
 constexpr ScheduleProblem kScheduleWithoutZone{
     "unknown", "The leader of the schedule's partition lacks its time zone. Install tzdata on each broker."};
+constexpr ScheduleProblem kCopiedSchedule{
+    "copy", "The queue is a mirror's copy. The schedule rests here until `kontiki mirror promote`."};
 constexpr ScheduleProblem kRestingSchedule{
     "resting",
     "A clock was ahead, and the schedule waits for that time. To start it now, delete it and create it again. "
@@ -97,6 +99,7 @@ Task<> ask_schedule_times(Client& client, std::int32_t leader, const std::vector
       if (times.skipped_ms > 0) schedule->second->skipped_ms = times.skipped_ms;
       schedule->second->next_ms = times.next_ms;
       schedule->second->problem = problem_of_schedule(*schedule->second, client.loop().clock.wall_ms());
+      if (times.is_of_copy && !schedule->second->paused) schedule->second->problem = &kCopiedSchedule;
     }
   }
 }

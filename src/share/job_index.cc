@@ -147,6 +147,7 @@ void JobIndex::apply(const Window& window, const Change& change) {
   }
   for (const auto& [offset, rank] : change.ranks) {
     const auto at = entries_.find(offset);
+    if (at != entries_.end()) move_in_order(window, *at, rank);
     // An operator ends any delay by a rank.
     if (at == entries_.end() || (!at->second.has_long_delay && at->second.due_ms == 0)) continue;
     due_.erase({at->second.due_ms, offset});

@@ -259,6 +259,7 @@ class JobIndex {
   Node& insert(const Window& window, Offset offset, const Entry& entry);
   void remove(const Window& window, Node& node, bool is_finished);
   void link(const Window& window, Node& node);
+  void move_in_order(const Window& window, Node& node, Rank rank);
   void unlink(Node& node);
   KeyHash hash_of(std::optional<std::string_view> key) const;
   const Node* next_in_line(const Node& node, bool several_of_a_key) const;

@@ -62,6 +62,19 @@ void JobIndex::unlink(Node& node) {
   touch(key);
 }
 
+// A restore or a mirror replaces the rank that this partition has given.
+void JobIndex::move_in_order(const Window& window, Node& node, Rank rank) {
+  Entry& entry = node.second;
+  if (entry.chain == nullptr || !keeps_order(entry.key) || entry.rank == rank || rank.place == node.first)
+    return;
+  Node* const after = entry.after;
+  unlink(node);
+  entry.rank = rank;
+  link(window, node);
+  mark(window, node);
+  if (after != nullptr) mark(window, *after);
+}
+
 const JobIndex::Node* JobIndex::next_in_line(const Node& node, bool several_of_a_key) const {
   const Node* after = node.second.after;
   if (after == nullptr || after->second.wait != Wait::kKey || !is_in_turn(after->second)) return nullptr;

@@ -34,6 +34,16 @@ std::optional<JobNotes::Ending> JobNotes::ending_of(Offset job) const {
   return job < known_from_ ? std::nullopt : std::optional(Ending{job, job});
 }
 
+std::string_view JobNotes::whole_error_of(Offset job) const {
+  const auto at = errors_.find(job);
+  return at == errors_.end() ? std::string_view() : at->second.text;
+}
+
+std::optional<Offset> JobNotes::next_with_error(Offset from) const {
+  const auto at = errors_.lower_bound(from);
+  return at == errors_.end() ? std::nullopt : std::optional(at->first);
+}
+
 std::int64_t JobNotes::dead_in(Offset from, Offset to) const {
   std::int64_t count = 0;
   for (const auto& [first, ending] : endings_)
@@ -68,6 +78,17 @@ void JobNotes::apply(const NoteJobs& note, Groups& groups) {
   if (note.token == 0) return;
   if (tokens_.size() >= kTokensMax) tokens_.erase(tokens_.begin());
   tokens_.emplace_back(note.token, note.count);
+}
+
+void JobNotes::apply(const AdoptNotes& adopted, Groups& groups) {
+  group_ = adopted.group;
+  for (const Change& change : adopted.changes) groups.apply(change);
+  if (adopted.lowers_known_from || adopted.known_from > known_from_) known_from_ = adopted.known_from;
+  for (const Offset first : adopted.gone_endings) endings_.erase(first);
+  for (const Ending& ending : adopted.endings) set_ending(ending);
+  for (const Offset job : adopted.gone_errors) forget_errors(job, job);
+  for (const auto& [job, text] : adopted.errors)
+    set_error(job, {errors_by_age_.empty() ? 0 : errors_by_age_.rbegin()->first + 1, text});
 }
 
 void JobNotes::apply(const Change& change, Groups& groups, End usual) {

@@ -45,6 +45,8 @@ struct NoteJobs {
 void write(ByteWriter& out, const NoteJobs& note);
 bool read(ByteReader& in, NoteJobs& note);  // false on bytes that write() does not make
 
+struct AdoptNotes;
+
 class JobNotes {
  public:
   static constexpr std::size_t kErrorsMax = 8192;          // beyond, the oldest is forgotten
@@ -72,7 +74,13 @@ class JobNotes {
   const std::set<Offset>& revoked() const { return revoked_; }
   std::optional<std::uint32_t> count_of(std::int64_t token) const;  // none: the request is not known
 
-  // Both also apply the changes to `groups`.
+  const std::map<Offset, Ending>& endings() const { return endings_; }
+  Offset known_from() const { return known_from_; }
+  std::optional<Offset> next_with_error(Offset from) const;
+  std::string_view whole_error_of(Offset job) const;  // with its trace, as it is stored
+
+  // These also apply the changes to `groups`.
+  void apply(const AdoptNotes& adopted, Groups& groups);
   void apply(const NoteJobs& note, Groups& groups);
   void apply(const Change& change, Groups& groups) { apply(change, groups, End::kAccepted); }
 
@@ -105,5 +113,20 @@ class JobNotes {
   std::set<std::uint64_t> traced_;  // Derived: the numbers of the errors with a trace.
   std::size_t trace_bytes_ = 0;     // Derived.
 };
+
+// A command of the partition's log, about jobs that no worker of this cluster has ended. It needs level 9.
+struct AdoptNotes {
+  std::string group = {};                 // the queue's own
+  std::vector<Change> changes = {};       // they finish jobs that nobody holds, and leave no notes
+  Offset known_from{0};                   // a job below it that has no ending is unknown
+  bool lowers_known_from = false;         // otherwise that offset only rises
+  std::vector<Offset> gone_endings = {};  // by their first offsets
+  std::vector<JobNotes::Ending> endings = {};
+  std::vector<Offset> gone_errors = {};
+  std::vector<std::pair<Offset, std::string>> errors = {};
+  friend bool operator==(const AdoptNotes&, const AdoptNotes&) = default;
+};
+void write(ByteWriter& out, const AdoptNotes& adopted);
+bool read(ByteReader& in, AdoptNotes& adopted);  // false on bytes that write() does not make
 
 }  // namespace kontiki::share

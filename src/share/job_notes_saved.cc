@@ -16,6 +16,16 @@ bool is_error_text(const std::string& text) {
 
 struct NoteFields : ShareFields {
   using ShareFields::fields;
+  void fields(auto& io, Is<AdoptNotes> auto& self) const {
+    io(self.group, self.changes, self.known_from, self.lowers_known_from, self.gone_endings, self.endings,
+       self.gone_errors, self.errors);
+    io.require(!self.group.empty() && is_stored_offset(self.known_from));
+    for (const auto& [job, text] : self.errors) io.require(is_stored_offset(job) && is_error_text(text));
+  }
+  void fields(auto& io, Is<JobNotes::Ending> auto& self) const {
+    io(self.first, self.last, self.end, self.deliveries);
+    io.require(is_stored_range(self.first, self.last) && self.end <= JobNotes::End::kDropped);
+  }
   void fields(auto& io, Is<NoteJobs> auto& self) const {
     io(self.group, self.forget_below, self.failures, self.dropped, self.token, self.count, self.cancelled,
        self.changes);
@@ -31,6 +41,7 @@ struct NoteFields : ShareFields {
 }  // namespace
 
 struct JobNotes::Fields {
+  void fields(auto& io, Is<Ending> auto& self) const { NoteFields{}.fields(io, self); }
   void fields(auto& io, Is<JobNotes> auto& self) const {
     io(self.group_, self.known_from_, self.errors_);
     io.keyed(self.endings_, &Ending::first);
@@ -39,10 +50,6 @@ struct JobNotes::Fields {
   void fields(auto& io, Is<Error> auto& self) const {
     io(self.number, self.text);
     io.require(is_error_text(self.text));
-  }
-  void fields(auto& io, Is<Ending> auto& self) const {
-    io(self.first, self.last, self.end, self.deliveries);
-    io.require(is_stored_range(self.first, self.last) && self.end <= End::kDropped);
   }
 };
 
@@ -53,6 +60,15 @@ void write(ByteWriter& out, const NoteJobs& note) {
 bool read(ByteReader& in, NoteJobs& note) {
   note = {};
   return read_fields(in, NoteFields{}, note);
+}
+
+void write(ByteWriter& out, const AdoptNotes& adopted) {
+  write_fields(out, NoteFields{}, adopted);
+}
+
+bool read(ByteReader& in, AdoptNotes& adopted) {
+  adopted = {};
+  return read_fields(in, NoteFields{}, adopted);
 }
 
 void JobNotes::write(ByteWriter& out) const {

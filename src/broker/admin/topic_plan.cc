@@ -258,10 +258,9 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create_coordinators(std::string
 // A queue or group may name the topic for its dead letters already.
 void TopicPlanner::prepare_for_letters(const std::string& name, metadata::Configs& configs) {
   using enum metadata::TopicLink::Kind;
-  if (!links_) links_ = metadata::all_links(view_.cluster);
-  for (auto [at, end] = links_->equal_range(name); at != end; ++at) {
-    if (at->second.kind != kDelivery) configs.emplace(metadata::kTakesDeadLetters, "true");
-    if (at->second.kind == kLettersOfQueue) configs.emplace("retention.unfinished", "true");
+  for (const metadata::TopicLink& link : view_.cluster.links().to(name)) {
+    if (link.kind != kDelivery) configs.emplace(metadata::kTakesDeadLetters, "true");
+    if (link.kind == kLettersOfQueue) configs.emplace("retention.unfinished", "true");
   }
 }
 

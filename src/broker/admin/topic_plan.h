@@ -56,10 +56,9 @@ class TopicPlanner {
   const BrokerOptions& options_;
   Prng& prng_;
   std::size_t partitions_left_ = kPartitionsMax;
-  bool counted_ = false;                       // the loads below are filled in
-  std::vector<metadata::NodeLoad> running_;    // nodes that answer, with what was planned so far
-  std::vector<metadata::NodeLoad> down_;       // the others
-  std::optional<metadata::TopicLinks> links_;  // once they are needed
+  bool counted_ = false;                     // the loads below are filled in
+  std::vector<metadata::NodeLoad> running_;  // nodes that answer, with what was planned so far
+  std::vector<metadata::NodeLoad> down_;     // the others
 };
 
 }  // namespace kontiki::broker

@@ -125,7 +125,11 @@ void CopiedBatches::fill_once() {
 void CopiedBatches::add(const RecordBatchView& batch) {
   // Producer ids and the numbers of logs mean something else here. Queues only need to know that a batch was moved.
   const bool is_moved = partition::move_number(batch).has_value();
-  Slice stored = outside_transaction(batch, is_moved ? partition::copied_move_stamp() : ProducerStamp{});
+  ProducerStamp producer = is_moved ? partition::copied_move_stamp() : ProducerStamp{};
+  // Both need level 9.
+  if (place_.notes_gaps && partition::is_scheduled_job(batch))
+    producer = partition::copied_schedule_stamp(batch);
+  Slice stored = outside_transaction(batch, producer);
   if (batch.base_offset() < place_.end) {
     const auto records = batch.codec() == Codec::kNone
                              ? stored.sub(RecordBatchView::kHeaderBytes)

@@ -110,7 +110,8 @@ void Agenda::look(Index id, std::int64_t now_ms, bool knows_last_job) {
     complain(fmt::format("the schedule {} cannot be read here: {}", schedule->name, timetable.error()));
     return plan(id, now_ms + kAgendaLongRestMs);
   }
-  const std::int64_t done_ms = std::max(schedule->since_ms, host_.partition().moves().done_until(id));
+  const std::int64_t done_ms =
+      std::max(schedule->since_ms, host_.partition().moves().done_until(id, schedule->name));
   const std::int64_t planned_ms = planner_.next_job_ms(*timetable, done_ms, now_ms);
   if (done_ms - now_ms > ClusterClock::kSmallStepMs) {
     complain(

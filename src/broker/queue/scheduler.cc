@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <set>
 #include <utility>
 
 namespace kontiki::broker {
@@ -33,7 +34,7 @@ Agenda& Scheduler::agenda_of(PartitionHost& host) {
 
 void Scheduler::load(PartitionHost& host) {
   lead_ended(host.id());
-  if (!host.serves()) return;
+  if (!host.serves() || host.is_copy()) return;
   for (const Index schedule : shard_.cluster().schedules().ids_in(host.id()))
     agenda_of(host).look_at(schedule);
 }
@@ -45,7 +46,7 @@ void Scheduler::lead_ended(LogId partition) {
 void Scheduler::schedule_changed(LogId partition, Index schedule) {
   if (!shard_.cluster().schedules().has_any_in(partition)) return lead_ended(partition);
   PartitionHost* host = shard_.host(partition);
-  if (host != nullptr && host->serves()) agenda_of(*host).look_at(schedule);
+  if (host != nullptr && host->serves() && !host->is_copy()) agenda_of(*host).look_at(schedule);
 }
 
 // The timers go by the steady clock, so a step of the wall clock makes them wrong.
@@ -68,7 +69,7 @@ void Scheduler::watch_clock() {
 }
 
 void Scheduler::upkeep(PartitionHost& host) {
-  if (!host.serves() || host.is_copy() || !host.partition().moves().has_arrivals()) return;
+  if (!host.serves() || !host.partition().moves().has_arrivals()) return;
   const metadata::Cluster& cluster = shard_.cluster();
   const auto time_ms = times_.now_ms();
   if (!time_ms || cluster.level() < metadata::kLevelOfSchedules) return;
@@ -77,8 +78,14 @@ void Scheduler::upkeep(PartitionHost& host) {
   if (const auto agenda = agendas_.find(host.id()); agenda != agendas_.end())
     forget.up_to_ms = std::min(forget.up_to_ms, agenda->second->first_ms() - 1);
   const partition::Moves& moves = host.partition().moves();
+  std::set<Index> copied;  // the ids for which the mirrored jobs of the present schedules count
+  if (!host.partition().copy().is_empty())
+    for (const Index id : cluster.schedules().ids_in(host.id()))
+      copied.insert(partition::copied_schedule_id(cluster.schedules().find(host.id(), id)->name));
   for (const Index schedule : moves.known_schedules())
-    if (schedule <= cluster.applied() && cluster.schedules().find(host.id(), schedule) == nullptr &&
+    if ((partition::is_copied_schedule_id(schedule) ? !copied.contains(schedule)
+                                                    : schedule <= cluster.applied()) &&
+        cluster.schedules().find(host.id(), schedule) == nullptr &&
         moves.last_time_of(schedule) <= forget.up_to_ms)
       forget.schedules.push_back(schedule);
   // The next upkeep repeats a command that fails.

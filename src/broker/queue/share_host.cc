@@ -60,6 +60,7 @@ void ShareHost::rule(std::string group, share::Verdicts verdicts, RuledDone done
 }
 
 void ShareHost::reset(const std::string& group, std::optional<Offset> start, ShareCommitted done) {
+  if (start && log_.may_decide()) journal_.note_skipped(group, *start);
   log_.reset(group, start, std::move(done));
 }
 
@@ -152,6 +153,11 @@ share::JobView ShareHost::view_of(const std::string& group) const {
 void ShareHost::refine(Offset job, share::Standing& standing) const {
   if (standing.state == share::JobState::kLocked && revocations_.is_revoked(job)) {
     standing.state = share::JobState::kFinished;
+    standing.end = share::JobNotes::End::kCancelled;
+  }
+  if (standing.state == share::JobState::kFinished && standing.end != share::JobNotes::End::kCancelled &&
+      base_.host().partition().moves().is_cancelled_job(job)) {
+    if (standing.end == share::JobNotes::End::kAccepted) standing.deliveries = -1;  // it has no note
     standing.end = share::JobNotes::End::kCancelled;
   }
   // A level below 7 has set it aside.

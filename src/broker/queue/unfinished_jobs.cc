@@ -35,14 +35,16 @@ Offset end_of_page(const share::Window& window, Offset from, Offset end, std::si
 }
 
 // A plan finishes its jobs before their letters are in their topic. Such a job counts as unfinished, with its last try left.
+// So does a letter that is on its way back.
 share::Part part_with_letters(const PartitionHost& host, const std::string& group,
                               const share::Window& window, Offset at) {
   share::Part part = window.part_from(at);
   if (part.state != share::State::kFinished) return part;
   for (const partition::MovePlan& plan : host.partition().moves().plans()) {
     if (plan.group != group) continue;
-    const auto letter = std::ranges::lower_bound(plan.letters, at, {}, &share::Part::last);
-    if (letter == plan.letters.end()) continue;
+    const std::vector<share::Part>& moving = plan.is_redrive() ? plan.sent_back : plan.letters;
+    const auto letter = std::ranges::lower_bound(moving, at, {}, &share::Part::last);
+    if (letter == moving.end()) continue;
     if (letter->first <= at)
       return {at, letter->last, share::State::kAvailable,
               static_cast<std::int16_t>(std::max(letter->deliveries - 1, 0))};
@@ -55,6 +57,7 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
                                std::size_t runs_max, const ParkedRuns& parked, ShardContext& shard) {
   const std::int64_t wall_ms = shard.clock().wall_ms();
   const bool marks_due = shard.cluster().level() >= metadata::kLevelOfJobsById;
+  const bool tells_ranks = shard.cluster().level() >= metadata::kLevelOfQueueState;
   static const share::Window kUntouched;
   const share::Window* window = host.share()->window(group);
   if (window == nullptr) window = &kUntouched;
@@ -81,11 +84,17 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
       run.last = std::min(run.last, std::max(at, ranked - 1));
       if (ranked == at) run.due_ms = kDueAlready;
     }
+    if (tells_ranks && part.state != share::State::kParked && part.state != share::State::kFinished) {
+      const Offset ranked = window->next_ranked(at);
+      run.last = std::min(run.last, std::max(at, ranked - 1));
+      if (ranked == at) run.rank = window->rank_of(at);
+    }
+    if (!tells_ranks) run.rank.reset();
     at = run.last + 1;
     if (part.state == share::State::kFinished) continue;
     UnfinishedRun* before = page.runs.empty() ? nullptr : &page.runs.back();
     if (before != nullptr && before->last + 1 == run.first && before->deliveries == run.deliveries &&
-        before->due_ms == run.due_ms && run.due_ms != kDueAlready) {
+        before->due_ms == run.due_ms && run.due_ms != kDueAlready && !before->rank && !run.rank) {
       before->last = run.last;
     } else if (before == nullptr || page.runs.size() < runs_max) {
       page.runs.push_back(run);
@@ -120,7 +129,8 @@ void list_unfinished(ShardContext& shard, LogId partition, std::string group, Of
         (*parked)[row.offset] = {row.offset, row.offset, row.deliveries,
                                  page.wait == share::Wait::kBackOff ? row.due_ms
                                  : is_due                           ? kDueAlready
-                                                                    : 0};
+                                                                    : 0,
+                                 row.rank.is_given() ? std::optional(row.rank) : std::nullopt};
     };
     auto walked = [&shard, group, first, end, runs_max, parked, then = std::move(answer_to)](
                       PartitionHost* leader, ErrorCode error) mutable {

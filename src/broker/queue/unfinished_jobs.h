@@ -4,10 +4,12 @@
 
 #include "kafka/error.h"
 #include "model/ids.h"
+#include "share/page.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,7 +23,8 @@ struct UnfinishedRun {
   Offset first;
   Offset last;
   std::int16_t deliveries = 0;
-  std::int64_t due_ms = 0;  // since 1970, the end of a back-off; otherwise 0
+  std::int64_t due_ms = 0;               // since 1970, the end of a back-off; otherwise 0
+  std::optional<share::Rank> rank = {};  // the given one of a single job, from level 9 on
   friend bool operator==(const UnfinishedRun&, const UnfinishedRun&) = default;
 };
 

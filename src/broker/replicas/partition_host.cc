@@ -104,7 +104,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
     has_released |= !is_copy();
     promote_in(0);
   }
-  if (partition_.can_produce() && !could_produce) queues.began_to_serve(*this);
+  if (partition_.can_produce() && (!could_produce || was_copy != is_copy())) queues.began_to_serve(*this);
   queues.changed(*this);
   const bool changes = partition_.high_watermark() != before || log_start() != start || has_released;
   if (changes || partition_.can_produce() != could_produce) wake();

@@ -96,12 +96,21 @@ bool PartitionHost::expires_jobs_itself() const {
 }
 
 bool PartitionHost::keeps_unfinished() const {
-  return rare_->queue.keeps_unfinished || (expires_jobs_itself() && replica_->retention().bytes < 0);
+  return rare_->queue.keeps_unfinished || (is_copy() && rare_->queue.delays_jobs()) ||
+         (expires_jobs_itself() && replica_->retention().bytes < 0);
 }
 
 void PartitionHost::adjust(storage::Retention& retention) const {
   if (is_copy()) {
-    retention = {.below = retention.below};
+    // Its start follows the source. Behind a job that waits, it frees the finished ones by the source's rules.
+    if (!takes_copied() || !(keeps_unfinished() || !rare_->queue.delivery_topic.empty())) {
+      retention = {.below = retention.below};
+      return;
+    }
+    retention.keep_from = partition_.deleted_below();
+    retention.counted = storage::Counted::kWithoutCommands;
+    retention.finished_below = unfinished_from();
+    retention.finished_ms = rare_->queue.retention_finished_ms;
     return;
   }
   const Offset unfinished = unfinished_from();
@@ -118,8 +127,8 @@ void PartitionHost::adjust(storage::Retention& retention) const {
 }
 
 std::optional<storage::Holding> PartitionHost::holding() const {
-  const bool takes_more =
-      (keeps_unfinished() || !rare_->queue.delivery_topic.empty()) && holds_segments() && !is_copy();
+  const bool takes_more = (keeps_unfinished() || !rare_->queue.delivery_topic.empty()) && holds_segments() &&
+                          (!is_copy() || takes_copied());
   // A leader's snapshot may bring held segments, whatever this broker knows of the topic's settings.
   if (!takes_more && !replica_->has_held() && !replica_->state.snapshot_under_way) return std::nullopt;
   const auto rules = [this] {

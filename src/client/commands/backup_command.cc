@@ -4,6 +4,7 @@
 #include "client/commands/common_flags.h"
 #include "client/records/backup_folder.h"
 #include "client/records/carried_jobs.h"
+#include "client/records/facts_file.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
 #include "client/records/unfinished_file.h"
@@ -155,6 +156,7 @@ Outcome<void> save_records(Io& io, Session& session, const std::string& folder, 
   if (!ranges) return unexpected(ranges.error());
   warn_of_open_transactions(io, topic.name, *written, *ranges);
   topic.partitions = static_cast<std::int32_t>(ranges->size());
+  topic.read = *ranges;
   auto file = NewFile::create(records_path(folder, topic.name));
   if (!file) return unexpected(file.error());
   Progress progress(io.err, "saved");
@@ -208,7 +210,8 @@ Outcome<void> save_all_records(Io& io, Session& session, const std::string& fold
   }
   for (SavedTopic& topic : manifest.topics)
     if (auto saved = save_records(io, session, folder, topic, waiting[topic.name]); !saved) return saved;
-  return {};
+  // The facts come last, so that each saved job has its id, and each finished one its outcome.
+  return save_facts(session, folder, manifest);
 }
 
 Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {

@@ -1,7 +1,9 @@
 #include "client/commands/backup_groups.h"
 
+#include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "remote/copied_state.h"
+#include "remote/queue_state.h"
 #include "remote/share_records.h"
 
 #include <fmt/format.h>
@@ -27,6 +29,7 @@ class GroupSaver {
   }
 
   Outcome<void> run() {
+    if (auto read = read_ties(); !read) return read;
     auto configured =
         session_.run(remote::groups_with_settings(session_.client()), "list the groups that have settings");
     if (!may_go_on(configured)) return unexpected(configured.error());
@@ -37,7 +40,7 @@ class GroupSaver {
       if (auto added = add_listed(group); !added) return added;
     // The coordinators know neither a group that has only settings, nor every group of a queue or a redrive.
     for (const std::string& name : configured_)
-      if (auto added = add_unlisted(name, partitions_); !may_go_on(added)) return added;
+      if (auto added = add_unlisted(name, partitions_for(name)); !may_go_on(added)) return added;
     for (const SavedTopic& topic : manifest_.topics) {
       std::vector<TopicPartition> own;
       add_partitions(topic, own);
@@ -64,6 +67,29 @@ class GroupSaver {
     return true;
   }
 
+  Outcome<void> read_ties() {
+    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfQueueState),
+                                        "list the features of the cluster");
+    if (!is_served) return unexpected(is_served.error());
+    if (!*is_served) return {};
+    std::vector<std::string> names;
+    for (const SavedTopic& topic : manifest_.topics) names.push_back(topic.name);
+    auto ties =
+        session_.run(remote::describe_ties(session_.client(), names), "find the share groups of the topics");
+    if (!ties) return unexpected(ties.error());
+    for (SavedTopic& topic : manifest_.topics) {
+      topic.earlier_ids = (*ties)[topic.name].earlier_ids;
+      for (const std::string& group : (*ties)[topic.name].readers) add_partitions(topic, held_[group]);
+    }
+    return {};
+  }
+
+  // A group that holds no topic may have begun anywhere, before the cluster knew holds.
+  const std::vector<TopicPartition>& partitions_for(const std::string& group) const {
+    const auto held = held_.find(group);
+    return held == held_.end() ? partitions_ : held->second;
+  }
+
   // Kontiki's DescribeShareGroupOffsets passes over a partition without a leader, unless the request names it.
   Outcome<remote::GroupOffsets> ask_leaders(const std::string& group,
                                             const std::vector<TopicPartition>& partitions) {
@@ -78,7 +104,7 @@ class GroupSaver {
   Outcome<void> add_listed(const remote::Group& group) {
     auto offsets =
         group.is_share() && asks_leaders_
-            ? ask_leaders(group.name, partitions_)
+            ? ask_leaders(group.name, partitions_for(group.name))
             : session_.run(remote::offsets_of_group(session_.client(), group.name, group.is_share()),
                            reading_offsets(group.name));
     if (!offsets) return unexpected(offsets.error());
@@ -116,6 +142,7 @@ class GroupSaver {
   std::vector<TopicPartition> partitions_;  // of all saved topics
   std::set<std::string> configured_;        // the groups that have settings
   std::map<std::string, SavedGroup> found_;
+  std::map<std::string, std::vector<TopicPartition>> held_;  // by share group
 };
 
 }  // namespace

@@ -3,11 +3,13 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/restore_plan.h"
 #include "client/commands/topic_command.h"
+#include "client/records/facts_file.h"
 #include "client/records/record_loader.h"
 #include "client/records/unfinished_file.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "kafka/dead_letter.h"
+#include "metadata/levels.h"
 #include "metadata/queue_restoring.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
@@ -50,7 +52,9 @@ using remote::SettingChanges;
 class Restore {
  public:
   Restore(Io& io, Session& session, const RestoreOptions& options, RestorePlan& plan)
-      : io_(io), session_(session), options_(options), plan_(plan), manifest_(plan.manifest) {}
+      : io_(io), session_(session), options_(options), plan_(plan), manifest_(plan.manifest) {
+    for (const SavedTopic& topic : manifest_.topics) topics_[topic.name] = &topic;
+  }
 
   Outcome<void> run() {
     if (!plan_.begun.empty()) fmt::print(io_.err, "kontiki: an interrupted restore is continued\n");
@@ -60,6 +64,8 @@ class Restore {
       for (const SavedGroup& group : manifest_.groups)
         if (goes_on()) restore_offsets(group);
       if (const auto set = goes_on() ? restore_unfinished() : Outcome<void>{}; !set)
+        return incomplete(set.error());
+      if (const auto set = goes_on() ? restore_facts() : Outcome<void>{}; !set)
         return incomplete(set.error());
     }
     // Retention starts here, when everything that depends on the records is done. A group can name only a topic that takes dead
@@ -120,9 +126,22 @@ class Restore {
   }
 
   Outcome<void> load_records(const SavedTopic& topic, const TopicIds& ids) {
-    if (topic.records.count == 0) return {};
+    remote::Offsets reserved;
+    for (std::int32_t number = 0; number < topic.partitions; ++number)
+      if (const std::int64_t count = plan_.offsets.reserved({topic.name, number}); count > 0)
+        reserved[{topic.name, number}] = count;
+    if (topic.records.count == 0 && reserved.empty()) return {};
     RecordLoader loader(session_, topic.name, io_.err);
     OffsetRanges present = plan_.begun[topic.name];
+    // Empty records take the reserved offsets, and are deleted below.
+    for (const auto& [at, count] : reserved) {
+      RecordView empty;
+      empty.topic = topic.name;
+      empty.partition = at.partition;
+      for (std::int64_t i = 0; i < count; ++i)
+        if (present[at.partition].end-- <= 0)
+          if (const auto added = loader.add(empty); !added) return unexpected(added.error());
+    }
     std::size_t lost_letters = 0;
     auto read = read_saved_records(options_.folder, topic, [&](RecordView record) -> Outcome<bool> {
       if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
@@ -145,7 +164,9 @@ class Restore {
         return failed(ExitCode::kRefused,
                       fmt::format("another producer has written to topic '{}'; stop it, and delete the topic",
                                   topic.name));
-    return {};
+    if (reserved.empty()) return {};
+    const std::string what = fmt::format("trim topic '{}'", topic.name);
+    return session_.run(remote::delete_records(session_.client(), reserved, what), what);
   }
 
   remote::GroupOffsets translated_offsets(const SavedGroup& group) const {
@@ -153,9 +174,8 @@ class Restore {
     for (const auto& [at, one] : group.offsets) {
       // A share group would begin at the end of a partition that it had not read yet, such as an added one, and skip its backlog.
       if (group.is_share && !offsets.contains({at.topic, 0}))
-        if (const auto topic = std::ranges::find(manifest_.topics, at.topic, &SavedTopic::name);
-            topic != manifest_.topics.end())
-          for (std::int32_t number = 0; number < topic->partitions; ++number)
+        if (const auto topic = topics_.find(at.topic); topic != topics_.end())
+          for (std::int32_t number = 0; number < topic->second->partitions; ++number)
             offsets[{at.topic, number}].offset = 0;
       offsets[at] = {plan_.offsets.translate(at, one.offset), one.metadata};
     }
@@ -197,13 +217,35 @@ class Restore {
   Outcome<void> restore_unfinished() {
     if (auto held = hold_deep_queues(); !held) return held;
     return read_unfinished(options_.folder, manifest_, [&](const UnfinishedPage& saved) -> Outcome<void> {
-      const UnfinishedPage page = translated(saved, plan_.offsets);
+      UnfinishedPage page = translated(saved, plan_.offsets);
+      plan_.ranks.translate(page);
       if (failed_groups_.contains(page.group_id) || page.from_offset == page.end_offset) return {};
       const std::string what = fmt::format("set the unfinished messages of group '{}'", page.group_id);
       const auto set = session_.run(session_.client().ask_leader({page.topic, page.partition}, page, what,
                                                                  remote::Wait(page.timeout_ms)),
                                     what);
       if (!set) return unexpected(set.error());
+      return {};
+    });
+  }
+
+  Outcome<void> restore_facts() {
+    if (!plan_.takes_facts && manifest_.has_job_details)
+      problems_.push_back(fmt::format(
+          "the outcomes, errors and ids of jobs, and the order of delayed ones, because they need feature level {}",
+          metadata::kLevelOfQueueState));
+    if (!plan_.takes_facts) return {};
+    remote::Offsets next_reserved;
+    return read_facts(options_.folder, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
+      const TopicPartition at{saved.topic, saved.partition};
+      const std::string what = fmt::format("set the state of queue '{}' ({})", saved.topic, saved.page.kind);
+      for (const kafka::SetFactsRequest& request :
+           {translated(saved, plan_.offsets), ids_without_jobs(saved, plan_.offsets, next_reserved[at])}) {
+        if (request.page.from_offset == request.page.end_offset) continue;
+        const auto set = session_.run(
+            session_.client().ask_leader(at, request, what, remote::Wait(request.timeout_ms)), what);
+        if (!set) return unexpected(set.error());
+      }
       return {};
     });
   }
@@ -258,8 +300,8 @@ class Restore {
   void finish_topic(const SavedTopic& topic) {
     if (plan_.finished.contains(topic.name) || !finishing_.insert(topic.name).second) return;
     const auto letters = metadata::topic_config_value(topic.settings, metadata::kQueueDeadLetters);
-    const auto target = std::ranges::find(manifest_.topics, letters, &SavedTopic::name);
-    if (target != manifest_.topics.end()) finish_topic(*target);
+    const auto target = topics_.find(letters);
+    if (target != topics_.end()) finish_topic(*target->second);
     if (goes_on()) apply(remote::SettingsOf::kTopic, topic.name, final_settings(topic));
   }
 
@@ -354,6 +396,7 @@ class Restore {
   const RestoreOptions& options_;
   RestorePlan& plan_;
   const Manifest& manifest_;
+  std::map<std::string_view, const SavedTopic*> topics_;  // by name
   std::set<std::string> failed_groups_;
   std::set<std::string> finishing_;  // topics whose settings are applied, or about to be
   std::size_t rules_ = 0;            // that are restored

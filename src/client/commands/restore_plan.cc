@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "cli/units.h"
+#include "client/records/facts_file.h"
 #include "client/records/unfinished_file.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
@@ -69,11 +70,14 @@ class RestorePlanner {
 
   Outcome<void> run() {
     if (auto checked = check_cluster(); !checked) return checked;
+    if (auto checked = check_facts(); !checked) return checked;
     if (auto looked = look_at_existing(); !looked) return looked;
     if (auto checked = check_unfinished(); !checked) return checked;
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
+    plan_.ranks.settle(plan_.offsets);
+    plan_.manifest.has_job_details |= !plan_.ranks.is_empty();
     for (const SavedTopic& topic : topics_) {
       if (auto checked = check_begun(topic); !checked) return checked;
       if (!plan_.offsets.needs_dates(topic.name)) continue;
@@ -121,6 +125,7 @@ class RestorePlanner {
     auto read =
         read_unfinished(options_.folder, plan_.manifest, [&](const UnfinishedPage& page) -> Outcome<void> {
           runs[page.topic] += page.runs.size();
+          plan_.ranks.add(page);
           return {};
         });
     if (!read || runs.empty()) return read;
@@ -134,6 +139,42 @@ class RestorePlanner {
             "the backup says which jobs are finished, and only a Kontiki of feature level {} can take "
             "that; upgrade the cluster, or choose other topics with --topic",
             metadata::kLevelOfUnfinishedLists));
+  }
+
+  Outcome<void> check_facts() {
+    bool& has_details = plan_.manifest.has_job_details;
+    std::set<std::string> with_ids;
+    auto read = read_facts(options_.folder, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
+      has_details |= !saved.page.rows.empty();
+      if (saved.page.kind == kafka::kIdFacts) with_ids.insert(saved.topic);
+      return Outcome<void>{};
+    });
+    if (!read) return read;
+    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfQueueState),
+                                        "list the features of the cluster");
+    if (!is_served) return unexpected(is_served.error());
+    plan_.takes_facts = *is_served;
+    return plan_.takes_facts && !with_ids.empty() ? reserve_offsets(with_ids) : Outcome<void>{};
+  }
+
+  // A queue knows an id by an offset, also if retention has deleted its job.
+  Outcome<void> reserve_offsets(const std::set<std::string>& with_ids) {
+    RestoredOffsets present(topics_);
+    const auto add = [&present](const RecordView& record) {
+      present.add(record);
+      return true;
+    };
+    for (const SavedTopic& topic : topics_)
+      if (auto read = with_ids.contains(topic.name) ? read_saved_records(options_.folder, topic, add)
+                                                    : Outcome<void>{};
+          !read)
+        return read;
+    return read_facts(options_.folder, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
+      std::int64_t next = plan_.offsets.reserved({saved.topic, saved.partition});
+      ids_without_jobs(saved, present, next);
+      plan_.offsets.reserve({saved.topic, saved.partition}, next);
+      return Outcome<void>{};
+    });
   }
 
   Outcome<void> find_deep_queues(const std::map<std::string, std::size_t>& runs) {
@@ -219,8 +260,9 @@ class RestorePlanner {
 
   Outcome<void> read_last_records(const std::string& topic, OffsetRanges ranges) {
     for (auto& [partition, range] : ranges) {
-      if (range.begin != 0) return holds_other_messages(topic);
-      range.begin = std::max<std::int64_t>(range.end - 1, 0);
+      if (range.begin != 0 && range.begin != plan_.offsets.reserved({topic, partition}))
+        return holds_other_messages(topic);
+      range.begin = std::max<std::int64_t>(range.end - 1, range.begin);
     }
     const auto deleted = read_ranges(session_, topic, ranges, [&](const RecordView& record) {
       last_[{topic, record.partition}] = RecordPrint::of(record);
@@ -270,7 +312,8 @@ class RestorePlanner {
     for (const auto& [number, range] : begun->second) {
       if (!plan_.finished.empty() && range.end < plan_.offsets.count({topic.name, number}))
         return exists_already(*plan_.finished.begin());
-      if (!is_finished && range.end > 0 && !matching_.contains({topic.name, number}))
+      if (!is_finished && range.end > plan_.offsets.reserved({topic.name, number}) &&
+          !matching_.contains({topic.name, number}))
         return holds_other_messages(topic.name);
     }
     return {};

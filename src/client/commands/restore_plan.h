@@ -7,6 +7,7 @@
 #include "client/commands/common_flags.h"
 #include "client/records/backup_folder.h"
 #include "client/records/restored_offsets.h"
+#include "client/records/restored_ranks.h"
 
 #include <cstdint>
 #include <map>
@@ -32,7 +33,9 @@ struct RestorePlan {
   RestoredOffsets offsets;
   SettingValues defaults = {};             // of topics in this cluster
   std::set<std::string> deep_queues = {};  // the state of their jobs is too large for the memory
-  // The work of an interrupted restore.
+  RestoredRanks ranks = {};
+  bool takes_facts = false;                        // the cluster
+                                                   // The work of an interrupted restore.
   std::map<std::string, OffsetRanges> begun = {};  // topics that exist, and their records
   std::set<std::string> finished =
       {};  // those with their own settings; then all records and offsets are restored

@@ -21,7 +21,8 @@ namespace {
 
 constexpr std::int64_t kPlainBackupVersion = 2;
 constexpr std::int64_t kUnfinishedBackupVersion = 3;  // with pages of unfinished records
-constexpr std::int64_t kBackupVersion = 4;            // with schedules
+constexpr std::int64_t kScheduleBackupVersion = 4;    // with schedules
+constexpr std::int64_t kBackupVersion = 5;            // with state of level 9
 constexpr const char* kManifestFile = "/cluster.json";
 
 json::object settings_json(const SettingValues& settings) {
@@ -38,6 +39,12 @@ json::object tally_json(const RecordTally& tally) {
   return {{"records", tally.count}, {"crc32c", tally.crc}};
 }
 
+json::array topic_ids_json(const std::vector<Uuid>& ids) {
+  json::array all;
+  for (const Uuid& id : ids) all.emplace_back(id.text());
+  return all;
+}
+
 RecordTally saved_tally(const JsonFields& fields) {
   return {fields.number("records", 0, Syntax::kLongMax),
           static_cast<std::uint32_t>(fields.number("crc32c", 0, 0xffffffff))};
@@ -48,6 +55,12 @@ SavedTopic saved_topic(const JsonFields& fields) {
   if (!metadata::is_valid_topic_name(fields.text("topic"))) fields.reject("topic", "a valid topic name");
   const auto id = fields.has("topic_id") ? Uuid::parse(fields.text("topic_id")) : std::nullopt;
   if (fields.has("topic_id") && !id) fields.reject("topic_id", "the id of a topic");
+  std::vector<Uuid> earlier_ids;
+  if (fields.has("earlier_ids"))
+    for (const json::value& one : fields.array("earlier_ids")) {
+      const auto earlier = one.is_string() ? Uuid::parse(one.get_string()) : std::nullopt;
+      earlier ? earlier_ids.push_back(*earlier) : fields.reject("earlier_ids", "a list of ids of topics");
+    }
   return {std::string(fields.text("topic")),
           count_field(fields, "partitions", 1),
           count_field(fields, "replication_factor", 1),
@@ -55,7 +68,8 @@ SavedTopic saved_topic(const JsonFields& fields) {
           fields.texts("inherited"),
           saved_tally(fields),
           id,
-          fields.flag("only_waiting")};
+          fields.flag("only_waiting"),
+          std::move(earlier_ids)};
 }
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
@@ -121,6 +135,7 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                       {"records", topic.records.count},
                       {"crc32c", topic.records.crc},
                       {"topic_id", topic.id ? json::value(topic.id->text()) : json::value()},
+                      {"earlier_ids", topic_ids_json(topic.earlier_ids)},
                       {"only_waiting", topic.has_only_waiting}});
   for (const SavedGroup& group : manifest.groups) {
     json::array offsets;
@@ -145,13 +160,19 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
   for (const std::string& user : manifest.users) users.push_back(settings_json({{"user", user}}));
   for (const kafka::Schedule& schedule : manifest.schedules)
     schedules.push_back(remote::schedule_json(remote::Schedule{schedule}));
-  const std::int64_t version = !schedules.empty()              ? kBackupVersion
+  const std::int64_t version = manifest.has_job_details        ? kBackupVersion
+                               : !schedules.empty()            ? kScheduleBackupVersion
                                : manifest.unfinished.count > 0 ? kUnfinishedBackupVersion
                                                                : kPlainBackupVersion;
-  const json::value all{{"version", version},     {"topics", topics},
-                        {"groups", groups},       {"rules", rules},
-                        {"users", users},         {"quotas", remote::quotas_json(manifest.quotas)},
-                        {"schedules", schedules}, {"unfinished", tally_json(manifest.unfinished)}};
+  const json::value all{{"version", version},
+                        {"topics", topics},
+                        {"groups", groups},
+                        {"rules", rules},
+                        {"users", users},
+                        {"quotas", remote::quotas_json(manifest.quotas)},
+                        {"schedules", schedules},
+                        {"unfinished", tally_json(manifest.unfinished)},
+                        {"facts", tally_json(manifest.facts)}};
   return write_file(folder + kManifestFile, json::serialize(all) + "\n");
 }
 
@@ -179,6 +200,7 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
   if (fields.has("schedules"))
     for (const json::value& one : fields.array("schedules"))
       manifest.schedules.push_back(remote::saved_schedule({one, error}));
+  if (fields.has("facts")) manifest.facts = saved_tally({fields.field("facts"), error});
   if (fields.has("unfinished")) manifest.unfinished = saved_tally({fields.field("unfinished"), error});
   if (!error.empty()) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, error));
   return manifest;

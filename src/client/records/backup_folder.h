@@ -39,6 +39,8 @@ struct SavedTopic {
   RecordTally records;
   std::optional<Uuid> id = {};    // none in format 1, and for an old Kafka
   bool has_only_waiting = false;  // it has a delivery.topic, and no delivered or cancelled message was saved
+  std::vector<Uuid> earlier_ids = {};  // of the topics from which mirrors had copied it
+  OffsetRanges read = {};              // while a backup runs: the offsets whose records it has saved
 };
 
 struct SavedGroup {
@@ -56,6 +58,9 @@ struct Manifest {
   metadata::Quotas quotas = {};
   RecordTally unfinished = {};                  // the pages of unfinished_file.h
   std::vector<kafka::Schedule> schedules = {};  // each has its value
+
+  RecordTally facts = {};        // the pages of facts_file.h
+  bool has_job_details = false;  // a fact or a rank, which only level 9 takes
 
   std::size_t messages() const;
   // Keeps these topics, their schedules, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.

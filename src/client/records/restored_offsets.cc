@@ -26,7 +26,15 @@ void set_header(RecordView& record, std::string_view name, std::string_view valu
 }  // namespace
 
 RestoredOffsets::RestoredOffsets(const std::vector<SavedTopic>& topics) {
-  for (const SavedTopic& topic : topics) topics_[topic.name].id = topic.id;
+  for (const SavedTopic& topic : topics) {
+    topics_[topic.name].id = topic.id;
+    topics_[topic.name].earlier_ids = topic.earlier_ids;
+  }
+}
+
+void RestoredOffsets::reserve(const TopicPartition& partition, std::int64_t offsets) {
+  Partition& empty = topics_.at(partition.topic).partitions[partition.partition];
+  empty.count = empty.reserved = offsets;
 }
 
 void RestoredOffsets::add(const RecordView& record) {
@@ -67,7 +75,7 @@ std::int64_t RestoredOffsets::count(const TopicPartition& partition) const {
 std::int64_t RestoredOffsets::translate(const TopicPartition& partition, std::int64_t offset) const {
   const Partition& found = partition_at(partition);
   const auto next = std::ranges::upper_bound(found.runs, offset, {}, &Run::saved);
-  if (next == found.runs.begin()) return 0;
+  if (next == found.runs.begin()) return found.reserved;
   const Run& run = *std::prev(next);
   const std::int64_t size = (next == found.runs.end() ? found.count : next->restored) - run.restored;
   return run.restored + std::min(offset - std::max<std::int64_t>(run.saved, 0), size);
@@ -78,7 +86,9 @@ bool RestoredOffsets::has_original(const kafka::DeadLetter& letter, std::int64_t
   if (letter.offset < 0 || translate(origin, letter.offset + 1) == translate(origin, letter.offset))
     return false;
   const std::optional<Uuid>& saved_id = topics_.at(letter.topic).id;
-  if (letter.topic_id && saved_id) return letter.topic_id == saved_id;
+  if (letter.topic_id && saved_id)
+    return letter.topic_id == saved_id ||
+           std::ranges::count(topics_.at(letter.topic).earlier_ids, *letter.topic_id) > 0;
   const auto& timestamps = partition_at(origin).timestamps;
   const auto original = timestamps.find(letter.offset);
   return letter.topic_id != Uuid{} && original != timestamps.end() && original->second <= letter_ms;

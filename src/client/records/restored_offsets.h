@@ -1,5 +1,5 @@
 // RestoredOffsets: where the records of a backup lie after a restore, and what becomes of the dead letters that name them.
-// A restored partition begins at 0 and has no gaps. Pure; owned by one `kontiki restore`.
+// A restored partition begins behind its reserved offsets, and has no gaps. Pure; owned by one `kontiki restore`.
 //
 // It takes 16 bytes for each gap in the saved offsets, and a map entry for each letter that has no topic id.
 #pragma once
@@ -20,6 +20,9 @@ class RestoredOffsets {
  public:
   explicit RestoredOffsets(const std::vector<SavedTopic>& topics);
 
+  // Before add(): so many offsets lie before the first record. count() and translate() include them.
+  void reserve(const TopicPartition& partition, std::int64_t offsets);
+  std::int64_t reserved(const TopicPartition& partition) const { return partition_at(partition).reserved; }
   // Takes every saved record once, each partition in order.
   void add(const RecordView& record);
   // Whether letters point into the topic that only timestamps can tie to it. Then date() takes all its records after add().
@@ -43,12 +46,14 @@ class RestoredOffsets {
   struct Partition {
     std::vector<Run> runs;
     std::int64_t count = 0;
+    std::int64_t reserved = 0;
     std::map<std::int64_t, std::int64_t> timestamps;  // by offset
   };
   struct Topic {
     std::optional<Uuid> id;
     std::map<std::int32_t, Partition> partitions;
     bool needs_dates = false;
+    std::vector<Uuid> earlier_ids;
   };
   const Partition& partition_at(const TopicPartition& partition) const;
   bool has_original(const kafka::DeadLetter& letter, std::int64_t letter_ms) const;

@@ -23,7 +23,8 @@ std::string unfinished_path(const std::string& folder) {
 bool is_untouched(const UnfinishedPage& page) {
   std::int64_t next = page.from_offset;
   for (const kafka::UnfinishedRun& run : page.runs) {
-    if (run.first_offset != next || run.delivery_count > 0 || run.due_ms > 0) return false;
+    if (run.first_offset != next || run.delivery_count > 0 || run.due_ms > 0 || run.rank_offset >= 0)
+      return false;
     next = run.last_offset + 1;
   }
   return next >= page.end_offset;
@@ -31,8 +32,11 @@ bool is_untouched(const UnfinishedPage& page) {
 
 std::string line_of(const UnfinishedPage& page) {
   json::array runs;
-  for (const kafka::UnfinishedRun& run : page.runs)
-    runs.push_back(json::array{run.first_offset, run.last_offset, run.delivery_count, run.due_ms});
+  for (const kafka::UnfinishedRun& run : page.runs) {
+    json::array numbers{run.first_offset, run.last_offset, run.delivery_count, run.due_ms};
+    if (run.rank_offset >= 0) numbers.insert(numbers.end(), {run.rank_offset, run.rank_turn});
+    runs.push_back(std::move(numbers));
+  }
   return json::serialize(json::object{{"group", page.group_id},
                                       {"topic", page.topic},
                                       {"partition", page.partition},
@@ -44,11 +48,16 @@ std::string line_of(const UnfinishedPage& page) {
 std::optional<kafka::UnfinishedRun> run_in(const json::value& value) {
   const json::array* numbers = value.if_array();
   const auto is_count = [](const json::value& one) { return one.is_int64() && one.get_int64() >= 0; };
-  if (numbers == nullptr || numbers->size() != 4 || !std::ranges::all_of(*numbers, is_count)) return {};
+  if (numbers == nullptr || (numbers->size() != 4 && numbers->size() != 6) ||
+      !std::ranges::all_of(*numbers, is_count))
+    return {};
   const auto at = [&](std::size_t i) { return (*numbers)[i].get_int64(); };
   if (at(0) > at(1) || at(1) == Syntax::kLongMax || at(2) > std::numeric_limits<std::int16_t>::max())
     return {};
-  return kafka::UnfinishedRun{at(0), at(1), static_cast<std::int16_t>(at(2)), at(3)};
+  const bool has_rank = numbers->size() == 6;
+  if (has_rank && at(5) > kafka::UnfinishedRun::kLastTurn) return {};
+  return kafka::UnfinishedRun{
+      at(0), at(1), static_cast<std::int16_t>(at(2)), at(3), has_rank ? at(4) : -1, has_rank ? at(5) : 0};
 }
 
 Result<UnfinishedPage, std::string> page_in(std::string_view line) {
@@ -100,10 +109,12 @@ class UnfinishedSaver {
   Outcome<void> finish() { return file_ ? file_->finish() : Outcome<void>{}; }
 
   std::set<std::string> with_jobs_aside;
+  bool has_ranks = false;
 
  private:
   Outcome<void> write(const UnfinishedPage& page) {
     if (is_untouched(page)) return {};
+    for (const kafka::UnfinishedRun& run : page.runs) has_ranks |= run.rank_offset >= 0;
     if (!file_) {
       auto created = NewFile::create(path_);
       if (!created) return unexpected(created.error());
@@ -130,6 +141,7 @@ Outcome<std::set<std::string>> save_unfinished(Session& session, const std::stri
       if (auto saved = group.is_share ? saver.save(group.name, at, start.offset) : Outcome<void>{}; !saved)
         return unexpected(saved.error());
   if (auto finished = saver.finish(); !finished) return unexpected(finished.error());
+  manifest.has_job_details |= saver.has_ranks;
   return std::move(saver.with_jobs_aside);
 }
 

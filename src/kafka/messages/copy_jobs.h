@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/uuid.h"
+#include "kafka/messages/job_facts.h"
 #include "kafka/messages/list_unfinished.h"
 
 #include <cstdint>
@@ -49,6 +50,8 @@ struct CopyJobsRequest {
   std::int64_t scheduled_end = -1;
 
   std::int32_t timeout_ms = 4000;
+  FactPage facts = {};                 // From level 9 on. If it has a kind, the request has no other page.
+  std::vector<Uuid> earlier_ids = {};  // Likewise, if there are any: those of the source's DescribeTies.
 
   friend bool operator==(const CopyJobsRequest&, const CopyJobsRequest&) = default;
   template <class V>
@@ -65,6 +68,8 @@ struct CopyJobsRequest {
     v("waiting", waiting);
     v("scheduled_end", scheduled_end);
     v("timeout_ms", timeout_ms);
+    v.tagged("facts", facts, 0, since(0));
+    v.tagged("earlier_ids", earlier_ids, 1, since(0));
   }
 };
 

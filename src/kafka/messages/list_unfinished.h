@@ -17,11 +17,15 @@ namespace kontiki::kafka {
 struct UnfinishedRun {
   // As due_ms of one job without a delivery, from level 8 on: its delay is over, whatever its record says.
   static constexpr std::int64_t kDueAlready = 1;
+  static constexpr std::int64_t kLastTurn = 0xfffffffe;  // of a job that keeps its place
 
   std::int64_t first_offset = 0;
   std::int64_t last_offset = 0;
   std::int16_t delivery_count = 0;  // so far
   std::int64_t due_ms = 0;          // the end of a back-off, since 1970; otherwise 0
+  // From level 9 on, in a run of one job: its place among the jobs of its key lies just before this offset. -1: at its own.
+  std::int64_t rank_offset = -1;
+  std::int64_t rank_turn = 0;  // orders the jobs with the same rank_offset
 
   friend bool operator==(const UnfinishedRun&, const UnfinishedRun&) = default;
   template <class V>
@@ -30,6 +34,8 @@ struct UnfinishedRun {
     v("last_offset", last_offset);
     v("delivery_count", delivery_count);
     v("due_ms", due_ms);
+    v.tagged("rank_offset", rank_offset, 0, since(0), std::int64_t{-1});
+    v.tagged("rank_turn", rank_turn, 1, since(0), std::int64_t{0});
   }
 };
 

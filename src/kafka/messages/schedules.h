@@ -8,6 +8,7 @@
 #pragma once
 
 #include "base/slice.h"
+#include "base/uuid.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
 #include "kafka/field.h"
@@ -60,6 +61,8 @@ struct ChangeScheduleRequest {
   std::string action = {};
   Schedule schedule = {};    // all actions but kCreate and kReplace take only its name
   std::int64_t now_ms = -1;  // by the client's clock, which confirms that of a broker after a long outage
+  // From level 9 on, a mirror names the copy whose schedule it changes. That takes the right to alter the cluster.
+  Uuid copy_id = {};
 
   friend bool operator==(const ChangeScheduleRequest&, const ChangeScheduleRequest&) = default;
   template <class V>
@@ -67,6 +70,7 @@ struct ChangeScheduleRequest {
     v("action", action);
     v("schedule", schedule);
     v("now_ms", now_ms);
+    v.tagged("copy_id", copy_id, 9, since(0));
   }
 };
 
@@ -136,6 +140,7 @@ struct ScheduleTimesResponse {
     std::int64_t last_ms = -1;    // the planned time of its newest job; -1: it has made none
     std::int64_t next_ms = -1;    // as in Schedule. It is in the past while the job cannot be made
     std::int64_t skipped_ms = 0;  // the newest time that was skipped; 0: none
+    bool is_of_copy = false;      // it rests until its queue is promoted
 
     friend bool operator==(const Times&, const Times&) = default;
     template <class V>
@@ -144,6 +149,7 @@ struct ScheduleTimesResponse {
       v("last_ms", last_ms);
       v("next_ms", next_ms);
       v.tagged("skipped_ms", skipped_ms, 0, since(0));
+      v.tagged("is_of_copy", is_of_copy, 9, since(0));
     }
   };
 

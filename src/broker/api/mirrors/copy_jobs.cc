@@ -3,9 +3,11 @@
 
 #include "kafka/messages/copy_jobs.h"
 
+#include "broker/admin/admin_error.h"
 #include "broker/api/mirrors/copy_place.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/api/queues/set_unfinished.h"
+#include "broker/queue/job_facts.h"
 #include "broker/queue/share_host.h"
 
 #include <algorithm>
@@ -29,6 +31,8 @@ kafka::SetUnfinishedRequest page_within(const CopyJobsRequest& request, Offset s
   for (kafka::UnfinishedRun run : request.runs) {
     run.first_offset = std::max(run.first_offset, page.from_offset);
     run.last_offset = std::min(run.last_offset, page.end_offset - 1);
+    // The job became due behind the copy's end, so it still waits here.
+    if (run.rank_offset > end.value) run = {run.first_offset, run.last_offset};
     if (run.first_offset <= run.last_offset) page.runs.push_back(run);
   }
   return page;
@@ -78,6 +82,9 @@ class JobsCopy : public std::enable_shared_from_this<JobsCopy> {
     if (host == nullptr) return finish(ErrorCode::kNotLeaderOrFollower);
     if (!host->takes_copied()) return finish(ErrorCode::kPolicyViolation);
     if (shard_.clock().monotonic_us() >= deadline_us_) return finish(ErrorCode::kRequestTimedOut);
+    if (!request_.facts.kind.empty())
+      return set_facts(shard_, *host, request_.facts, deadline_us_,
+                       [self = shared_from_this()](ErrorCode error) { self->finish(error); });
     request_.group_id.empty() ? set_waiting(*host) : set_group(*host);
   }
 
@@ -103,8 +110,9 @@ class JobsCopy : public std::enable_shared_from_this<JobsCopy> {
       has_begun_anew_ = true;
       return sharing.reset(request_.group_id, std::min(*rewound, window->start()), then_step());
     }
-    sharing.steering().set_jobs(request_.group_id, std::move(*parts),
-                                [self = shared_from_this()](ErrorCode error) { self->finish(error); });
+    sharing.steering().set_jobs(
+        request_.group_id, std::move(*parts),
+        [self = shared_from_this()](ErrorCode error) { self->finish(error); }, ranks_of_page(page));
   }
 
   // Records beyond the copy's end may wait, too. The promotion drops those that lie behind the scheduled end.
@@ -156,6 +164,15 @@ void copy_jobs(ShardContext& at, LogId partition, CopyJobsRequest request, std::
 
 void handle(const RequestContext& context, CopyJobsRequest request,
             Respond<kafka::CopyJobsResponse> respond) {
+  if (!request.earlier_ids.empty()) {
+    if (context.shard.cluster().level() < metadata::kLevelOfQueueState)
+      return respond({ErrorCode::kUnsupportedVersion});
+    return context.shard.submit(metadata::NoteLineage{request.topic_id, std::move(request.earlier_ids)},
+                                admin_timeout_us(request.timeout_ms),
+                                [answer = std::move(respond)](const SubmitResult& result) mutable {
+                                  answer({explain(result).code});
+                                });
+  }
   serve_at_partition(context.shard, std::move(request), std::move(respond), copy_jobs);
 }
 

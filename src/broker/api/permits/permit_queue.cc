@@ -4,6 +4,8 @@
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/describe_jobs.h"
 #include "kafka/messages/describe_share_records.h"
+#include "kafka/messages/describe_ties.h"
+#include "kafka/messages/job_facts.h"
 #include "kafka/messages/list_delayed.h"
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/redrive_dead_letters.h"
@@ -51,6 +53,26 @@ Permit<kafka::ListUnfinishedResponse> permit(const CallerRef& caller, kafka::Lis
   using Response = kafka::ListUnfinishedResponse;
   auto permit = need_group<Response>(caller, AclOperation::kDescribe, request.group_id);
   return permit.refusal ? permit : need_topic<Response>(caller, AclOperation::kDescribe, request.topic);
+}
+
+Permit<kafka::ListFactsResponse> permit(const CallerRef& caller, kafka::ListFactsRequest& request) {
+  return need_topic<kafka::ListFactsResponse>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::SetFactsResponse> permit(const CallerRef& caller, kafka::SetFactsRequest& request) {
+  return need_topic<kafka::SetFactsResponse>(caller, AclOperation::kAlterConfigs, request.topic);
+}
+
+Permit<kafka::DescribeTiesResponse> permit(const CallerRef& caller, kafka::DescribeTiesRequest& request) {
+  drop_hidden(*caller, request.topics);
+  return amended(Permit<kafka::DescribeTiesResponse>{}, [caller](kafka::DescribeTiesResponse& response) {
+    for (kafka::TopicTies& ties : response.topics) {
+      drop_hidden(*caller, ties.senders);
+      std::erase_if(ties.readers, [&](const std::string& group) {
+        return !caller->may(AclOperation::kDescribe, AclResource::kGroup, group);
+      });
+    }
+  });
 }
 
 Permit<kafka::SetUnfinishedResponse> permit(const CallerRef& caller, kafka::SetUnfinishedRequest& request) {

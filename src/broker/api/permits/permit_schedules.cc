@@ -7,6 +7,7 @@ namespace kontiki::broker {
 
 Permit<kafka::ChangeScheduleResponse> permit(const CallerRef& caller, kafka::ChangeScheduleRequest& request) {
   using Response = kafka::ChangeScheduleResponse;
+  if (!request.copy_id.is_zero()) return need_cluster<Response>(caller, AclOperation::kAlter);
   const metadata::Cluster& cluster = caller->cluster();
   const bool creates = request.action == kafka::ChangeScheduleRequest::kCreate ||
                        request.action == kafka::ChangeScheduleRequest::kReplace;

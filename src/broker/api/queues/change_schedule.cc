@@ -108,7 +108,6 @@ AdminResult<metadata::Schedule> new_schedule(ShardContext& shard, const CallerRe
     return refused(kUnknownTopicOrPartition,
                    fmt::format("queue: there is no queue '{}'; see `kontiki queue list`",
                                printable(short_text(wanted.queue, limits::kTopicNameBytesMax))));
-  if (queue->is_copy()) return refused(kPolicyViolation, metadata::copy_refusal(queue->name));
   // A restore brings a schedule back as it ran, also under a limit that was lowered later. Its user could lift the limit.
   const bool is_restored = wanted.created_ms >= 0 &&
                            (caller == nullptr || caller->may(metadata::AclOperation::kAlterConfigs,
@@ -162,6 +161,23 @@ AdminResult<metadata::ChangeSchedule> schedule_command(ShardContext& shard, cons
       *action, {.name = known->name, .id = known->id, .since_ms = shard.clock().wall_ms()}};
 }
 
+// Only its mirror changes the schedules of a copy, and only until the promotion.
+AdminResult<void> check_copy_of_schedule(const metadata::Cluster& cluster,
+                                         const metadata::ChangeSchedule& command, const Uuid& copy_id) {
+  const metadata::Schedule* known = cluster.schedules().find(command.schedule.name);
+  for (const metadata::Schedule* schedule :
+       {&command.schedule, command.action == ScheduleAction::kCreate ? nullptr : known}) {
+    const auto place = schedule == nullptr ? std::nullopt : cluster.partition(schedule->partition);
+    if (!place) continue;
+    const metadata::Topic& queue = *place->topic;
+    if (queue.is_copy() && (queue.id != copy_id || cluster.level() < metadata::kLevelOfQueueState))
+      return refused(kafka::ErrorCode::kPolicyViolation, metadata::copy_refusal(queue.name));
+    if (!queue.is_copy() && !copy_id.is_zero())
+      return refused(kafka::ErrorCode::kPolicyViolation, "the queue is no copy any more");
+  }
+  return {};
+}
+
 }  // namespace
 
 void handle(const RequestContext& context, kafka::ChangeScheduleRequest request,
@@ -175,6 +191,8 @@ void handle(const RequestContext& context, kafka::ChangeScheduleRequest request,
   };
   auto command = schedule_command(shard, context.caller, request);
   if (!command) return answer({.error_code = command.error().code, .error_message = command.error().message});
+  if (const auto allowed = check_copy_of_schedule(shard.cluster(), *command, request.copy_id); !allowed)
+    return answer({.error_code = allowed.error().code, .error_message = allowed.error().message});
   const metadata::Schedule* known = shard.cluster().schedules().find(command->schedule.name);
   const bool is_deletion = command->action == ScheduleAction::kDelete;
   const metadata::Schedule& before = known == nullptr ? command->schedule : *known;

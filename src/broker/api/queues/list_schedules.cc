@@ -33,15 +33,17 @@ void read_schedule_times(ShardContext& at, AskedSchedule& asked) {
   const metadata::Schedule* schedule = at.cluster().schedules().find(asked.partition, asked.id);
   if (host == nullptr || !host->serves() || schedule == nullptr) return;
   const partition::Moves& moves = host->partition().moves();
-  const std::int64_t last_ms = moves.last_time_of(asked.id);
+  const std::int64_t last_ms = std::max(moves.last_time_of(asked.id),
+                                        moves.last_time_of(partition::copied_schedule_id(schedule->name)));
   auto& times = asked.times.emplace();
   times.name = schedule->name;
+  times.is_of_copy = host->is_copy();
   if (last_ms > 0) times.last_ms = last_ms;
   times.skipped_ms = moves.skipped_time_of(asked.id);
   // The first time without a job shows since when a schedule fails, although only a newer time may get one.
   PlannedTimes& planner = at.queues().scheduler().times();
   if (const auto timetable = planner.timetable_of(*schedule); timetable && !schedule->is_paused)
-    times.next_ms = timetable->next(std::max(schedule->since_ms, moves.done_until(asked.id)));
+    times.next_ms = timetable->next(std::max(schedule->since_ms, moves.done_until(asked.id, schedule->name)));
 }
 
 }  // namespace

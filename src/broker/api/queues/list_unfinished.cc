@@ -24,7 +24,8 @@ void answer_unfinished(ShardContext& at, LogId partition, kafka::ListUnfinishedR
     response.error_code = error;
     response.end_offset = jobs.end.value;
     for (const UnfinishedRun& run : jobs.runs)
-      response.runs.push_back({run.first.value, run.last.value, run.deliveries, run.due_ms});
+      response.runs.push_back({run.first.value, run.last.value, run.deliveries, run.due_ms,
+                               run.rank ? run.rank->place.value : -1, run.rank ? run.rank->turn : 0});
     const PartitionHost* host = at.is_stopped() ? nullptr : at.host(partition);
     response.has_jobs_aside = host != nullptr && host->partition().moves().waiting().size() > 0;
     answer(std::move(response));

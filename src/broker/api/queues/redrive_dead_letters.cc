@@ -300,7 +300,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     // Letters of older versions have no id, but the stamp of their batch names the partition that wrote them.
     const std::optional<metadata::Copy>& copy = (*topic)->copy;
     const bool is_of_source =
-        copy && (first.facts.topic_id ? first.facts.topic_id == copy->source_id
+        copy && (first.facts.topic_id ? std::ranges::count(copy->lineage(), *first.facts.topic_id) > 0
                                       : first.mover == partition::copied_move_stamp().id);
     const bool is_same =
         first.facts.topic_id

@@ -27,6 +27,10 @@ std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinished
   for (const kafka::UnfinishedRun& run : page.runs) {
     if (run.first_offset < next || run.last_offset < run.first_offset || run.last_offset >= page.end_offset)
       return std::nullopt;
+    const bool is_ranked = run.rank_offset != -1;
+    if (is_ranked && (run.first_offset != run.last_offset || run.rank_offset < run.first_offset ||
+                      run.rank_turn < 0 || run.rank_turn > kafka::UnfinishedRun::kLastTurn))
+      return std::nullopt;
     finish_below(run.first_offset);
     next = run.last_offset + 1;
     share::Part part{Offset(run.first_offset), Offset(run.last_offset), share::State::kAvailable,
@@ -38,10 +42,18 @@ std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinished
     }
     const bool is_due =
         run.due_ms == kafka::UnfinishedRun::kDueAlready && run.first_offset == run.last_offset;
-    if (part.deliveries != 0 || part.wait_ms > 0 || is_due) parts.push_back(std::move(part));
+    if (part.deliveries != 0 || part.wait_ms > 0 || is_due || is_ranked) parts.push_back(std::move(part));
   }
   finish_below(page.end_offset);
   return parts;
+}
+
+std::map<Offset, share::Rank> ranks_of_page(const kafka::SetUnfinishedRequest& page) {
+  std::map<Offset, share::Rank> ranks;
+  for (const kafka::UnfinishedRun& run : page.runs)
+    if (run.rank_offset >= 0)
+      ranks[Offset(run.first_offset)] = {Offset(run.rank_offset), static_cast<std::uint32_t>(run.rank_turn)};
+  return ranks;
 }
 
 namespace {
@@ -52,14 +64,15 @@ void set_unfinished(ShardContext& at, LogId partition, kafka::SetUnfinishedReque
   if (at.cluster().level() < metadata::kLevelOfUnfinishedLists) return done({ErrorCode::kUnsupportedVersion});
   auto parts = parts_of_page(request, at.clock().wall_ms());
   if (!parts || request.group_id.empty()) return done({ErrorCode::kInvalidRequest});
-  with_confirmed_lead(at, partition,
-                      [group = std::move(request.group_id), wanted = std::move(*parts),
-                       answer = std::move(done)](PartitionHost* host) mutable {
-                        if (host == nullptr) return answer({ErrorCode::kNotLeaderOrFollower});
-                        host->share()->steering().set_jobs(
-                            group, std::move(wanted),
-                            [last = std::move(answer)](ErrorCode error) mutable { last({error}); });
-                      });
+  with_confirmed_lead(
+      at, partition,
+      [group = std::move(request.group_id), wanted = std::move(*parts), ranks = ranks_of_page(request),
+       answer = std::move(done)](PartitionHost* host) mutable {
+        if (host == nullptr) return answer({ErrorCode::kNotLeaderOrFollower});
+        host->share()->steering().set_jobs(
+            group, std::move(wanted), [last = std::move(answer)](ErrorCode error) mutable { last({error}); },
+            std::move(ranks));
+      });
 }
 
 }  // namespace

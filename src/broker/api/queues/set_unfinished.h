@@ -5,6 +5,7 @@
 #include "share/change.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -13,5 +14,7 @@ namespace kontiki::broker {
 // For Steering::set_jobs(). None if the runs do not rise within the page.
 std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinishedRequest& page,
                                                       std::int64_t now_ms);
+// Requires a page that has parts.
+std::map<Offset, share::Rank> ranks_of_page(const kafka::SetUnfinishedRequest& page);
 
 }  // namespace kontiki::broker

@@ -74,16 +74,15 @@ WantedDeletions key_of(const metadata::Cluster& cluster, const WantedDeletions& 
 }
 
 // The log's line for the deletion of a queue, or of a topic to which records are sent. Otherwise empty.
-std::string deletion_note(const RequestContext& context, const metadata::Topic& topic,
-                          const metadata::TopicLinks& links) {
+std::string deletion_note(const RequestContext& context, const metadata::Topic& topic) {
   const bool is_queue = metadata::is_queue(topic.configs);
-  const auto link = links.find(topic.name);
+  const auto& links = context.shard.cluster().links().to(topic.name);
+  const auto link = links.begin();
   if (!is_queue && link == links.end()) return {};
   std::string note = fmt::format("The {} {} was deleted by {}.", is_queue ? "queue" : "topic", topic.name,
                                  sender_of(context));
   if (link != links.end())
-    note +=
-        fmt::format(" But {}. They wait until it is created again.", metadata::describe_link(link->second));
+    note += fmt::format(" But {}. They wait until it is created again.", metadata::describe_link(*link));
   return note;
 }
 
@@ -114,7 +113,6 @@ void handle(const RequestContext& context, kafka::DeleteTopicsRequest request,
     bool by_id;
     std::string note;
   };
-  const metadata::TopicLinks links = metadata::all_links(shard.cluster());
   std::map<std::size_t, Removal> removals;  // by place in the answer
   const std::vector<WantedDeletions> all = wanted_of(request, context.version());
   std::map<std::pair<std::optional<std::string>, Uuid>, int> named;
@@ -132,7 +130,7 @@ void handle(const RequestContext& context, kafka::DeleteTopicsRequest request,
       fail(deleted, ErrorCode::kInvalidRequest, "The request names the topic more than once.");
     else if (topic != nullptr)
       removals.emplace(run->response.responses.size() - 1,
-                       Removal{topic->id, !wanted.topic_id.is_zero(), deletion_note(context, *topic, links)});
+                       Removal{topic->id, !wanted.topic_id.is_zero(), deletion_note(context, *topic)});
   }
   for (auto& [place, removal] : removals)
     remove(run, place, removal.id, removal.by_id, std::move(removal.note), timeout_us);

@@ -35,9 +35,10 @@ share::NoteJobs JobJournal::new_note() const {
   return {.group = host_.name().topic, .forget_below = host_.log_start()};
 }
 
-// On a full disk the room goes to the verdicts.
+// On a full disk the room goes to the verdicts. But a dropped job without a note would look accepted.
 void JobJournal::propose_note(const share::NoteJobs& note) {
-  if (shard_.cluster().level() < metadata::kLevelOfJobsById || host_.replica()->awaits_cleaning()) return;
+  if (shard_.cluster().level() < metadata::kLevelOfJobsById) return;
+  if (note.dropped.empty() && host_.replica()->awaits_cleaning()) return;
   log_.propose(partition::encode(note), {});
   has_begun_notes_ = !log_.is_astray();
 }
@@ -60,6 +61,31 @@ void JobJournal::announce(const share::Change& change) {
           {part.first, part.last, share::State::kAvailable, known->part_from(part.first).deliveries});
   if (!note.dropped.empty() || (!has_begun_notes_ && host_.partition().job_notes().is_empty()))
     propose_note(note);
+}
+
+// A topic becomes a queue only at the end of its restore.
+bool JobJournal::notes_unseen_ends(std::string_view group) const {
+  return group == host_.name().topic && shard_.cluster().level() >= metadata::kLevelOfQueueState;
+}
+
+void JobJournal::note_skipped(const std::string& group, Offset start) {
+  const share::Window* known = log_.window(group);
+  if (notes_unseen_ends(group) && start > (known == nullptr ? host_.log_start() : known->start()))
+    log_.propose(partition::encode(share::AdoptNotes{.group = group, .known_from = start}), {});
+}
+
+void JobJournal::finish_unseen(share::Change& change) {
+  if (!notes_unseen_ends(change.group)) return;
+  share::AdoptNotes adopted{.group = change.group};
+  share::Change& finishing = adopted.changes.emplace_back();
+  finishing.group = change.group;
+  std::erase_if(change.parts, [&](const share::Part& part) {
+    if (part.state != share::State::kFinished) return false;
+    finishing.parts.push_back(part);
+    adopted.known_from = std::max(adopted.known_from, part.last + 1);
+    return true;
+  });
+  if (!finishing.is_empty()) log_.propose(partition::encode(adopted), adopted.changes);
 }
 
 void JobJournal::count_tries(const std::string& group, const JobTotals& tries) {

@@ -31,7 +31,12 @@ class JobJournal : SharePart {
   void note_asked(const std::string& group, std::string_view member = {});
   void sample_wait(const std::string& group, const ShareAnswer& answer);
 
+  // Both mark the outcomes of jobs as unknown.
+  void note_skipped(const std::string& group, Offset start);  // before the group begins anew there
+  void finish_unseen(share::Change& change);  // may take the finished parts out, and propose them
+
  private:
+  bool notes_unseen_ends(std::string_view group) const;
   bool is_own(std::string_view group) const;
   void propose_note(const share::NoteJobs& note);
 

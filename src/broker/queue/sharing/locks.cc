@@ -54,6 +54,13 @@ void Locks::give_back(const std::string& group, std::vector<share::Part> parts) 
   log_.propose_staged(std::move(change));
 }
 
+void Locks::drop_aged(const std::string& group, std::vector<share::Part> parts) {
+  share::Change dropping{.group = group, .start = {}, .lock = {}, .parts = parts};
+  for (share::Part& part : dropping.parts) part.cause = share::Cause::kExpired;
+  journal_.announce(dropping);
+  give_back(group, std::move(parts));
+}
+
 // The due clock is never ahead, so no lock ends early. A clock that is behind is asked again.
 void Locks::shorten_locks() {
   const std::int64_t due_ms = shard_.clock().due_ms();

@@ -30,6 +30,9 @@ class Locks : SharePart {
   void take_over();  // the ShareLog's state is new
   void arm();        // for the next deadline
 
+  // Like give_back(), for finished parts whose jobs were too old.
+  void drop_aged(const std::string& group, std::vector<share::Part> parts);
+
  private:
   void shorten_locks();
   void expire();

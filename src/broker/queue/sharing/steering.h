@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -51,9 +52,10 @@ class Steering : SharePart {
   bool cancel_jobs(partition::CancelRecords cancel, const std::vector<Offset>& jobs,
                    std::move_only_function<void(kafka::ErrorCode, std::size_t)> done);
   // For a restore. The parts are finished, available or backing off, and replace the state of jobs that nobody holds.
-  // REQUEST_TIMED_OUT: call again.
+  // Each job of `ranks` has a part of its own. REQUEST_TIMED_OUT: call again.
   static constexpr std::size_t kSetPartsMax = 4096;
-  void set_jobs(const std::string& group, std::vector<share::Part> parts, ShareCommitted done);
+  void set_jobs(const std::string& group, std::vector<share::Part> parts, ShareCommitted done,
+                std::map<Offset, share::Rank> ranks = {});
 
  private:
   void end_delay(share::Change& change, Offset job) const;

@@ -4,6 +4,7 @@
 #include "broker/replicas/partition_host.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 namespace kontiki::broker {
@@ -20,6 +21,16 @@ bool is_undelivered(const share::Window* window, Offset job) {
   if (window == nullptr) return false;
   const share::Part part = window->part_from(job);
   return is_with_nobody(part.state) && part.deliveries == 0;
+}
+
+// A mirror sends a whole page again when one of its jobs changes. The others must not fill the log.
+bool has_already(const share::Window& window, const share::Part& part, std::int64_t wall_ms) {
+  constexpr std::int64_t kSameEndMs = 100;
+  const share::Part before = window.part_from(part.first);
+  if (before.state != part.state || before.deliveries != part.deliveries) return false;
+  if (part.state == share::State::kBackingOff)
+    return std::abs(window.find(part.first)->second.ends_ms - wall_ms - part.wait_ms) <= kSameEndMs;
+  return part.deliveries > 0 || (part.first == part.last && window.rank_of(part.first).is_given());
 }
 
 }  // namespace
@@ -62,7 +73,8 @@ bool Steering::cancel_jobs(partition::CancelRecords cancel, const std::vector<Of
   return !log_.is_astray();
 }
 
-void Steering::set_jobs(const std::string& group, std::vector<share::Part> parts, ShareCommitted done) {
+void Steering::set_jobs(const std::string& group, std::vector<share::Part> parts, ShareCommitted done,
+                        std::map<Offset, share::Rank> ranks) {
   const auto is_sound = [this](const share::Part& part) {
     const bool has_state =
         part.state == share::State::kFinished ? part.deliveries == 0 : is_with_nobody(part.state);
@@ -71,7 +83,12 @@ void Steering::set_jobs(const std::string& group, std::vector<share::Part> parts
            part.deliveries >= 0 &&
            (part.state == share::State::kBackingOff ? part.wait_ms >= 0 : part.wait_ms == 0);
   };
-  if (parts.size() > kSetPartsMax || !std::ranges::all_of(parts, is_sound))
+  // A job whose place lies beyond the log would wait for further jobs.
+  const auto is_beyond = [this](const auto& one) {
+    return one.second.place > host_.partition().high_watermark();
+  };
+  if (parts.size() > kSetPartsMax || std::ranges::any_of(ranks, is_beyond) ||
+      !std::ranges::all_of(parts, is_sound))
     return done(ErrorCode::kInvalidRequest);
   const share::Window* known = log_.window(group);
   if (known == nullptr) starts_.begin(group);
@@ -79,6 +96,7 @@ void Steering::set_jobs(const std::string& group, std::vector<share::Part> parts
     return done(ErrorCode::kRequestTimedOut);
   share::Change change{.group = group, .start = {}, .lock = {}, .parts = {}};
   std::vector<Offset> parked;  // a job that stays needs its key, which only its row has
+  std::vector<share::Change::Ranked> given;
   for (const share::Part& wanted : parts)
     for (Offset at = wanted.first; at <= wanted.last && parked.size() < kSetPartsMax;) {
       share::Part part = wanted;
@@ -90,21 +108,31 @@ void Steering::set_jobs(const std::string& group, std::vector<share::Part> parts
       // Millions of parked jobs may lie between finished ones. One part finishes them all.
       if (is_parked && !needs_rows) part.last = std::min(known->next_in_memory(at) - 1, wanted.last);
       for (; needs_rows && at <= part.last; ++at) parked.push_back(at);
-      if (is_with_nobody(before.state) && !needs_rows) share::append(change.parts, part);
+      if (is_with_nobody(before.state) && !needs_rows) {
+        if (!has_already(*known, part, shard_.clock().wall_ms())) share::append(change.parts, part);
+        if (const auto rank = ranks.find(at); rank != ranks.end() && known->rank_of(at) != rank->second)
+          given.push_back({at, rank->second});
+      }
       at = part.last + 1;
     }
+  journal_.finish_unseen(change);
+  if (log_.is_astray()) return done(ErrorCode::kNotLeaderOrFollower);
   end_restored_delays(change);
+  std::erase_if(change.ranks, [&](const auto& own) { return ranks.contains(own.offset); });
+  change.ranks.insert(change.ranks.end(), given.begin(), given.end());
   locks_.take_on(change);
   if (parked.empty()) return log_.settle(std::move(change), {}, std::move(done));
   // The next round begins at the first parked job, so the memory never has to hold all jobs of the request.
   log_.propose_staged(std::move(change));
   std::erase_if(parts, [&](const share::Part& part) { return part.last < parked.front(); });
   parts.front().first = std::max(parts.front().first, parked.front());
-  tending_.parking().await_rows(
-      group, std::move(parked),
-      [this, group, rest = std::move(parts), answer_to = std::move(done)](bool may) mutable {
-        may ? set_jobs(group, std::move(rest), std::move(answer_to)) : answer_to(ErrorCode::kRequestTimedOut);
-      });
+  tending_.parking().await_rows(group, std::move(parked),
+                                [this, group, rest = std::move(parts), places = std::move(ranks),
+                                 answer_to = std::move(done)](bool may) mutable {
+                                  may ? set_jobs(group, std::move(rest), std::move(answer_to),
+                                                 std::move(places))
+                                      : answer_to(ErrorCode::kRequestTimedOut);
+                                });
 }
 
 }  // namespace kontiki::broker

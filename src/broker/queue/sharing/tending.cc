@@ -72,27 +72,35 @@ bool Tending::tend(const std::string& group) {
   if (log_.may_decide()) {
     AgedJobs::Found aged = aged_.find(group, *log_.window(group), index_wake_up_);
     note_lost(shard_, host_.name(), group, Loss::kRetention, share::records_in(aged.parts));
-    locks_.give_back(group, std::move(aged.parts));
+    locks_.drop_aged(group, std::move(aged.parts));
     if (aged.again_in_ms != share::kNoDeadline) tend_in(aged.again_in_ms);
   }
   const share::Pager::Turn turn = indexes_.turn(group, wanted);
-  if (log_.may_decide() && log_.propose_staged(indexes_.pager(group).rank(turn))) tend_in(0);
+  // The ranks come with the state. But a due job cannot be parked without one.
+  const bool awaits_ranks =
+      settings.is_ordered && awaits_state(settings) && index->long_delays().size() <= turn.budget.jobs;
+  if (!awaits_ranks && log_.may_decide() && log_.propose_staged(indexes_.pager(group).rank(turn))) tend_in(0);
   const bool has_news = index->take_news() || index->ready() > ready;
   parking_.park(turn);
   if (!log_.may_decide()) tend_in(kTendRetryMs);
   const std::int64_t wait_ms =
       std::min(indexes_.next_change_in_ms(group), indexes_.pager(group).next_in_ms(turn));
-  if (wait_ms != share::kNoDeadline) tend_in(std::clamp<std::int64_t>(wait_ms, 1, kTendClocksMs));
+  if (wait_ms != share::kNoDeadline)
+    tend_in(std::clamp<std::int64_t>(wait_ms, awaits_ranks ? kTendRetryMs : 1, kTendClocksMs));
   return has_news;
+}
+
+bool Tending::awaits_state(const metadata::GroupSettings& settings) const {
+  if (host_.is_copy()) return true;
+  const metadata::Topic* topic = settings.is_paused ? shard_.cluster().topic(host_.name().topic) : nullptr;
+  return topic != nullptr &&
+         metadata::topic_config_value(topic->configs, metadata::kQueueRestoring) == "true";
 }
 
 std::vector<share::Part> Tending::leftovers_of(const std::string& group,
                                                const metadata::GroupSettings& settings) {
-  if (host_.is_copy()) return {};
   // The state of a job that looks expired may be yet to come.
-  const metadata::Topic* topic = settings.is_paused ? shard_.cluster().topic(host_.name().topic) : nullptr;
-  if (topic != nullptr && metadata::topic_config_value(topic->configs, metadata::kQueueRestoring) == "true")
-    return {};
+  if (awaits_state(settings)) return {};
   share::Leftovers found = share::leftovers(log_.live(), group, *log_.index(group), rules_of(settings),
                                             host_.log_start(), indexes_.passable_end(group));
   shard_.metrics().share.expired += static_cast<std::uint64_t>(found.expired);

@@ -36,6 +36,7 @@ class Tending : SharePart {
   void await_jobs(std::string group, Offset end, std::int64_t deadline_us, env::Task task);
 
  private:
+  bool awaits_state(const metadata::GroupSettings& settings) const;  // from a mirror or a restore
   bool has_read(const std::string& group, Offset end);
   void resume_indexes();
   void tend();

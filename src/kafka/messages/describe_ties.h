@@ -1,0 +1,58 @@
+// DescribeTies (Kontiki's API key 32055, version 0): the groups, queues and earlier topics that are tied to some topics. Its
+// cost does not depend on the other topics. Any broker takes it, from level 9 on. The answer leaves out unknown topics, and
+// the topics and groups that the user may not describe.
+#pragma once
+
+#include "base/uuid.h"
+#include "kafka/api.h"
+#include "kafka/error.h"
+#include "kafka/field.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace kontiki::kafka {
+
+struct TopicTies {
+  std::string topic = {};
+  std::vector<std::string> readers = {};  // share groups
+  std::vector<std::string> senders = {};  // queues whose dead letters it takes
+  std::vector<Uuid> earlier_ids = {};     // of the topics from which mirrors have copied it, the newest first
+
+  friend bool operator==(const TopicTies&, const TopicTies&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("topic", topic);
+    v("readers", readers);
+    v("senders", senders);
+    v("earlier_ids", earlier_ids);
+  }
+};
+
+struct DescribeTiesRequest {
+  static constexpr std::size_t kTopicsMax = 1000;
+
+  std::vector<std::string> topics = {};
+
+  friend bool operator==(const DescribeTiesRequest&, const DescribeTiesRequest&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("topics", topics);
+  }
+};
+
+struct DescribeTiesResponse {
+  ErrorCode error_code = ErrorCode::kNone;
+  std::vector<TopicTies> topics = {};
+
+  friend bool operator==(const DescribeTiesResponse&, const DescribeTiesResponse&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("error_code", error_code);
+    v("topics", topics);
+  }
+};
+
+}  // namespace kontiki::kafka

@@ -1,0 +1,92 @@
+// JobKeeper: the facts and ties of queues, and the letters whose jobs are on their way back.
+#include "kafka/dead_letter.h"
+#include "metadata/levels.h"
+#include "metadata/queue_rules.h"
+#include "metadata/queues.h"
+#include "mirror/job_keeper.h"
+#include "mirror/source_ends.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kontiki::mirror {
+
+Task<> JobKeeper::read_ties() {
+  ties_.clear();
+  copies_facts_ = false;
+  if (!has_own_apis_) co_return;
+  const bool is_served = co_await work_.source.client().has_level(metadata::kLevelOfQueueState);
+  if (!is_served) co_return;
+  std::vector<std::string> names;
+  for (const auto& [name, topic] : *topics_) names.push_back(name);
+  ties_ = co_await remote::describe_ties(work_.source.client(), names);
+  const Task<bool> asking = at_home(work_.home.client().has_level(metadata::kLevelOfQueueState));
+  copies_facts_ = co_await asking;
+}
+
+Task<> JobKeeper::copy_lineages() {
+  if (!copies_facts_) co_return;
+  const ViewRef view = co_await work_.current_view();
+  std::vector<kafka::CopyJobsRequest> requests;
+  for (const auto& [name, one] : view->mirrors.at(work_.id).copies)
+    if (const auto ties = ties_.find(name); ties != ties_.end() && !ties->second.earlier_ids.empty() &&
+                                            one.copy.earlier_ids.size() < ties->second.earlier_ids.size())
+      requests.push_back({.topic = name, .topic_id = one.id, .earlier_ids = ties->second.earlier_ids});
+  const std::function<Task<>(std::size_t)> note = [&](std::size_t i) -> Task<> {
+    const auto asking = at_home(work_.home.client().ask_any(requests[i], Wait(requests[i].timeout_ms)));
+    const kafka::CopyJobsResponse response = co_await asking;
+    co_await check(response.error_code,
+                   fmt::format("copy the earlier ids of the topic '{}'", requests[i].topic));
+  };
+  co_await run_each(requests.size(), note);
+}
+
+Task<> JobKeeper::copy_facts(const Spot& spot, Copied& copied) {
+  if (!copies_facts_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings)) co_return;
+  // The pages of this round may have finished jobs that have arrived since it began.
+  const std::vector<TopicPartition> own(1, spot.at);
+  const Task<Offsets> asking = at_home(remote::offsets_at(work_.home.client(), own, remote::kEnd));
+  const Offsets ends = co_await asking;
+  const FactFollower::Send pass_on = [&](const kafka::FactPage& page) -> Task<> {
+    co_await guard_.confirm(*topics_, own);
+    const kafka::CopyJobsRequest request{.facts = page};
+    const Task<bool> sending = send(spot, request);
+    co_await sending;
+  };
+  co_await copied.facts.round(work_.source.client(), spot.at, remote::offset_in(ends, spot.at), pass_on);
+}
+
+// The page is read already. A redrive may send a letter to any topic. The workers of a queue finish letters all the time, so
+// a queue waits only for the queues that send it letters.
+Task<> JobKeeper::await_redriven(Spot& spot, Copied& copied, const kafka::CopyJobsRequest& page) {
+  const bool is_of_redrives = spot.group.starts_with(kafka::kRedriveGroupPrefix);
+  if (!is_of_redrives && spot.group != spot.at.topic) co_return;
+  std::int64_t finished = page.end_offset - page.from_offset;
+  for (const kafka::UnfinishedRun& run : page.runs) finished -= run.last_offset - run.first_offset + 1;
+  if (page.from_offset == 0 && finished == copied.first_finished) co_return;
+  std::vector<TopicPartition> targets;
+  if (is_of_redrives && finished > 0) targets = partitions_in(*topics_);
+  for (const std::string& name : ties_[spot.at.topic].senders)
+    if (!is_of_redrives && finished > 0 && topics_->contains(name))
+      for (TopicPartition& at : partitions_in(name, topics_->at(name))) targets.push_back(std::move(at));
+  if (!targets.empty() && !(is_of_redrives && are_redriven_late_)) {
+    Offsets ends = co_await remote::offsets_at(work_.source.client(), targets, remote::kEnd,
+                                               remote::Isolation::kUncommitted);
+    const Task<bool> reaching = reach_soon(work_, std::move(ends));
+    const bool has_all = co_await reaching;
+    if (has_all) targets.clear();
+    are_redriven_late_ |= !has_all;
+  }
+  spot.awaits_redriven = !targets.empty();
+  if (spot.awaits_redriven) {
+    const Problem late(
+        Code::kUnavailable,
+        fmt::format("A copy is behind, and may lack the redriven jobs of '{}'.", spot.at.topic),
+        ErrorCode::kRequestTimedOut);
+    co_await unexpected(late);
+  }
+  if (page.from_offset == 0) copied.first_finished = finished;
+}
+
+}  // namespace kontiki::mirror
