@@ -52,7 +52,7 @@ bool Site::is_ready() {
   for (std::size_t i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.runs(i) || !cluster_.broker(i).ready()) return false;
     const broker::ShardBroker& shard = cluster_.broker(i).shard(0);
-    if (shard.cluster().level() < metadata::kLevelOfMirrors || shard.alive().size() < cluster_.size() ||
+    if (shard.cluster().level() < metadata::kLevelOfTeamMoves || shard.alive().size() < cluster_.size() ||
         shard.quorum().voters.size() < cluster_.size())
       return false;
   }
