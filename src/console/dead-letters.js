@@ -97,7 +97,12 @@ export function show(page) {
   // The broker reads the topic for each answer, so this page does not poll.
   async function load() {
     /** @type {DeadLetters} */
-    const { reasons, read, is_complete, lost_offsets = 0 } = await get(topicPath(topic, "/dead-letters"), {}, page.signal);
+    const {
+      reasons,
+      read,
+      is_complete,
+      lost_offsets = 0,
+    } = await get(topicPath(topic, "/dead-letters"), {}, page.signal);
     const allowed = await allowedReasons(topic, reasons, page.signal);
     showFailure(null);
     update(

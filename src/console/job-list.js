@@ -1,9 +1,10 @@
-// The jobs of a queue in one state, page by page, with a selection and a search by id.
+// The jobs of a queue in one state, page by page, with a filter, a selection and a search by id.
 import { ApiError, get, queuePath, refusable } from "./api.js";
-import { h, update } from "./dom.js";
+import { h, replace, update } from "./dom.js";
 import { count, duration, localTime } from "./format.js";
 import { input, valuesOf } from "./forms.js";
 import { jobButtons } from "./job-changes.js";
+import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.js";
 import { fetchJob, findJob, lockOf, nameOf, outcomeOf, showJob, triesOf, waitOf } from "./job-view.js";
 import { lineOf } from "./message-view.js";
 import { explain, toast } from "./page.js";
@@ -12,7 +13,7 @@ import { actions, muted, named, notice, table } from "./widgets.js";
 /** @import {Job, Jobs, Queue} from "#api" */
 /** @import {JobChange} from "./job-changes.js" */
 /** @typedef {import("./widgets.js").Column<Job>} Column */
-/** @typedef {Job["state"]} State */
+/** @import {Filter, State} from "./job-filter.js" */
 
 const ROWS = 20;
 const REQUESTS_MAX = 10; // for one page; the broker may answer with fewer jobs than it has
@@ -22,6 +23,14 @@ const STATES = {
   ready: ["A worker can take these jobs."],
   locked: ["Workers have these jobs now.", { title: "Locked by", kind: "wide", cell: lockOf }],
   waiting: ["These jobs wait for a time, or for their key.", { title: "Waits for", kind: "wide", cell: waitOf }],
+  retrying: [
+    "These jobs have failed, and wait for their next try.",
+    { title: "Waits for", kind: "wide", cell: waitOf },
+  ],
+  unfinished: [
+    "These jobs are ready, locked or waiting.",
+    { title: "State", kind: "wide", cell: (job) => waitOf(job) ?? job.state },
+  ],
   dead: ["These jobs have failed for good. A redrive gives them new tries."],
   finished: ["The newest jobs come first.", { title: "Outcome", kind: "wide", cell: outcomeOf }],
 };
@@ -36,8 +45,8 @@ const turnButton = (text, disabled, onclick) =>
   h("button", { type: "button", class: "small", disabled, onclick }, text);
 
 export class JobList {
-  /** @type {State} */
-  state = "ready";
+  /** @type {Filter} */
+  filter = { state: "ready" };
   /** @type {JobChange[]} */
   changes = [];
   /** The cursors of the pages after the first, up to the one that is shown. @type {string[]} */
@@ -51,6 +60,8 @@ export class JobList {
   #queue = null;
   #name;
   #reload;
+  #choose;
+  #form = h("div");
   #tools = h("div");
   #body = h("div", { class: "stack" }, h("p", { class: "card empty loading" }, "Loading…"));
   #search = h(
@@ -68,19 +79,36 @@ export class JobList {
     "section",
     { class: "jobs", "aria-label": "Jobs" },
     h("header", {}, this.#tools, this.#search),
+    this.#form,
     this.#body,
   );
 
-  /** @param {string} name of the queue @param {(hasChanged: boolean) => void} reload makes the page call `load` */
-  constructor(name, reload) {
+  /**
+   * @param {string} name of the queue @param {(hasChanged: boolean) => void} reload makes the page call `load`
+   * @param {(filter: Filter) => void} choose makes the page call `turnTo`
+   */
+  constructor(name, reload, choose) {
     this.#name = name;
     this.#reload = reload;
+    this.#choose = choose;
   }
 
-  /** Goes to a page of a state. @param {State} state @param {string[]} cursors */
-  turnTo(state, cursors = []) {
-    if (state !== this.state) this.#found = null;
-    this.state = state;
+  get state() {
+    return this.filter.state;
+  }
+
+  /** The form has this filter already, and keeps its focus. @param {Filter} filter */
+  #filterBy = (filter) => {
+    this.filter = filter;
+    this.#found = null;
+    this.#choose(filter);
+  };
+
+  /** Goes to a page. @param {Filter} filter @param {string[]} cursors */
+  turnTo(filter, cursors = []) {
+    if (filter !== this.filter) replace(this.#form, filterForm(filter, this.#filterBy));
+    if (filterQuery(filter) !== filterQuery(this.filter)) this.#found = null;
+    this.filter = filter;
     this.#cursors = cursors;
     this.#isTurning = true;
     this.#selected.clear();
@@ -108,9 +136,9 @@ export class JobList {
     /** @type {Jobs} */
     const page = { jobs: [], cursor: this.#cursors.at(-1) ?? null };
     for (let request = 0; request < REQUESTS_MAX; request++) {
-      const query = { state: this.state, limit: ROWS - page.jobs.length, cursor: page.cursor };
+      const query = { ...this.filter, limit: ROWS - page.jobs.length, cursor: page.cursor };
       /** @type {Jobs} */
-      const { jobs, cursor } = await get(queuePath(this.#name, "/jobs"), query, signal);
+      const { jobs, cursor } = await get(queuePath(this.#name, `/jobs?${filterQuery(query)}`), {}, signal);
       page.jobs.push(...jobs);
       page.cursor = cursor;
       if (cursor === null || page.jobs.length >= ROWS) break;
@@ -183,6 +211,7 @@ export class JobList {
             named(nameOf(job)),
           ),
       },
+      jobs.some(({ name }) => name) && { title: "Name", kind: "key wide", cell: ({ name }) => name && named(name) },
       { title: "Key", kind: "key wide", cell: (job) => (job.key === null ? muted("none") : lineOf(job, 0)) },
       {
         title: "Age",
@@ -215,7 +244,7 @@ export class JobList {
     if (cursors.length === 0 && next === null) return null;
     const turn = (/** @type {string[]} */ to) => () => {
       if (this.#isTurning) return; // the buttons still belong to the old page
-      this.turnTo(this.state, to);
+      this.turnTo(this.filter, to);
       this.#reload(false);
     };
     return actions(
@@ -236,12 +265,12 @@ export class JobList {
             jobButtons(this.changes, selected, this.#changed),
             muted("The list stands still."),
           )
-        : muted(STATES[this.state][0]),
+        : actions(muted(STATES[this.state][0]), sweepButtons(this.#name, this.filter, this.#changed)),
     );
     if (found instanceof ApiError) return update(this.#body, notice("plain", found.message));
     if (!found || !queue) return update(this.#body, h("p", { class: "card empty loading" }, "Loading…"));
     const isWhole = this.#cursors.length === 0 && found.cursor === null;
-    const empty = isWhole ? `The queue has no ${this.state} jobs.` : `This page has no ${this.state} jobs.`;
+    const empty = `${isWhole ? "The queue" : "This page"} has no ${isNarrowed(this.filter) ? "such" : this.state} jobs.`;
     update(this.#body, table(found.jobs, this.#columns(found.jobs, queue), empty), this.#pager(found.cursor));
   }
 }

@@ -5,13 +5,14 @@ import { fetchMessage } from "./downloads.js";
 import { count, duration, localTime, zone } from "./format.js";
 import { openDialog } from "./forms.js";
 import { contentSections } from "./message-view.js";
-import { actions, badge, facts, muted, named, section } from "./widgets.js";
+import { actions, badge, copyButton, facts, muted, named, section } from "./widgets.js";
 
 /** @import {Job, Message, Queue} from "#api" */
 /** @import {Child} from "./dom.js" */
 
 /** @type {Record<Job["state"], import("./widgets.js").Tone>} */
 const TONES = { ready: "plain", locked: "good", waiting: "warn", dead: "bad", finished: "plain" };
+const TRACE_HEADER = "__dlq.errors.output";
 const WAITS = {
   delay: ["delay", ""],
   backoff: ["back-off", ""],
@@ -70,6 +71,7 @@ export function showJob(job, queue, buttons, content = job) {
   /** @type {[string, Child][]} */
   const entries = [
     ["State", state === "finished" && job.outcome ? outcomeOf(job) : badge(TONES[state], state)],
+    ["Name", job.name && named(job.name)],
     ["Waits for", waitOf(job)],
     ["Locked by", job.worker !== null && lockOf({ ...job, outcome: null })],
     ["Tries", triesOf(job, queue)],
@@ -91,7 +93,11 @@ export function showJob(job, queue, buttons, content = job) {
         actions(buttons(() => dialog.close())),
       ),
       error && section("Last error", null, h("pre", { class: "error" }, error)),
-      contentSections(content),
+      job.trace && section("Trace", copyButton(job.trace), h("pre", {}, job.trace.replaceAll("\r\n", "\n"))),
+      contentSections({
+        ...content,
+        headers: content.headers.filter(({ name }) => !job.trace || name !== TRACE_HEADER),
+      }),
     ),
   );
 }

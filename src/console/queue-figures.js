@@ -3,6 +3,7 @@ import { ApiError } from "./api.js";
 import { Chart } from "./chart.js";
 import { h } from "./dom.js";
 import { UNKNOWN, count, duration, rounded } from "./format.js";
+import { filterQuery, sweepButton } from "./job-filter.js";
 import { routes } from "./page.js";
 import { bar, figures, link, muted, named, notice, section, table, workCommand } from "./widgets.js";
 
@@ -119,8 +120,8 @@ export function workerSection(name, stats) {
   );
 }
 
-/** @param {string} name of the queue @param {QueueKeys | ApiError} found */
-export function keySection(name, found) {
+/** @param {string} name of the queue @param {QueueKeys | ApiError} found @param {() => void} done */
+export function keySection(name, found, done) {
   const title = "Keys with most jobs";
   if (found instanceof ApiError) return section(title, null, notice("plain", found.message));
   const { keys, is_estimate } = found;
@@ -130,9 +131,14 @@ export function keySection(name, found) {
     table(
       keys,
       [
-        { title: "Key", kind: "grow", cell: ({ key }) => link(routes.topic(name, "messages", { key }), key) },
+        {
+          title: "Key",
+          kind: "grow",
+          cell: ({ key }) => link(`${routes.jobs(name, "unfinished")}&${filterQuery({ key })}`, key),
+        },
         { title: "", cell: ({ jobs }) => bar(jobs, keys[0].jobs, "Jobs, beside those of the first key") },
         { title: "Unfinished jobs", kind: "number", cell: ({ jobs }) => count(jobs) },
+        { title: "", cell: ({ key }) => sweepButton("Cancel all", name, "cancel", { state: "unfinished", key }, done) },
       ],
       "No unfinished job has a key.",
     ),

@@ -4,6 +4,7 @@ import { allowedReasons, handleLetters, reasonButtons } from "./dead-letters.js"
 import { h, replace, update } from "./dom.js";
 import { count, duration, plural } from "./format.js";
 import { allowedChanges } from "./job-changes.js";
+import { errorSection, filterQuery } from "./job-filter.js";
 import { JobList } from "./job-list.js";
 import { routes } from "./page.js";
 import { queueButtons } from "./queue-changes.js";
@@ -12,11 +13,16 @@ import { limitWords, rulesSection } from "./queue-rules.js";
 import { actions, button, heading, link, muted, named, notice, section, table, workCommand } from "./widgets.js";
 
 /** @import {DeadLetters, Queue, QueueHistory, QueueKeys, QueueStats} from "#api" */
-/** @import {State} from "./job-list.js" */
+/** @import {Filter, State} from "./job-filter.js" */
 
 const READING_MS = 30_000; // between two requests for which the broker reads many records
 const REASONS_SHOWN_MAX = 5;
-const TABS = /** @type {const} */ ([...COUNTS, ["Finished", "finished"]]);
+const TABS = /** @type {const} */ ([
+  ...COUNTS.slice(0, -1),
+  ["Retrying", "retrying"],
+  ...COUNTS.slice(-1),
+  ["Finished", "finished"],
+]);
 
 /** @param {Queue} queue */
 function hindrances(queue) {
@@ -51,13 +57,14 @@ function hindrances(queue) {
 
 /**
  * @param {Queue} queue @param {number | null} finished @param {State} current
- * @param {(state: State) => void} choose
+ * @param {(filter: Filter) => void} choose
  */
 function countTabs(queue, finished, current, choose) {
   /** @type {Partial<Record<State, string | false>>} */
   const notes = {
     ready: !!queue.ready && `oldest ${duration(queue.oldest_ready_ms)}`,
     waiting: !!queue.delayed && `${count(queue.delayed)} delayed`,
+    retrying: !!queue.retrying && "of the waiting",
     finished: typeof queue.keep_ms === "number" && `kept for ${duration(queue.keep_ms)}`,
   };
   const tabs = TABS.map(([title, state]) => {
@@ -65,13 +72,13 @@ function countTabs(queue, finished, current, choose) {
     const onclick = (/** @type {MouseEvent} */ event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault(); // a new page would lose the charts
-      choose(state);
+      choose({ state });
     };
     return h(
       "a",
       {
         href: routes.jobs(queue.name, state),
-        class: state === "dead" && !!jobs && "bad",
+        class: !!jobs && (state === "dead" ? "bad" : state === "retrying" && "warn"),
         "aria-current": state === current && "page",
         onclick,
       },
@@ -113,6 +120,15 @@ async function reasonSection(queue, topic, signal, done) {
   );
 }
 
+/** The filter in the page's address. @param {URLSearchParams} query @returns {Filter | undefined} */
+function askedFilter(query) {
+  const [name, why, key, error, sort] = ["state", "why", "key", "error", "sort"].map(
+    (one) => query.get(one) ?? undefined,
+  );
+  const state = name === "unfinished" ? name : TABS.find(([, one]) => one === name)?.[1];
+  return state && { state, why, key, error, sort };
+}
+
 /** A part of the page that is loaded less often than the rest, and again only if its subject has changed. */
 class SlowPart {
   element = h("div");
@@ -144,13 +160,13 @@ export function show(page) {
     h("div"),
     h("div"),
   ];
-  const [course, reasons, keys] = [new Course(), new SlowPart(), new SlowPart()];
+  const [course, reasons, errors, keys] = [new Course(), new SlowPart(), new SlowPart(), new SlowPart()];
   const reload = (hasChanged = true) => {
-    if (hasChanged) for (const part of [reasons, keys]) part.expire();
+    if (hasChanged) for (const part of [reasons, errors, keys]) part.expire();
     refresh();
   };
-  const list = new JobList(name, reload);
-  const asked = TABS.find(([, state]) => state === page.query.get("state"))?.[1];
+  const list = new JobList(name, reload, (filter) => choose(filter));
+  const asked = askedFilter(page.query);
   if (asked) list.turnTo(asked);
   /** The last answers. @type {{queue: Queue, stats: QueueStats | null} | null} */
   let known = null;
@@ -158,10 +174,13 @@ export function show(page) {
   const drawTabs = () => {
     if (known) update(tabs, countTabs(known.queue, known.stats?.finished ?? null, list.state, choose));
     reasons.element.hidden = list.state !== "dead";
+    errors.element.hidden = list.state !== "retrying";
   };
-  const choose = (/** @type {State} */ state) => {
-    page.remember({ state });
-    list.turnTo(state);
+  const choose = (/** @type {Filter} */ filter) => {
+    if (page.signal.aborted) return;
+    history.replaceState(null, "", `${page.base}?${filterQuery(filter)}`);
+    if (filter.state !== list.state) errors.expire();
+    list.turnTo(filter);
     drawTabs();
     refresh();
   };
@@ -179,7 +198,7 @@ export function show(page) {
       list.changes = allowedChanges(letters ? await rightsOn({ topic: letters }, signal) : []);
     }
     if (!known && !asked) {
-      list.turnTo(COUNTS.find(([, state]) => queue[state])?.[1] ?? "ready");
+      list.turnTo({ state: COUNTS.find(([, state]) => queue[state])?.[1] ?? "ready" });
       await list.load(signal);
     }
     signal.throwIfAborted();
@@ -197,10 +216,12 @@ export function show(page) {
       list.state === "dead" &&
         letters &&
         reasons.show(`${letters} ${queue.dead}`, () => reasonSection(name, letters, signal, reload)),
+      list.state === "retrying" &&
+        errors.show(`${queue.retrying} ${stats?.failed}`, () => errorSection(name, signal, choose, reload)),
       keys.show(`${queue.written} ${queue.ready} ${queue.locked} ${queue.waiting}`, async () => {
         /** @type {QueueKeys | ApiError} */
         const found = await refusable(get(queuePath(name, "/keys"), {}, signal));
-        return keySection(name, found);
+        return keySection(name, found, reload);
       }),
     ]);
   });
@@ -210,6 +231,7 @@ export function show(page) {
     summary,
     tabs,
     reasons.element,
+    errors.element,
     list.element,
     course.element,
     h("div", { class: "halves" }, workers, keys.element),

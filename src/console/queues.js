@@ -76,6 +76,13 @@ export function show(page) {
           { title: "Locked", sort: "locked", kind: "number", cell: ({ locked }) => count(locked) },
           { title: "Waiting", sort: "waiting", kind: "number wide", cell: ({ waiting }) => count(waiting) },
           {
+            title: "Retrying",
+            sort: "retrying",
+            kind: "number wide",
+            cell: ({ name, retrying }) =>
+              retrying ? link(routes.jobs(name, "retrying"), count(retrying)) : count(retrying),
+          },
+          {
             title: "Dead",
             sort: "dead",
             kind: "number",

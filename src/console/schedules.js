@@ -2,7 +2,7 @@
 import { get, rightsOn, send } from "./api.js";
 import { h, replace } from "./dom.js";
 import { TIME_UNITS, UNKNOWN, duration, localTime, zone } from "./format.js";
-import { ask, field, fieldRow, input, onlyFor, select } from "./forms.js";
+import { ask, checkbox, field, fieldRow, input, onlyFor, select } from "./forms.js";
 import { pagedList } from "./list.js";
 import { routes, toast } from "./page.js";
 import { actions, badge, button, changeButton, heading, link, muted, named, table } from "./widgets.js";
@@ -17,38 +17,73 @@ const schedulePath = (name, rest = "") => `api/schedules/${encodeURIComponent(na
 /** @param {number} ms */
 const timeText = (ms) => localTime(ms).slice(0, -4);
 
+/** As the API reads it. @param {number} ms */
+function intervalText(ms) {
+  const units = Object.entries({ d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000 });
+  const [unit, size] = units.find(([, one]) => ms % one === 0) ?? ["ms", 1];
+  return `${ms / size}${unit}`;
+}
+
 /** @param {ChangedSchedule} schedule */
 const nextTimes = ({ next_times_ms }) =>
   next_times_ms.length > 0 ? ` Its next times are ${next_times_ms.map(timeText).join(", ")}.` : "";
 
-/** @param {string} queue @param {() => void} done */
-function createSchedule(queue, done) {
-  const kind = select("kind", [
-    ["cron", "By a cron expression"],
-    ["every", "At an interval"],
-  ]);
+/** @param {string} queue @param {() => void} done @param {Schedule} [old] the one that is changed */
+function defineSchedule(queue, done, old) {
+  const kind = select(
+    "kind",
+    [
+      ["cron", "By a cron expression"],
+      ["every", "At an interval"],
+    ],
+    old?.every_ms ? "every" : "cron",
+  );
   const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const value = Object.assign(h("textarea", { rows: 2, spellcheck: "false" }), { value: old?.value ?? "" });
+  const shown = value.value; // the field changes the ends of lines
   ask({
-    title: "Create a schedule",
+    title: old ? ["Change ", named(old.name)] : "Create a schedule",
     fields: [
-      fieldRow(
-        field("Name", input("name", { required: true })),
-        field("Queue", input("queue", { required: true, value: queue })),
-      ),
+      !old &&
+        fieldRow(
+          field("Name", input("name", { required: true })),
+          field("Queue", input("queue", { required: true, value: queue })),
+        ),
       field("Times", kind),
       onlyFor(
         kind,
         "cron",
-        field("Minute, hour, day, month and weekday", input("cron", { required: true, placeholder: "30 2 * * *" })),
+        field(
+          "Minute, hour, day, month and weekday",
+          input("cron", { required: true, value: old?.cron, placeholder: "30 2 * * *" }),
+        ),
       ),
-      onlyFor(kind, "cron", field("Time zone", input("zone", { required: true, value: ownZone }))),
-      onlyFor(kind, "every", field("Interval", input("every", { required: true, placeholder: "5m" }))),
-      field("Value of each job", input("value")),
+      onlyFor(kind, "cron", field("Time zone", input("zone", { required: true, value: old?.zone ?? ownZone }))),
+      onlyFor(
+        kind,
+        "every",
+        field(
+          "Interval",
+          input("every", { required: true, value: old?.every_ms && intervalText(old.every_ms), placeholder: "5m" }),
+        ),
+      ),
+      field("Value of each job", value),
+      checkbox("skip", "Skip a time while the last job is unfinished", old?.skip_unfinished),
     ],
-    action: "Create",
-    change: async (values) => {
+    action: old ? "Save" : "Create",
+    change: async ({ skip, ...values }) => {
+      const body = {
+        ...values,
+        kind: undefined,
+        value: old && value.value === shown ? old.value : value.value,
+        skip_unfinished: skip !== undefined,
+      };
+      if (old) {
+        const saved = await send("PUT", schedulePath(old.name), { queue, zone: old.zone, ...body });
+        return `The schedule ${old.name} is saved.${nextTimes(saved)}`;
+      }
       /** @type {ChangedSchedule} */
-      const created = await send("POST", "api/schedules", { ...values, kind: undefined });
+      const created = await send("POST", "api/schedules", body);
       return `The schedule ${created.name} ${created.changed ? "is created" : "exists already"}.${nextTimes(created)}`;
     },
     done,
@@ -68,13 +103,20 @@ function deleteSchedule(name, done) {
 }
 
 /** @param {Schedule} schedule @param {() => void} done */
-function buttonsOf({ name, paused }, done) {
+function buttonsOf(schedule, done) {
+  const { name, queue, paused, value } = schedule;
+  const run = async () => {
+    await send("POST", schedulePath(name, "/run"));
+    toast(`A job of the schedule ${name} is added to the queue ${queue}.`);
+  };
   const toggle = async () => {
     const changed = await send("POST", schedulePath(name, paused ? "/resume" : "/pause"));
     toast(`The schedule ${name} is ${paused ? "resumed" : "paused"}.${nextTimes(changed)}`);
     done();
   };
   return actions(
+    button("Run now", run, "small"),
+    value !== null && button("Change", () => defineSchedule(queue, done, schedule), "small"),
     button(paused ? "Resume" : "Pause", toggle, "small"),
     button("Delete", () => deleteSchedule(name, done), "small danger"),
   );
@@ -151,7 +193,10 @@ export function show(page) {
               title: "Last",
               sort: "last_ms",
               kind: "wide",
-              cell: ({ last_ms }) => (last_ms === null ? UNKNOWN : timeText(last_ms)),
+              cell: ({ last_ms, skipped_ms }) => [
+                last_ms === null ? UNKNOWN : timeText(last_ms),
+                (skipped_ms ?? 0) > (last_ms ?? 0) && [h("br"), badge("warn", "skipped since")],
+              ],
             },
             { title: "", cell: (one) => one.isOwn && buttonsOf(one, refresh) },
           ],
@@ -176,7 +221,7 @@ export function show(page) {
     heading(
       queue ? `Schedules of ${queue}` : "Schedules",
       queue ? ["#/schedules", "Schedules"] : null,
-      changeButton("create-schedule", "Create schedule", () => createSchedule(queue, refresh), "primary"),
+      changeButton("create-schedule", "Create schedule", () => defineSchedule(queue, refresh), "primary"),
     ),
     h(
       "p",

@@ -155,6 +155,9 @@ class OpenApi(ConsoleTest):
             {"name": "x-opt-delivery-id", "value": "a"},
             {"name": "x-opt-delivery-delay", "value": "600000"}]}, topic="mail")
         self.filled("jobs", "GET /api/queues/{queue}/jobs", queue="mail", state="waiting", limit=1)
+        self.filled("errors", "GET /api/queues/{queue}/jobs/count", queue="mail", why="delay")
+        for verb in "run-all", "cancel-all":
+            self.call("POST /api/queues/{queue}/jobs/" + verb, {"where": {"state": "retrying"}}, queue="mail")
         self.call("GET /api/queues/{queue}/job", queue="mail", id="a")
         self.filled("keys", "GET /api/queues/{queue}/keys", queue="mail")
         self.call("POST /api/queues/{queue}/jobs/run", {"ids": ["a"]}, queue="mail")
@@ -174,7 +177,8 @@ class OpenApi(ConsoleTest):
                                           "zone": "Europe/Berlin", "value": "go"})
         self.filled("schedules", "GET /api/schedules", queue="reports", filter="t", skip=0, limit=2, sort="next_ms")
         self.call("GET /api/schedules/{schedule}", schedule="nightly")
-        for verb in "pause", "resume":
+        self.call("PUT /api/schedules/{schedule}", {"queue": "reports", "every": "2h", "value": "go"}, schedule="often")
+        for verb in "pause", "resume", "run":
             self.call("POST /api/schedules/{schedule}/" + verb, schedule="nightly")
         self.call("DELETE /api/schedules/{schedule}", schedule="nightly")
         self.call("DELETE /api/queues/{queue}", queue="reports", force=True)

@@ -1,0 +1,201 @@
+// The filter of a list of jobs, the errors of the retries, and the dialogs that run or cancel all jobs of a filter.
+import { ApiError, get, queuePath, refusable, send } from "./api.js";
+import { h, replace } from "./dom.js";
+import { count, plural } from "./format.js";
+import { ask, field, input, select } from "./forms.js";
+import { explain, toast } from "./page.js";
+import { actions, bar, button, changeButton, facts, muted, named, notice, section, table } from "./widgets.js";
+
+/** @import {JobTally, SweptJobs} from "#api" */
+/** @typedef {import("#api").Job["state"] | "retrying" | "unfinished"} State */
+/**
+ * An empty key is a key, and an empty error an unknown one.
+ * @typedef {{state: State, why?: string, key?: string, error?: string, sort?: string}} Filter
+ */
+
+const JOBS_AT_ONCE = 1000;
+const ERRORS_SHOWN_MAX = 5;
+/** @type {[string, string][]} */
+const WAITS = [
+  ["", "anything"],
+  ["delay", "a delay"],
+  ["backoff", "a back-off"],
+  ["key", "an earlier job of its key"],
+  ["key-limit", "the limit of its key"],
+  ["transaction", "a transaction"],
+];
+const SWEEPS = {
+  run: { verb: "Run", past: "due now", effect: "Their delays and back-offs end. Order, pause and limits still hold." },
+  cancel: {
+    verb: "Cancel",
+    past: "cancelled",
+    effect: "A cancelled job is not delivered again, and gets no dead letter. This cannot be undone.",
+  },
+};
+
+/** Unlike `withQuery`, it keeps empty texts. @param {Record<string, string | number | null | undefined>} query */
+export function filterQuery(query) {
+  return Object.entries(query)
+    .flatMap(([name, value]) => (value === undefined || value === null ? [] : [`${name}=${encodeURIComponent(value)}`]))
+    .join("&");
+}
+
+/** @param {Filter} filter */
+export const isNarrowed = ({ why, key, error }) => (why ?? key ?? error) !== undefined;
+
+/** @param {string} error */
+const errorWords = (error) => (error ? named(error) : muted("not known"));
+
+/** The controls for the states that have a filter. @param {Filter} filter @param {(filter: Filter) => void} choose */
+export function filterForm(filter, choose) {
+  const { state, why, key, error, sort } = filter;
+  if (state !== "waiting" && state !== "retrying" && state !== "unfinished") return null;
+  const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => {
+    filter = { ...filter, [target.name]: target.value || undefined };
+    choose(filter);
+  };
+  return h(
+    "form",
+    { class: "job-filter", "aria-label": "Filter", onchange, onsubmit: (event) => event.preventDefault() },
+    state === "waiting" && field("Waits for", select("why", WAITS, why)),
+    field("Only the key", input("key", { value: key, placeholder: key === "" ? "the empty key" : "any" })),
+    state !== "unfinished" &&
+      field(
+        "Order",
+        select(
+          "sort",
+          [
+            ["", "oldest first"],
+            ["due", "next due first"],
+          ],
+          sort,
+        ),
+      ),
+    error !== undefined && field("Only the error", input("error", { value: error, placeholder: "not known" })),
+  );
+}
+
+/** @param {string} queue @param {Filter} where */
+async function countAll(queue, where) {
+  let jobs = 0;
+  /** @type {string | null} */
+  let cursor = null;
+  do {
+    /** @type {JobTally} */
+    const tally = await get(queuePath(queue, `/jobs/count?${filterQuery({ ...where, cursor })}`));
+    jobs += tally.count;
+    cursor = tally.cursor;
+  } while (cursor !== null);
+  return jobs;
+}
+
+/** @param {Filter} filter */
+function filterFacts({ state, why, key, error }) {
+  /** @type {[string, import("./dom.js").Child][]} */
+  const entries = [
+    ["State", state],
+    ["Waits for", WAITS.find(([value]) => value === why)?.[1]],
+    ["Key", key !== undefined && h("code", {}, named(key))],
+    ["Last error", error !== undefined && errorWords(error)],
+  ];
+  return facts(entries.filter(([, value]) => value));
+}
+
+/**
+ * Counts the jobs, asks, and shows the progress.
+ * @param {string} queue @param {keyof SWEEPS} way @param {Filter} filter @param {() => void} done
+ */
+async function sweep(queue, way, filter, done) {
+  const { verb, past, effect } = SWEEPS[way];
+  const [where, page] = [{ ...filter, sort: undefined }, location.hash];
+  const slow = setTimeout(() => toast("Counting the jobs…"), 1000);
+  const total = await countAll(queue, where).finally(() => clearTimeout(slow));
+  if (location.hash !== page || document.querySelector("dialog[open]")) return;
+  if (total === 0) return toast("The queue has no such jobs.");
+  const meter = h("div", { class: "meter" });
+  let [found, changed] = [0, 0];
+  /** It outlasts a failure, so the button goes on from there. @type {string | null} */
+  let cursor = null;
+  ask({
+    title: [`${verb} ${plural(total, "job")} of `, named(queue)],
+    fields: [filterFacts(where), h("p", {}, effect), meter],
+    action: `${verb} ${plural(total, "job")}`,
+    destroys: way === "cancel",
+    change: async (_, progress) => {
+      do {
+        replace(meter, bar(found, total, "Progress"));
+        if (!progress(`${count(found)} of ${plural(Math.max(found, total), "job")} done. Close this dialog to stop.`)) {
+          break;
+        }
+        /** @type {SweptJobs} */
+        const step = await send("POST", queuePath(queue, `/jobs/${way}-all`), { where, limit: JOBS_AT_ONCE, cursor });
+        [found, changed, cursor] = [found + step.found, changed + step.count, step.cursor];
+      } while (cursor !== null);
+      return `${plural(changed, "job")} ${changed === 1 ? "is" : "are"} ${past}.`;
+    },
+    done,
+  });
+}
+
+/** @param {string} text @param {Parameters<typeof sweep>} what */
+export function sweepButton(text, ...what) {
+  const onclick = () => sweep(...what).catch((error) => toast(explain(error)));
+  return what[1] === "run"
+    ? changeButton("send", text, onclick, "small")
+    : changeButton("cancel-waiting", text, onclick, "small danger");
+}
+
+/** The buttons for all jobs of a list. @param {string} queue @param {Filter} filter @param {() => void} done */
+export function sweepButtons(queue, filter, done) {
+  const hasTimes = filter.state === "retrying" || filter.why === "delay" || filter.why === "backoff";
+  return (
+    isNarrowed(filter) && [
+      hasTimes && sweepButton("Run all of these now", queue, "run", filter, done),
+      sweepButton("Cancel all of these", queue, "cancel", filter, done),
+    ]
+  );
+}
+
+/**
+ * The retries by their last error.
+ * @param {string} queue @param {AbortSignal} signal @param {(filter: Filter) => void} choose @param {() => void} done
+ */
+export async function errorSection(queue, signal, choose, done) {
+  /** @type {JobTally | ApiError} */
+  const tally = await refusable(get(queuePath(queue, "/jobs/count"), { state: "retrying" }, signal));
+  if (tally instanceof ApiError) return section("Errors", null, notice("plain", tally.message));
+  const rows = tally.errors
+    .slice(0, ERRORS_SHOWN_MAX)
+    .map(({ error, jobs }) => ({ jobs, filter: /** @type {const} */ ({ state: "retrying", error: error ?? "" }) }));
+  const others = rows.reduce((rest, { jobs }) => rest - jobs, tally.count);
+  return (
+    tally.count > 0 &&
+    section(
+      "Errors",
+      actions(
+        muted(
+          tally.cursor !== null && `Of the first ${plural(tally.count, "job")}. `,
+          others > 0 && `${plural(others, "job")} with other errors.`,
+        ),
+        sweepButton("Run all retries now", queue, "run", { state: "retrying" }, done),
+      ),
+      table(
+        rows,
+        [
+          { title: "Last error", kind: "grow prose", cell: ({ filter }) => errorWords(filter.error) },
+          { title: "Jobs", kind: "number", cell: ({ jobs }) => count(jobs) },
+          {
+            title: "",
+            cell: ({ filter }) =>
+              actions(
+                button("Show", () => choose(filter), "small"),
+                sweepButton("Run now", queue, "run", filter, done),
+                sweepButton("Cancel", queue, "cancel", filter, done),
+              ),
+          },
+        ],
+        "",
+      ),
+    )
+  );
+}
