@@ -192,7 +192,7 @@ class WholeLetters(CommandTest):
         self.start()
         self.do("queue create jobs --tries 1")
         table = {"echo Error: declined >&2; echo Node.js >&2; exit 1": ("Node.js", "Error: declined\nNode.js"),
-                 "yes ä | head -n 5000 >&2; echo last >&2; exit 65": ("last", "\n" + "ä\n" * 1363 + "last"),
+                 "yes ä | head -n 9000 >&2; echo last >&2; exit 65": ("last", "\n" + "ä\n" * 5459 + "last"),
                  "printf 'a\\377\\nb' >&2; exit 65": ("b", "a\ufffd\nb"),
                  "exit 3": ("the command exited with 3", None)}
         self.do("produce jobs", stdin="".join(f"{one}\n" for one in table))
@@ -200,8 +200,8 @@ class WholeLetters(CommandTest):
         self.do("produce jobs", stdin="slow\nhttp\n")
         self.do("queue work jobs -n 1 --job-timeout 2s --exec", "echo waits for the bank >&2; sleep 300")
         table["slow"] = ("the command ran longer than --job-timeout", "waits for the bank")
-        self.settle("reject", "jobs", reason="x" * 5000)
-        table["http"] = ("x" * 200, "x" * 4096)
+        self.settle("reject", "jobs", reason="x" * 20000)
+        table["http"] = ("x" * 200, "x" * 16384)
         self.assertEqual({one["value"]: (self.headers(one)["reason"], self.headers(one).get("output"))
                           for one in self.letters("dlq.jobs", len(table))}, table)
         self.assertIn("  output:\n    Error: declined\n    Node.js\n", self.do("dlq show dlq.jobs"))

@@ -69,7 +69,7 @@ TEST(CronTest, AnErrorNamesTheField) {
            {"4294967296 * * * *", "the minute must be"},
            {"* 24 * * *", "the hour must be 0 to 23"},
            {"* * 0 * *", "the day must be 1 to 31"},
-           {"* * L * *", "the day must be 1 to 31"},
+           {"* * LW * *", "the day must be 1 to 31"},
            {"* * * 13 *", "the month must be 1 to 12 or jan to dec"},
            {"* * * * 8", "the weekday must be 0 to 7 or sun to sat"},
            {"*/0 * * * *", "the step of the minute must be 1 to 60, not '0'"},

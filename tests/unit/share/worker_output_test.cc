@@ -26,7 +26,7 @@ Change rejected_with(OutputOf output_of) {
 }
 
 TEST(WorkerOutputTest, NeighboursShareOneOutput) {
-  const Change change = rejected_with([](int) { return std::string(5000, 'x'); });
+  const Change change = rejected_with([](int) { return std::string(kOutputBytesMax + 1, 'x'); });
   ASSERT_EQ(change.parts.size(), 1u);
   EXPECT_EQ(split_reason(change.parts[0].reason).reason, "bad \xef\xbf\xbd byte");
   EXPECT_EQ(split_reason(change.parts[0].reason).output, std::string(kOutputBytesMax, 'x'));
