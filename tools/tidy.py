@@ -45,8 +45,8 @@ RULES = [
          r"|(unique|scoped|shared)_lock|async|future|promise|counting_semaphore|latch|barrier|call_once)\w*"
          r"|\bthread_local\b",
          "domain code is run by one shard's loop; threads and locks live in src/posix, others post messages",
-         not_in=(*MACHINE, "src/broker/shard/cluster_clock.h", "src/base/across_threads.h", "tests/", "bench/",
-                 "tools/demo/")),
+         not_in=(*MACHINE, "src/broker/shard/cluster_clock.h", "src/broker/shard/metadata_changes.h",
+                 "src/base/across_threads.h", "tests/", "bench/", "tools/demo/")),
     Rule("shared state", r"\b(CommonCount|Guarded)\b", "only the threads of the HTTP port share state",
          only_in=("src/",), not_in=("src/base/across_threads.h", "src/tasks/budget.", "src/http/", "src/gateway/")),
     Rule("coroutine", r"\bco_(await|return|yield)\b", "a function of domain code runs to its end; only clients wait",

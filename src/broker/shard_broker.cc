@@ -11,6 +11,7 @@
 #include "broker/cluster/participants.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
+#include "metadata/schemas/registry.h"
 #include "multiraft/mending.h"
 
 #include <algorithm>
@@ -117,6 +118,10 @@ void ShardBroker::upkeep() {
 Metrics ShardBroker::collect() {
   Metrics all = metrics_;
   connections().count(all);
+  if (number() == 0) {
+    all.schemas = cluster_.registry().size();
+    all.schema_bytes = cluster_.registry().bytes();
+  }
   all.fetch_waiters = fetches_.size();
   all.fetch_sessions = sessions().size();
   all.groups = raft_.replica_count();

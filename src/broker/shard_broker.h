@@ -26,6 +26,7 @@
 #include "broker/replica_work.h"
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/replicas.h"
+#include "broker/shard/fresh_metadata.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/error.h"
 #include "metadata/cluster.h"
@@ -72,6 +73,7 @@ class ShardBroker final : public ShardContext {
   RunTable<FetchRun>& fetches() override { return fetches_; }
   RunTable<ShareRun>& share_runs() override { return share_runs_; }
   GoneTopics& gone_topics() override { return gone_topics_; }
+  FreshMetadata& fresh_metadata() override { return fresh_metadata_; }
   FetchSessions& sessions() override { return sessions_; }
   ShareSessions& share_sessions() override { return share_sessions_; }
   BatchCutter& batch_cutter() override { return batch_cutter_; }
@@ -133,6 +135,7 @@ class ShardBroker final : public ShardContext {
   RunTable<ShareRun> share_runs_;
   Queues queues_{*this};
   GoneTopics gone_topics_{*this};
+  FreshMetadata fresh_metadata_{*this};
   FetchSessions sessions_;
   ShareSessions share_sessions_{*this};
   BatchCutter batch_cutter_{*this};

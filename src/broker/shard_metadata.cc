@@ -52,12 +52,14 @@ constexpr std::int64_t kUnreadableRetryUs = 1'000'000;  // the disk could not re
 
 void ShardBroker::apply_metadata(const metadata::PreparedEntry& entry) {
   metadata::ApplyResult result = cluster_.apply(entry);
+  broker_.metadata_changes().add();
   for (metadata::Change& change : result.changes) changes_.push_back(std::move(change));
   follow_later();
 }
 
 void ShardBroker::restore_metadata(const metadata::Cluster& restored) {
   cluster_ = restored;
+  broker_.metadata_changes().add();
   changes_.clear();
   restored_ = true;
   follow_later();

@@ -10,6 +10,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/console_files.h"
 #include "gateway/messages/handlers.h"
+#include "gateway/schemas/registry_calls.h"
 #include "gateway/sqs/front.h"
 #include "sasl/bearer.h"
 
@@ -84,6 +85,7 @@ class Gateway::Parts {
     add_search_route(routes_);
     add_adding_route(routes_);
     add_queue_routes(routes_, takers_);
+    add_schema_id_routes(routes_);
     add_cluster_routes(routes_, history_);
     add_topic_routes(routes_);
     add_group_routes(routes_, history_);
@@ -95,6 +97,8 @@ class Gateway::Parts {
     add_queue_admin_routes(routes_);
     add_named_queue_routes(routes_);
     add_job_routes(routes_);
+    add_subject_routes(routes_);
+    add_schema_setting_routes(routes_);
     services_.logins.when_ended([this] { services_.loop.executor.post([this] { end_without_login(); }); });
   }
 

@@ -318,6 +318,9 @@ void show_requests(Page& page, const broker::Metrics& metrics) {
   }
   show_shares(page, metrics.share);
   show_schedules(page, metrics.schedules);
+  page.gauge("kontiki_schemas", "Schemas in the cluster's registry.", metrics.schemas);
+  page.gauge("kontiki_schema_bytes", "Size of the schema registry, which holds 32 MiB at most.",
+             metrics.schema_bytes);
   auto& errors = page.family("kontiki_request_errors_total",
                              "Errors in answers, by Kafka's name of the error.", MetricType::Counter);
   for (const auto& [code, count] : metrics.errors) {

@@ -73,6 +73,7 @@
 #include "kafka/messages/sasl_authenticate.h"
 #include "kafka/messages/sasl_handshake.h"
 #include "kafka/messages/schedules.h"
+#include "kafka/messages/schemas.h"
 #include "kafka/messages/set_unfinished.h"
 #include "kafka/messages/settle_jobs.h"
 #include "kafka/messages/share_acknowledge.h"

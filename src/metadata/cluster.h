@@ -152,6 +152,7 @@ class Cluster {
   const Mirror* mirror(const Uuid& id) const;
   const Acls& acls() const { return acls_; }
   const Quotas& quotas() const { return quotas_; }
+  const Registry& registry() const { return registry_.get(); }
   const Schedules& schedules() const { return schedules_; }
   // What all registered brokers know; see kLevelOfShareGroups.
   std::uint32_t level() const { return level_; }
@@ -205,6 +206,7 @@ class Cluster {
   Error check_command(const SetQuotas& command) const;
   Error check_command(const ChangeSchedule& command) const;
   Error check_command(const RemoveNode& command) const;
+  Error check_command(const ChangeSchemas& command) const;
   Error check_command(const KeepSeeds& command) const;
   Error check_among_kept_seeds(const Node& node) const;
   Error check_command(const ChangeAcls& command) const;
@@ -237,6 +239,7 @@ class Cluster {
   void execute(const SetQuotas& command, ApplyResult& result);
   void execute(const ChangeSchedule& command, ApplyResult& result);
   void execute(const RemoveNode& command, ApplyResult& result);
+  void execute(const ChangeSchemas& command, ApplyResult& result);
   void execute(const KeepSeeds& command, ApplyResult& result);
   void execute(const ChangeAcls& command, ApplyResult& result);
   void execute(const RaiseLevel& command, ApplyResult& result);
@@ -247,6 +250,7 @@ class Cluster {
   void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
   void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
   void forget_oldest_deleted_group();
+  void tell_registry(const ChangeMirror& command);                              // before the mirror changes
   std::int32_t take_vacant_slot(NodeId broker, std::string_view peer_address);  // or kNoSlot
   void retire(const Uuid& folder, bool is_removed);
   PartitionInfo& reassign(const TopicId& id, std::int32_t partition, const Replicas& target,
@@ -317,6 +321,7 @@ class Cluster {
   std::set<NodeId> drained_;  // Invariant: each is registered.
   std::set<NodeId> gone_;     // Invariant: each is registered, and has no replica.
   bool knows_all_pins_ = false;
+  HeldRegistry registry_;
 
   // Derived from the above.
   std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_

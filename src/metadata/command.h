@@ -11,6 +11,7 @@
 #include "metadata/mirrors.h"
 #include "metadata/quotas.h"
 #include "metadata/schedules.h"
+#include "metadata/schemas/handles.h"
 #include "metadata/types.h"
 
 #include <cstdint>
@@ -223,7 +224,7 @@ using CommandBody =
                  AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, SetAccessKey,
                  RemoveNode, ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic,
                  ReleaseTopics, MakeQueue, MoveReplicas, MarkBroker, KeepSeeds, SetQuotas, ChangeMirror,
-                 ChangeCopy, ChangeSchedule, NoteLineage>;
+                 ChangeCopy, ChangeSchedule, NoteLineage, ChangeSchemas>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

@@ -53,6 +53,7 @@ using Kinds = CommandKinds<CommandBody,
     KindRow<55, KeepSeeds>,
     KindRow<56, ChangeSchedule>,
     KindRow<kChangeScheduleWithSkip, ChangeSchedule>,
+    KindRow<58, ChangeSchemas>,
     KindRow<60, ChangeMirror>,
     KindRow<61, ChangeCopy>,
     KindRow<kSelectiveMirrorChange, ChangeMirror>,
@@ -156,7 +157,7 @@ struct CommandFields : MetadataFields {
     io.require_known(self.step >= ChangeMirror::Step::kCreate &&
                      self.step <= ChangeMirror::Step::kRefusePromotion);
     if (kind != kSelectiveMirrorChange) return;
-    io(self.exclude, self.only, self.promoted);
+    io(self.exclude, self.only, self.promoted, self.copies_schemas);
     io.require(self.is_selective());
   }
   void fields(auto& io, Is<NoteLineage> auto& self) const { io(self.id, self.earlier_ids); }

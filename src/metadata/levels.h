@@ -65,6 +65,7 @@ inline constexpr std::uint32_t kLevelOfWorkerNames = 9;
 inline constexpr std::uint32_t kLevelOfScheduleRuns =
     9;                                                  // also of skips, replacements, and cron's L, # and ?
 inline constexpr std::uint32_t kLevelOfQueueState = 9;  // backups and mirrors carry all state of a queue
+inline constexpr std::uint32_t kLevelOfSchemas = 9;
 // A new partition begins without its abandoned brokers.
 inline constexpr std::uint32_t kLevelOfLateReplicas = 9;
 inline constexpr std::uint32_t kLevelOfSpreadQueues = 9;

@@ -114,6 +114,7 @@ Error Cluster::check_command(const ChangeMirror& command) const {
 }
 
 void Cluster::execute(const ChangeMirror& command, ApplyResult& result) {
+  tell_registry(command);
   const auto [at, is_new] = mirrors_.try_emplace(command.name);
   Mirror& changed_one = at->second;
   if (is_new) changed_one = {.id = command.id, .created_ms = command.now_ms};

@@ -44,8 +44,9 @@ struct ChangeMirror {
   // Not empty: the promotion is for the topics of this expression. Its last step names them in `promoted`.
   std::string only = {};
   std::vector<TopicId> promoted = {};
+  std::optional<bool> copies_schemas = {};  // kCreate and kAlter
 
-  bool is_selective() const { return exclude || !only.empty() || !promoted.empty(); }
+  bool is_selective() const { return exclude || !only.empty() || !promoted.empty() || copies_schemas; }
   friend bool operator==(const ChangeMirror&, const ChangeMirror&) = default;
 };
 

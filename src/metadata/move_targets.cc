@@ -4,6 +4,7 @@
 #include "metadata/names.h"
 #include "metadata/queue_configs.h"
 #include "metadata/queue_restoring.h"
+#include "metadata/schemas/id_checks.h"
 #include "metadata/sqs_rules.h"
 #include "metadata/topic_configs.h"
 
@@ -54,6 +55,8 @@ std::optional<std::string> check_queue_configs(const Cluster& cluster, const std
       return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfQueuePartitioners);
     if (needs_level_of_kafka_values(name, value) && cluster.level() < kLevelOfKafkaValues)
       return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfKafkaValues);
+    if (is_schema_check_config(name) && value == "true" && cluster.level() < kLevelOfSchemas)
+      return level_refusal(name + " needs", kLevelOfSchemas);
     if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
     if (name.starts_with("queue.") && cluster.level() < kLevelOfQueues)
       return level_refusal("A queue needs", kLevelOfQueues);

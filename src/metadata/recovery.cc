@@ -3,6 +3,7 @@
 
 #include "metadata/cluster.h"
 #include "metadata/levels.h"
+#include "metadata/schemas/registry.h"
 
 #include <algorithm>
 
@@ -31,6 +32,10 @@ void Cluster::recover(const Recovery& recovery) {
   if (!recovery.cluster_id.is_zero()) cluster_id_ = recovery.cluster_id;
   next_log_id_ = std::max(next_log_id_, recovery.next_log_id);
   next_producer_id_ = next_producer_id_ + recovery.skipped_producer_ids;
+  if (level_ >= kLevelOfSchemas && recovery.skipped_producer_ids > 0) registry_.edit().skip_ids();
+  constexpr std::int32_t kUsedSchemaIdsMax = 1 << 30;  // with those that recoveries have skipped
+  if (recovery.lacks_all_schemas)
+    registry_.edit().apply({.action = SchemaChange::kImport, .page = {.highest_id = kUsedSchemaIdsMax}});
   // An abandoned broker stays registered with a retired folder, until an empty one takes its place.
   for (const auto& [id, one] : nodes_)
     if (!recovery.survivors.empty() && !has(recovery.survivors, id) && !is_abandoned(*this, id))

@@ -27,6 +27,7 @@ struct Recovery {
   std::vector<NodeId> survivors = {};
   std::vector<Topic> adopted =
       {};  // each has a free name, a free id, and one partition whose log is not known
+  bool lacks_all_schemas = false;  // even the highest id is lost
 };
 
 class Cluster;

@@ -4,6 +4,7 @@
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
 #include "metadata/names.h"
+#include "metadata/schemas/registry.h"
 
 #include <algorithm>
 
@@ -40,6 +41,7 @@ bool is_sound(const PartitionInfo& partition) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (!registry().is_blank()) return kVersionOfLevel9;
   if (!schedules_.skipping().empty()) return kVersionOfLevel9;
   if (has_mirror_selections()) return kVersionOfLevel9;
   if (!lineages().empty()) return kVersionOfLevel9;
@@ -89,6 +91,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfLevel9) schedules_.write_skipping(out);
   if (version >= kVersionOfLevel9) write_mirror_selections(out);
   if (version >= kVersionOfLevel9) writer(lineages());
+  if (version >= kVersionOfLevel9) registry().write(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -118,6 +121,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfLevel9 || schedules_.read_skipping(in)) &&
          (version < kVersionOfLevel9 || read_mirror_selections(in)) &&
          (version < kVersionOfLevel9 || read_lineages(in)) &&
+         (version < kVersionOfLevel9 || registry_.edit().read(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

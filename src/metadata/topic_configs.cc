@@ -5,6 +5,7 @@
 #include "metadata/key_partitioner.h"
 #include "metadata/queue_configs.h"
 #include "metadata/queue_restoring.h"
+#include "metadata/schemas/id_checks.h"
 #include "metadata/sqs_configs.h"
 
 #include <fmt/format.h>
@@ -157,6 +158,7 @@ const std::vector<TopicConfig>& table() {
     for (const TopicConfig& config : settings_of_queues()) all.push_back(config);
     for (const TopicConfig& config : queue_rule_configs()) all.push_back(config);
     for (const TopicConfig& config : sqs_configs()) all.push_back(config);
+    for (TopicConfig& config : schema_check_configs()) all.push_back(std::move(config));
     for (TopicConfig& config : settings_without_effect()) all.push_back(std::move(config));
     for (TopicConfig& config : settings_of_missing_features()) all.push_back(std::move(config));
     std::ranges::sort(all, {}, &TopicConfig::name);
@@ -249,7 +251,7 @@ bool is_queue_config(std::string_view name) {
 }
 
 bool is_own_topic_config(std::string_view name) {
-  return name == kKeyPartitioner || is_queue_config(name);
+  return name == kKeyPartitioner || is_queue_config(name) || is_schema_check_config(name);
 }
 
 bool needs_level_of_kafka_values(std::string_view name, std::string_view value) {
@@ -368,7 +370,8 @@ TopicSettings topic_settings(const Configs& configs) {
                         readable(configs.contains("retention.unfinished") ? "retention.unfinished"
                                                                           : kTakesDeadLetters) == "true",
                     .retention_finished_ms = kept_ms("retention.finished.ms"),
-                    .rules = rules}};
+                    .rules = rules},
+          .checks_schemas = checks_key_schemas(configs) || checks_value_schemas(configs)};
 }
 
 }  // namespace kontiki::metadata

@@ -74,6 +74,7 @@ struct TopicSettings {
   std::int64_t segment_ms = 604'800'000;
   double min_cleanable_dirty_ratio = 0.5;
   QueueSettings queue = {};
+  bool checks_schemas = false;
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
 // A value that this program cannot read (set by a newer one) counts as the default.

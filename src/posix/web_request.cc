@@ -15,6 +15,7 @@ namespace kontiki::posix {
 namespace {
 
 constexpr std::size_t kWebAnswerBytesMax = 1u << 20;
+constexpr std::size_t kRegistryAnswerBytesMax = 64u << 20;
 constexpr long kWebTimeoutMs = 10'000;
 
 // Empty if the URL has no such part, or does not parse.
@@ -34,14 +35,6 @@ bool is_on_loopback(const std::string& url) {
   return host == "[::1]" || env::is_loopback(host);
 }
 
-std::string form_encoded(const std::string& text) {
-  char* escaped = curl_easy_escape(nullptr, text.data(), static_cast<int>(text.size()));
-  CHECK(escaped != nullptr, "libcurl has memory");
-  std::string encoded = escaped;
-  curl_free(escaped);
-  return encoded;
-}
-
 // The archive brings Debian's libcurl to systems that keep their authorities elsewhere.
 std::string system_authorities() {
   for (const char* path :
@@ -50,9 +43,10 @@ std::string system_authorities() {
   return {};
 }
 
+template <std::size_t kBytesMax>
 std::size_t keep_body(const char* bytes, std::size_t, std::size_t count, void* into) {
   auto& body = *static_cast<std::string*>(into);
-  if (body.size() + count > kWebAnswerBytesMax) return 0;
+  if (body.size() + count > kBytesMax) return 0;
   body.append(bytes, count);
   return count;
 }
@@ -72,8 +66,25 @@ Result<void, std::string> check_url(const std::string& url) {
                                 without_password(url)));
 }
 
+std::string form_encoded(const std::string& text) {
+  char* escaped = curl_easy_escape(nullptr, text.data(), static_cast<int>(text.size()));
+  CHECK(escaped != nullptr, "libcurl has memory");
+  std::string encoded = escaped;
+  curl_free(escaped);
+  return encoded;
+}
+
+Result<void, std::string> check_registry_url(const std::string& url) {
+  const std::string scheme = url_part(url, CURLUPART_SCHEME);
+  if (!url_part(url, CURLUPART_USER).empty())
+    return unexpected<std::string>("must not hold a user or a password; use --from-login");
+  if (scheme == "https" || scheme == "http") return {};
+  return unexpected(fmt::format("must be an http:// or https:// URL, not '{}'", without_password(url)));
+}
+
 Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::stop_token stop) {
-  if (const auto checked = check_url(request.url); !checked)
+  if (const auto checked = request.is_for_registry ? check_registry_url(request.url) : check_url(request.url);
+      !checked)
     return unexpected("the address " + checked.error());
   static const CURLcode kStarted = curl_global_init(CURL_GLOBAL_DEFAULT);
   const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(), &curl_easy_cleanup);
@@ -89,7 +100,8 @@ Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_TIMEOUT_MS, kWebTimeoutMs);
   set(CURLOPT_ERRORBUFFER, error.data());
-  set(CURLOPT_WRITEFUNCTION, &keep_body);
+  set(CURLOPT_WRITEFUNCTION,
+      request.is_for_registry ? &keep_body<kRegistryAnswerBytesMax> : &keep_body<kWebAnswerBytesMax>);
   set(CURLOPT_WRITEDATA, &answer.body);
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, &is_stop_requested);
@@ -111,15 +123,18 @@ Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::
     set(CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
     set(CURLOPT_XOAUTH2_BEARER, request.bearer.c_str());
   }
-  if (!request.user.empty()) {  // encoded as RFC 6749, 2.3.1 says
-    set(CURLOPT_USERNAME, form_encoded(request.user).c_str());
-    set(CURLOPT_PASSWORD, form_encoded(request.password).c_str());
+  if (!request.user.empty()) {  // for a provider, encoded as RFC 6749, 2.3.1 says
+    set(CURLOPT_USERNAME, (request.is_for_registry ? request.user : form_encoded(request.user)).c_str());
+    set(CURLOPT_PASSWORD,
+        (request.is_for_registry ? request.password : form_encoded(request.password)).c_str());
   }
   if (code == CURLE_OK) code = curl_easy_perform(curl.get());
   if (code == CURLE_OK) code = curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &answer.status);
   if (code == CURLE_OK) return answer;
   if (code == CURLE_WRITE_ERROR)
-    return unexpected(fmt::format("{} answers with more than 1 MiB", request.url));
+    return unexpected(
+        fmt::format("{} answers with more than {} MiB", request.url,
+                    (request.is_for_registry ? kRegistryAnswerBytesMax : kWebAnswerBytesMax) >> 20));
   return unexpected(fmt::format("{} cannot be read: {}", request.url,
                                 error[0] != '\0' ? error.data() : curl_easy_strerror(code)));
 }

@@ -15,6 +15,10 @@ LocalBroker::LocalBroker(const Loop& loop, env::Network& peers)
       gone_watch_(loop, {.every_us = 100 * kMillisecondUs},
                   [this](const remote::Destinations&) { return find_gone(); }) {}
 
+std::uint64_t LocalBroker::metadata_changes() const {
+  return broker_->metadata_changes().count();
+}
+
 std::int32_t LocalBroker::id() const {
   return broker_->options().node_id.value;
 }

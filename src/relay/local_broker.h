@@ -41,6 +41,7 @@ class LocalBroker {
   void open(broker::Broker& broker) { broker_ = &broker; }
   bool is_open() const { return broker_ != nullptr; }
   std::int32_t id() const;
+  std::uint64_t metadata_changes() const;  // rises with each change of the broker's metadata
 
   // Runs `question` on the broker's shard 0.
   template <class T>

@@ -125,6 +125,7 @@ boost::json::object mirror_json(const MirrorStatus& status) {
       {"exclude_pattern", mirror_text(stored.exclude)},
       {"has_config", stored.has_secret},
       {"source_cluster_id", mirror_text(stored.source_cluster_id)},
+      {"schemas", !stored.omits_schemas},
       {"bytes_per_second", records::number_json(stored.bytes_per_second > 0 ? stored.bytes_per_second : -1)},
       {"created_ms", stored.created_ms},
       {"state", status.state},

@@ -40,6 +40,7 @@ Task<StoredMirrors> ask_mirrors(Client& client, const MirrorsRequest& request, s
       request.long_secret.empty() ? "choose single topics" : "store settings of more than 32,767 bytes";
   if (request.exclude || !request.only.empty() || !request.long_secret.empty())
     co_await require_team_moves(client, novelty);
+  if (request.copies_schemas >= 0) co_await require_team_moves(client, "choose whether schemas are copied");
   bool has_asked = false;
   auto step = [&]() -> Task<StoredMirrors> {
     const bool is_repeat = std::exchange(has_asked, true);
@@ -62,6 +63,7 @@ Outcome<MirrorsRequest> mirror_change_request(std::int8_t action, const std::str
                          .topics = change.topics,
                          .bytes_per_second = change.bytes_per_second,
                          .exclude = change.exclude};
+  if (change.copies_schemas) request.copies_schemas = *change.copies_schemas ? 1 : 0;
   if (change.from) {
     request.from.emplace();
     for (const env::Address& address : parse_brokers(*change.from))

@@ -59,6 +59,7 @@ struct MirrorChange {
   std::int64_t bytes_per_second = -1;  // 0: unlimited
   std::optional<std::string> exclude = {};
   bool is_forced = false;  // new addresses and settings are stored without a try
+  std::optional<bool> copies_schemas = {};
 };
 
 // Waits for the first contact. If that fails, it deletes the mirror again, and tells why.

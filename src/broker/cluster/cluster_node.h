@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "broker/cluster/identity.h"
+#include "broker/shard/metadata_changes.h"
 #include "broker/shard/metrics.h"
 #include "broker/shard/options.h"
 #include "broker/shard/shard_context.h"
@@ -39,6 +40,7 @@ class ClusterNode : public multiraft::NodeEvents {
  public:
   const BrokerOptions& options() const { return options_; }
   ClusterClock& clock() { return clock_; }
+  MetadataChanges& metadata_changes() { return metadata_changes_; }
   env::Disk& disk() { return disk_; }  // from every shard
   multiraft::Node& node() { return *node_; }
   virtual ClockWatch& clock_watch() = 0;
@@ -108,6 +110,7 @@ class ClusterNode : public multiraft::NodeEvents {
   ~ClusterNode() override;
 
   ClusterClock clock_;
+  MetadataChanges metadata_changes_;
   env::Disk& disk_;
   BrokerOptions options_;
   Identity identity_;

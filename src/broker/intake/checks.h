@@ -38,6 +38,7 @@ struct Facts {
   std::optional<UniqueBatch> unique = {};  // none: no ids, tokens or repeats
   // The batch may be stored only after this change of the topic. It is checked anew then.
   std::optional<metadata::SetTopicConfigs> settings_first = {};
+  std::optional<std::uint64_t> missed_schemas = {};  // a digest of the ids that the subject lacks
 };
 
 using CheckFunction = std::optional<Refusal>(const OpenBatch& batch, const Arrival& arrival, Facts& facts);
@@ -46,6 +47,7 @@ CheckFunction check_timestamps;
 CheckFunction check_keys;
 CheckFunction check_delays;
 CheckFunction check_target;
+CheckFunction check_schemas;
 CheckFunction check_partitions;
 CheckFunction check_ids;
 

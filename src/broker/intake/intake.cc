@@ -56,7 +56,10 @@ Outcome take_in(const Slice& batch, partition::Admission admission, CheckList ch
                    fmt::format("the batch has more than {} bytes without compression: send smaller ones",
                                budget.batch_bytes_max)};
 
-  if (auto refusal = run_checks(rows, *open, arrival, accepted.facts)) return std::move(*refusal);
+  if (auto refusal = run_checks(rows, *open, arrival, accepted.facts)) {
+    refusal->missed_schemas = accepted.facts.missed_schemas;
+    return std::move(*refusal);
+  }
   if (accepted.facts.settings_first) return Postponed{std::move(accepted.facts.settings_first)};
   accepted.unpacked = open->unpacked();
   if (arrival.origin == Origin::kMove) return accepted;

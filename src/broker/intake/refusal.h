@@ -23,6 +23,8 @@ struct Refusal {
   // is refused.
   std::map<std::int32_t, std::optional<std::string>> records = {};
   std::string note = {};  // for the broker's log, if the operator should know
+  std::optional<std::uint64_t> missed_schemas =
+      {};  // as in Facts; then it holds only if the metadata is current
 };
 
 // Collects the records that fail a check. The first one gives the refusal its error and its message.

@@ -303,7 +303,7 @@ class PartitionHost final : public ReplicaHost {
     metadata::QueueSettings queue;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
-    bool awaits_settings = false;  // a check has asked for a change, and batches wait for it
+    bool awaits_settings = false;  // a check needs newer metadata, and batches wait for it
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&

@@ -5,6 +5,7 @@
 #include "broker/replicas/key_rule.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
+#include "broker/shard/fresh_metadata.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
@@ -70,6 +71,19 @@ PartitionHost::Progress PartitionHost::refuse_timestamps(Queued& next, const par
 
 PartitionHost::Progress PartitionHost::refuse(const Slice& batch, intake::Refusal refusal,
                                               ProduceDone& done) {
+  if (refusal.missed_schemas) {
+    const std::optional<bool> is_current = shard_.fresh_metadata().outcome_of(*refusal.missed_schemas);
+    if (!is_current) {
+      rare_.edit().awaits_settings = true;
+      shard_.fresh_metadata().catch_up_for(*refusal.missed_schemas, [&shard = shard_, id = id_](bool) {
+        if (PartitionHost* host = shard.host(id)) host->rare_.edit().awaits_settings = false;
+      });
+      return Progress::kNoRoom;
+    }
+    if (!*is_current)
+      refusal = {kafka::ErrorCode::kNotEnoughReplicas,
+                 "the broker does not know a record's schema, and the metadata has no majority"};
+  }
   if (kafka::is_retriable(refusal.error)) note_refused(sequence_of(batch));
   if (!refusal.note.empty() && shard_.replicas().may_log_refusal(shard_.clock().monotonic_us()))
     log(LogLevel::kWarning,

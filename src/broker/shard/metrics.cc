@@ -105,6 +105,8 @@ void Metrics::add(const Metrics& other) {
     scrub_completed_ms = other.scrub_completed_ms;
   share.add(other.share);
   schedules.add(other.schedules);
+  schemas += other.schemas;
+  schema_bytes += other.schema_bytes;
   flush_times.add(other.flush_times);
   commit_times.add(other.commit_times);
 }

@@ -171,6 +171,8 @@ struct Metrics {
   std::array<std::uint64_t, 3> throttled_us{};  // of all connections, by metadata::QuotaKind
   ShareMetrics share;
   ScheduleMetrics schedules;
+  std::uint64_t schemas = 0;  // of the cluster; shard 0 fills these two
+  std::uint64_t schema_bytes = 0;
 
   // Of the groups; filled in by collect().
   std::uint64_t groups = 0;              // members of raft logs on this broker

@@ -44,6 +44,7 @@ class Connections;
 class EarlyExpiry;
 class FetchRun;
 class FetchSessions;
+class FreshMetadata;
 class GoneTopics;
 class HoldRequests;
 class PartitionHost;
@@ -140,6 +141,7 @@ class ShardContext {
   virtual ClusterNode& broker() = 0;
   virtual ProducerIds& producer_ids() = 0;
   virtual GoneTopics& gone_topics() = 0;
+  virtual FreshMetadata& fresh_metadata() = 0;
   virtual const MetadataQuorum& quorum() const = 0;
   // queue:
   virtual Queues& queues() = 0;

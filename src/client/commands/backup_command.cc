@@ -7,6 +7,7 @@
 #include "client/records/facts_file.h"
 #include "client/records/range_reader.h"
 #include "client/records/record_format.h"
+#include "client/records/saved_schemas.h"
 #include "client/records/unfinished_file.h"
 #include "client/records/waiting_messages.h"
 #include "client/terminal/files.h"
@@ -231,6 +232,8 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
   if (!options.topics.empty()) manifest.keep_only(options.topics);
   if (options.with_records)
     if (auto saved = save_all_records(io, session, options.folder, manifest); !saved) return saved;
+  const auto schemas = save_schemas(session, options.folder, options.topics, manifest.schemas);
+  if (!schemas) return unexpected(schemas.error());
   if (auto checked = check_same_topics(session, manifest); !checked) return checked;
   if (auto written = write_manifest(options.folder, manifest); !written) return written;
   if (options.json) {
@@ -240,6 +243,7 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
                         {"rules", manifest.rules.size()},
                         {"users", manifest.users.size()},
                         {"quotas", manifest.quotas.size()},
+                        {"schemas", *schemas},
                         {"schedules", manifest.schedules.size()}});
     return {};
   }
@@ -250,6 +254,7 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
   if (!manifest.quotas.empty()) fmt::print(io.out, "saved {}\n", count_of(manifest.quotas.size(), "quota"));
   if (!manifest.schedules.empty())
     fmt::print(io.out, "saved {}\n", count_of(manifest.schedules.size(), "schedule"));
+  if (*schemas > 0) fmt::print(io.out, "saved {}\n", count_of(*schemas, "schema"));
   if (!options.with_records) fmt::print(io.out, "add --records to save the messages, too\n");
   return {};
 }
@@ -259,7 +264,7 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
 void add_backup_command(Syntax kontiki) {
   const Syntax command = kontiki.command(
       "backup",
-      "Save topics, settings, offsets, schedules, rules, quotas, user names and optionally messages",
+      "Save topics, settings, offsets, schedules, schemas, rules, quotas, users and optionally messages",
       "kontiki backup monday --records\nkontiki backup orders-only --records --topic orders");
   auto& options = runs_connected(command, run_backup);
   command.path("FOLDER", options.folder, "a new or empty folder").required();

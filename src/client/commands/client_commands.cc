@@ -10,6 +10,7 @@ void add_client_commands(Syntax kontiki) {
   add_queue_commands(kontiki);
   add_dlq_commands(kontiki);
   add_schedule_commands(kontiki);
+  add_schema_commands(kontiki);
   add_transaction_commands(kontiki);
   add_user_commands(kontiki);
   add_acl_commands(kontiki);

@@ -23,6 +23,7 @@ void add_group_alter_command(Syntax group);
 void add_queue_commands(Syntax kontiki);
 void add_dlq_commands(Syntax kontiki);
 void add_schedule_commands(Syntax kontiki);
+void add_schema_commands(Syntax kontiki);
 void add_transaction_commands(Syntax kontiki);
 void add_user_commands(Syntax kontiki);
 void add_user_key_commands(Syntax user);

@@ -179,8 +179,9 @@ Outcome<void> run_mirror_create(Io& io, Session& session, const MirrorOptions& o
 Outcome<void> run_mirror_alter(Io& io, Session& session, const MirrorOptions& options) {
   const auto change = wanted_mirror_change(options, false);
   if (!change) return unexpected(change.error());
-  if (!change->from && !change->topics && !change->exclude && !change->access && change->bytes_per_second < 0)
-    return failed(ExitCode::kUsage, "give --from, --from-config, --topics, --exclude or --rate");
+  if (!change->from && !change->topics && !change->exclude && !change->access &&
+      change->bytes_per_second < 0 && !change->copies_schemas)
+    return failed(ExitCode::kUsage, "give --from, --from-config, --topics, --exclude, --schemas or --rate");
   if (auto changed = session.run(remote::alter_mirror(session.client(), options.name, *change),
                                  fmt::format("alter mirror '{}'", options.name));
       !changed)
@@ -199,6 +200,7 @@ void print_mirror_status(Io& io, const MirrorStatus& status) {
   if (!status.reason.empty()) fmt::print(io.out, "{}\n", printable(status.reason));
   if (!stored.topics.empty()) fmt::print(io.out, "topics: {}\n", printable(stored.topics));
   if (!stored.exclude.empty()) fmt::print(io.out, "without: {}\n", printable(stored.exclude));
+  if (stored.omits_schemas) fmt::print(io.out, "schemas: not copied\n");
   if (stored.bytes_per_second > 0)
     fmt::print(io.out, "rate: {} on each broker\n",
                byte_rate_text(static_cast<double>(stored.bytes_per_second)));
@@ -317,6 +319,14 @@ void add_source_flags(Syntax command, MirrorOptions& options) {
                    "a regular expression for whole names (default: all but internal topics)");
   command.on_value("--exclude PATTERN", take_optional_text(options.change.exclude),
                    "a regular expression for whole names that get no copy");
+  const auto take_schemas = [&options](const std::string& text) -> Syntax::Taken {
+    options.change.copies_schemas = text == "true";
+    return {};
+  };
+  command
+      .on_value("--schemas BOOL", take_schemas,
+                "copy the schemas of a Kontiki with their ids (default: true)")
+      .one_of({"true", "false"});
   const auto take_rate = [&options](const std::string& text) -> Syntax::Taken {
     const auto bytes = text == "unlimited" ? 0 : cli::parse_size_bytes(text);
     if (!bytes) return unexpected(bytes.error());

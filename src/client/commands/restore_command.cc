@@ -5,6 +5,7 @@
 #include "client/commands/topic_command.h"
 #include "client/records/facts_file.h"
 #include "client/records/record_loader.h"
+#include "client/records/saved_schemas.h"
 #include "client/records/unfinished_file.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
@@ -58,6 +59,11 @@ class Restore {
 
   Outcome<void> run() {
     if (!plan_.begun.empty()) fmt::print(io_.err, "kontiki: an interrupted restore is continued\n");
+    if (!options_.omits_schemas) {
+      const auto schemas = restore_schemas(session_, options_.folder, options_.topics, manifest_.schemas);
+      if (!schemas) return unexpected(schemas.error());
+      schemas_ = *schemas;
+    }
     if (plan_.finished.empty()) {
       if (const auto loaded = load_topics(); !loaded)
         return incomplete(interrupted() ? interruption() : loaded.error());
@@ -378,12 +384,14 @@ class Restore {
                                   {"groups", groups},
                                   {"rules", rules_},
                                   {"quotas", quotas_},
+                                  {"schemas", schemas_},
                                   {"schedules", schedules_},
                                   {"users_without_password", json::array(users.begin(), users.end())},
                                   {"problems", json::array(problems_.begin(), problems_.end())}});
     fmt::print(io_.out, "restored {}, {}, {} and {}\n", count_of(manifest_.topics.size(), "topic"),
                count_of(manifest_.messages(), "message"), count_of(groups, "group"),
                count_of(rules_, "rule"));
+    if (schemas_ > 0) fmt::print(io_.out, "restored {}\n", count_of(schemas_, "schema"));
     if (quotas_ > 0) fmt::print(io_.out, "restored {}\n", count_of(quotas_, "quota"));
     if (schedules_ > 0) fmt::print(io_.out, "restored {}\n", count_of(schedules_, "schedule"));
     if (!users.empty())
@@ -400,6 +408,7 @@ class Restore {
   std::set<std::string> failed_groups_;
   std::set<std::string> finishing_;  // topics whose settings are applied, or about to be
   std::size_t rules_ = 0;            // that are restored
+  std::size_t schemas_ = 0;          // that are restored
   std::size_t quotas_ = 0;           // that are restored
   std::size_t schedules_ = 0;        // that are restored
   std::optional<Failure> stop_;      // why no further step is taken
@@ -430,6 +439,8 @@ void add_restore_command(Syntax kontiki) {
                 "restore only this topic and its groups, without rules, quotas and users; may be repeated");
   command.number("-r,--replication-factor N", options.replication_factor, 1, limits::kReplicasMax,
                  "replicas of each partition (default: as saved)");
+  command.boolean("--without-schemas", options.omits_schemas,
+                  "leave the schemas out; the ids in the records may then name other schemas");
   command.boolean("--keep-expired", options.keeps_expired,
                   "set retention.ms=-1 on topics with messages that are older than their retention");
   command.json(options.json);

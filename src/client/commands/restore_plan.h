@@ -22,6 +22,7 @@ struct RestoreOptions {
   std::vector<std::string> topics;      // empty: all
   std::int32_t replication_factor = 0;  // 0: as saved
   bool keeps_expired = false;
+  bool omits_schemas = false;
   bool json = false;
 };
 

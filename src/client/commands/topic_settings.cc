@@ -5,6 +5,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/setting_units.h"
 #include "client/terminal/table.h"
+#include "metadata/schemas/id_checks.h"
 #include "metadata/topic_configs.h"
 #include "remote/settings.h"
 
@@ -61,6 +62,7 @@ std::string allowed_values(const metadata::TopicConfig& config) {
 std::string_view section_of(const metadata::TopicConfig& config) {
   if (config.name.starts_with("queue.")) return "Queues";
   if (config.name.starts_with("sqs.")) return "SQS";
+  if (metadata::is_schema_check_config(config.name)) return "Schemas";
   if (metadata::is_own_topic_config(config.name)) return "Keys, delays and share groups";
   return config.documentation.starts_with("No effect") ? "Kafka's settings without effect"
                                                        : "Kafka's settings";
@@ -68,7 +70,7 @@ std::string_view section_of(const metadata::TopicConfig& config) {
 
 void print_reference(Io& io) {
   for (const std::string_view section : {"Kafka's settings", "Keys, delays and share groups", "Queues", "SQS",
-                                         "Kafka's settings without effect"}) {
+                                         "Schemas", "Kafka's settings without effect"}) {
     fmt::print(io.out, "\n### {}\n\n| setting | values | default | effect |\n|---|---|---|---|\n", section);
     for (const metadata::TopicConfig& config : metadata::topic_configs()) {
       if (section_of(config) != section) continue;

@@ -160,8 +160,8 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
   for (const std::string& user : manifest.users) users.push_back(settings_json({{"user", user}}));
   for (const kafka::Schedule& schedule : manifest.schedules)
     schedules.push_back(remote::schedule_json(remote::Schedule{schedule}));
-  const std::int64_t version = manifest.has_job_details        ? kBackupVersion
-                               : !schedules.empty()            ? kScheduleBackupVersion
+  const std::int64_t version = manifest.has_job_details || manifest.schemas.count > 0 ? kBackupVersion
+                               : !schedules.empty()                                   ? kScheduleBackupVersion
                                : manifest.unfinished.count > 0 ? kUnfinishedBackupVersion
                                                                : kPlainBackupVersion;
   const json::value all{{"version", version},
@@ -172,6 +172,7 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                         {"quotas", remote::quotas_json(manifest.quotas)},
                         {"schedules", schedules},
                         {"unfinished", tally_json(manifest.unfinished)},
+                        {"schemas", tally_json(manifest.schemas)},
                         {"facts", tally_json(manifest.facts)}};
   return write_file(folder + kManifestFile, json::serialize(all) + "\n");
 }
@@ -201,6 +202,7 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
     for (const json::value& one : fields.array("schedules"))
       manifest.schedules.push_back(remote::saved_schedule({one, error}));
   if (fields.has("facts")) manifest.facts = saved_tally({fields.field("facts"), error});
+  if (fields.has("schemas")) manifest.schemas = saved_tally({fields.field("schemas"), error});
   if (fields.has("unfinished")) manifest.unfinished = saved_tally({fields.field("unfinished"), error});
   if (!error.empty()) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, error));
   return manifest;

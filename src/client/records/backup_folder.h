@@ -58,6 +58,7 @@ struct Manifest {
   metadata::Quotas quotas = {};
   RecordTally unfinished = {};                  // the pages of unfinished_file.h
   std::vector<kafka::Schedule> schedules = {};  // each has its value
+  RecordTally schemas = {};                     // the lines of saved_schemas.h
 
   RecordTally facts = {};        // the pages of facts_file.h
   bool has_job_details = false;  // a fact or a rank, which only level 9 takes

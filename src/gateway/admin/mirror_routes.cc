@@ -26,6 +26,7 @@ remote::MirrorChange mirror_change_in(const json::value& body, const JsonFields&
   if (is_given("bytes_per_second"))
     change.bytes_per_second =
         fields.has("bytes_per_second") ? fields.number("bytes_per_second", 1, INT64_MAX) : 0;
+  if (fields.has("schemas")) change.copies_schemas = fields.flag("schemas");
   return change;
 }
 
@@ -60,7 +61,7 @@ Task<Answer> show_mirror(Call& call) {
 
 Task<Answer> make_mirror(Call& call) {
   const json::value body =
-      co_await call.json_body("name from topic_pattern exclude_pattern config bytes_per_second");
+      co_await call.json_body("name from topic_pattern exclude_pattern config bytes_per_second schemas");
   std::string error;
   const JsonFields fields(body, error);
   const std::string name(fields.text("name"));
@@ -74,7 +75,7 @@ Task<Answer> make_mirror(Call& call) {
 
 Task<Answer> change_mirror(Call& call) {
   const json::value body =
-      co_await call.json_body("from topic_pattern exclude_pattern force config bytes_per_second");
+      co_await call.json_body("from topic_pattern exclude_pattern force config bytes_per_second schemas");
   std::string error;
   const remote::MirrorChange change = mirror_change_in(body, JsonFields(body, error));
   co_await check_body(error);

@@ -44,7 +44,7 @@ Outcome<Consumer::Settings> consumer_settings(Call& call, const json::value& bod
   if (setting_text(fields, "group.id", settings.group) != settings.group)
     fields.reject("group.id", "the group of the path, or left out");
   const auto format = embedded_named(setting_text(fields, "format", "binary"));
-  if (!format) fields.reject("format", "binary, json or text; a schema registry is not supported");
+  if (!format) fields.reject("format", "binary, json or text; formats with schemas are not supported");
   settings.format = format.value_or(Embedded::kBinary);
   const std::string reset = setting_text(fields, "auto.offset.reset", "latest");
   if (reset != "earliest" && reset != "latest" && reset != "none")

@@ -31,7 +31,8 @@ V3Data data_of(Call& call, const JsonFields& record, std::string_view text, std:
   const JsonFields fields = fields_named(call, record.field(name), kV3DataNames, error);
   const std::string type(fields.has("type") ? fields.text("type") : "");
   const auto format = embedded_named(type);
-  if (!format) record.reject(name, "of the type BINARY, JSON or STRING; a schema registry is not supported");
+  if (!format)
+    record.reject(name, "of the type BINARY, JSON or STRING; types with schemas are not supported");
   if (!error.empty()) return {};
   auto bytes = bytes_from(*format, fields.field("data"), member_of(member_of(text, name), "data"));
   if (!bytes) error = fmt::format("the data of \"{}\" {}", name, bytes.error());

@@ -47,6 +47,7 @@ struct MirrorsRequest {
   std::string only = {};  // an expression for the copies that are promoted or listed; empty means all
   std::vector<Uuid> promoted = {};  // kFinishPromotion with `only`: the copies that the puller has checked
   Slice long_secret = {};           // in place of a `secret` that is too long for a text
+  std::int8_t copies_schemas = -1;  // kCreate and kAlter, from level 9 on: 0 or 1; -1: as it is
 
   friend bool operator==(const MirrorsRequest&, const MirrorsRequest&) = default;
   template <class V>
@@ -67,6 +68,7 @@ struct MirrorsRequest {
     v.tagged("only", only, 1, since(0));
     v.tagged("promoted", promoted, 2, since(0));
     v.tagged("long_secret", long_secret, 3, since(0));
+    v.tagged("copies_schemas", copies_schemas, 7, since(0), std::int8_t{-1});
   }
 };
 
@@ -110,6 +112,7 @@ struct MirrorsResponse {
     std::string exclude = {};
     std::string only = {};      // of the running promotion
     bool hides_topics = false;  // the user may not describe some copies
+    bool omits_schemas = false;
 
     friend bool operator==(const Mirror&, const Mirror&) = default;
     template <class V>
@@ -129,6 +132,7 @@ struct MirrorsResponse {
       v.tagged("exclude", exclude, 0, since(0));
       v.tagged("only", only, 1, since(0));
       v.tagged("hides_topics", hides_topics, 2, since(0));
+      v.tagged("omits_schemas", omits_schemas, 7, since(0));
     }
   };
 

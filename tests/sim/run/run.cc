@@ -132,6 +132,7 @@ bool Run::execute() {
   if (!set_up()) return false;
   if (plan_.has(FaultKind::kLasting) && plan_.nodes >= 3 && !serve_through_a_lasting_fault()) return false;
   if (!begin_schedules()) return false;
+  begin_schemas();
   begin_clients();
   if (!set_heal_after(plan_.heal_after_ms)) return false;
   faults_.begin();

@@ -40,6 +40,7 @@
 namespace kontiki::sim {
 
 class ScheduleLoad;
+class SchemaLoad;
 
 struct Summary {
   std::int64_t virtual_us = 0;
@@ -118,6 +119,9 @@ class Run {
   void sample_schedules();
   bool end_schedules();
   void audit_schedules();
+  // run_schemas.cc
+  void begin_schemas();
+  void audit_schemas();
   // run_limits.cc
   bool set_up_limited_queue(const std::string& letters_topic);
   void begin_limited_queue();
@@ -185,6 +189,7 @@ class Run {
   Faults faults_;
   std::unique_ptr<LastingFault> lasting_;    // null in most runs
   std::shared_ptr<ScheduleLoad> schedules_;  // null in half of the runs
+  std::shared_ptr<SchemaLoad> schemas_;      // only in half of the runs with schedules
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<Admin>> admins_;

@@ -53,6 +53,7 @@ bool Run::audit() {
     if (!audit(group)) return false;
   watch_.judge("transactions", watch_.transactions.check());
   audit_schedules();
+  audit_schemas();
   if (plan_.moves) audit_moves();
   audit_queues();
   for (std::size_t i = 0; i < cluster_.size(); ++i) watch_.judge("replay", observer_.replay(i));

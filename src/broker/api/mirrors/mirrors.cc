@@ -11,6 +11,7 @@
 #include "broker/shard/shard_context.h"
 #include "env/network.h"
 #include "metadata/names.h"
+#include "metadata/schemas/registry.h"
 
 #include <fmt/format.h>
 
@@ -53,6 +54,7 @@ std::vector<MirrorsResponse::Mirror> listed_mirrors(const metadata::Cluster& clu
                      {},
                      mirror.exclude,
                      mirror.only});
+    shown.back().omits_schemas = !cluster.registry().is_copied_by(mirror.id);
   }
   if (!lists_copies || shown.empty()) return shown;
   const re2::RE2 expression(topics, re2::RE2::Quiet);
@@ -112,6 +114,13 @@ AdminResult<metadata::ChangeMirror> plan_mirror_change(ShardContext& shard, Mirr
     return refused(ErrorCode::kUnsupportedVersion,
                    metadata::level_refusal("That needs", metadata::kLevelOfTeamMoves));
   if (!request.long_secret.empty()) request.secret = request.long_secret.text();
+  std::optional<bool> copies_schemas;
+  if (request.copies_schemas >= 0) copies_schemas = request.copies_schemas > 0;
+  if (copies_schemas && shard.cluster().level() < metadata::kLevelOfSchemas)
+    return refused(ErrorCode::kUnsupportedVersion,
+                   metadata::level_refusal("Schemas need", metadata::kLevelOfSchemas));
+  if (copies_schemas && !creates && request.action != MirrorsRequest::kAlter)
+    return refused(ErrorCode::kInvalidRequest, "This action does not take copies_schemas.");
   if (creates && !request.from) request.from = "";
   if (auto checked = check_mirror_source(request); !checked) return unexpected(checked.error());
   const auto known = shard.cluster().mirrors().find(request.name);
@@ -143,7 +152,8 @@ AdminResult<metadata::ChangeMirror> plan_mirror_change(ShardContext& shard, Mirr
                                 .refusal = short_text(request.refusal, kMirrorRefusalBytesMax),
                                 .exclude = std::move(request.exclude),
                                 .only = std::move(request.only),
-                                .promoted = std::move(request.promoted)};
+                                .promoted = std::move(request.promoted),
+                                .copies_schemas = copies_schemas};
 }
 
 AdminError explain_for_mirror(const SubmitResult& result) {

@@ -1,0 +1,155 @@
+#include "client/connection/foreign_registry.h"
+
+#include "base/utf8.h"
+#include "client/terminal/json.h"
+#include "metadata/schemas/registry.h"
+#include "remote/schemas/schema_json.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace kontiki::client {
+namespace {
+
+// After the first failure it sends nothing more, and every answer is empty.
+class ForeignRegistry {
+ public:
+  ForeignRegistry(posix::WebRequest access, std::FILE* err) : access_(std::move(access)), err_(err) {}
+
+  Outcome<remote::SchemaSet> read() && {
+    const json::array subjects = list("/subjects?deleted=true", false);
+    for (const json::value& context : list("/contexts", true))
+      if (context != ".") stop("the registry has contexts, and Kontiki has none");
+    read_settings("");
+    for (const json::value& name : subjects) {
+      if (!name.is_string()) stop("a subject's name is not a text");
+      if (!failure_) read_subject(std::string(name.get_string()));
+    }
+    if (!all_.schemas.empty()) read_highest_id();
+    if (failure_) return unexpected(*failure_);
+    if (with_metadata_ > 0)
+      fmt::print(err_, "kontiki: the field \"metadata\" of {} is left out\n",
+                 count_of(with_metadata_, "version"));
+    return std::move(all_);
+  }
+
+ private:
+  void stop(const std::string& why, ExitCode code = ExitCode::kRefused) {
+    if (!failure_ && !why.empty())
+      failure_ = Failure{code, printable(fmt::format("nothing was imported: GET {}: {}", path_, why))};
+  }
+
+  json::value get(const std::string& path, bool may_be_missing) {
+    constexpr std::size_t kShownBytesMax = 300;
+    if (failure_) return nullptr;
+    path_ = path;
+    posix::WebRequest request = access_;
+    request.url += path;
+    const auto answer = posix::send_web_request(request);
+    if (!answer) stop(answer.error(), ExitCode::kUnreachable);
+    if (!answer || (answer->status == 404 && may_be_missing)) return nullptr;
+    auto value = parse_json(answer->body);
+    if (answer->status == 200 && value) return std::move(*value);
+    stop(fmt::format("{} answers {} with '{}'; {}", access_.url, answer->status,
+                     short_text(answer->body, kShownBytesMax),
+                     answer->status == 401 || answer->status == 403 ? "check --from-login"
+                                                                    : "check that it is a schema registry"));
+    return nullptr;
+  }
+
+  // A registry may cut a list short, or may ignore `offset`.
+  json::array list(const std::string& path, bool may_be_missing) {
+    constexpr std::size_t kCutMin = 1000;
+    json::array all;
+    while (all.size() <= kSchemasBytesMax / kSchemaItemBytes) {
+      const std::string from =
+          all.empty() ? "" : fmt::format("{}offset={}", path.contains('?') ? '&' : '?', all.size());
+      const json::value answer = get(path + from, may_be_missing);
+      const json::array* part = answer.if_array();
+      if (part == nullptr && !(may_be_missing && answer.is_null())) stop("the answer is not a list");
+      if (part == nullptr || part->empty() || (!all.empty() && part->front() == all.front())) return all;
+      all.insert(all.end(), part->begin(), part->end());
+      if (part->size() < kCutMin) return all;
+    }
+    stop("the list is longer than a cluster can hold");
+    return {};
+  }
+
+  void read_settings(const std::string& subject) {
+    const std::string end = subject.empty() ? "" : "/" + posix::form_encoded(subject);
+    SubjectHead head{subject};
+    std::string error;
+    if (const json::value config = get("/config" + end, true); !config.is_null())
+      head.settings = remote::schema_config_in({config, error}, "compatibilityLevel");
+    stop(error);
+    if (const json::value mode = get("/mode" + end, true); !mode.is_null())
+      head.settings.mode = remote::schema_word_in({mode, error}, "mode");
+    stop(error);
+    if (head.settings.mode == "READONLY_OVERRIDE") head.settings.mode = "READONLY";
+    // Some registries answer for each subject with the global mode.
+    if (head.settings.mode == all_.settings_for("").mode) head.settings.mode.clear();
+    if (const auto form = metadata::check_form(head.settings); !form) stop(form.error().message);
+    all_.subjects[subject] = head;
+  }
+
+  // The live versions are read last. So a version that is registered meanwhile does not pass for a deleted one.
+  void read_subject(const std::string& subject) {
+    if (const auto form = metadata::check_subject_name(subject); !form) return stop(form.error().message);
+    const std::string path = fmt::format("/subjects/{}/versions", posix::form_encoded(subject));
+    const json::array numbers = list(path + "?deleted=true", false);
+    const json::array live = list(path, true);
+    for (const json::value& number : numbers) {
+      if (!number.is_int64()) return stop("a version is not a number");
+      json::value version = get(fmt::format("{}/{}?deleted=true", path, number.get_int64()), false);
+      json::object* fields = version.if_object();
+      if (fields == nullptr) return stop("the answer is not an object");
+      (*fields)["subject"] = subject;
+      (*fields)["version"] = number;
+      (*fields)["deleted"] = std::ranges::count(live, number) == 0;
+      if (!(*fields)["metadata"].is_null()) ++with_metadata_;
+      const std::size_t schemas_before = all_.schemas.size();
+      if (const auto added = remote::add_schema_json(version, all_); !added)
+        return stop(added.error().message);
+      bytes_ += kSchemaItemBytes + subject.size();
+      if (all_.schemas.size() > schemas_before)
+        bytes_ +=
+            all_.schemas.at(all_.versions.at({subject, static_cast<std::int32_t>(number.get_int64())}).id)
+                .bytes();
+      if (bytes_ > kSchemasBytesMax)
+        return stop(fmt::format("a cluster holds only {} MiB of compressed schemas", kSchemasBytesMax >> 20));
+    }
+    read_settings(subject);
+  }
+
+  // Records may have the id of a schema that was deleted permanently.
+  void read_highest_id() {
+    const json::value answer = get(fmt::format("/schemas/ids/{}?fetchMaxId=true", all_.highest_id), true);
+    if (answer.is_null()) return;
+    std::string error;
+    const JsonFields fields(answer, error);
+    if (fields.has("maxId"))
+      all_.add({.highest_id = static_cast<std::int32_t>(fields.number("maxId", 0, INT32_MAX))});
+    stop(error);
+  }
+
+  const posix::WebRequest access_;
+  std::FILE* const err_;
+  remote::SchemaSet all_;
+  std::size_t bytes_ = 0;
+  std::size_t with_metadata_ = 0;
+  std::string path_;  // of the last request
+  std::optional<Failure> failure_;
+};
+
+}  // namespace
+
+Outcome<remote::SchemaSet> read_foreign_registry(posix::WebRequest access, std::FILE* err) {
+  while (access.url.ends_with('/')) access.url.pop_back();
+  access.is_for_registry = true;
+  return ForeignRegistry(std::move(access), err).read();
+}
+
+}  // namespace kontiki::client

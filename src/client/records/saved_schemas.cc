@@ -1,0 +1,95 @@
+#include "client/records/saved_schemas.h"
+
+#include "client/terminal/files.h"
+#include "client/terminal/json.h"
+#include "remote/schemas/schema_json.h"
+
+#include <boost/json/serialize.hpp>
+
+namespace kontiki::client {
+namespace {
+
+constexpr const char* kSchemasFile = "/schemas.jsonl";
+
+// The result is the damage; empty if there is none.
+std::string add_saved_schema_line(std::string_view line, remote::SchemaSet& into) {
+  const auto value = parse_json(line);
+  if (!value) return value.error();
+  std::string error;
+  const JsonFields fields(*value, error);
+  if (fields.has("schema")) {
+    const auto added = remote::add_schema_json(*value, into);
+    return added ? "" : added.error().message;
+  }
+  SubjectHead head{std::string(fields.text("subject")),
+                   remote::schema_config_in(fields, "compatibilityLevel"),
+                   static_cast<std::int32_t>(fields.number("lastVersion", 0, INT32_MAX))};
+  head.settings.mode = remote::schema_word_in(fields, "mode");
+  const auto highest_id =
+      static_cast<std::int32_t>(head.subject.empty() ? fields.number("maxId", 0, INT32_MAX) : 0);
+  into.add({.subjects = {head}, .highest_id = highest_id});
+  return error;
+}
+
+}  // namespace
+
+Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
+                                  const std::vector<std::string>& topics, RecordTally& tally) {
+  auto all = session.run(remote::read_registry(session.client()), "read the schemas");
+  if (!all) return unexpected(all.error());
+  if (!topics.empty()) all->keep_only({topics.begin(), topics.end()});
+  if (all->is_blank()) return 0;
+  auto file = NewFile::create(folder + kSchemasFile);
+  if (!file) return unexpected(file.error());
+  const auto write = [&](const json::object& fields) {
+    const std::string line = json::serialize(fields);
+    tally.add(line);
+    return file->write(line + '\n');
+  };
+  for (const auto& [name, head] : all->subjects) {
+    json::object fields = remote::schema_config_json(head.settings, "compatibilityLevel");
+    fields["subject"] = name;
+    fields["lastVersion"] = head.last_version;
+    if (!head.settings.mode.empty()) fields["mode"] = head.settings.mode;
+    if (name.empty()) fields["maxId"] = all->highest_id;
+    if (auto written = write(fields); !written) return unexpected(written.error());
+  }
+  for (const auto& [place, one] : all->versions) {
+    const remote::FoundSchema found{one, all->schemas.at(one.id)};
+    const auto text = remote::schema_text(found.stored);
+    if (!text) return unexpected(session.failure(text.error()));
+    if (auto written = write(remote::schema_json(found, *text)); !written) return unexpected(written.error());
+  }
+  if (auto finished = file->finish(); !finished) return unexpected(finished.error());
+  return all->schemas.size();
+}
+
+Outcome<std::size_t> restore_schemas(Session& session, const std::string& folder,
+                                     const std::vector<std::string>& topics, const RecordTally& tally) {
+  const std::string path = folder + kSchemasFile;
+  remote::SchemaSet saved;
+  const auto read =
+      read_saved_lines(path, tally, [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
+        const std::string damage = add_saved_schema_line(line, saved);
+        if (!damage.empty()) return damaged_line(path, number, damage);
+        return true;
+      });
+  if (!read) return unexpected(read.error());
+  if (!topics.empty()) saved.keep_only({topics.begin(), topics.end()});
+  if (saved.is_blank()) return 0;
+  const auto with_advice = [](Failure failure) {
+    failure.message += "; no topic was restored, and --without-schemas leaves the schemas out";
+    return unexpected(std::move(failure));
+  };
+  const auto own = session.run(remote::read_registry(session.client()), "read the schemas");
+  if (!own) return unexpected(own.error());
+  const auto missing = remote::missing_schemas(saved, *own, remote::SchemaImport::kOfBackup);
+  if (!missing) return with_advice(session.failure(missing.error()));
+  if (auto imported =
+          session.run(remote::import_schemas(session.client(), *missing, Uuid()), "restore the schemas");
+      !imported)
+    return with_advice(imported.error());
+  return saved.schemas.size();
+}
+
+}  // namespace kontiki::client

@@ -1,0 +1,135 @@
+#include "mirror/schema_keeper.h"
+
+#include "broker/broker.h"
+#include "broker/shard/shard_context.h"
+#include "metadata/schemas/id_checks.h"
+#include "metadata/schemas/registry.h"
+#include "mirror/companion.h"
+#include "remote/schemas/requests.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+namespace kontiki::mirror {
+namespace {
+
+struct SchemasAtHome {
+  bool are_copied = false;
+  bool are_followed = false;
+  std::set<std::string> lacking = {};  // subjects without a version, against which a copy checks its records
+};
+
+SchemasAtHome schemas_at_home(const metadata::Cluster& cluster, const Uuid& mirror,
+                              const std::vector<std::string>& topics) {
+  SchemasAtHome home{cluster.registry().is_copied_by(mirror), cluster.registry().follows(mirror)};
+  for (const std::string& name : topics) {
+    const metadata::Topic* topic = cluster.topic(name);
+    if (topic != nullptr && metadata::checks_key_schemas(topic->configs)) home.lacking.insert(name + "-key");
+    if (topic != nullptr && metadata::checks_value_schemas(topic->configs))
+      home.lacking.insert(name + "-value");
+  }
+  std::erase_if(home.lacking,
+                [&](const std::string& name) { return !cluster.registry().subject(name).versions.empty(); });
+  return home;
+}
+
+std::string lacking_subject_text(const std::string& subject) {
+  return fmt::format(
+      "The topic '{}' takes only schemas of the subject '{}', which this cluster lacks. Bring it with "
+      "`kontiki schema import --from URL`, or turn the topic's schema validation off at the source.",
+      topic_of_subject(subject), subject);
+}
+
+class SchemaKeeper final : public Companion {
+ public:
+  explicit SchemaKeeper(Work& work) : work_(work) {}
+
+  std::string subject() const override { return "the schemas"; }
+
+  Task<> copy(const FollowedTopics& topics, bool is_last) override {
+    const FollowedTopics none;
+    SchemasAtHome home = co_await look_at_home(none);
+    if (home.are_copied)
+      co_await copy_schemas(home.are_followed, is_last);
+    else
+      revision_ = -1;
+    if (!is_last) co_return;
+    home = co_await look_at_home(topics);
+    if (!home.lacking.empty()) co_await refuse(Code::kConflict, lacking_subject_text(*home.lacking.begin()));
+  }
+
+  Task<> check(const FollowedTopics& topics, Checklist& into) override {
+    SchemasAtHome home = co_await look_at_home(topics);
+    const remote::SchemaSet wanted = co_await remote::read_registry(work_.source.client());
+    if (!wanted.is_blank() && !home.are_copied)
+      into.warns(
+          "schema", "",
+          "The source has schemas, and the mirror has --schemas false. Their ids may name other schemas here.");
+    if (!wanted.is_blank() && home.are_copied) {
+      co_await missing_of(wanted);
+      into.brings("schema", "",
+                  fmt::format("The schemas keep their ids. The source has {}.", wanted.schemas.size()));
+      for (const auto& one : wanted.versions) home.lacking.erase(one.second.subject);
+    }
+    for (const std::string& name : home.lacking) into.blocks("schema", name, lacking_subject_text(name));
+  }
+
+ private:
+  // A new right at the source shows more subjects, and changes no revision.
+  static constexpr std::int64_t kReadAgainUs = 300 * kSecondUs;
+
+  Task<SchemasAtHome> look_at_home(const FollowedTopics& topics) {
+    std::vector<std::string> names;
+    for (const auto& one : topics) names.push_back(one.first);
+    return work_.home.broker().ask<SchemasAtHome>(
+        [id = work_.id, asked = std::move(names)](broker::Broker& broker, tasks::Setter<SchemasAtHome> set) {
+          set(schemas_at_home(broker.shard(0).cluster(), id, asked));
+        });
+  }
+
+  Task<remote::SchemaSet> missing_of(const remote::SchemaSet& wanted) {
+    const auto reading = at_home(remote::read_registry(work_.home.client()));
+    const remote::SchemaSet own = co_await reading;
+    auto missing = remote::missing_schemas(wanted, own, remote::SchemaImport::kOfMirror);
+    if (!missing)
+      missing.error().message +=
+          fmt::format(" Or leave the schemas out: `kontiki mirror alter {} --schemas false`.", work_.name);
+    co_return co_await std::move(missing);
+  }
+
+  Task<> copy_schemas(bool are_followed, bool is_last) {
+    Client& source = work_.source.client();
+    const bool is_offered = co_await source.serves(kafka::ApiKey::kReadSchemas);
+    if (!is_offered) co_return;
+    const remote::SchemaQuery query{.of = remote::SchemaQuery::kRevision, .is_current = is_last};
+    const remote::SchemaSet now = co_await remote::read_schemas(source, query);
+    if (now.revision == 0 ||
+        (!is_last && now.revision == revision_ && work_.loop.now_us() - read_us_ < kReadAgainUs))
+      co_return;
+    const remote::SchemaSet wanted = co_await remote::read_registry(source, is_last);
+    remote::SchemaSet missing = co_await missing_of(wanted);
+    // A source without subjects may have skipped ids. It does not make the schemas of this cluster read-only.
+    if (wanted.is_blank()) missing.subjects.clear();
+    const Uuid copier = wanted.is_blank() && !are_followed ? Uuid() : work_.id;
+    if (!are_followed || missing.highest_id > 0 || !missing.subjects.empty() || !missing.versions.empty()) {
+      const Task<> importing = at_home(remote::import_schemas(work_.home.client(), missing, copier));
+      co_await importing;
+    }
+    revision_ = wanted.revision;
+    read_us_ = work_.loop.now_us();
+  }
+
+  Work& work_;
+  std::int64_t revision_ = -1;  // of the source, as far as it is copied
+  std::int64_t read_us_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Companion> make_schema_keeper(Work& work) {
+  return std::make_unique<SchemaKeeper>(work);
+}
+
+}  // namespace kontiki::mirror
