@@ -119,7 +119,7 @@ bool take_error_facts(FactImport& into) {
 
 void list_id_facts(const partition::Partition& state, FactPage& page) {
   const partition::IdPage found =
-      state.uniqueness().page(Offset(page.from_offset), Offset(page.end_offset), FactPage::kUsualRows);
+      state.uniqueness().page(Offset(page.from_offset), Offset(page.end_offset), FactPage::kRowsMax);
   page.end_offset = found.to.value;
   for (const partition::KeptId& id : found.ids)
     page.rows.push_back({id.offset.value,
@@ -135,7 +135,7 @@ bool take_id_facts(FactImport& into) {
   const Offset end(into.page.end_offset);
   std::map<Offset, std::pair<Ids, Ids>> jobs;  // the present ones, and the wanted ones
   const partition::IdPage present =
-      into.state.uniqueness().page(Offset(into.page.from_offset), end, FactPage::kRowsMax);
+      into.state.uniqueness().page(Offset(into.page.from_offset), end, 3 * FactPage::kRowsMax);
   for (const partition::KeptId& id : present.ids) jobs[id.offset].first.push_back(id);
   for (const JobFact& row : into.page.rows) {
     if (!std::in_range<std::uint8_t>(row.numbers[0])) return false;
