@@ -13,8 +13,8 @@ void Checklist::add(std::int8_t verdict, std::string_view kind, std::string_view
   if (lines.size() == kLinesMax)
     ++omitted_;
   else
-    lines.push_back({verdict, std::string(kind), short_text(as_utf8(name), kLineBytesMax),
-                     short_text(as_utf8(sentences), kLineBytesMax)});
+    lines.push_back(
+        {verdict, std::string(kind), short_text(name, kLineBytesMax), short_text(sentences, kLineBytesMax)});
 }
 
 void Checklist::brings(std::string_view kind, std::string_view name, std::string_view sentences) {

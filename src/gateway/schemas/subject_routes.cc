@@ -24,13 +24,13 @@ Outcome<std::int32_t> version_in_path(const Call& call) {
 }
 
 Task<remote::SchemaOffer> offer_in_body(Call& call) {
-  constexpr std::size_t kBodyBytesMax = 4 * kSchemaBytesMax;  // JSON escapes the text
+  constexpr std::size_t kSchemaBodyBytesMax = 4 * kSchemaBytesMax;  // JSON escapes the text
   static constexpr Names kNames{
       .obeyed = "schema schemaType references id version",
       .refused = "type",
       .harmless =
           "subject guid ruleSet ts deleted schemaTags schemaTagsToAdd schemaTagsToRemove propagateSchemaTags"};
-  const auto reading = call.body(kBodyBytesMax);
+  const auto reading = call.body(kSchemaBodyBytesMax);
   auto read = co_await attempt(reading);
   if (!read && read.error().code == Code::kTooLarge)
     co_await remote::refuse_schema(SchemaFault::kTooLarge,
