@@ -6,6 +6,8 @@ import re
 import struct
 from pathlib import Path
 
+import schema_corpus
+
 HERE = Path(__file__).resolve().parent
 GOLDEN = HERE.parent / "unit" / "kafka" / "golden.hex"
 API_LIST = HERE.parent.parent / "src" / "kafka" / "api.h"
@@ -221,3 +223,5 @@ def transactions():
 if __name__ == "__main__":
     for write in (kafka, record_batches, storage, text, peer_frames, state_machines, groups, transactions):
         write()
+    for seed in schema_corpus.seeds():
+        put("schema", *seed)

@@ -52,21 +52,23 @@ MarkedBytes marked_part(const records::RecordView& record, bool is_key, std::str
 
 }  // namespace
 
-Task<std::deque<records::Decoded>> RecordDecoder::decode_some(std::span<const records::RecordView> views) {
-  struct Piece {
-    FetchedRef fetched;
-    std::string_view indexes;
-    std::string_view data;
+// A key or a value with its schema.
+struct RecordDecoder::Piece {
+  FetchedRef fetched;
+  std::string_view indexes;
+  std::string_view data;
 
-    records::Decoded::Part decoded() const {
-      if (!fetched) return {};
-      if (!fetched->parsed) return {fetched->name, "", fetched->parsed.error()};
-      auto text = (*fetched->parsed)->decode(std::string(indexes).append(data));
-      if (text) return {fetched->name, std::move(*text), ""};
-      return {fetched->name, "",
-              fmt::format("The bytes do not fit schema {}: {}.", fetched->name, text.error())};
-    }
-  };
+  records::Decoded::Part decoded() const {
+    if (!fetched) return {};
+    if (!fetched->parsed) return {fetched->name, "", fetched->parsed.error()};
+    auto text = (*fetched->parsed)->decode(std::string(indexes).append(data));
+    if (text) return {fetched->name, std::move(*text), ""};
+    return {fetched->name, "",
+            fmt::format("The bytes do not fit schema {}: {}.", fetched->name, text.error())};
+  }
+};
+
+Task<std::deque<records::Decoded>> RecordDecoder::decode_some(std::span<const records::RecordView> views) {
   std::vector<Piece> pieces;  // a key, then its value
   bool has_marks = false;
   for (std::size_t i = 0; i < 2 * std::min(views.size(), kDecodedAtOnceMax); ++i) {

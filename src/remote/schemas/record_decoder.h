@@ -31,6 +31,7 @@ class RecordDecoder {
     Result<schema::Parsed, std::string> parsed;
     std::int64_t until_us = INT64_MAX;
   };
+  struct Piece;
   using FetchedRef = std::shared_ptr<const Fetched>;
 
   FetchedRef kept(std::string_view mark) const;

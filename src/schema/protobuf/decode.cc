@@ -10,16 +10,30 @@
 namespace kontiki::schema {
 namespace {
 
+// Serializers differ in the path to a message. Python's counts the entries of maps as nested messages, and
+// JavaScript's does not. That of KafkaJS writes no path.
+enum class PathStyle : std::uint8_t { kWithEntries, kWithoutEntries, kNone };
+
+const pb::Descriptor* nested_message(const pb::Descriptor& outer, std::int64_t index, PathStyle style) {
+  for (int i = 0; i < outer.nested_type_count() && index >= 0; ++i) {
+    const bool is_entry = outer.nested_type(i)->options().map_entry();
+    if (is_entry && style == PathStyle::kWithoutEntries) continue;
+    if (index-- == 0 && !is_entry) return outer.nested_type(i);
+  }
+  return nullptr;
+}
+
 // The data begins with the path to its message, by positions. An empty path means the first message.
-const pb::Descriptor& indexed_message(const pb::FileDescriptor& file, DataReader& in) {
-  const std::int64_t count = in.zigzag();
+const pb::Descriptor& indexed_message(const pb::FileDescriptor& file, DataReader& in, PathStyle style) {
+  const std::int64_t count = style == PathStyle::kNone ? 0 : in.zigzag();
   const pb::Descriptor* type = nullptr;
   for (std::int64_t i = 0; i < count || type == nullptr; ++i) {
     const std::int64_t index = count > 0 ? in.zigzag() : count;
-    if (index < 0 || index >= (type != nullptr ? type->nested_type_count() : file.message_type_count()))
-      throw Fault{fmt::format("the schema has no message at position {}", index)};
-    type = type != nullptr ? type->nested_type(static_cast<int>(index))
-                           : file.message_type(static_cast<int>(index));
+    if (type != nullptr)
+      type = nested_message(*type, index, style);
+    else if (index >= 0 && index < file.message_type_count())
+      type = file.message_type(static_cast<int>(index));
+    if (type == nullptr) throw Fault{fmt::format("the schema has no message at position {}", index)};
   }
   return *type;
 }
@@ -164,19 +178,38 @@ class ProtoJson {
   JsonOutput& out_;
 };
 
-}  // namespace
-
-std::string ProtoSchema::to_json(std::string_view data) const {
+std::unique_ptr<pb::Message> parsed_message(const pb::Descriptor& type, std::string_view data,
+                                            pb::MessageFactory& factory) {
   DataReader in(data);
-  const pb::Descriptor& type = indexed_message(*file_, in);
-  data = in.rest();
   Allowance memory(8 * decoded_bytes_max(data.size()), "bytes of memory");
   weigh_message(&type, in, memory, 1);
-  const std::unique_ptr<pb::Message> message(factory_.GetPrototype(&type)->New());
+  std::unique_ptr<pb::Message> message(factory.GetPrototype(&type)->New());
   if (!message->ParsePartialFromArray(data.data(), static_cast<int>(data.size())))
     throw Fault{fmt::format("the data is not a message of the type {}", cited(type.full_name()))};
+  return message;
+}
+
+}  // namespace
+
+// The first style of path counts, unless only a later one explains all fields.
+std::string ProtoSchema::to_json(std::string_view data) const {
+  std::unique_ptr<pb::Message> best;
+  std::string first_fault;
+  for (const PathStyle style : {PathStyle::kWithEntries, PathStyle::kWithoutEntries, PathStyle::kNone}) {
+    try {
+      DataReader in(data);
+      const pb::Descriptor& type = indexed_message(*file_, in, style);
+      auto message = parsed_message(type, in.rest(), factory_);
+      const bool is_explained = message->GetReflection()->GetUnknownFields(*message).empty();
+      if (is_explained || style == PathStyle::kWithEntries) best = std::move(message);
+      if (is_explained) break;
+    } catch (const Fault& fault) {
+      if (first_fault.empty()) first_fault = fault.message;
+    }
+  }
+  if (!best) throw Fault{first_fault};
   JsonOutput out(data.size());
-  ProtoJson(out).write(*message);
+  ProtoJson(out).write(*best);
   return out.take();
 }
 

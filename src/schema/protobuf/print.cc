@@ -2,6 +2,7 @@
 //
 // The library's own printer moves the entries of maps behind the nested messages. A record names its message by a
 // position that counts those entries, so this printer keeps each message in its position.
+#include "base/utf8.h"
 #include "schema/protobuf/proto_schema.h"
 
 #include <algorithm>
@@ -25,7 +26,7 @@ std::vector<const Part*> listed(const Owner& owner, int count, const Part* (Owne
 }
 
 std::string proto_string(const std::string& text) {
-  return fmt::format("\"{}\"", pb::CEscape(text));
+  return fmt::format("\"{}\"", is_utf8(text) ? pb::strings::Utf8SafeCEscape(text) : pb::CEscape(text));
 }
 
 std::string usual_json_name(std::string_view name) {
@@ -52,7 +53,6 @@ class ProtoPrinter {
       : file_(file), factory_(factory), sorts_(sorts) {
     values_.SetSingleLineMode(true);
     values_.SetHideUnknownFields(true);
-    values_.SetUseShortRepeatedPrimitives(true);
   }
 
   std::string print() {
@@ -108,7 +108,11 @@ class ProtoPrinter {
       for (int i = 0; i < (one->is_repeated() ? options->GetReflection()->FieldSize(*options, one) : 1);
            ++i) {
         std::string value;
-        values_.PrintFieldValueToString(*options, one, one->is_repeated() ? i : -1, &value);
+        for (const bool is_text : {true, false}) {
+          values_.SetUseUtf8StringEscaping(is_text);
+          values_.PrintFieldValueToString(*options, one, one->is_repeated() ? i : -1, &value);
+          if (is_utf8(value)) break;
+        }
         texts.push_back(fmt::format("{} = {}", option_name(*one),
                                     one->message_type() != nullptr ? fmt::format("{{ {}}}", value) : value));
         option_bytes_.spend(texts.back().size());
