@@ -109,7 +109,12 @@ export async function send(method, url, body) {
  * @returns {Promise<never>}
  */
 export async function follow(topic, partition, signal, receive) {
-  const url = withQuery(`topics/${encodeURIComponent(topic)}/messages`, { from: "end", follow: true, partition });
+  const url = withQuery(`topics/${encodeURIComponent(topic)}/messages`, {
+    from: "end",
+    follow: true,
+    decode: true,
+    partition,
+  });
   const reader = (await request("GET", url, undefined, signal)).body?.pipeThrough(new TextDecoderStream()).getReader();
   receive([]);
   let rest = "";

@@ -15,6 +15,7 @@ const SECTIONS = new Map([
   ["queues", { title: "Queues", list: () => import("./queues.js"), item: () => import("./queue.js") }],
   ["schedules", { title: "Schedules", list: () => import("./schedules.js") }],
   ["topics", { title: "Topics", list: () => import("./topics.js"), item: () => import("./topic.js") }],
+  ["schemas", { title: "Schemas", list: () => import("./subjects.js"), item: () => import("./subject.js") }],
   ["consumers", { title: "Consumers", list: () => import("./groups.js"), item: () => import("./group.js") }],
   [
     "dead-letters",
@@ -72,7 +73,7 @@ function moduleOf({ path }) {
 
 /** @param {Page} page */
 function rightsOnPage({ path, query, signal }) {
-  if (path[0] === "") return null;
+  if (path[0] === "" || path[0] === "schemas") return null;
   return rightsOn(path[0] === "consumers" ? { group: query.get("name") } : { topic: path[1] }, signal);
 }
 

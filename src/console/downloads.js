@@ -6,6 +6,8 @@ import { bytes, utcTime } from "./format.js";
 /** @import {Found, Message} from "#api" */
 
 const FILE_BYTES_MAX = 256 << 20;
+const SAVED_FIELDS =
+  "topic partition offset timestamp_ms name name_base64 key key_base64 value value_base64 headers".split(" ");
 
 /** Hidden characters as \uXXXX. @param {string} text */
 export function escapeHidden(text) {
@@ -48,7 +50,7 @@ function csv(messages) {
 function jsonLines(messages) {
   return [...messages]
     .sort((one, other) => one.partition - other.partition || one.offset - other.offset)
-    .map((one) => `${escapeHidden(JSON.stringify({ ...one, size_bytes: undefined, is_cut: undefined }))}\n`);
+    .map((one) => `${escapeHidden(JSON.stringify(one, SAVED_FIELDS))}\n`);
 }
 
 /** @param {string} name @param {BlobPart[]} parts */
@@ -63,7 +65,7 @@ export async function fetchMessage({ topic, partition, offset }) {
   /** @type {Found} */
   const {
     messages: [found],
-  } = await get(topicPath(topic, "/messages"), { partition, from: offset, limit: 1, whole: true });
+  } = await get(topicPath(topic, "/messages"), { partition, from: offset, limit: 1, whole: true, decode: true });
   if (found?.offset !== offset) throw new Error(`Partition ${partition} no longer has a message at offset ${offset}.`);
   return found;
 }

@@ -1,10 +1,10 @@
 // Messages on the screen: a table of many, and a dialog with all parts of one.
-import { h, update } from "./dom.js";
+import { h, replace, update } from "./dom.js";
 import { fetchMessage, save } from "./downloads.js";
 import { bytes, localTime, utcTime, zone } from "./format.js";
 import { openDialog } from "./forms.js";
 import { explain } from "./page.js";
-import { hex, hexDump, indentJson, payloadOf } from "./payload.js";
+import { awaitsDecoding, hex, hexDump, indentJson, partOfMessage, payloadOf } from "./payload.js";
 import { actions, badge, button, copyButton, facts, muted, notice, section, table } from "./widgets.js";
 
 /** @import {Header, Message} from "#api" */
@@ -17,7 +17,7 @@ const HEADERS_SHOWN_MAX = 200;
 
 /** The beginning of a payload, on one line. @param {Payload} payload */
 function oneLine({ kind, label, text, bytes: raw }) {
-  if (raw.length === 0) return muted(kind === "null" ? "null" : "empty");
+  if (raw.length === 0 && text === "") return muted(kind === "null" ? "null" : "empty");
   if (kind === "binary") {
     return [badge("plain", label), " ", h("code", { class: "muted" }, hex(raw.subarray(0, LINE_CHARACTERS / 4)))];
   }
@@ -27,7 +27,8 @@ function oneLine({ kind, label, text, bytes: raw }) {
 /** @param {Payload} payload @param {boolean} asHex */
 function inFull({ kind, text, bytes: raw }, asHex) {
   if (asHex) return h("pre", { class: "unwrapped", tabindex: 0 }, hexDump(raw.subarray(0, SHOWN_BYTES_MAX)));
-  if (kind !== "json" || raw.length > SHOWN_BYTES_MAX) return h("pre", {}, text.slice(0, SHOWN_BYTES_MAX));
+  if (kind !== "json" || Math.max(raw.length, text.length) > SHOWN_BYTES_MAX)
+    return h("pre", {}, text.slice(0, SHOWN_BYTES_MAX));
   return h(
     "pre",
     {},
@@ -36,16 +37,18 @@ function inFull({ kind, text, bytes: raw }, asHex) {
 }
 
 /** @param {Message} message */
-const keyOf = ({ key, key_base64 }) => payloadOf(key, key_base64);
+const keyOf = (message) => partOfMessage(message, "key");
 
-/** @param {Message | Header} holder */
-const valueOf = ({ value, value_base64 }) => payloadOf(value, value_base64);
+/** @param {Message} message */
+const valueOf = (message) => partOfMessage(message, "value");
 
 /** @param {Message} message @param {"Key" | "Value"} title @param {(message: Message) => Payload} partOf */
 function payloadSection(message, title, partOf) {
   const payload = partOf(message);
-  if (payload.bytes.length === 0) return section(title, oneLine(payload));
-  const isCut = message.is_cut === true && payload.bytes.length > SHOWN_BYTES_MAX - CHARACTER_BYTES_MAX;
+  const size = Math.max(payload.bytes.length, new Blob([payload.text]).size);
+  const reason = payload.error && notice("warn", `Not decoded. ${payload.error}`);
+  if (size === 0) return section(title, oneLine(payload), reason);
+  const isCut = message.is_cut === true && size > SHOWN_BYTES_MAX - CHARACTER_BYTES_MAX;
   const [body, failure] = [h("div"), h("div", { role: "alert" })];
   const file = `${message.topic}-${message.partition}-${message.offset}-${title.toLowerCase()}.bin`;
   const download = () =>
@@ -62,9 +65,9 @@ function payloadSection(message, title, partOf) {
       button("Download", download, "small"),
     );
     const warning =
-      (isCut || payload.bytes.length > SHOWN_BYTES_MAX) &&
+      (isCut || size > SHOWN_BYTES_MAX) &&
       notice("plain", `These are the first ${bytes(SHOWN_BYTES_MAX)}. The download has all of it.`);
-    update(body, section(title, tools, warning, inFull(payload, asHex)));
+    update(body, section(title, tools, reason, warning, inFull(payload, asHex)));
   };
   draw(payload.kind === "binary");
   return h("div", {}, failure, body);
@@ -81,7 +84,7 @@ function headerSection(headers) {
       headers.slice(0, HEADERS_SHOWN_MAX),
       [
         { title: "Name", kind: "key", cell: ({ name }) => h("code", {}, name) },
-        { title: "Value", kind: "grow prose", cell: (header) => shown(valueOf(header)) },
+        { title: "Value", kind: "grow prose", cell: (header) => shown(payloadOf(header.value, header.value_base64)) },
       ],
       "",
     ),
@@ -90,11 +93,16 @@ function headerSection(headers) {
 
 /** The key, the value and the headers. @param {Message} message */
 export function contentSections(message) {
-  return [
-    payloadSection(message, "Key", keyOf),
-    payloadSection(message, "Value", valueOf),
-    message.headers.length > 0 && headerSection(message.headers),
-  ];
+  const [key, value] = [h("div"), h("div")];
+  /** @param {Message} shown */
+  const draw = (shown) => {
+    replace(key, payloadSection(shown, "Key", keyOf));
+    replace(value, payloadSection(shown, "Value", valueOf));
+  };
+  draw(message);
+  if (awaitsDecoding(message))
+    fetchMessage(message).then(draw, (error) => draw({ ...message, value_decode_error: explain(error) }));
+  return [key, value, message.headers.length > 0 && headerSection(message.headers)];
 }
 
 /** @param {Message} message */

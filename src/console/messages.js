@@ -81,8 +81,8 @@ function queryOf({ from, time, until, offset, partition, key, value, text, heade
 function isWanted(message, wanted) {
   const textOf = (/** @type {{value?: string | null, value_base64?: string}} */ one) =>
     one.value ?? atob(one.value_base64 ?? "");
-  const key = message.key ?? atob(message.key_base64 ?? "");
-  const value = textOf(message);
+  const key = message.key_decoded ?? message.key ?? atob(message.key_base64 ?? "");
+  const value = message.value_decoded ?? textOf(message);
   return (
     key.includes(wanted.key) &&
     value.includes(wanted.value) &&
@@ -98,7 +98,8 @@ function boundLive(messages) {
     .slice(0, LIVE_MESSAGES_MAX)
     .filter(
       (one, index) =>
-        (characters += (one.value ?? one.value_base64 ?? "").length) <= LIVE_CHARACTERS_MAX || index === 0,
+        (characters += (one.value ?? one.value_base64 ?? "").length + (one.value_decoded ?? "").length) <=
+          LIVE_CHARACTERS_MAX || index === 0,
     );
 }
 
@@ -202,7 +203,7 @@ class Messages {
           /** @type {Found} */
           const answer = await get(
             topicPath(this.topic, "/messages"),
-            { ...query, cursor, limit: wanted - total.found },
+            { ...query, cursor, decode: true, limit: wanted - total.found },
             signal,
           );
           this.#held = this.#held.concat(answer.messages).slice(-HELD_MESSAGES_MAX);

@@ -13,6 +13,8 @@ export const routes = {
   topic: (name, tab = "messages", query) => withQuery(`#/topics/${encodeURIComponent(name)}/${tab}`, query),
   /** @param {string} name */
   group: (name) => withQuery("#/consumers/group", { name }),
+  /** @param {string} name @param {number} [version] */
+  subject: (name, version) => withQuery("#/schemas/subject", { name, version }),
   /** @param {"queues" | "dead-letters" | "waiting"} kind @param {string} name */
   queue: (kind, name) => `#/${kind}/${encodeURIComponent(name)}`,
   /** @param {string} queue @param {string} state */

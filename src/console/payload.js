@@ -6,6 +6,7 @@
  * @property {string} label such as "JSON" or "Avro, schema 7"
  * @property {string} text empty if it is binary
  * @property {Uint8Array<ArrayBuffer>} bytes
+ * @property {string} [error] why the broker could not decode it
  */
 
 const SCHEMA_PREFIX_BYTES = 5; // of Confluent's wire format: a zero, then the id of the schema
@@ -55,8 +56,8 @@ export function hex(bytes, between = " ") {
 }
 
 /**
- * The two fields in which the API gives bytes. Only a schema registry knows the format of a schema, so the label
- * guesses it from the shape of the bytes.
+ * The two fields in which the API gives bytes. For bytes that the broker has not decoded, the label guesses the format
+ * from the shape of the bytes.
  * @param {string | null | undefined} text @param {string | undefined} base64 @returns {Payload}
  */
 export function payloadOf(text, base64) {
@@ -78,6 +79,28 @@ export function payloadOf(text, base64) {
   }
   if (typeof text !== "string" || bytes.some((byte) => byte < 7)) return binary("binary");
   return isJson(text) ? { kind: "json", label: "JSON", text, bytes } : { kind: "text", label: "text", text, bytes };
+}
+
+/**
+ * A key or a value, as JSON if the broker has decoded it.
+ * @param {import("#api").Message} message @param {"key" | "value"} part @returns {Payload}
+ */
+export function partOfMessage(message, part) {
+  const raw = payloadOf(message[part], message[`${part}_base64`]);
+  const text = message[`${part}_decoded`];
+  if (text === undefined) return { ...raw, error: message[`${part}_decode_error`] };
+  return { kind: "json", label: `schema ${message[`${part}_schema`]}`, text, bytes: raw.bytes };
+}
+
+/** Whether it may name a schema, and came from a request that does not decode. @param {import("#api").Message} message */
+export function awaitsDecoding(message) {
+  if (message.key_schema !== undefined || message.value_schema !== undefined) return false;
+  return (
+    message.headers.some(({ name }) => /^__(key|value)_schema_id$/.test(name)) ||
+    [partOfMessage(message, "key"), partOfMessage(message, "value")].some(
+      ({ bytes }) => bytes.length >= SCHEMA_PREFIX_BYTES && bytes[0] <= 1,
+    )
+  );
 }
 
 /** Lines of offset, 16 bytes and their ASCII. @param {Uint8Array} bytes */
