@@ -197,7 +197,7 @@ chaos: setup-build setup-test
 clients: setup-build setup-test setup-clients librdkafka
 	@$(call build,release,kontiki kontiki_client_librdkafka kontiki_verifier)
 	@KONTIKI=build/release/kontiki python3 -B tests/clients/_main.py $(if $(ONLY),--only $(ONLY)) $(ARGS)
-	@for test in $(if $(ONLY)$(ARGS),,share_workers recipes _migration); do \
+	@for test in $(if $(ONLY)$(ARGS),,share_workers recipes _migration _serializers); do \
 	  KONTIKI=build/release/kontiki python3 -B tests/clients/$$test.py || exit; done
 	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/clients/_sqs_clients.py)
 	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki python3 -B tests/clients/_single_sign_on.py)
