@@ -28,6 +28,11 @@ std::int32_t id_in_mark(std::string_view mark) {
   return static_cast<std::int32_t>(id);
 }
 
+std::string name_of_mark(std::string_view mark) {
+  if (mark.size() < sizeof(Uuid)) return std::to_string(id_in_mark(mark));
+  return sasl::to_hex(mark).insert(20, 1, '-').insert(16, 1, '-').insert(12, 1, '-').insert(8, 1, '-');
+}
+
 // The byte 0 and an id, or the byte 1 and a GUID. A small number of eight bytes looks like the id 0.
 MarkedBytes split_mark(std::string_view bytes) {
   const std::size_t size = bytes.starts_with('\0')   ? sizeof(std::int32_t)
@@ -106,17 +111,15 @@ RecordDecoder::FetchedRef RecordDecoder::kept(std::string_view mark) const {
 
 Task<RecordDecoder::FetchedRef> RecordDecoder::fetch(std::string_view mark) {
   const auto fetched = std::make_shared<Fetched>();
-  Uuid guid;
-  Task<schema::Source> asking;
-  if (mark.size() == sizeof guid) {
-    std::memcpy(guid.bytes.data(), mark.data(), mark.size());
-    fetched->name =
-        sasl::to_hex(mark).insert(20, 1, '-').insert(16, 1, '-').insert(12, 1, '-').insert(8, 1, '-');
-    asking = schema_source(client_, guid);
-  } else {
-    fetched->name = std::to_string(id_in_mark(mark));
-    asking = schema_source(client_, id_in_mark(mark));
+  fetched->name = name_of_mark(mark);
+  if (outage_ && client_.loop().now_us() < outage_->until_us) {
+    fetched->parsed = outage_->parsed;
+    co_return FetchedRef(fetched);
   }
+  Uuid guid;
+  std::memcpy(guid.bytes.data(), mark.data(), mark.size());
+  const Task<schema::Source> asking =
+      mark.size() == sizeof guid ? schema_source(client_, guid) : schema_source(client_, id_in_mark(mark));
   const Outcome<schema::Source> source = co_await attempt(asking);
   std::size_t bytes = kKeptSchemaBytesMin;
   if (source) {
@@ -140,6 +143,7 @@ Task<RecordDecoder::FetchedRef> RecordDecoder::fetch(std::string_view mark) {
         unexpected(problem.status() == 404 ? fmt::format("The registry has no schema {}.", fetched->name)
                                            : problem.message);
     fetched->until_us = client_.loop().now_us() + kMissedSchemaUs;
+    if (is_outage) outage_ = fetched;
   }
   if (kept_bytes_ > kKeptSchemaBytesMax && kept_.size() > 1) {
     kept_.clear();

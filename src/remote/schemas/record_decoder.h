@@ -41,6 +41,7 @@ class RecordDecoder {
   Client& client_;
   const OnOutage on_outage_;
   const tasks::RunAside run_aside_;
+  FetchedRef outage_;  // while it is fresh, other schemas fail at once
   std::map<std::string, FetchedRef, std::less<>>
       kept_;                    // by the bytes of an id or a GUID; emptied when it is full
   std::size_t kept_bytes_ = 0;  // of their texts
