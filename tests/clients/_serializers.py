@@ -20,7 +20,7 @@ from _commands import CommandTest  # noqa: E402
 NPM = _npm.FOLDER.parent / "schemas-npm"
 CONDA = _npm.FOLDER.parent / "schemas-python"
 PACKAGES = ("python-confluent-kafka=2.14 fastavro httpx authlib cachetools attrs jsonschema protobuf "
-            "googleapis-common-protos")
+            "orjson googleapis-common-protos")
 CLIENTS = {"python": [CONDA / "bin" / "python", HERE / "python_client.py"],
            "javascript": [_npm.NODE, HERE / "confluent_client.cjs"],
            "kafkajs": [_npm.NODE, HERE / "kafkajs_client.cjs"]}

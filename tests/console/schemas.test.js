@@ -91,6 +91,7 @@ describe("schemas in the console", () => {
       await produce("orders", [saved]);
       await tab.sees("9223372036854775807");
       await tab.go("queues/orders");
+      await tab.page.locator(".counts").waitFor();
       await tab.page.locator(".row-link").first().click();
       await tab.sees('"SMALL"', tab.dialog);
     }));

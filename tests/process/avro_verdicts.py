@@ -8,6 +8,7 @@ import io
 import json
 import os
 import random
+import re
 import struct
 import unittest
 
@@ -97,6 +98,11 @@ def record_of(field_type):
     return json.dumps({"type": "record", "name": "Top", "fields": [{"name": "f", "type": field_type}]})
 
 
+def their_schema(text):
+    """python3-avro takes a name with a dot for the short name, against the specification. So it gets the two parts."""
+    return avro.schema.parse(re.sub(r'"name": "(\w+)\.', r'"namespace": "\1", "name": "', text))
+
+
 class AvroVerdicts(CommandTest):
     def setUp(self):
         super().setUp()
@@ -113,7 +119,7 @@ class AvroVerdicts(CommandTest):
             for _ in range(8):
                 texts = [record_of(self.schemas.changed(old)), record_of(old)]
                 ours = self.http.post(f"/compatibility/subjects/s{number}/versions/1?verbose=true", {"schema": texts[0]})
-                pair = map(avro.schema.parse, texts if level == "BACKWARD" else texts[::-1])
+                pair = map(their_schema, texts if level == "BACKWARD" else texts[::-1])
                 theirs = ReaderWriterCompatibilityChecker().get_compatibility(*pair).compatibility
                 self.assertEqual(ours["is_compatible"], theirs != SchemaCompatibilityType.incompatible,
                                  (level, texts, ours))
