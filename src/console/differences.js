@@ -1,6 +1,6 @@
 // The lines in which two texts differ.
 
-/** A line that is kept, added or removed, or the mark for lines left out. @typedef {[" " | "+" | "-" | "…", string]} Line */
+/** A kept, added or removed line, or the mark of a gap. @typedef {[" " | "+" | "-" | "…", string]} Line */
 
 const CELLS_MAX = 4_000_000; // beyond it, the changed middle counts as replaced
 const CONTEXT_LINES = 4;

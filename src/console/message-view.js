@@ -27,8 +27,9 @@ function oneLine({ kind, label, text, bytes: raw }) {
 /** @param {Payload} payload @param {boolean} asHex */
 function inFull({ kind, text, bytes: raw }, asHex) {
   if (asHex) return h("pre", { class: "unwrapped", tabindex: 0 }, hexDump(raw.subarray(0, SHOWN_BYTES_MAX)));
-  if (kind !== "json" || Math.max(raw.length, text.length) > SHOWN_BYTES_MAX)
+  if (kind !== "json" || Math.max(raw.length, text.length) > SHOWN_BYTES_MAX) {
     return h("pre", {}, text.slice(0, SHOWN_BYTES_MAX));
+  }
   return h(
     "pre",
     {},
@@ -100,8 +101,9 @@ export function contentSections(message) {
     replace(value, payloadSection(shown, "Value", valueOf));
   };
   draw(message);
-  if (awaitsDecoding(message))
+  if (awaitsDecoding(message)) {
     fetchMessage(message).then(draw, (error) => draw({ ...message, value_decode_error: explain(error) }));
+  }
   return [key, value, message.headers.length > 0 && headerSection(message.headers)];
 }
 

@@ -92,7 +92,7 @@ export function partOfMessage(message, part) {
   return { kind: "json", label: `schema ${message[`${part}_schema`]}`, text, bytes: raw.bytes };
 }
 
-/** Whether it may name a schema, and came from a request that does not decode. @param {import("#api").Message} message */
+/** Whether it may name a schema, and its request did not decode. @param {import("#api").Message} message */
 export function awaitsDecoding(message) {
   if (message.key_schema !== undefined || message.value_schema !== undefined) return false;
   return (

@@ -118,7 +118,7 @@ class AvroVerdicts(CommandTest):
             self.http.must("PUT", f"/config/s{number}", {"compatibility": level})
             for _ in range(8):
                 texts = [record_of(self.schemas.changed(old)), record_of(old)]
-                ours = self.http.post(f"/compatibility/subjects/s{number}/versions/1?verbose=true", {"schema": texts[0]})
+                ours = self.http.post(f"/compatibility/subjects/s{number}/versions?verbose=true", {"schema": texts[0]})
                 pair = map(their_schema, texts if level == "BACKWARD" else texts[::-1])
                 theirs = ReaderWriterCompatibilityChecker().get_compatibility(*pair).compatibility
                 self.assertEqual(ours["is_compatible"], theirs != SchemaCompatibilityType.incompatible,
