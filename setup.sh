@@ -58,7 +58,7 @@ test_packages=(
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     kcat python3-kafka python3-lz4 python3-snappy python3-zstandard python3-confluent-kafka python3-boto3
     curl ca-certificates iproute2 jq
-    python3-avro  # its verdicts on schemas are compared with ours
+    python3-avro python3-requests  # of the tests with schemas
     valgrind  # of the benchmark that counts instructions
     chromium python3-jsonschema  # of tests/console
 )

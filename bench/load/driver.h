@@ -36,6 +36,7 @@ struct DriverOptions {
   std::size_t batch_bytes = 1'000'000;
   double linger_ms = 0;
   std::uint64_t keys = 0;          // that messages have in turn; 0: none. Only of Kafka
+  bool has_schema_keys = false;    // each key begins with the schema id 1
   bool releases_odd = false;       // workers release the messages with odd offsets
   std::uint64_t transaction = 0;   // messages of each transaction; 0: there are none. Likewise
   std::int64_t due_at_ms = 0;      // since 1970: the header x-opt-delivery-time; 0: none. Only of Kafka

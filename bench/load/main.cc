@@ -85,6 +85,7 @@ struct LoadCommand {
                  "workers release the messages with odd offsets (kafka only)");
     app.add_flag("--ids", options.queue.has_ids, "messages have the ids job-0, job-1 and so on (kafka only)");
     app.add_option("--keys", options.queue.keys, "so many keys in turn (kafka only); 0: none");
+    app.add_flag("--schema-keys", options.queue.has_schema_keys, "those keys begin with the schema id 1");
     app.add_option("--transaction", options.queue.transaction,
                    "messages of each transaction (kafka only), one after the other; 0: none");
     app.add_option("--due-at-ms", options.queue.due_at_ms,

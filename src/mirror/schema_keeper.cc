@@ -115,7 +115,10 @@ class SchemaKeeper final : public Companion {
     const Uuid copier = wanted.is_blank() && !are_followed ? Uuid() : work_.id;
     if (!are_followed || missing.highest_id > 0 || !missing.subjects.empty() || !missing.versions.empty()) {
       const Task<> importing = at_home(remote::import_schemas(work_.home.client(), missing, copier));
-      co_await importing;
+      Outcome<> imported = co_await attempt(importing);
+      const bool follows_another =
+          !imported && copier.is_zero() && remote::has_fault(imported.error(), SchemaFault::kNotPermitted);
+      if (!follows_another) co_await std::move(imported);
     }
     revision_ = wanted.revision;
     read_us_ = work_.loop.now_us();

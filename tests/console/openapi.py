@@ -83,13 +83,17 @@ class OpenApi(ConsoleTest):
         sources = "".join(file.read_text() for file in (ROOT / "src" / "gateway").rglob("*.cc"))
         documented = {re.sub(r"{\w+}", "{}", line) for line in OPERATIONS}
         routes = re.findall(r'(?:"([A-Z]+)",\s*)?"(/(?:api/|queues/|topics/{}/messages)[^" ]*)"', sources)
+        registry = "".join(file.read_text() for file in (ROOT / "src" / "gateway" / "schemas").glob("*.cc"))
+        routes += re.findall(r'"([A-Z]+)",\s*"(/[^"]*)"', registry)
+        routes += [(method, path) for method in re.findall(r'"([A-Z]+)", path,', registry)
+                   for path in re.findall(r'"(/(?:config|mode)[^"]*)"', registry)]
         self.assertEqual({f"{method or 'POST'} {path}" for method, path in routes}, documented)
 
     def test_every_operation_answers_as_the_file_says(self):
         self.secured_cluster()
         self.called = set()
         for part in (self.access, self.topics, self.queues, self.groups, self.dead_letters, self.waiting,
-                     self.named_queues, self.schedules, self.mirrors, self.whole):
+                     self.named_queues, self.schedules, self.schemas, self.mirrors, self.whole):
             part()
         self.assertEqual(set(OPERATIONS) - self.called, set(), "these were never called")
 
@@ -182,6 +186,18 @@ class OpenApi(ConsoleTest):
             self.call("POST /api/schedules/{schedule}/" + verb, schedule="nightly")
         self.call("DELETE /api/schedules/{schedule}", schedule="nightly")
         self.call("DELETE /api/queues/{queue}", queue="reports", force=True)
+
+    def schemas(self):
+        offer = {"schema": '"string"'}
+        made = self.call("POST /subjects/{subject}/versions", offer, subject="s")
+        self.call("POST /subjects/{subject}/versions", {"schema": '"bytes"'}, subject="s")
+        values = {**made, "version": "1", "namespace": "-", "resource": "t"}
+        bodies = {"config": {"compatibility": "FULL"}, "mode": {"mode": "READWRITE"}}
+        for method in "PUT", "POST", "GET", "DELETE":
+            for line in sorted(OPERATIONS, key=lambda one: ("/subjects" in one, -len(one))):
+                if found := re.match(method + " /(schemas|subjects|compatibility|associations|config|mode)", line):
+                    self.call(line, bodies.get(found[1], offer) if method[0] == "P" else None,
+                              **{name: values[name] for name in re.findall(r"{(\w+)}", line)})
 
     def queues(self):
         queue = {"topic": "jobs", "group": "workers"}

@@ -35,8 +35,12 @@ std::string add_saved_schema_line(std::string_view line, remote::SchemaSet& into
 
 Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
                                   const std::vector<std::string>& topics, RecordTally& tally) {
-  auto all = session.run(remote::read_registry(session.client()), "read the schemas");
-  if (!all) return unexpected(all.error());
+  constexpr std::string_view kWhat = "read the schemas";
+  auto all = session.wait(remote::read_registry(session.client(), true), kWhat);
+  // A cluster without a majority needs its backup most.
+  if (!all && all.error().error == kafka::ErrorCode::kNotEnoughReplicas)
+    all = session.wait(remote::read_registry(session.client()), kWhat);
+  if (!all) return unexpected(session.failure(all.error(), kWhat));
   if (!topics.empty()) all->keep_only({topics.begin(), topics.end()});
   if (all->is_blank()) return 0;
   auto file = NewFile::create(folder + kSchemasFile);

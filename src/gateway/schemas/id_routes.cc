@@ -18,6 +18,7 @@ struct ServedSchemas {
   static constexpr std::size_t kEntryBytes = 1024;    // for the identity and the map
 
   std::uint64_t metadata_changes = 0;
+  std::int64_t end_us = 0;  // a reload of --users changes rights, but not the metadata
   std::size_t bytes = 0;
   std::map<std::tuple<std::string, std::string, Identity>, std::string, std::less<>> texts =
       {};  // by path and query
@@ -37,7 +38,9 @@ Task<remote::SchemaSet> schema_in_path(Call& call, std::int8_t of) {
 
 Task<Answer> show_schema_by_id(Call& call, ServedSchemas& served) {
   const std::uint64_t changes = call.services.broker.metadata_changes();
-  if (served.metadata_changes != changes || served.bytes > ServedSchemas::kBytesMax) served = {changes};
+  const std::int64_t now_us = call.services.loop.now_us();
+  if (served.metadata_changes != changes || now_us > served.end_us || served.bytes > ServedSchemas::kBytesMax)
+    served = {changes, now_us + kSecondUs};
   const auto key = std::tie(call.request.path, call.request.query, call.client->identity());
   if (const auto known = served.texts.find(key); known != served.texts.end())
     co_return Answer::of_text(known->second);

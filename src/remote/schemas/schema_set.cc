@@ -11,6 +11,7 @@
 namespace kontiki::remote {
 
 unexpected<Problem> refuse_schema(SchemaFault fault, std::string message) {
+  if (!message.ends_with('.')) message += '.';
   return refuse(static_cast<Code>(fault), std::move(message));
 }
 
