@@ -2,6 +2,7 @@
 
 #include "broker/broker.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
 #include "metadata/schemas/id_checks.h"
 #include "metadata/schemas/registry.h"
 #include "mirror/companion.h"
@@ -101,7 +102,7 @@ class SchemaKeeper final : public Companion {
 
   Task<> copy_schemas(bool are_followed, bool is_last) {
     Client& source = work_.source.client();
-    const bool is_offered = co_await source.serves(kafka::ApiKey::kReadSchemas);
+    const bool is_offered = co_await source.has_level(metadata::kLevelOfSchemas);
     if (!is_offered) co_return;
     const remote::SchemaQuery query{.of = remote::SchemaQuery::kRevision, .is_current = is_last};
     const remote::SchemaSet now = co_await remote::read_schemas(source, query);

@@ -18,7 +18,11 @@ template <class Request>
 Task<ResponseTo<Request>> ask_registry(Client& client, const Request& request, const Wait& wait) {
   const auto asking = client.ask_any(request, wait);
   auto response = co_await attempt(asking);
-  if ((response ? response->error_code : response.error().error) == kafka::ErrorCode::kUnsupportedVersion) {
+  bool is_offered = !response || response->error_code != kafka::ErrorCode::kUnsupportedVersion;
+  // Kafka and older brokers close the connection.
+  if (!response && is_unanswered(response.error()))
+    is_offered = co_await client.has_level(metadata::kLevelOfSchemas);
+  if (!is_offered) {
     const std::optional<std::string> reason =
         metadata::level_refusal("schemas need", metadata::kLevelOfSchemas);
     co_await check(kafka::ErrorCode::kUnsupportedVersion, "use the schema registry", reason);
@@ -55,7 +59,7 @@ Task<SchemaSet> read_schemas(Client& client, const SchemaQuery& query) {
 }
 
 Task<SchemaSet> read_registry(Client& client, bool is_current) {
-  const bool is_offered = co_await client.serves(kafka::ApiKey::kReadSchemas);
+  const bool is_offered = co_await client.has_level(metadata::kLevelOfSchemas);
   if (!is_offered) co_return SchemaSet();
   const SchemaQuery everything{.is_current = is_current};
   co_return co_await read_schemas(client, everything);
