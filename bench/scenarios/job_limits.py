@@ -25,8 +25,8 @@ RULES = {"no rules": (), "limits that are not reached": FAR_LIMITS, f"--fair wit
 
 
 def share_of_bound(per_second: list[int], rate: int) -> float:
-    """The most that any whole seconds in a row have of rate x (seconds + 1)."""
-    return max(sum(per_second[first:end]) / (rate * (end - first + 1))
+    """The most that any whole seconds in a row have of rate x (seconds + 0.1)."""
+    return max(sum(per_second[first:end]) / (rate * (end - first + 0.1))
                for first in range(len(per_second)) for end in range(first + 1, len(per_second) + 1))
 
 
@@ -43,7 +43,7 @@ def backlogs_at_rates(bench: Any, result: Result, servers: Kontiki) -> None:
         result.rows += [Row(f"a backlog at --rate {rate}/s", sum(per_second[1:]) / (seconds - 1), "1/s", rate,
                             "the rate", at_least=0.95),
                         Row(f"--rate {rate}/s: the fullest span", 100 * share_of_bound(per_second, rate), "%", 100,
-                            "N x (T + 1)", at_most=1)]
+                            "N x (T + 0.1)", at_most=1)]
 
 
 def rules_beside_none(bench: Any, result: Result, servers: Kontiki) -> None:

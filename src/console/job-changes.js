@@ -1,4 +1,4 @@
-// The buttons that run, cancel, redrive and drop one job or a selection.
+// The buttons that run, release, cancel, redrive and drop one job or a selection.
 import { queuePath, rights, send, session } from "./api.js";
 import { handleLetters } from "./dead-letters.js";
 import { h } from "./dom.js";
@@ -20,7 +20,7 @@ import { button, named } from "./widgets.js";
 /** @param {Job[]} jobs */
 const wordsFor = (jobs) => (jobs.length === 1 ? ["the job ", named(nameOf(jobs[0]))] : [plural(jobs.length, "job")]);
 
-/** The confirmation. @param {"run" | "cancel"} verb @param {string} past @param {Job[]} jobs */
+/** The confirmation. @param {"run" | "release" | "cancel"} verb @param {string} past @param {Job[]} jobs */
 async function change(verb, past, jobs) {
   const places = jobs.map(({ partition, offset }) => ({ partition, offset }));
   /** @type {ChangedJobs} */
@@ -37,6 +37,27 @@ const RUN = {
     change("run", "due now", jobs)
       .then(toast, (error) => toast(explain(error)))
       .then(done),
+};
+
+/** @type {JobChange} */
+const RELEASE = {
+  text: "Release",
+  fits: ({ worker }) => worker !== null,
+  make: (jobs, done) =>
+    ask({
+      title: ["Release ", ...wordsFor(jobs)],
+      fields: [
+        h(
+          "p",
+          {},
+          "The lock ends now, and the job loses no try. Do this when its worker has died. " +
+            "If that worker still lives, the job may run twice at once. A cancelled job does not run again.",
+        ),
+      ],
+      action: jobs.length === 1 ? "Release the job" : "Release the jobs",
+      change: () => change("release", "released", jobs),
+      done,
+    }),
 };
 
 /** @type {JobChange} */
@@ -81,6 +102,7 @@ export function allowedChanges(onLetters) {
     !session.read_only && own?.includes(name) !== false;
   return [
     may("send") && RUN,
+    may("send") && RELEASE,
     may("cancel-waiting") && CANCEL,
     may("send") && may("finish-letters", onLetters) && letterChange("Redrive"),
     may("finish-letters", onLetters) && letterChange("Drop"),

@@ -10,7 +10,8 @@ import { changeButton, facts, link, muted, section } from "./widgets.js";
 /** @import {Values} from "./forms.js" */
 
 /** @type {Record<string, string>} */
-const RATE_UNITS = { s: "second", m: "minute", h: "hour" };
+const RATE_UNITS = { s: "second", m: "minute", h: "hour", d: "day" };
+const RATE_PERIODS = ["s", "5s", "10s", "30s", "m", "5m", "10m", "15m", "30m", "h", "6h", "12h", "d", "7d", "30d"];
 
 /** @type {[string, string][]} */
 const UNTIL = [
@@ -55,6 +56,12 @@ export function durationIn(values, name) {
   return values[name] ? Math.round(Number(values[name]) * Number(values[`${name}_unit`])) : null;
 }
 
+/** Such as "per minute" or "per 10 seconds". @param {string} period such as "m" or "10s" */
+function periodWords(period) {
+  const unit = RATE_UNITS[period.slice(-1)];
+  return `per ${period.length === 1 ? unit : plural(Number(period.slice(0, -1)), unit)}`;
+}
+
 /** @param {string} label @param {string} name @param {string | null} rate such as "100/s" */
 function rateField(label, name, rate) {
   const [amount, unit] = rate?.split("/") ?? ["", "s"];
@@ -63,7 +70,7 @@ function rateField(label, name, rate) {
     input(name, { type: "number", min: 1, value: amount, placeholder: "unlimited" }),
     select(
       `${name}_unit`,
-      Object.entries(RATE_UNITS).map(([one, word]) => [one, `per ${word}`]),
+      [...new Set([...RATE_PERIODS, unit])].map((one) => [one, periodWords(one)]),
       unit,
     ),
   );
@@ -232,7 +239,7 @@ export function rulesButton(queue, done) {
 /** Such as "100 jobs per second". @param {string} rate */
 function rateWords(rate) {
   const [amount, unit] = rate.split("/");
-  return `${plural(Number(amount), "job")} per ${RATE_UNITS[unit]}`;
+  return `${plural(Number(amount), "job")} ${periodWords(unit)}`;
 }
 
 /** @param {string | null} rate @param {number | null} concurrency */

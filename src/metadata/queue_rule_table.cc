@@ -118,7 +118,7 @@ std::vector<QueueRule> rules_of_pace() {
   return {
       {.config =
            {kQueueRate, ConfigType::kString, "unlimited",
-            "How many jobs all workers together get in a second, a minute or an hour, as in 100/s, 5/m or 2/h."},
+            "How many jobs all workers together get in a period, as in 100/s, 5/m, 2/h, 1000/d or 5/10s."},
        .form = RuleForm::kRate,
        .field = &QueueRules::rate,
        .json = "rate",

@@ -102,7 +102,7 @@ class LimitedQueue(CommandTest):
 
         def each_has_worked():
             by_protocol = [list(got["http"]), list(got["sqs"]), [one.value for one in worker.taken()]]
-            spans = time.monotonic() - began + 1
+            spans = time.monotonic() - began + 0.15
             by_key = collections.Counter(value[:3] for values in by_protocol for value in values)
             self.assertLessEqual(by_key.total(), RATE * spans)
             self.assertLessEqual(max(by_key.values(), default=0), KEY_RATE * spans)

@@ -260,6 +260,22 @@ try {
     assert.equal((await described("bills")).rate, null);
   });
 
+  await task("releases the job of a dead worker, and keeps an unusual period of a rate", async (tab) => {
+    await kontiki("queue create stuck --lock 1h --rate 500/7s");
+    await produce("stuck", [job("held")]);
+    await take("stuck", null);
+    await tab.go("queues/stuck?state=locked");
+    await tab.sees("500 jobs per 7 seconds", tab.page.getByRole("region", { name: "Rules" }));
+    await tick(tab, "held");
+    await tab.press("Release", toolsOf(tab));
+    await tab.confirm("Release the job");
+    assert.equal((await shown("stuck", "held")).state, "ready");
+    await tab.press("Change rules");
+    await tab.confirm("Apply", { "Rate of each key": "1000", "Rate of each key: unit": "per day" });
+    const { rate, key_rate } = await described("stuck");
+    assert.deepEqual([rate, key_rate], ["500/7s", "1000/d"]);
+  });
+
   await task("adds jobs, and tells of a repeat and of a key's limit", async (tab) => {
     await tab.go("queues/bills?state=waiting");
     for (const Id of ["first", "second"]) {

@@ -165,6 +165,8 @@ class OpenApi(ConsoleTest):
         self.call("GET /api/queues/{queue}/job", queue="mail", id="a")
         self.filled("keys", "GET /api/queues/{queue}/keys", queue="mail")
         self.call("POST /api/queues/{queue}/jobs/run", {"ids": ["a"]}, queue="mail")
+        self.filled("messages", "POST /queues/{topic}/{group}/take", topic="mail", group="mail", wait="20s", lock="1h")
+        self.call("POST /api/queues/{queue}/jobs/release", {"jobs": [{"partition": 0, "offset": 0}]}, queue="mail")
         self.call("POST /api/queues/{queue}/jobs/cancel", {"jobs": [{"partition": 0, "offset": 1}]}, queue="mail")
         job = {"value": "v", "key": "k", "id": "b", "delay": "1h", "token": "t"}
         self.call("POST /queues/{queue}/add", {"jobs": [job]}, queue="mail")

@@ -53,7 +53,7 @@ class QueueLimits(CommandTest):
         self.assertEqual(self.rules("mail"), ["100/s", 20, "5/m", 2, True])
 
     def test_bad_limits_and_further_partitions_are_refused(self):
-        self.fails("queue alter jobs --key-rate 5/d", USAGE, "--key-rate")
+        self.fails("queue alter jobs --key-rate 5/w", USAGE, "--key-rate")
         self.fails("queue alter jobs --concurrency 0", USAGE, "--concurrency")
         status, answer = self.http.ask("PATCH", "/api/queues/jobs", {"rate": "fast"})
         self.assertEqual(status, 400)
@@ -101,7 +101,7 @@ class QueueLimits(CommandTest):
             jobs = self.take()
             self.assertTrue(jobs)
             done += len(jobs)
-            self.assertLessEqual(done, 20 * (time.monotonic() - began + 1))
+            self.assertLessEqual(done, 20 * (time.monotonic() - began + 0.1))
 
     def test_slow_rates_outlive_a_restart_and_hold_up_no_other_key(self):
         self.do("queue alter jobs --key-rate 1/h")

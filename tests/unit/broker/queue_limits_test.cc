@@ -50,7 +50,7 @@ TEST_F(QueueLimitsTest, ANewLeaderHasNoTokensOfAFastRate) {
 }
 
 TEST_F(QueueLimitsTest, ASlowRateOfAKeyGoesOnUnderANewLeader) {
-  limit("queue.key.rate", "3/m", "aaaa");
+  limit("queue.key.rate", "20/2m", "aaaa");
   ShareClient a = member("a");
   const auto began_ms = now_ms();
   EXPECT_EQ(a.get(a.fetch()), delivered(0, 1));

@@ -38,6 +38,8 @@ TEST(JobLimitsCheck, EachLimitIsJudged) {
   EXPECT_EQ(verdict_on_takes({{2, 1'000}, 20, {2, 1'000}, 20}, 20, 500'000), "");
   EXPECT_THAT(verdict_on_takes({.rate = {2, 1'000}}, 20, 400'000), HasSubstr("the rate of the queue"));
   EXPECT_THAT(verdict_on_takes({.key_rate = {2, 1'000}}, 20, 400'000), HasSubstr("the rate of its key"));
+  EXPECT_EQ(verdict_on_takes({.rate = {100, 1'000}}, 11, 1), "");
+  EXPECT_THAT(verdict_on_takes({.rate = {100, 1'000}}, 12, 1), HasSubstr("the rate of the queue"));
   EXPECT_THAT(verdict_on_takes({.concurrency = 3}, 4, 1), HasSubstr("is lock 4 of the queue"));
   EXPECT_THAT(verdict_on_takes({.key_concurrency = 3}, 4, 1), HasSubstr("is lock 4 of its key"));
   EXPECT_EQ(verdict_on_takes({.is_fair = true}, 8, 500'000), "");

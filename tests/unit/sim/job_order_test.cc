@@ -55,6 +55,15 @@ TEST_F(JobOrderCheckTest, AJobWaitsForTheFinishOfItsKey) {
   EXPECT_THAT(verdict(), HasSubstr("while offset 1 of its key is not finished"));
 }
 
+TEST_F(JobOrderCheckTest, ALaterOrderCountsTheEarlierJobs) {
+  for (int i = 0; i < 3; ++i) job();
+  change(1, State::kAcquired);
+  change(1, State::kAcquired);  // an extension
+  EXPECT_EQ(judge_job_order({}, log, losses, Index(5)), "");
+  change(2, State::kAcquired);
+  EXPECT_THAT(judge_job_order({}, log, losses, Index(5)), HasSubstr("while offset 0 of its key"));
+}
+
 TEST_F(JobOrderCheckTest, AJobIsNotEarly) {
   job(kNowMs + 5'000);
   change(0, State::kAcquired);

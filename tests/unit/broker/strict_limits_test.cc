@@ -1,0 +1,48 @@
+// Rates in a cluster: the times of keys are in the snapshot, and a new leader adds no burst.
+
+#include "queue_fixture.h"
+
+#include <gmock/gmock.h>
+
+namespace kontiki::broker {
+namespace {
+
+using StrictLimitsTest = QueuesTest;
+
+TEST_F(StrictLimitsTest, ALowerRateGivesNoBurstUnderANewLeader) {
+  set_topic("queue.enable", "true");
+  set_topic("queue.key.rate", "100/d");
+  send(std::vector(200, record("v")));
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()).size(), 10u);
+  const partition::Partition& state = host().partition();
+  partition::Partition restored;
+  ASSERT_TRUE(restored.restore(state.snapshot().bytes()));
+  EXPECT_FALSE(restored.spent_keys().is_empty());
+  EXPECT_TRUE(restored.same_state(state));
+  set_topic("queue.key.rate", "1000/20d");
+  world.crash(leader());
+  ShareClient b = member("b");
+  EXPECT_LE(b.get(b.fetch(500, 2'000)).size(), 1u);
+}
+
+struct LimitsAtLevel8Test : QueuesTest {
+  LimitsAtLevel8Test() : QueuesTest({.nodes = 3, .shards = 1, .seed = 1, .old_brokers = 3, .old_level = 8}) {}
+};
+
+TEST_F(LimitsAtLevel8Test, NothingNewIsStoredAndTheOldTimesOutliveTheUpgrade) {
+  set_topic("queue.enable", "true");
+  for (const char* rate : {"5/10s", "5/1s", "5/d"})
+    EXPECT_THAT(try_set(2, "t", "queue.rate", rate), testing::HasSubstr("level 9"));
+  set_topic("queue.key.rate", "1/h");
+  send(std::vector(2, record("v")));
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
+  EXPECT_TRUE(host().partition().spent_keys().is_empty());
+  restart_all();
+  ShareClient b = member("b");
+  EXPECT_TRUE(b.get(b.fetch(9, 2'000)).empty());
+}
+
+}  // namespace
+}  // namespace kontiki::broker
