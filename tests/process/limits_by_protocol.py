@@ -26,7 +26,7 @@ class LimitsByProtocol(CommandTest):
         wait_until("periods are offered", lambda: self.attempt("queue create first --rate 5/10s")[0] == 0)
 
     def kafka_request(self, way, queue, wait_ms, size):
-        topic = base64.urlsafe_b64decode(self.ask(f"topic describe {queue}")["id"] + "==")
+        topic = base64.urlsafe_b64decode(self.ask(f"topic describe {queue}")[0]["id"] + "==")
         body, member = compact(queue), compact(uuid.uuid4().hex[:20])
         if way == "ShareFetch":
             body += member + numbers("6i", 0, wait_ms, 1, size, 10, 10) + b"\2" + topic + b"\2\0\0\0\0\1\0\0\1"
@@ -84,7 +84,7 @@ class LimitsByProtocol(CommandTest):
             self.do("produce jobs -K :", stdin="".join(f"{user}:x\n" for user in users))
             left = len(users)
             while left > 0:
-                jobs = self.http.post("/queues/jobs/jobs/take?max=2000&wait=20s")["messages"]
+                jobs = self.http.post("/queues/jobs/jobs/take?max=1000&wait=20s")["messages"]
                 self.assertTrue(jobs)
                 self.http.post("/queues/jobs/jobs/accept", {"receipts": [job["receipt"] for job in jobs]})
                 left -= len(jobs)
@@ -149,7 +149,7 @@ class LimitsByProtocol(CommandTest):
         self.do("queue create jobs --lock 1h --backoff 1h")
         self.do("produce jobs -K :", stdin="".join(f"{number}:job-first\n" for number in range(count)))
         while count > 0:
-            jobs = self.http.post("/queues/jobs/jobs/take?max=2000&wait=20s")["messages"]
+            jobs = self.http.post("/queues/jobs/jobs/take?max=1000&wait=20s")["messages"]
             count -= len(jobs)
             for odd, verdict in enumerate(("release", "accept")):
                 if receipts := [job["receipt"] for job in jobs if job["offset"] % 2 == odd]:

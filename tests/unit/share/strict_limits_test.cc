@@ -30,7 +30,8 @@ State through_bytes(const State& state, State empty = {}) {
 }
 
 TEST(StrictRate, NoPeriodHasMoreThanATenthAboveIt) {
-  for (const char* text : {"1/s", "9/s", "10/s", "19/m", "100/s", "100/m", "100/h", "1000/d", "5/10s", "7/31d"}) {
+  for (const char* text :
+       {"1/s", "9/s", "10/s", "19/m", "100/s", "100/m", "100/h", "1000/d", "5/10s", "7/31d"}) {
     const JobRate rate = parse_job_rate(text).value();
     EXPECT_EQ(job_rate_text(rate), text);
     RateLimit limit(rate);
@@ -81,7 +82,8 @@ TEST(StrictRate, EachOfManyKeysHasItsOwnTimeUnderTheNextLeaderToo) {
 TEST(SpentKeys, ItsBytesStayAsTheyAre) {
   using namespace std::string_view_literals;
   SpentKeys spent;
-  spent.apply({.group = "g", .start = {}, .lock = {}, .parts = {}, .spent = {{5 | kInSpentKeys, 0x700000006}}});
+  spent.apply(
+      {.group = "g", .start = {}, .lock = {}, .parts = {}, .spent = {{5 | kInSpentKeys, 0x700000006}}});
   ByteWriter out;
   spent.write(out);
   EXPECT_EQ(out.take().text(),
@@ -110,7 +112,8 @@ TEST(KeyTimes, ARestoredReplicaStaysEqualAndOnlyTheBoundCostsATime) {
 }
 
 TEST(Retries, NoneStarvesBehindABusyKey) {
-  for (const JobLimits limits : {JobLimits{}, {.key_concurrency = 2}, {.key_rate = {1, 1'000}}, {.is_fair = true}})
+  for (const JobLimits limits :
+       {JobLimits{}, {.key_concurrency = 2}, {.key_rate = {1, 1'000}}, {.is_fair = true}})
     for (const int count : {1, 100})
       for (const int tries : {1, 6}) {
         LimitedWorld world(limits);
@@ -152,7 +155,8 @@ TEST(LaterOrder, NoJobOvertakesOneThatWasParkedWithoutItsKey) {
       for (const Offset job : world.take_jobs(3)) {
         const Offset before = job - std::ssize(keys);
         ASSERT_TRUE(before < Offset(0) || world.key_at(job) == "-" ||
-                    world.window().part_from(before).state == State::kFinished) << seed << " " << job.value;
+                    world.window().part_from(before).state == State::kFinished)
+            << seed << " " << job.value;
         world.finish(job);
       }
       world.commit();
