@@ -68,8 +68,9 @@ TEST(QueueRuleText, ARateHasAUnit) {
   const metadata::QueueRule& rate = metadata::queue_rule("queue.rate");
   EXPECT_EQ(by_flag(rate, "100/m"), "queue.rate=100/m;");
   EXPECT_EQ(by_flag(rate, "unlimited"), "queue.rate=unlimited;");
-  EXPECT_EQ(by_flag(rate, "100"),
-            "must be N/s, N/m or N/h with N from 1 to 10000000, or unlimited, not '100'");
+  EXPECT_EQ(
+      by_flag(rate, "100"),
+      "must be N/s, N/m, N/h, N/d or such as 5/10s, with N from 1 to 10000000 and at most 31 days, or unlimited, not '100'");
   EXPECT_EQ(initial_text(rate), "unlimited");
   EXPECT_EQ(by_json(R"({"rate": null, "key_rate": "2/h"})"), "queue.key.rate=2/h;queue.rate=unlimited;");
   EXPECT_TRUE(by_json(R"({"key_rate": 5})").starts_with(R"("key_rate" must be a string of the form N/s)"));
