@@ -24,7 +24,7 @@ const STATES = {
   locked: ["Workers have these jobs now.", { title: "Locked by", kind: "wide", cell: lockOf }],
   waiting: ["These jobs wait for a time, or for their key.", { title: "Waits for", kind: "wide", cell: waitOf }],
   retrying: [
-    "These jobs have failed, and wait for their next try.",
+    "These jobs have failed or were snoozed, and wait for their next try.",
     { title: "Waits for", kind: "wide", cell: waitOf },
   ],
   unfinished: [

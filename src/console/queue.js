@@ -16,6 +16,7 @@ import { actions, button, heading, link, muted, named, notice, section, table, w
 /** @import {Filter, State} from "./job-filter.js" */
 
 const READING_MS = 30_000; // between two requests for which the broker reads many records
+const FEW_RETRIES = 10_000; // each poll groups so many by error
 const REASONS_SHOWN_MAX = 5;
 const TABS = /** @type {const} */ ([
   ...COUNTS.slice(0, -1),
@@ -212,6 +213,7 @@ export function show(page) {
     list.show(queue);
     update(workers, workerSection(name, answer));
     update(rules, rulesSection(queue));
+    if ((queue.retrying ?? 0) <= FEW_RETRIES) errors.expire();
     await Promise.all([
       list.state === "dead" &&
         letters &&

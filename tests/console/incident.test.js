@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Tab, brokers, kontiki, launch, produce } from "./_browser.js";
 
-const REFUSED = "ConnectionRefusedError: <b>smtp.example.org</b> refused the connection";
+const REFUSED = "SMTPSenderRefused: <shop@example.org> has sent too many mails";
 const FRAME = '  File "/app/mail.py", line 12, in send\n    server.connect()\n';
 const TRACE = `Traceback (most recent call last):\n${FRAME.repeat(5)}${REFUSED}`;
 

@@ -51,6 +51,7 @@ class Incidents(CommandTest):
         self.assertEqual(self.ask("queue job count q --why delay")["count"], CROWD)
         self.assertEqual(self.listed(key="söhne & co"), ["0", "1"])
         self.assertEqual(self.listed(state="retrying", key="", error=ERROR), ["2"])
+        self.assertEqual(self.listed(state="retrying", error=""), ["3"])
         self.assertEqual(self.attempt("queue job run-all q --error full")[1:],
                          ("made 1 job due now\n", "kontiki: run 1 job of queue q\n"))
 
@@ -76,7 +77,7 @@ class Incidents(CommandTest):
         for minute, partition, n in jobs:
             headers = [{"name": "x-opt-delivery-time", "value": str(4_000_000_000_000 + minute * 60_000)}]
             self.http.post("/api/topics/q/messages", {"partition": partition, "value": str(n), "headers": headers})
-        for query in ("", "state=ready&key=a", "state=dead&sort=due", "why=", "why=rain", "sort=age",
+        for query in ("", "state=ready&key=a", "state=dead&sort=due", "why=rain", "sort=age",
                       "state=retrying&why=delay", "state=retrying&cursor=1_2", "error=" + "x" * 201):
             self.assertEqual(self.http.ask("GET", f"{JOBS}?{query}")[0], 400, query)
         for where in None, {}, "a", {"state": "waiting", "key": None}, {"state": "waiting", "kye": "a"}:
@@ -86,6 +87,18 @@ class Incidents(CommandTest):
         self.assertEqual(self.listed(sort="due"), expected)
         self.assertEqual([job["value"] for job in self.ask("queue job list q --sort due")["jobs"]], expected)
         self.assertEqual(self.ask("queue job run-all q --why delay")["count"], 30)
+
+    def test_large_jobs_and_transactions(self):
+        self.start()
+        self.send("q", *({"value": str(n), "headers": [{"name": "x-opt-delivery-delay", "value": str(10**(9 - n))},
+                                                       {"name": "large", "value": "x" * 400_000}]} for n in range(4)))
+        self.begin_transaction("first", "q", "aborted").abort_transaction()
+        producer = self.begin_transaction("second", "q", "open")
+        self.assertEqual(self.listed(sort="due"), ["3", "2", "1", "0", "open"])
+        self.assertEqual(self.ask("queue job count q")["count"], 5)
+        self.assertEqual(self.ask("queue job cancel-all q --why transaction")["count"], 1)
+        producer.commit_transaction()
+        self.assertEqual(self.listed(state="unfinished"), ["0", "1", "2", "3"])
 
     def test_traces_and_names_outlast_a_restart(self):
         self.start()
@@ -107,7 +120,7 @@ class Incidents(CommandTest):
         self.assertEqual({one["id"]: one["locked"] for one in self.ask("queue stats q")["workers"]},
                          {WORKER: 1, "idle": 0, "next": 0})
         self.assertEqual(self.http.post(f"/queues/q/q/accept?receipt={receipt}")["done"], 1)
-        for name in "", "a~b", WORKER + "x":
+        for name in "%C3%A4", "a~b", WORKER + "x":
             self.assertEqual(self.http.ask("POST", f"/queues/q/q/take?worker={name}")[0], 400)
 
     def test_a_schedule_is_replaced_and_run(self):
@@ -153,7 +166,7 @@ class Incidents(CommandTest):
         self.log_in("bob", "builder")
         for line in ("queue job run-all q --why delay", "queue job cancel-all q --why delay", "schedule run s",
                      "schedule create s --replace --queue q --every 1d --value b"):
-            self.fails(line, REFUSED, "rule")
+            self.fails(line, REFUSED, "lacks the permission")
         self.assertEqual(self.ask("queue job count q --why delay")["count"], 1)
 
     def test_level_8_refuses_all_of_it(self):

@@ -16,7 +16,12 @@ constexpr std::size_t kSteeredIdsMax = 100;
 constexpr std::size_t kSteeredPlacesMax = 1000;
 
 remote::JobSelection selection_in_query(const Call& call) {
-  return {call.parameter("state"), call.parameter("why"), call.parameter("key"), call.parameter("error"),
+  // An empty key or error is a filter, too.
+  const auto exactly = [&call](std::string_view name) {
+    const auto found = call.parameters().find(name);
+    return found == call.parameters().end() ? std::nullopt : std::optional(found->second);
+  };
+  return {call.parameter("state"), call.parameter("why"), exactly("key"), exactly("error"),
           call.parameter("sort")};
 }
 

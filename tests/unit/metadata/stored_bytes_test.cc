@@ -48,6 +48,8 @@ TEST(MetadataStoredBytes, CommandsAreThoseOfReleasedVersions) {
       SetQuotas{{{QuotaEntity{"u", "c"}, {1.0, std::nullopt, 2.5}}, {QuotaEntity{}, {}}}},
       ChangeSchedule{ChangeSchedule::Action::kResume,
                      {"n", Index(1), LogId(2), "c", "z", 3, "v", 4, 5, true}},
+      ChangeSchedule{ChangeSchedule::Action::kReplace,
+                     {"n", Index(1), LogId(2), "c", "z", 3, "v", 4, 5, false, true}},
       ChangeMirror{ChangeMirror::Step::kCreate, "n", uuid(3), "f", "t", std::nullopt, "c", 4, 5, 6, "r"},
       ChangeCopy{uuid(2), uuid(3), "n", uuid(4), 5, {nodes({1})}, {{"x", "y"}}, {"z"}, "s", "r"},
   };

@@ -40,6 +40,7 @@ TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
       CancelJobs{{3, {waiting}}, Offset(4), {change_of_parts({finished})}},
       UniqueJobs{Offset(2), true, 3, {{{4, 5}, 6}, {{8, 9}, 7}}, ProducerId(10), 11, 12, 13},
       ForgetSchedules{3, {Index(1)}},
+      SkipTime{Index(1), 3},
       FollowSource{Offset(3), 4},
       PromoteCopy{},
       share::NoteJobs{
