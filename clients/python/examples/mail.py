@@ -2,12 +2,10 @@
 
     python3 mail.py [http://localhost:9094]
 """
-import json
 import logging
 import sys
 import threading
 from typing import TypedDict
-from urllib.request import Request, urlopen
 
 import kontiki
 
@@ -22,26 +20,19 @@ def send_welcome(job: kontiki.Job[Mail]) -> None:
     logging.info("Welcome, %s (try %d)", job.data["to"], job.attempt)
 
 
-def add_welcomes(url: str, addresses: list[str]) -> list[kontiki.Place]:
-    body = {"records": [{"value": {"name": "welcome", "data": {"to": to}}} for to in addresses]}
-    headers = {"Content-Type": "application/vnd.kafka.json.v2+json"}
-    with urlopen(Request(f"{url}/topics/mail", json.dumps(body).encode(), headers), timeout=30) as answer:
-        return [kontiki.Place(place["partition"], place["offset"]) for place in json.load(answer)["offsets"]]
-
-
 def main(url: str = "http://localhost:9094") -> None:
     logging.basicConfig(level=logging.INFO, format="%(message)s", stream=sys.stdout)
     client = kontiki.Client([url])
     queue = client.queue("mail")
     queue.ensure(tries=3)
-    places = add_welcomes(url, ["ada@example.org", "busy@example.org", "grace@example.org"])
+    jobs = [queue.add("welcome", Mail(to=f"{user}@example.org")) for user in ("ada", "busy", "grace")]
 
     worker = kontiki.Worker(client, ["mail"], concurrency=20)
     worker.handle("welcome", send_welcome, timeout=60)
     threading.Thread(target=worker.run).start()
     try:
-        for place in places:
-            queue.wait(place)
+        for added in jobs:
+            queue.wait(added)
     finally:
         worker.stop()
 

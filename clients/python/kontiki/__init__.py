@@ -1,6 +1,8 @@
 """Workers and queues of the Kontiki broker.
 
     client = kontiki.Client(["http://localhost:9094"])
+    client.queue("mail").add("welcome", {"to": "ada@example.org"}, delay=60)
+
     worker = kontiki.Worker(client, ["mail"], concurrency=20)
     worker.handle("welcome", send_welcome)
     worker.run()
@@ -8,6 +10,7 @@
 from ._client import Client
 from ._errors import JobFailed, KontikiError, Unavailable, WaitTimeout
 from ._job import Job, Reject, Retry, Snooze
+from ._new_job import Added, NewJob
 from ._queue import Queue
 from ._types import JobInfo, Place, QueueInfo, QueueRules
 from ._worker import Worker
@@ -15,11 +18,13 @@ from ._worker import Worker
 __version__ = "0.4.0"
 
 __all__ = [
+    "Added",
     "Client",
     "Job",
     "JobFailed",
     "JobInfo",
     "KontikiError",
+    "NewJob",
     "Place",
     "Queue",
     "QueueInfo",

@@ -1,19 +1,14 @@
 """HTTP with one broker."""
-import functools
 import os
-import select
+import re
 import ssl
-import time
 from collections import deque
-from collections.abc import Iterator
-from http.client import HTTPConnection, HTTPSConnection, IncompleteRead
-from socket import socket
-from typing import cast
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
+
+from ._connection import Connection
 
 IDLE_CONNECTIONS_MAX = 32  # further ones are closed
-IDLE_SECONDS_MAX = 30  # a broker closes a connection after 60
-READ_BYTES = 1 << 16
+UNFIT_FOR_URLS = re.compile(r"[^!-~]")
 
 
 class Address:
@@ -25,63 +20,53 @@ class Address:
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname or parts.query or parts.fragment:
             raise ValueError("Each URL must have the form http://HOST:PORT or https://HOST:PORT.")
-        self._connect: functools.partial[HTTPConnection]
-        if parts.scheme == "https":
-            self._connect = functools.partial(HTTPSConnection, parts.hostname, parts.port or 443, context=_tls(ca_file))
-        elif ca_file is None:
-            self._connect = functools.partial(HTTPConnection, parts.hostname, parts.port or 80)
-        else:
+        if parts.scheme == "http" and ca_file is not None:
             raise ValueError(f"ca_file has no effect on {url}. Use https.")
         self.url = url
-        self._prefix = parts.path.rstrip("/")
-        self._idle: deque[tuple[HTTPConnection, int, float]] = deque()  # with their process and their last use
+        self._tls = _tls(ca_file) if parts.scheme == "https" else None
+        self._host = parts.hostname.encode("idna").decode()
+        self._port = parts.port or (443 if self._tls else 80)
+        self._authority = parts.netloc if parts.netloc.isascii() else f"{self._host}:{self._port}"
+        self._prefix = quote(parts.path.rstrip("/"), safe="/%:")
+        self._idle: deque[Connection] = deque()
 
-    def exchange(
-        self, method: str, path: str, body: bytes | None, headers: dict[str, str], deadline: float
-    ) -> tuple[int, bytes]:
-        """Returns the status and the body of the answer. Raises OSError or HTTPException."""
-        connection = self._reuse() or self._connect()
+    def exchange(self, method: str, path: str, body: bytes, login: str | None, deadline: float) -> tuple[int, bytes]:
+        """Sends JSON or nothing, and returns the status and the body of the answer. Raises OSError."""
+        if UNFIT_FOR_URLS.search(path):
+            raise ValueError(f"{path!r} cannot be a part of a URL.")
+        head = f"{method} {self._prefix}{path} HTTP/1.1\r\nHost: {self._authority}\r\n"
+        if login:
+            head += f"Authorization: {login}\r\n"
+        if body:
+            head += "Content-Type: application/json\r\n"
+        if method != "GET":
+            head += f"Content-Length: {len(body)}\r\n"
+        connection = self._reuse() or Connection(self._host, self._port, self._tls, deadline)
         try:
-            if connection.sock is None:
-                connection.timeout = _left_until(deadline)
-                connection.connect()
-            sock = cast(socket, connection.sock)
-            sock.settimeout(_left_until(deadline))
-            connection.request(method, self._prefix + path, body, headers)
-            sock.settimeout(_left_until(deadline))
-            pieces = []
-            with connection.getresponse() as response:
-                while response.length != 0 and not response.isclosed():
-                    sock.settimeout(_left_until(deadline))
-                    pieces.append(response.read1(READ_BYTES))
-                if response.length:
-                    raise IncompleteRead(b"".join(pieces), response.length)
+            answer = connection.exchange(f"{head}\r\n".encode() + body, deadline)
         except BaseException:
             connection.close()
             raise
-        if connection.sock is not None and len(self._idle) < IDLE_CONNECTIONS_MAX:
-            self._idle.append((connection, os.getpid(), time.monotonic()))
+        if len(self._idle) < IDLE_CONNECTIONS_MAX:
+            self._idle.append(connection)
         else:
             connection.close()
-        return response.status, b"".join(pieces)
+        return answer
 
     def close(self) -> None:
-        for connection, _, _ in self._pop_idle():
+        while connection := self._pop_idle():
             connection.close()
 
-    def _reuse(self) -> HTTPConnection | None:
-        for connection, process, used in self._pop_idle():
-            if process == os.getpid() and time.monotonic() - used < IDLE_SECONDS_MAX and not _has_ended(connection):
-                return connection
+    def _reuse(self) -> Connection | None:
+        while (connection := self._pop_idle()) and not connection.is_reusable():
             connection.close()
-        return None
+        return connection
 
-    def _pop_idle(self) -> Iterator[tuple[HTTPConnection, int, float]]:
-        while True:
-            try:
-                yield self._idle.pop()
-            except IndexError:
-                return
+    def _pop_idle(self) -> Connection | None:
+        try:
+            return self._idle.pop()
+        except IndexError:
+            return None
 
 
 def _tls(ca_file: str | os.PathLike[str] | None) -> ssl.SSLContext:
@@ -89,17 +74,3 @@ def _tls(ca_file: str | os.PathLike[str] | None) -> ssl.SSLContext:
         return ssl.create_default_context(cafile=ca_file)
     except OSError as error:
         raise ValueError(f"ca_file {ca_file} must be a file of PEM certificates: {error}") from None
-
-
-def _has_ended(connection: HTTPConnection) -> bool:
-    """An idle connection becomes readable when the broker closes it."""
-    if not hasattr(select, "poll"):  # Windows
-        return bool(select.select([connection.sock], [], [], 0)[0])
-    poll = select.poll()
-    poll.register(connection.sock, select.POLLIN)
-    return bool(poll.poll(0))
-
-
-def _left_until(deadline: float) -> float:
-    # A thread that was held up beyond its deadline may still read an answer that has arrived.
-    return max(deadline - time.monotonic(), 0.001)

@@ -4,6 +4,7 @@ from collections.abc import Callable, Sequence
 from typing import Self
 
 from . import _checks
+from ._adder import Adder
 from ._address import Address
 from ._login import Login
 from ._queue import Queue
@@ -20,7 +21,7 @@ class Client:
         token: A bearer token, or a function that returns one. The function is called again when a broker
             refuses its last token. Several threads may call it at once.
         ca_file: A PEM file with the authorities to trust, in place of the system's.
-        timeout: The seconds for which a call is repeated before it raises `Unavailable`.
+        timeout: The seconds for which a call is repeated before it raises `Unavailable`. For adds, 100 at most.
     """
 
     def __init__(
@@ -37,10 +38,11 @@ class Client:
             raise ValueError("Give at least one URL, such as http://localhost:9094.")
         _checks.seconds("timeout", timeout, may_be_zero=False)
         self._transport = Transport(addresses, Login(user, password, token), timeout)
+        self._adder = Adder(self._transport)
 
     def queue(self, name: str) -> Queue:
         """Names a queue. This sends no request, and creates nothing."""
-        return Queue(self._transport, name)
+        return Queue(self._transport, self._adder, name)
 
     def close(self) -> None:
         """Closes the idle connections. A later call connects again."""

@@ -1,10 +1,14 @@
 """The calls that concern one queue."""
+import asyncio
 import time
+from collections.abc import Iterable
 from typing import Any, Unpack, cast
 from urllib.parse import quote
 
 from . import _checks
+from ._adder import Adder
 from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, JobFailed, KontikiError, Unavailable, WaitTimeout
+from ._new_job import Added, NewJob, job_value, pack_job, pack_jobs
 from ._transport import Request, Transport
 from ._types import JobInfo, Place, QueueInfo, QueueRules
 
@@ -13,18 +17,60 @@ POLL_SECONDS_MAX = 1.0
 
 
 class Queue:
-    """A queue, from `Client.queue`. Its calls block, so use `asyncio.to_thread` in a coroutine.
+    """A queue, from `Client.queue`. In a coroutine, use the calls that end with `_async`, or `asyncio.to_thread`.
 
     Every call can raise `KontikiError`. Its status is 404 if the queue does not exist.
     """
 
-    def __init__(self, transport: Transport, name: str) -> None:
+    def __init__(self, transport: Transport, adder: Adder, name: str) -> None:
         self.name = _checks.queue_name(name)
         self._transport = transport
+        self._adder = adder
         self._path = f"/api/queues/{name}"
 
     def __repr__(self) -> str:
         return f"<kontiki.Queue {self.name!r}>"
+
+    def add(
+        self,
+        name: str,
+        data: object = None,
+        key: str | None = None,
+        delay: float | None = None,
+        unique_id: str | None = None,
+    ) -> Added:
+        """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
+
+        Args:
+            name: Chooses the handler.
+            data: Any value that JSON can hold.
+            key: The customer or account of the job, for the queue's order, limits and fairness.
+            delay: No worker gets the job for so many seconds.
+            unique_id: The queue drops the job while this id is taken. It needs `unique_until` or `unique_ms`.
+
+        Raises:
+            Unavailable: The job may be stored or not.
+        """
+        return self._adder.add(self.name, [pack_job(name, data, key, delay, unique_id)])[0]
+
+    def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
+        """Stores any number of jobs in their order, in requests of up to 1,000. An error says how many are stored."""
+        return self._adder.add(self.name, pack_jobs(jobs))
+
+    async def add_async(
+        self,
+        name: str,
+        data: object = None,
+        key: str | None = None,
+        delay: float | None = None,
+        unique_id: str | None = None,
+    ) -> Added:
+        """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
+        return (await self._adder.add_async(self.name, [pack_job(name, data, key, delay, unique_id)]))[0]
+
+    async def add_many_async(self, jobs: Iterable[NewJob]) -> list[Added]:
+        """Like `add_many`, without blocking the event loop."""
+        return await self._adder.add_async(self.name, await asyncio.to_thread(pack_jobs, list(jobs)))
 
     def ensure(self, **rules: Unpack[QueueRules]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
@@ -90,9 +136,42 @@ class Queue:
             time.sleep(min(pause, left))
             pause = min(2 * pause, POLL_SECONDS_MAX)
 
+    def schedule(
+        self,
+        id: str,
+        name: str,
+        data: object = None,
+        cron: str | None = None,
+        zone: str | None = None,
+        every: float | None = None,
+        skip_unfinished: bool = False,
+    ) -> None:
+        """Creates or replaces a schedule, so an application may call it at each start. A pause stays.
+
+        Args:
+            id: Names the schedule in the whole cluster, and is the key of its jobs.
+            name: Chooses the handler.
+            data: Any value that JSON can hold.
+            cron: The times, such as `"30 2 * * *"`.
+            zone: The time zone of `cron`, such as `"Europe/Berlin"`. The default is UTC.
+            every: The seconds between two jobs, in place of `cron`.
+            skip_unfinished: Leaves a time out while the schedule's last job is not finished.
+        """
+        if (cron is None) == (every is None):
+            raise ValueError("Give either cron or every.")
+        body = {
+            "queue": self.name,
+            "value": job_value(name, data),
+            "cron": cron,
+            "zone": zone,
+            "every_ms": None if every is None else _checks.seconds_as_ms("every", every),
+            "skip_unfinished": skip_unfinished,
+        }
+        self._transport.call(Request("PUT", _schedule_path(id), body, since="0.4.0"))
+
     def unschedule(self, id: str) -> None:
         """Deletes a schedule of this queue. An unknown id is no error, but a schedule of another queue is."""
-        request = Request("GET", f"/api/schedules/{quote(id, safe='')}", since="0.3.0")
+        request = Request("GET", _schedule_path(id), since="0.3.0")
         schedule = self._call_unless(request, NOT_FOUND)
         if schedule is None:
             return
@@ -112,6 +191,10 @@ class Queue:
             if error.code in codes:
                 return None
             raise
+
+
+def _schedule_path(id: str) -> str:
+    return "/api/schedules/" + quote(_checks.text("The id of a schedule", id), safe="")
 
 
 def _is_accepted(job: JobInfo, subject: str) -> bool:

@@ -2,7 +2,6 @@
 import json
 import ssl
 import time
-from http.client import HTTPException
 from typing import Any, NamedTuple
 
 from ._address import Address
@@ -11,12 +10,13 @@ from ._login import Login
 
 PAUSE_SECONDS = 0.1
 ATTEMPT_SECONDS_MAX = 60
+ENCODER = json.JSONEncoder(separators=(",", ":"))
 
 
 class Request(NamedTuple):
     method: str
     path: str
-    body: object = None
+    body: object = None  # bytes are JSON already
     since: str = "0.2.0"  # the first version of the broker that is sure to have the route
 
 
@@ -36,10 +36,10 @@ class Transport:
         self._login = login
         self._current = 0
 
-    def call(self, request: Request, timeout: float | None = None) -> Any:
+    def call(self, request: Request, timeout: float | None = None, deadline: float | None = None) -> Any:
         """Repeats the request until the timeout, and returns the answer's fields. It must be safe to repeat."""
         timeout = self.timeout if timeout is None else timeout
-        deadline = time.monotonic() + timeout
+        deadline = time.monotonic() + timeout if deadline is None else deadline
         share = min(self.timeout / len(self._addresses), ATTEMPT_SECONDS_MAX)  # one silent broker must not use it all
         while True:
             fields, error = self.attempt(request, min(share, deadline - time.monotonic()))
@@ -63,7 +63,7 @@ class Transport:
         except ssl.SSLCertVerificationError as error:
             message = f"The certificate of {address.url} is not trusted: {error.verify_message}. Check ca_file."
             answer = Answer({}, KontikiError(message))
-        except (OSError, HTTPException) as error:
+        except OSError as error:
             answer = Answer({}, Unavailable(f"{address.url} has not answered: {error}"))
         if answer.error is not None and not is_final(answer.error) and self._current == index:
             self._current = (index + 1) % len(self._addresses)
@@ -74,12 +74,11 @@ class Transport:
             address.close()
 
     def _exchange(self, address: Address, request: Request, deadline: float) -> tuple[int, bytes]:
-        body = None if request.body is None else json.dumps(request.body, separators=(",", ":")).encode()
-        headers = {} if body is None else {"Content-Type": "application/json"}
+        body = b"" if request.body is None else request.body
+        encoded = body if isinstance(body, bytes) else ENCODER.encode(body).encode()
         for _ in range(2):  # the second time with a new token
-            if login := self._login.header():
-                headers["Authorization"] = login
-            status, text = address.exchange(request.method, request.path, body, headers, deadline)
+            login = self._login.header()
+            status, text = address.exchange(request.method, request.path, encoded, login, deadline)
             if status != 401 or not self._login.discard(login):
                 break
         return status, text
@@ -93,10 +92,10 @@ def _read(address: Address, request: Request, status: int, text: bytes) -> Answe
     if isinstance(fields, dict):
         if status == 200:
             return Answer(fields)
-        if isinstance(fields.get("error_code"), int) and "message" in fields:
+        if status != 405 and isinstance(fields.get("error_code"), int) and "message" in fields:
             return Answer(fields, error_in(fields))
     route = f"{request.method} {request.path.partition('?')[0]}"
-    if status == 404:
+    if status in (404, 405):
         message = f"{address.url} does not know {route}. This call needs Kontiki {request.since} or later."
     else:
         message = f"{address.url} has answered {route} with status {status}, and without the JSON of Kontiki's API."

@@ -12,7 +12,7 @@ class Place:
 
 
 class QueueRules(TypedDict, total=False):
-    """The rules of a queue. None means unlimited, for ever, or no dead letters."""
+    """The rules of a queue. None means unlimited, for ever, off, or no dead letters."""
 
     tries: int | None
     backoff_ms: int
@@ -22,6 +22,7 @@ class QueueRules(TypedDict, total=False):
     dead_letters: str | None
     ordered: bool
     unique_ms: int
+    unique_until: Literal["finished", "started"] | None
     rate: str | None
     concurrency: int | None
     key_rate: str | None

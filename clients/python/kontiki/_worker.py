@@ -4,6 +4,7 @@ import logging
 import os
 import re
 import signal
+import socket
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -30,6 +31,7 @@ class Worker:
         grace: The seconds that running jobs get after a stop, before they are aborted and given back.
         on_error: Gets the errors of handlers and of requests, each with its job or None. Several threads may
             call it at once. The default writes to the logger `kontiki`.
+        name: The console and the commands show it for this worker. The default is `HOST:PID`.
     """
 
     def __init__(
@@ -39,13 +41,15 @@ class Worker:
         concurrency: int = 1,
         grace: float = 25,
         on_error: Callable[[BaseException, Job[Any] | None], object] | None = None,
+        name: str | None = None,
     ) -> None:
         if on_error is not None and (not callable(on_error) or inspect.iscoroutinefunction(on_error)):
             raise TypeError("on_error must be a function that is not async.")
         self._on_error = on_error or _log_error
         self._handlers = Handlers(self._report)
+        served = _checked_queues([queues] if isinstance(queues, str) else list(queues))
         self._dispatcher = Dispatcher(
-            Routes(client._transport, _checked_queues([queues] if isinstance(queues, str) else list(queues))),
+            Routes(client._transport, served, _checked_name(name)),
             self._handlers,
             _checks.count("concurrency", concurrency),
             _checks.seconds("grace", grace),
@@ -100,6 +104,14 @@ def _log_error(error: BaseException, job: Job[Any] | None) -> None:
         logger.warning("%s", error)
     else:
         logger.error("The job %r of the queue %r has failed in try %d", job.id, job.queue, job.attempt, exc_info=error)
+
+
+def _checked_name(name: str | None) -> str:
+    if name is None:  # the names of pods differ at their ends
+        return re.sub(r"[^A-Za-z0-9_:-]", "-", f"{socket.gethostname().partition('.')[0]}:{os.getpid()}")[-40:]
+    if not re.fullmatch(r"[A-Za-z0-9._:@-]{1,40}", _checks.text("name", name)):
+        raise ValueError(f"The name of a worker has 1 to 40 letters, digits and characters of ._-:@, unlike {name!r}.")
+    return name
 
 
 def _checked_queues(queues: list[str]) -> list[str]:

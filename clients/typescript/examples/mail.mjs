@@ -11,24 +11,13 @@ function sendWelcome(job) {
     console.log(`Welcome, ${job.data.to} (try ${job.attempt})`);
 }
 
-/** @param {string[]} addresses */
-async function addWelcomes(addresses) {
-    const answer = await fetch(`${url}/topics/mail`, {
-        method: "POST",
-        headers: { "Content-Type": "application/vnd.kafka.json.v2+json" },
-        body: JSON.stringify({ records: addresses.map((to) => ({ value: { name: "welcome", data: { to } } })) }),
-    });
-    if (!answer.ok) throw new Error(await answer.text());
-    const { offsets } = /** @type {{ offsets: import("kontiki").Place[] }} */ (await answer.json());
-    return offsets;
-}
-
 const client = new Client([url]);
 const queue = client.queue("mail");
 await queue.ensure({ tries: 3 });
-const places = await addWelcomes(["ada@example.org", "busy@example.org", "grace@example.org"]);
+const users = ["ada", "busy", "grace"];
+const jobs = await Promise.all(users.map((user) => queue.add("welcome", { to: `${user}@example.org` })));
 
 const worker = new Worker(client, ["mail"], { concurrency: 20 });
 worker.handle("welcome", sendWelcome, { timeoutMs: 60_000 });
-const accepted = Promise.all(places.map((place) => queue.wait(place)));
+const accepted = Promise.all(jobs.map((added) => queue.wait(added)));
 await Promise.all([worker.run(), accepted.finally(() => worker.stop())]);

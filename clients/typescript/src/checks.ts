@@ -6,6 +6,18 @@ export function checkMs(name: string, value: number, least = 0): number {
     throw new RangeError(`${name} must be a number of milliseconds of at least ${least}, not ${inspect(value)}.`);
 }
 
+/** Gives whole milliseconds. */
+export function checkDuration(name: string, value: number): number {
+    if (checkMs(name, value) <= Number.MAX_SAFE_INTEGER) return Math.round(value);
+    throw new RangeError(`${name} must be a finite number of milliseconds, not ${value}.`);
+}
+
+export function checkText(name: string, value: string): string {
+    if (typeof value !== "string") throw new TypeError(`${name} must be a string, not ${typeof value}.`);
+    if (value === "") throw new RangeError(`${name} must not be empty.`);
+    return value;
+}
+
 export function checkCount(name: string, value: number): number {
     if (Number.isInteger(value) && value >= 1) return value;
     throw new RangeError(`${name} must be a whole number of at least 1, not ${inspect(value)}.`);

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 
+import { Adder } from "./adder.js";
 import { checkMs, checkOptions } from "./checks.js";
 import type { Credentials } from "./login.js";
 import { Queue } from "./queue.js";
@@ -8,7 +9,7 @@ import { Transport, type Settings } from "./transport.js";
 export interface ClientOptions extends Credentials {
     /** A PEM file with the authorities to trust, in place of Node's. */
     caFile?: string;
-    /** A call is repeated for this time before it fails with `Unavailable`. Default: 30,000. */
+    /** A call is repeated so long before it fails with `Unavailable`. Default: 30,000. For adds, 100,000 at most. */
     timeoutMs?: number;
 }
 
@@ -16,6 +17,7 @@ export interface ClientOptions extends Credentials {
 export class Client {
     readonly #settings: Settings;
     readonly #transport: Transport;
+    readonly #adder: Adder;
 
     /** @param urls The HTTP addresses of the brokers, such as `["http://localhost:9094"]`. Any broker serves any call. */
     constructor(urls: string | readonly string[], options: ClientOptions = {}) {
@@ -31,11 +33,12 @@ export class Client {
             throw new TypeError(`caFile ${caFile} must be a file of PEM certificates.`);
         }
         this.#transport = new Transport(this.#settings);
+        this.#adder = new Adder(this.#transport);
     }
 
     /** Names a queue. This sends no request, and creates nothing. */
     queue(name: string): Queue {
-        return new Queue(this.#transport, name);
+        return new Queue(this.#transport, this.#adder, name);
     }
 
     /** Closes the idle connections. A later call connects again. */

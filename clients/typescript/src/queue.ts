@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { checkMs, checkOptions, checkQueueName } from "./checks.js";
+import type { Adder } from "./adder.js";
+import { checkDuration, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { nowMs } from "./clock.js";
 import {
     CONFLICT,
@@ -12,6 +13,7 @@ import {
     Unavailable,
     WaitTimeout,
 } from "./errors.js";
+import { jobValue, packJob, type Added, type AddOptions, type NewJob } from "./new-job.js";
 import type { Request, Transport } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 
@@ -23,17 +25,48 @@ export interface WaitOptions {
     timeoutMs?: number;
 }
 
+export interface ScheduleOptions {
+    /** The times, such as `"30 2 * * *"`. */
+    cron?: string;
+    /** The time zone of `cron`, such as `"Europe/Berlin"`. Default: UTC. */
+    zone?: string;
+    /** The time between two jobs, in place of `cron`. */
+    everyMs?: number;
+    /** Leaves a time out while the schedule's last job is not finished. */
+    skipUnfinished?: boolean;
+}
+
 /** A queue, from `Client.queue`. Every call can fail with a `KontikiError`, with status 404 if the queue is missing. */
 export class Queue {
     readonly name: string;
     readonly #transport: Transport;
+    readonly #adder: Adder;
     readonly #path: string;
 
     /** @internal */
-    constructor(transport: Transport, name: string) {
+    constructor(transport: Transport, adder: Adder, name: string) {
         this.name = checkQueueName(name);
         this.#transport = transport;
+        this.#adder = adder;
         this.#path = `/api/queues/${name}`;
+    }
+
+    /**
+     * Stores a job, and resolves once it is on disk. The queue gets one job, also if an answer is lost.
+     *
+     * @param name Chooses the handler.
+     * @param data Any value that JSON can hold.
+     * @throws {Unavailable} The job may be stored or not.
+     */
+    async add<Data = unknown>(name: string, data?: Data, options: AddOptions = {}): Promise<Added> {
+        const added = await this.#adder.add(this.name, [packJob(name, data, options)]);
+        return added[0]!;
+    }
+
+    /** Stores any number of jobs in their order, in requests of up to 1,000. An error says how many are stored. */
+    async addMany<Data = unknown>(jobs: Iterable<NewJob<Data>>): Promise<Added[]> {
+        const packed = [...jobs].map(({ name, data, ...options }) => packJob(name, data, options));
+        return this.#adder.addMany(this.name, packed);
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
@@ -117,9 +150,35 @@ export class Queue {
         }
     }
 
+    /**
+     * Creates or replaces a schedule, so an application may call it at each start. A pause stays.
+     *
+     * @param id Names the schedule in the whole cluster, and is the key of its jobs.
+     * @param name Chooses the handler.
+     */
+    async schedule<Data = unknown>(id: string, name: string, data: Data, options: ScheduleOptions): Promise<void> {
+        const { cron, zone, everyMs, skipUnfinished } = checkOptions(options, [
+            "cron",
+            "zone",
+            "everyMs",
+            "skipUnfinished",
+        ]);
+        if ((cron === undefined) === (everyMs === undefined)) throw new TypeError("Give either cron or everyMs.");
+        const every_ms = everyMs === undefined ? undefined : checkDuration("everyMs", everyMs);
+        const body = {
+            queue: this.name,
+            value: jobValue(name, data),
+            cron,
+            zone,
+            every_ms,
+            skip_unfinished: skipUnfinished,
+        };
+        await this.#transport.call({ method: "PUT", path: schedulePath(id), body, since: "0.4.0" });
+    }
+
     /** Deletes a schedule of this queue. An unknown id is no error, but a schedule of another queue is. */
     async unschedule(id: string): Promise<void> {
-        const request: Request = { method: "GET", path: `/api/schedules/${encodeURIComponent(id)}`, since: "0.3.0" };
+        const request: Request = { method: "GET", path: schedulePath(id), since: "0.3.0" };
         const schedule = await this.#callUnless<{ queue: string }>(request, NOT_FOUND);
         if (!schedule) return;
         if (schedule.queue !== this.name) {
@@ -142,6 +201,10 @@ export class Queue {
             throw error;
         }
     }
+}
+
+function schedulePath(id: string): string {
+    return `/api/schedules/${encodeURIComponent(checkText("The id of a schedule", id))}`;
 }
 
 /** Returns false for a job that has not ended. Throws for every end but the acceptance. */

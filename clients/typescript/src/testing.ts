@@ -7,11 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Address } from "./address.js";
 import { checkMs, checkOptions } from "./checks.js";
 import { Client } from "./client.js";
 import { nowMs } from "./clock.js";
 import { KontikiError } from "./errors.js";
+import { Address } from "./http/address.js";
 
 export interface BrokerOptions {
     /** By default the variable `KONTIKI`, or else `kontiki` on the PATH. */
@@ -102,9 +102,12 @@ async function freeAddresses(count: number): Promise<string[]> {
 }
 
 function isReady(url: string): Promise<boolean> {
-    const request = { method: "GET", path: "/ready", headers: { Connection: "close" }, body: undefined };
-    return new Address(url, undefined).exchange(request, nowMs() + 5000).then(
-        ({ status }) => status === 200,
-        () => false,
-    );
+    const address = new Address(url, undefined);
+    return address
+        .exchange({ method: "GET", path: "/ready" }, nowMs() + 5000)
+        .then(
+            ({ status }) => status === 200,
+            () => false,
+        )
+        .finally(() => address.close());
 }

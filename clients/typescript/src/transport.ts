@@ -1,9 +1,10 @@
 // Requests to a cluster: the choice of the broker, the login, JSON and repeats.
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Address, type Incoming } from "./address.js";
 import { nowMs } from "./clock.js";
 import { errorIn, errorOf, isFinal, KontikiError, Unavailable } from "./errors.js";
+import { Address } from "./http/address.js";
+import type { Incoming } from "./http/answer-reader.js";
 import { parseObject } from "./json.js";
 import { Login, type Credentials } from "./login.js";
 
@@ -17,9 +18,10 @@ export interface Settings extends Credentials {
 }
 
 export interface Request {
-    method: "GET" | "POST" | "PATCH" | "DELETE";
+    method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
     path: string;
-    body?: object;
+    /** A string is JSON already. */
+    body?: object | string;
     /** The first version of the broker that is sure to have the route, if that is later than 0.2.0. */
     since?: string;
 }
@@ -42,8 +44,7 @@ export class Transport {
     }
 
     /** Repeats the request until the timeout. It must be safe to repeat. */
-    async call<Fields>(request: Request, timeoutMs = this.timeoutMs): Promise<Fields> {
-        const deadline = nowMs() + timeoutMs;
+    async call<Fields>(request: Request, timeoutMs = this.timeoutMs, deadline = nowMs() + timeoutMs): Promise<Fields> {
         // One silent broker must not use all the time.
         const shareMs = Math.min(this.timeoutMs / this.#addresses.length, ATTEMPT_MS_MAX);
         for (;;) {
@@ -82,10 +83,9 @@ export class Transport {
 
     async #exchange(address: Address, request: Request, deadline: number, mayRenew = true): Promise<Incoming> {
         const { method, path, body } = request;
-        const headers: Record<string, string> = body ? { "Content-Type": "application/json" } : {};
+        const json = typeof body === "object" ? JSON.stringify(body) : body;
         const login = await this.#login.header(deadline);
-        if (login) headers.Authorization = login;
-        const incoming = await address.exchange({ method, path, headers, body: JSON.stringify(body) }, deadline);
+        const incoming = await address.exchange({ method, path, login, json }, deadline);
         const hasNewToken = incoming.status === 401 && this.#login.discard(login);
         return hasNewToken && mayRenew ? this.#exchange(address, request, deadline, false) : incoming;
     }
@@ -95,12 +95,12 @@ function read<Fields>(address: Address, request: Request, { status, text }: Inco
     const fields = parseObject(text);
     if (fields && status === 200) return { fields: fields as Fields };
     const { error_code, message } = fields ?? {};
-    if (typeof error_code === "number" && typeof message === "string") {
+    if (status !== 405 && typeof error_code === "number" && typeof message === "string") {
         return { fields: fields as Partial<Fields>, error: errorIn({ error_code, message }) };
     }
     const route = `${request.method} ${request.path.split("?")[0]}`;
     const problem =
-        status === 404
+        status === 404 || status === 405
             ? `does not know ${route}. This call needs Kontiki ${request.since ?? "0.2.0"} or later.`
             : `has answered ${route} with status ${status}, and without the JSON of Kontiki's API.`;
     return { error: errorOf(`${address.url} ${problem}`, status) };

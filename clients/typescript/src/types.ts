@@ -6,7 +6,7 @@ export interface Place {
     offset: number;
 }
 
-/** The rules of a queue. `null` means unlimited, for ever, or no dead letters. */
+/** The rules of a queue. `null` means unlimited, for ever, off, or no dead letters. */
 export interface QueueRules {
     /** The tries before a job becomes a dead letter. */
     tries?: number | null;
@@ -24,6 +24,8 @@ export interface QueueRules {
     ordered?: boolean;
     /** A job is dropped if its unique id came within this time. */
     unique_ms?: number;
+    /** A job is dropped until the job before it with its unique id has finished, or has started. */
+    unique_until?: "finished" | "started" | null;
     /** Deliveries to all workers, such as `"100/s"`. */
     rate?: string | null;
     /** The jobs that all workers hold at once. */

@@ -1,5 +1,7 @@
 // The worker as an application sees it. The folder `engine` does its work.
-import { checkCount, checkMs, checkOptions, checkQueueName } from "./checks.js";
+import { hostname } from "node:os";
+
+import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { Client } from "./client.js";
 import { Handlers } from "./engine/handlers.js";
 import { Runner } from "./engine/runner.js";
@@ -12,6 +14,8 @@ export interface WorkerOptions {
     graceMs?: number;
     /** Gets the errors of handlers and of requests, each with its job if it has one. The default logs them. */
     onError?: (error: unknown, job: Job | undefined) => unknown;
+    /** The console and the commands show it for this worker. Default: `HOST:PID`. */
+    name?: string;
 }
 
 export interface HandleOptions {
@@ -37,11 +41,12 @@ export class Worker {
 
     /** @param queues In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`. */
     constructor(client: Client, queues: string | readonly string[], options: WorkerOptions = {}) {
-        checkOptions(options, ["concurrency", "graceMs", "onError"]);
+        checkOptions(options, ["concurrency", "graceMs", "onError", "name"]);
         const { concurrency = 1, graceMs = 25_000, onError = logError } = options;
         if (typeof onError !== "function") throw new TypeError("onError must be a function.");
         this.#handlers = new Handlers(onError);
         this.#runner = new Runner(this.#handlers, Client.settingsOf(client), {
+            name: checkName(options.name),
             queues: checkQueues([queues].flat()),
             concurrency: checkCount("concurrency", concurrency),
             graceMs: checkMs("graceMs", graceMs),
@@ -96,6 +101,13 @@ function logError(error: unknown, job: Job | undefined): void {
     } else {
         console.warn("kontiki:", String(error));
     }
+}
+
+function checkName(name: string | undefined): string {
+    // The names of pods differ at their ends.
+    if (name === undefined) return `${hostname().split(".")[0]}:${process.pid}`.replace(/[^\w:-]/g, "-").slice(-40);
+    if (/^[\w.:@-]{1,40}$/.test(checkText("name", name))) return name;
+    throw new TypeError(`The name of a worker has 1 to 40 letters, digits and characters of ._-:@, unlike '${name}'.`);
 }
 
 function checkQueues(queues: string[]): string[] {

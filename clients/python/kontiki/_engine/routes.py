@@ -15,6 +15,7 @@ BATCH_MAX = 1000
 TAKE_WAIT_SECONDS = 2
 LOCK_MS_MIN = 1000  # a queue of SQS can have less, which is too short to renew
 LOCK_MS_USUAL = 30_000
+NAMELESS_SECONDS = 60
 
 Item = TypeVar("Item")
 
@@ -32,10 +33,12 @@ def batches(items: list[Item]) -> Iterator[list[Item]]:
 class Routes:
     """Threads may share it once `check_queues` has succeeded."""
 
-    def __init__(self, transport: Transport, queues: list[str]) -> None:
+    def __init__(self, transport: Transport, queues: list[str], worker: str) -> None:
         self.names = [queue.partition(":")[0] for queue in queues]
         self._transport = transport
         self._from = ",".join(queues)
+        self._worker = worker
+        self._nameless_until = 0.0
         self._lock = ""  # a parameter, unless the queue's own lock serves
         self._take_timeout = 5.0
 
@@ -54,7 +57,7 @@ class Routes:
 
     def take(self, count: int) -> Reply:
         path = f"/queues/take?from={self._from}&max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
-        return _reply(self._post(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
+        return _reply(self._post_named(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
 
     def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]]) -> Reply:
         """Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue."""
@@ -63,7 +66,7 @@ class Routes:
             choices = {name: text for name, text in (("reason", verdict.reason), ("wait", verdict.wait)) if text}
             body[verdict.kind].append({"receipt": lease.receipt, **choices} if choices else lease.receipt)
         path = f"{_path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
-        return _reply(self._post(path, body, self._take_timeout), [lease for lease, _ in verdicts])
+        return _reply(self._post_named(path, body, self._take_timeout), [lease for lease, _ in verdicts])
 
     def settle(self, leases: list[Lease], verdict: Verdict, timeout: float) -> Reply:
         """The leases are of one queue."""
@@ -77,6 +80,15 @@ class Routes:
     def _send_receipts(self, action: str, leases: list[Lease], fields: dict[str, str], timeout: float) -> Reply:
         body: dict[str, object] = {"receipts": [lease.receipt for lease in leases], **fields}
         return _reply(self._post(f"{_path_of(leases[0])}/{action}", body, timeout), leases)
+
+    def _post_named(self, path: str, body: object, timeout: float) -> Answer:
+        """Brokers before 0.4.0 refuse the worker's name."""
+        if time.monotonic() >= self._nameless_until:
+            answer = self._post(f"{path}&worker={self._worker}", body, timeout)
+            if answer.error is None or answer.error.status != 400 or '"worker"' not in str(answer.error):
+                return answer
+            self._nameless_until = time.monotonic() + NAMELESS_SECONDS
+        return self._post(path, body, timeout)
 
     def _post(self, path: str, body: object, timeout: float) -> Answer:
         return self._transport.attempt(Request("POST", path, body), timeout)

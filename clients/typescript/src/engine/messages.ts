@@ -5,6 +5,7 @@ import type { Delivery } from "./delivery.js";
 import type { Verdict } from "./verdict.js";
 
 export interface Plan {
+    name: string;
     queues: string[];
     concurrency: number;
     graceMs: number;

@@ -11,6 +11,7 @@ import type { Verdict } from "./verdict.js";
 const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
 const LOCK_MS_USUAL = 30_000;
+const NAMELESS_MS = 60_000;
 
 export interface Decision {
     lease: Lease;
@@ -35,10 +36,12 @@ interface Fields {
 export class Routes {
     #lock = ""; // a parameter, unless the queue's own lock serves
     #takeTimeoutMs = 5000;
+    #namelessUntil = 0;
 
     constructor(
         private readonly transport: Transport,
         readonly queues: string[],
+        private readonly worker: string,
     ) {}
 
     /** A take alone would also work on a plain topic. */
@@ -57,7 +60,7 @@ export class Routes {
 
     take(count: number): Promise<Reply> {
         const path = `/queues/take?from=${this.queues.join(",")}&max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
-        return this.#post(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
+        return this.#postNamed(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
     }
 
     /** Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue. */
@@ -69,7 +72,7 @@ export class Routes {
             body[kind].push(reason || wait ? { receipt: lease.receipt, reason, wait } : lease.receipt);
         }
         const path = `${pathOf(decisions[0].lease)}/next?max=${decisions.length}${this.#lock}`;
-        return this.#post(path, body, this.#takeTimeoutMs);
+        return this.#postNamed(path, body, this.#takeTimeoutMs);
     }
 
     /** The decisions are of one queue, and have equal verdicts. */
@@ -83,6 +86,16 @@ export class Routes {
     extend(leases: Batch<Lease>, timeoutMs: number): Promise<Reply> {
         const path = `${pathOf(leases[0])}/extend?lock=${leases[0].lockMs}ms`;
         return this.#post(path, { receipts: leases.map((lease) => lease.receipt) }, timeoutMs);
+    }
+
+    /** Brokers before 0.4.0 refuse the worker's name. */
+    async #postNamed(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
+        if (nowMs() >= this.#namelessUntil) {
+            const reply = await this.#post(`${path}&worker=${this.worker}`, body, timeoutMs);
+            if (reply.error?.status !== 400 || !reply.error.message.includes('"worker"')) return reply;
+            this.#namelessUntil = nowMs() + NAMELESS_MS;
+        }
+        return this.#post(path, body, timeoutMs);
     }
 
     async #post(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {

@@ -20,7 +20,8 @@ function askForToken(): Promise<string> {
 }
 
 const transport = new Transport(asksForTokens ? { ...settings, token: askForToken } : settings);
-const dispatcher = new Dispatcher(plan, new Routes(transport, plan.queues), new Slots(plan.concurrency, slots), post);
+const routes = new Routes(transport, plan.queues, plan.name);
+const dispatcher = new Dispatcher(plan, routes, new Slots(plan.concurrency, slots), post);
 
 parentPort?.on("message", (message: ToDispatcher) => {
     switch (message.type) {

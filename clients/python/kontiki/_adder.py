@@ -1,0 +1,176 @@
+"""Sends the adds of a client. Concurrent adds to one queue share requests, and no timer collects them."""
+import asyncio
+import copy
+import math
+import os
+import threading
+import time
+from collections import deque
+from collections.abc import Container, Iterable, Iterator
+from concurrent.futures import Future
+from contextlib import contextmanager
+from typing import NamedTuple
+from weakref import WeakValueDictionary
+
+from ._errors import KontikiError, Unavailable
+from ._new_job import Added, PackedJob
+from ._transport import Request, Transport
+
+JOBS_MAX = 1000  # of a request
+BYTES_MAX = 900_000  # of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
+REQUESTS_MAX = 2  # of a queue
+PATIENCE_SECONDS_MAX = 100  # a broker knows a token for two minutes, so a later repeat could store a second job
+
+
+class Call(NamedTuple):
+    """The jobs of one caller. They fit into one request."""
+
+    jobs: list[PackedJob]
+    deadline: float
+    added: Future[list[Added]]
+
+
+class Adder:
+    """Threads and event loops may share it. It sends the requests of one call one after the other."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._lanes: WeakValueDictionary[tuple[int, str], Lane] = WeakValueDictionary()  # only those with work
+
+    def add(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
+        with _collecting() as added:
+            for part in _parts(jobs):
+                added += self._lane(queue).submit(part, may_block=True).result()
+        return added
+
+    async def add_async(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
+        with _collecting() as added:
+            for part in _parts(jobs):
+                added += await asyncio.wrap_future(self._lane(queue).submit(part, may_block=False))
+        return added
+
+    def _lane(self, queue: str) -> "Lane":
+        name = os.getpid(), queue  # a fork copies a lane's lock and jobs, but not its threads
+        return self._lanes.get(name) or self._lanes.setdefault(name, Lane(self._transport, queue))
+
+
+class Lane:
+    """The adds to one queue. While REQUESTS_MAX are under way, calls collect. Their deadlines bound them."""
+
+    def __init__(self, transport: Transport, queue: str) -> None:
+        self._transport = transport
+        self._path = f"/queues/{queue}/add"
+        self._patience = min(transport.timeout, PATIENCE_SECONDS_MAX)
+        self._lock = threading.Lock()
+        self._waiting: deque[Call] = deque()
+        self._requests = 0
+        self._keys: set[str] = set()  # under way. A later job of such a key waits, so that it cannot overtake
+
+    def submit(self, jobs: list[PackedJob], *, may_block: bool) -> Future[list[Added]]:
+        with self._lock:
+            call = Call(jobs, time.monotonic() + self._patience, Future())
+            self._waiting.append(call)
+            calls = self._begin_request()
+        # The caller's thread sends only its own jobs, so its KeyboardInterrupt fails no other add.
+        if may_block and calls and calls[0] is call:
+            try:
+                self._send([call])
+            finally:
+                self._start_thread(self._end_request(calls))
+        else:
+            self._start_thread(calls)
+        return call.added
+
+    def _begin_request(self) -> list[Call]:
+        """Needs the lock. Returns no calls if none may go now."""
+        if self._requests == REQUESTS_MAX:
+            return []
+        count = _count_fitting((call.jobs for call in self._waiting), self._keys)
+        calls = [self._waiting.popleft() for _ in range(count)]
+        self._requests += bool(calls)
+        self._keys |= _keys_of(calls)
+        return calls
+
+    def _end_request(self, calls: list[Call]) -> list[Call]:
+        """Returns the calls of the next request."""
+        with self._lock:
+            self._requests -= 1
+            self._keys -= _keys_of(calls)
+            return self._begin_request()
+
+    def _start_thread(self, calls: list[Call]) -> None:
+        if not calls:
+            return
+        try:
+            threading.Thread(target=self._drain, args=(calls,), name="kontiki-add", daemon=True).start()
+        except RuntimeError:  # the interpreter is ending, or has too many threads
+            self._drain(calls)
+
+    def _drain(self, calls: list[Call]) -> None:
+        while calls:
+            self._send([call for call in calls if call.added.set_running_or_notify_cancel()])
+            calls = self._end_request(calls)
+
+    def _send(self, calls: list[Call]) -> None:
+        """Gives each call its result or its error."""
+        while calls:
+            try:
+                return self._request(calls)
+            except Exception as error:
+                if isinstance(error, KontikiError) and error.status in (400, 413) and len(calls) > 1:
+                    # One bad job must not fail the adds of other callers.
+                    self._send(calls[:len(calls) // 2])
+                    calls = calls[len(calls) // 2:]
+                    continue
+                fails_until = time.monotonic() if isinstance(error, Unavailable) else math.inf
+                while calls and calls[0].deadline <= fails_until:
+                    own = copy.copy(error).with_traceback(error.__traceback__)  # each caller adds its own trace
+                    own.__cause__ = error.__cause__
+                    calls.pop(0).added.set_exception(own)
+
+    def _request(self, calls: list[Call]) -> None:
+        if time.monotonic() >= calls[0].deadline:
+            raise Unavailable(f"Earlier adds have held this one up for {self._patience:g} s.")
+        body = '{"jobs":[' + ",".join(job.json for call in calls for job in call.jobs) + "]}"
+        request = Request("POST", self._path, body.encode(), since="0.4.0")
+        places = self._transport.call(request, self._patience, calls[0].deadline)["jobs"]
+        pairs = zip((job for call in calls for job in call.jobs), places, strict=True)
+        added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"]) for job, place in pairs])
+        for call in calls:
+            call.added.set_result([next(added) for _ in call.jobs])
+
+
+@contextmanager
+def _collecting() -> Iterator[list[Added]]:
+    added: list[Added] = []
+    try:
+        yield added
+    except KontikiError as error:
+        if added:
+            error.args = (f"The first {len(added)} jobs are stored, and the next request has failed. {error}",)
+        raise
+
+
+def _parts(jobs: list[PackedJob]) -> Iterator[list[PackedJob]]:
+    first = 0
+    while first < len(jobs):
+        count = _count_fitting([job] for job in jobs[first:first + JOBS_MAX])
+        yield jobs[first:first + count]
+        first += count
+
+
+def _count_fitting(lists: Iterable[list[PackedJob]], keys: Container[str | None] = ()) -> int:
+    """The number of first lists that fit into one request, and that have none of the keys."""
+    count = job_count = size = 0
+    for jobs in lists:
+        for job in jobs:
+            job_count += 1
+            size += len(job.json)
+            if job.key in keys or (count and (job_count > JOBS_MAX or size > BYTES_MAX)):
+                return count
+        count += 1
+    return count
+
+
+def _keys_of(calls: list[Call]) -> set[str]:
+    return {job.key for call in calls for job in call.jobs if job.key is not None}

@@ -1,0 +1,151 @@
+import { nowMs } from "./clock.js";
+import { KontikiError, Unavailable } from "./errors.js";
+import type { Added, PackedJob } from "./new-job.js";
+import type { Request, Transport } from "./transport.js";
+import type { Place } from "./types.js";
+
+const JOBS_MAX = 1000; // of a request
+const CHARACTERS_MAX = 300_000; // of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
+const REQUESTS_MAX = 2; // of a queue
+const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a later repeat could store a second job
+
+/** The jobs of one caller. They fit into one request. */
+interface Call {
+    jobs: PackedJob[];
+    deadline: number;
+    resolve: (added: Added[]) => void;
+    reject: (error: unknown) => void;
+}
+
+/** The adds to one queue. Their deadlines bound the waiting ones. */
+interface Lane {
+    queue: string;
+    waiting: Call[];
+    requests: number;
+    /** Of the jobs that are under way. A later job of such a key waits, so that it cannot overtake. */
+    keys: Set<string | undefined>;
+}
+
+/** Sends the adds of a client. Those of one turn of the event loop share a request, as do those that wait for one. */
+export class Adder {
+    readonly #lanes = new Map<string, Lane>(); // only those with work
+    readonly #patienceMs: number;
+
+    constructor(private readonly transport: Transport) {
+        this.#patienceMs = Math.min(transport.timeoutMs, PATIENCE_MS_MAX);
+    }
+
+    /** The jobs must fit into one request. */
+    add(queue: string, jobs: PackedJob[]): Promise<Added[]> {
+        const lane = this.#lanes.get(queue) ?? { queue, waiting: [], requests: 0, keys: new Set() };
+        this.#lanes.set(queue, lane);
+        if (lane.waiting.length === 0) process.nextTick(() => this.#flush(lane));
+        const deadline = nowMs() + this.#patienceMs;
+        return new Promise((resolve, reject) => lane.waiting.push({ jobs, deadline, resolve, reject }));
+    }
+
+    /** Sends one request after the other. */
+    async addMany(queue: string, jobs: PackedJob[]): Promise<Added[]> {
+        const added: Added[] = [];
+        try {
+            while (added.length < jobs.length) {
+                const next = jobs.slice(added.length, added.length + JOBS_MAX);
+                next.length = countFitting(next, (job) => [job]);
+                added.push(...(await this.add(queue, next)));
+            }
+        } catch (error) {
+            if (!(error instanceof KontikiError) || added.length === 0) throw error;
+            const Kind = error instanceof Unavailable ? Unavailable : KontikiError;
+            throw new Kind(
+                `The first ${added.length} jobs are stored, and the next request has failed. ${error.message}`,
+                error,
+            );
+        }
+        return added;
+    }
+
+    #flush(lane: Lane): void {
+        while (lane.requests < REQUESTS_MAX) {
+            const count = countFitting(lane.waiting, (call) => call.jobs, lane.keys);
+            if (count === 0) break;
+            void this.#run(lane, lane.waiting.splice(0, count));
+        }
+        if (lane.requests === 0 && this.#lanes.get(lane.queue) === lane) this.#lanes.delete(lane.queue);
+    }
+
+    async #run(lane: Lane, calls: Call[]): Promise<void> {
+        const keys = [];
+        for (const { jobs } of calls) for (const { key } of jobs) if (key !== undefined) keys.push(key);
+        for (const key of keys) lane.keys.add(key);
+        lane.requests += 1;
+        await this.#send(lane.queue, calls);
+        lane.requests -= 1;
+        for (const key of keys) lane.keys.delete(key);
+        process.nextTick(() => this.#flush(lane)); // after the callers that go on at once
+    }
+
+    /** Settles each call, and never rejects. */
+    async #send(queue: string, calls: Call[]): Promise<void> {
+        while (calls[0]) {
+            const { deadline } = calls[0];
+            try {
+                return await this.#request(queue, calls, deadline);
+            } catch (error) {
+                if (
+                    error instanceof KontikiError &&
+                    (error.status === 400 || error.status === 413) &&
+                    calls.length > 1
+                ) {
+                    // One bad job must not fail the adds of other callers.
+                    await this.#send(queue, calls.splice(0, calls.length >> 1));
+                    continue;
+                }
+                const failsUntil = error instanceof Unavailable ? Math.max(deadline, nowMs()) : Infinity;
+                while (calls[0] && calls[0].deadline <= failsUntil) calls.shift()?.reject(error);
+            }
+        }
+    }
+
+    async #request(queue: string, calls: Call[], deadline: number): Promise<void> {
+        if (nowMs() >= deadline)
+            throw new Unavailable(`Earlier adds have held this one up for ${this.#patienceMs} ms.`);
+        const texts = [];
+        for (const { jobs } of calls) for (const { json } of jobs) texts.push(json);
+        const request: Request = {
+            method: "POST",
+            path: `/queues/${queue}/add`,
+            body: `{"jobs":[${texts.join()}]}`,
+            since: "0.4.0",
+        };
+        const answer = await this.transport.call<{ jobs: (Place & { is_repeat: boolean })[] }>(
+            request,
+            this.#patienceMs,
+            deadline,
+        );
+        let next = 0;
+        for (const call of calls) {
+            call.resolve(
+                call.jobs.map(({ id }) => {
+                    const { partition, offset, is_repeat } = answer.jobs[next++]!;
+                    return { id, partition, offset, isRepeat: is_repeat };
+                }),
+            );
+        }
+    }
+}
+
+/** The number of first items that fit into one request, and that have none of the keys. */
+function countFitting<Item>(items: Item[], jobsOf: (item: Item) => PackedJob[], keys?: Lane["keys"]): number {
+    let count = 0;
+    let jobs = 0;
+    let characters = 0;
+    for (const item of items) {
+        for (const { key, json } of jobsOf(item)) {
+            jobs += 1;
+            characters += json.length;
+            if (keys?.has(key) || (count > 0 && (jobs > JOBS_MAX || characters > CHARACTERS_MAX))) return count;
+        }
+        count += 1;
+    }
+    return count;
+}

@@ -1,0 +1,71 @@
+import net from "node:net";
+import tls from "node:tls";
+
+import type { Incoming } from "./answer-reader.js";
+import { Connection } from "./connection.js";
+
+const IDLE_CONNECTIONS_MAX = 32; // further ones are closed
+
+export interface Outgoing {
+    method: string;
+    path: string;
+    /** The header `Authorization`. */
+    login?: string;
+    json?: string;
+}
+
+/** HTTP with one broker. It uses plain sockets, because `node:http` costs more than all other work for a job. */
+export class Address {
+    readonly #connect: () => net.Socket;
+    readonly #host: string;
+    readonly #prefix: string;
+    readonly #idle: Connection[] = [];
+
+    constructor(
+        readonly url: string,
+        ca: string | undefined,
+    ) {
+        if (/@/.test(url)) throw new TypeError("A URL must not contain a login. Give user and password as options.");
+        if (!/^https?:\/\/[^?#]+$/i.test(url) || !URL.canParse(url)) {
+            throw new TypeError("Each URL must have the form http://HOST:PORT or https://HOST:PORT.");
+        }
+        const parts = new URL(url);
+        const host = parts.hostname.replace(/^\[|\]$/g, "");
+        if (parts.protocol === "https:") {
+            const servername = net.isIP(host) ? undefined : host;
+            this.#connect = () => tls.connect({ host, port: Number(parts.port || 443), servername, ca });
+        } else if (ca === undefined) {
+            this.#connect = () => net.connect({ host, port: Number(parts.port || 80) });
+        } else {
+            throw new TypeError(`caFile has no effect on ${url}. Use https.`);
+        }
+        this.#host = parts.host;
+        this.#prefix = parts.pathname.replace(/\/+$/, "");
+    }
+
+    /** Fails with a KontikiError if no whole answer comes before the deadline. */
+    async exchange({ method, path, login, json = "" }: Outgoing, deadline: number): Promise<Incoming> {
+        if (/[^!-~]/.test(path)) throw new TypeError(`${JSON.stringify(path)} cannot be a part of a URL.`);
+        let head = `${method} ${this.#prefix}${path} HTTP/1.1\r\nHost: ${this.#host}\r\n`;
+        if (login) head += `Authorization: ${login}\r\n`;
+        if (json) head += "Content-Type: application/json\r\n";
+        if (method !== "GET") head += `Content-Length: ${Buffer.byteLength(json)}\r\n`;
+        const connection = this.#reuse() ?? new Connection(this.url, this.#connect());
+        const incoming = await connection.exchange(`${head}\r\n${json}`, deadline);
+        if (this.#idle.length < IDLE_CONNECTIONS_MAX) this.#idle.push(connection);
+        else connection.close();
+        return incoming;
+    }
+
+    close(): void {
+        for (const connection of this.#idle.splice(0)) connection.close();
+    }
+
+    #reuse(): Connection | undefined {
+        for (;;) {
+            const connection = this.#idle.pop();
+            if (!connection || connection.isReusable) return connection;
+            connection.close();
+        }
+    }
+}
