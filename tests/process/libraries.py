@@ -14,7 +14,7 @@ from pathlib import Path
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
-from _libraries import WITH_PYTHON_LIBRARY, calls, compile_typescript, jobs, outages
+from _libraries import WITH_PYTHON_LIBRARY, adding, calls, compile_typescript, jobs, outages
 from _libraries.scene import PROGRAMS, Scene, until
 from _provider import Provider
 
@@ -27,6 +27,7 @@ SITUATIONS = {
     outages.the_leader_dies: ALONE,
     jobs.long_jobs_share_renewals_and_run_once: SHARED,
     jobs.a_blocking_handler_stops_neither_renewals_nor_verdicts: SHARED,
+    jobs.a_backlog_longer_than_the_lock_runs_once: SHARED,
     jobs.a_backlog_shares_requests: SHARED,
     jobs.only_free_slots_are_filled_and_each_at_once: SHARED,
     jobs.last_tries_fill_all_slots: SHARED,
@@ -42,6 +43,15 @@ SITUATIONS = {
     jobs.the_star_gets_any_value: SHARED,
     jobs.run_needs_a_queue: SHARED,
     jobs.a_deleted_queue_ends_the_worker: SHARED,
+    adding.one_library_adds_and_the_other_runs: SHARED,
+    adding.a_lost_answer_stores_one_job: SHARED,
+    adding.a_bad_add_stores_nothing: SHARED,
+    adding.many_jobs_keep_their_order: SHARED,
+    adding.concurrent_adds_share_requests_but_no_mistake: SHARED,
+    adding.a_schedule_is_declared_at_each_start: SHARED,
+    adding.a_worker_has_a_name: SHARED,
+    adding.an_older_broker_serves_workers_and_names_the_version: SHARED,
+    calls.every_form_of_an_answer_is_read: SHARED,
     calls.ensure_alters_only_its_rules: SHARED,
     calls.jobs_are_found_and_cancelled_by_id: SHARED,
     calls.wait_tells_how_a_job_has_ended: SHARED,
@@ -54,15 +64,23 @@ SITUATIONS = {
 }
 
 THREADS_AND_FORK = """
-import concurrent.futures, os, sys, kontiki
+import asyncio, concurrent.futures, os, sys, kontiki
 client = kontiki.Client(sys.argv[1])
 for name in "ab":
     client.queue(name).ensure()
+loop = asyncio.new_event_loop()
+early = asyncio.gather(*[loop.create_task(client.queue("b").add_async("early")) for _ in range(20)])
+loop.run_until_complete(asyncio.sleep(0))  # these adds are under way during the fork
 child = os.fork()
 names = list("ab" * 20 if child else "b" * 40)
 with concurrent.futures.ThreadPoolExecutor(4) as pool:
     assert list(pool.map(lambda name: client.queue(name).describe()["name"], names)) == names
-assert not child or os.wait()[1] == 0
+    assert len(set(pool.map(lambda name: (name, client.queue(name).add("job").offset), names))) == 40
+if not child:
+    os._exit(0)
+assert os.wait()[1] == 0
+loop.run_until_complete(early)
+assert loop.run_until_complete(client.queue("b").add_many_async([{"name": "last"}]))[0].offset == 80
 """
 
 

@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 
 from _cluster import HANG_SECONDS, KONTIKI, ProcessTest, free_ports, wait_until
+from _libraries import WITH_PYTHON_LIBRARY
 from _transcript import CONSOLE, FILE, Shell, steps_of
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
@@ -29,7 +30,8 @@ class Tutorials(ProcessTest):
         home = Path(self.folder)
         (home / "kontiki").symlink_to(Path(KONTIKI).resolve())
         variables = {"PATH": f"{home}:{Path(sys.executable).parent}:{os.environ['PATH']}", "XDG_CONFIG_HOME": str(home),
-                     "KONTIKI_SHARDS": "1", "no_proxy": "*"}
+                     "KONTIKI_SHARDS": "1", "no_proxy": "*", "PYTHONPATH": WITH_PYTHON_LIBRARY["PYTHONPATH"],
+                     "PYTHONDONTWRITEBYTECODE": "1"}
         if "$ kontiki server" in page:
             printed = {found[0] for found in ADDRESS.finditer(page)}
             self.real = {one: f"localhost:{port}" for one, port in zip(printed, free_ports(len(printed)))}

@@ -10,10 +10,13 @@ const plan = JSON.parse(process.argv[2]);
 let worker;
 let tokensGiven = 0;
 
+function plain(_, value) {
+    if (value?.isRepeat !== undefined) return { ...value, is_repeat: value.isRepeat };
+    return value?.type === "Buffer" ? value.data : (value ?? null);
+}
+
 function say(event, fields) {
-    console.log(
-        JSON.stringify({ event, ...fields }, (_, value) => (value?.type === "Buffer" ? value.data : (value ?? null))),
-    );
+    console.log(JSON.stringify({ event, ...fields }, plain));
 }
 
 function shown(error) {
@@ -27,11 +30,15 @@ async function nextToken(file) {
     return tokens[Math.min(tokensGiven++, 1)];
 }
 
-function translated({ timeout, grace, ca_file, token_file, ...options }) {
-    if (timeout !== undefined) options.timeoutMs = timeout * 1000;
-    if (grace !== undefined) options.graceMs = grace * 1000;
-    if (ca_file) options.caFile = ca_file;
-    if (token_file) options.token = () => nextToken(token_file);
+const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+
+function translated({ token_file, ...given }) {
+    const options = token_file ? { token: () => nextToken(token_file) } : {};
+    for (const [name, value] of Object.entries(given)) {
+        if (["timeout", "grace", "delay", "every"].includes(name)) options[`${name}Ms`] = value * 1000;
+        else if (/ca_file|unique_id|skip_unfinished/.test(name)) options[camelCase(name)] = value ?? undefined;
+        else options[name] = value;
+    }
     return options;
 }
 
@@ -50,6 +57,8 @@ function work(job) {
         case "block":
             while (!existsSync(`open-${job.id}`)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
             break;
+        case "sleep":
+            return sleep(argument * 1000);
         case "fail":
             throw new Error(argument);
         case "fail later":
@@ -73,10 +82,15 @@ async function onError(error, job) {
 }
 
 async function call(client, queue, method, values, options) {
+    if (method === "add_many") values = [values[0].map(translated)];
+    if (method === "add_at_once") {
+        const add = ({ name, data, ...rest }) => client.queue(queue).add(name, data, translated(rest)).catch(shown);
+        return say("answer", { value: await Promise.all(values[0].map(add)) });
+    }
     try {
-        say("answer", { value: await client.queue(queue)[method](...values, translated(options)) });
+        say("answer", { value: await client.queue(queue)[camelCase(method)](...values, translated(options)) });
     } catch (error) {
-        if (!(error instanceof kontiki.KontikiError)) throw error;
+        if (![kontiki.KontikiError, TypeError, RangeError].some((Kind) => error instanceof Kind)) throw error;
         say("answer", shown(error));
     }
 }

@@ -18,9 +18,13 @@ TOKENS_GIVEN = itertools.count()
 OUTPUT = threading.Lock()
 
 
+def plain(value):
+    return vars(value) if isinstance(value, kontiki.Added) else list(value)
+
+
 def say(event, **fields):
     with OUTPUT:
-        print(json.dumps({"event": event, **fields}, default=list), flush=True)
+        print(json.dumps({"event": event, **fields}, default=plain), flush=True)
 
 
 def shown(error):
@@ -47,6 +51,8 @@ def work(job):
     match job.data:
         case ["hold" | "block" | "obey" as how]:
             hold(job, how == "obey")
+        case ["sleep", seconds]:
+            time.sleep(seconds)
         case ["fail", message]:
             raise ValueError(message)
         case ["fail later", message]:
@@ -73,12 +79,19 @@ def on_error(error, job):
     raise RuntimeError("on_error fails too")
 
 
+async def add_at_once(queue, jobs):
+    answers = await asyncio.gather(*(client.queue(queue).add_async(**job) for job in jobs), return_exceptions=True)
+    return [shown(answer) if isinstance(answer, Exception) else answer for answer in answers]
+
+
 def call(queue, method, arguments, options):
+    if method == "add_at_once":
+        return say("answer", value=asyncio.run(add_at_once(queue, *arguments)))
     if method == "wait":
-        arguments = [kontiki.Place(**arguments[0])]
+        arguments = [kontiki.Place(arguments[0]["partition"], arguments[0]["offset"])]
     try:
         say("answer", value=getattr(client.queue(queue), method)(*arguments, **options))
-    except kontiki.KontikiError as error:
+    except (kontiki.KontikiError, TypeError, ValueError) as error:
         say("answer", **shown(error))
 
 

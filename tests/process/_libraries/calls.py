@@ -73,6 +73,20 @@ def calls_try_each_address_until_their_timeout(scene):
     assert time.monotonic() - began >= 1
 
 
+def every_form_of_an_answer_is_read(scene):
+    proxy = scene.proxy()
+    call = scene.caller([proxy.url]).call
+    chunked = b"HTTP/1.1 200 OK\r\nConnection: close\r\ntransfer-encoding: chunked\r\n\r\n"
+    broken = [b"SSH-2.0\r\n\r\n", chunked + b"zz\r\n", chunked + b"2\r\n{}\r\n", b"HTTP/1.1 200"]
+    whole = [chunked + b'7;x=y\r\n{"a":"\xc3\r\n3\r\n\xbc"}\r\n0\r\nTrailer: 1\r\n\r\n',
+             'HTTP/1.0 200 OK\r\n\r\n{"a":"ü"}'.encode(),
+             'HTTP/1.1 103\r\n\r\nHTTP/1.1 200\r\nX-Content-Length:1\r\nCONTENT-LENGTH:10\r\n\r\n{"a":"ü"}'.encode()]
+    answers = iter(broken + whole)
+    proxy.fate = lambda path: next(answers)
+    for _ in whole:
+        has(call("describe"), value={"a": "ü"})
+
+
 def a_missing_route_names_its_version(scene):
     call = scene.caller([f"{scene.urls[0]}/no-such-prefix/"]).call
     for method in ("get", "cancel", "unschedule"):
@@ -85,6 +99,7 @@ def mistakes_are_refused_at_once(scene):
                           ("token", {"client": {"token": "s3cret\nmore"}}),
                           ("concurrency", {"concurrency": 0}),
                           ("concurency", {"concurency": 2}),
+                          ("name of a worker", {"name": "a&b"}),
                           ("weight", {"queues": ["a:3", "b"]}),
                           ("timeout", {"handlers": {"job": {"timeout": -1}}})):
         message = scene.worker(**mistake).ends()["message"]

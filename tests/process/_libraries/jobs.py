@@ -41,6 +41,16 @@ def a_blocking_handler_stops_neither_renewals_nor_verdicts(scene):
     same(sorted(worker.started()), ["quick", "slow"])
 
 
+def a_backlog_longer_than_the_lock_runs_once(scene):
+    scene.create(lock_ms=SHORT_LOCK_MS)
+    jobs = numbered(80, ["sleep", 0.5])
+    scene.add(**jobs)
+    worker = scene.worker(concurrency=6)
+    worker.awaits("start", 80)
+    scene.counts()
+    same(sorted(worker.started()), sorted(jobs))
+
+
 def a_backlog_shares_requests(scene):
     scene.create(partitions=3)
     jobs = numbered(600, "x" * 3000)  # a take of 64 comes in chunks

@@ -8,11 +8,16 @@ from collections import namedtuple
 from _http import Http
 
 Seen = namedtuple("Seen", "time path body fate")
-SILENCE, CUT_ANSWER = "silence", "cut answer"
+SILENCE, CUT_ANSWER, OLD_BROKER = "silence", "cut answer", "old broker"
+OLD_ANSWERS = {  # of version 0.3.3, by a part of the request's line
+    "/add ": (404, b"Not found"),
+    "PUT /api/schedules/": (405, b'{"error_code":40501,"message":"This path takes GET, DELETE."}'),
+    "&worker=": (400, rb'{"error_code":40001,"message":"The parameter \"worker\" is unknown."}'),
+}
 
 
 class Proxy(http.server.ThreadingHTTPServer):
-    """fate(path) gives None to pass a request on, a status to refuse it, SILENCE or CUT_ANSWER."""
+    """fate(path) gives None to pass a request on, a status to refuse it, the bytes of an answer, or a constant."""
 
     request_queue_size = 128
 
@@ -44,8 +49,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if fate == SILENCE:
             self.rfile.read()
             return
+        if isinstance(fate, bytes):
+            self.close_connection = True
+            for first in range(0, len(fate), 3):
+                self.wfile.write(fate[first:first + 3])
+                time.sleep(0.002)
+            return
+        old = [answer for part, answer in OLD_ANSWERS.items() if fate == OLD_BROKER and part in self.requestline]
         status, text = fate, b"<html>refused</html>"
-        if fate in (None, CUT_ANSWER):
+        if old:
+            status, text = old[0]
+        elif fate in (None, CUT_ANSWER, OLD_BROKER):
             with self.server.broker.open(self.command, self.path, body, Content_Type="application/json") as answer:
                 status, text = answer.status, answer.read()
         self.send_response(status)
@@ -54,7 +68,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(text[:5] if fate == CUT_ANSWER else text)
 
-    do_POST = do_PATCH = do_DELETE = do_GET
+    do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
     def log_message(self, *_):
         pass

@@ -4,6 +4,7 @@ from typing import Literal, NamedTuple
 WAIT_SECONDS_MAX = 12 * 3600
 REASON_BYTES_MAX = 4096
 REASON_HEAD_BYTES = 1024
+REASON_TAIL_BYTES = 3000
 
 
 class Verdict(NamedTuple):
@@ -31,7 +32,9 @@ def _duration(seconds: float) -> str:
 
 
 def _cut(reason: str) -> str:
-    text = reason[:REASON_BYTES_MAX].encode(errors="replace")
+    text = reason.encode(errors="replace")
+    if len(text) > REASON_BYTES_MAX:  # a trace ends with the place of the error
+        text = (text[:REASON_HEAD_BYTES] + b"\n...\n" + text[-REASON_TAIL_BYTES:]).decode(errors="ignore").encode()
     if len(text) > REASON_HEAD_BYTES:
         # Brokers up to 0.3.3 refuse the whole request if a character spans this place. Blanks move it behind.
         head = text[:REASON_HEAD_BYTES].decode(errors="ignore").encode()
