@@ -48,9 +48,11 @@ TEST_F(AddTokensTest, ATokenGetsItsFirstAnswerForTwoMinutes) {
 TEST_F(AddTokensTest, TheTokenComesBeforeTheId) {
   set_topic("queue.unique.until", "finished");
   PartitionHost& at = host();
-  for (const char* token : {"a", "b"}) at.produce(jobs(token, "u"), INT64_MAX / 2, [](const ProduceResult&) {});
+  for (const char* token : {"a", "b"})
+    at.produce(jobs(token, "u"), INT64_MAX / 2, [](const ProduceResult&) {});
   EXPECT_EQ(sent(jobs("ab", "u")), "-1 0 0*");
-  host().delete_records(PartitionHost::kAllRecords, world.sim().now_us() + kSecond, [](kafka::ErrorCode, Offset) {});
+  host().delete_records(PartitionHost::kAllRecords, world.sim().now_us() + kSecond,
+                        [](kafka::ErrorCode, Offset) {});
   run(1);
   EXPECT_EQ(sent(jobs("abc", "u")), "-1 0 1 1*");
 }

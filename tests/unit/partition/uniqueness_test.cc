@@ -14,7 +14,8 @@ class UniquenessTest : public testing::Test {
 
   UniquenessTest() {
     replica.elect(Term(1));
-    for (const char* group : {"q", "other"}) apply(share::Change{group, share::Change::Kind::kBegin, Offset(0), {}, {}});
+    for (const char* group : {"q", "other"})
+      apply(share::Change{group, share::Change::Kind::kBegin, Offset(0), {}, {}});
   }
   static IdHash hash_of(char id) { return {static_cast<std::uint64_t>(id), 1}; }
   // Each entry also passes through a snapshot.
@@ -22,7 +23,8 @@ class UniquenessTest : public testing::Test {
     while (replica.partition.applied().value < replica.log.size()) {
       replica.commit(1);
       Partition restored;
-      EXPECT_TRUE(restored.restore(replica.partition.snapshot().bytes()) && restored.same_state(replica.partition));
+      EXPECT_TRUE(restored.restore(replica.partition.snapshot().bytes()) &&
+                  restored.same_state(replica.partition));
     }
   }
   void apply(const Command& command) {
@@ -130,8 +132,11 @@ TEST_F(UniquenessTest, PagesCarryAllIds) {
 TEST_F(UniquenessTest, TheStoredBytesStay) {
   support::PinnedBytes pins;
   const UniqueJobs::More more{IdRule::kUntilStarted, "q", Offset(7), Offset(8), {{{9, 10}, 11}}};
-  pins.add_command(Command(UniqueJobs{Offset(2), true, 3, {{{4, 5}, 6}}, ProducerId(12), 13, 14, 15, more}), decode);
-  pins.add_command(Command(IdPage{Offset(1), Offset(9), "q", {{Offset(2), {4, 5}, IdRule::kToken, 6, ProducerId(7)}}}), decode);
+  pins.add_command(Command(UniqueJobs{Offset(2), true, 3, {{{4, 5}, 6}}, ProducerId(12), 13, 14, 15, more}),
+                   decode);
+  pins.add_command(
+      Command(IdPage{Offset(1), Offset(9), "q", {{Offset(2), {4, 5}, IdRule::kToken, 6, ProducerId(7)}}}),
+      decode);
   pins.check("partition-ids.hex");
 }
 
