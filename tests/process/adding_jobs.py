@@ -69,7 +69,7 @@ class AddingJobs(CommandTest):
         self.add("mail", *fine)
         self.do("queue delete mail --force")
         self.do("queue create mail")
-        self.assertEqual([job["offset"] for job in self.add("mail", *fine)], list(range(8)), "a new queue has no tokens")
+        self.assertEqual([job["offset"] for job in self.add("mail", *fine)], list(range(8)), "the tokens are gone")
 
     def test_an_id_is_taken_until_its_job_finishes_or_starts(self):
         self.start()

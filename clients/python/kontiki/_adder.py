@@ -46,7 +46,8 @@ class Adder:
     async def add_async(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
         with _collecting() as added:
             for part in _parts(jobs):
-                added += await asyncio.wrap_future(self._lane(queue).submit(part, may_block=False))
+                stored = asyncio.wrap_future(self._lane(queue).submit(part, may_block=False))
+                added += await stored
         return added
 
     def _lane(self, queue: str) -> "Lane":

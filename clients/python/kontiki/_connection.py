@@ -1,4 +1,4 @@
-"""HTTP/1.1 on one socket. `http.client` would cost more than all other work for a job."""
+"""HTTP/1.1 on one socket. `http.client` takes much more CPU time for a request."""
 import os
 import re
 import select

@@ -107,8 +107,9 @@ export class Adder {
     }
 
     async #request(queue: string, calls: Call[], deadline: number): Promise<void> {
-        if (nowMs() >= deadline)
+        if (nowMs() >= deadline) {
             throw new Unavailable(`Earlier adds have held this one up for ${this.#patienceMs} ms.`);
+        }
         const texts = [];
         for (const { jobs } of calls) for (const { json } of jobs) texts.push(json);
         const request: Request = {

@@ -14,7 +14,7 @@ export interface Outgoing {
     json?: string;
 }
 
-/** HTTP with one broker. It uses plain sockets, because `node:http` costs more than all other work for a job. */
+/** HTTP with one broker. It uses plain sockets, because `node:http` takes much more CPU time for a request. */
 export class Address {
     readonly #connect: () => net.Socket;
     readonly #host: string;
