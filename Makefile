@@ -209,7 +209,7 @@ kafka-support: setup-build
 
 beside-kafka: setup-build setup-test setup-clients
 	@$(call build,release,kontiki)
-	@for test in topics records groups transactions streams moving mirroring made_anew; do \
+	@for test in topics records groups transactions streams moving mirroring teams made_anew; do \
 	  KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/kafka/$$test.py || exit; done
 
 # Debian's own Python, for which python3-matplotlib is.

@@ -7,8 +7,10 @@ import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { badge, changeButton, figures, heading, link, muted, named, notice, table } from "./widgets.js";
 
-/** @import {Mirror, Mirrors, MirrorTopic, MirrorWithTopics} from "#api" */
+/** @import {Mirror, MirrorReport, Mirrors, MirrorTopic, MirrorWithTopics} from "#api" */
 /** @import {Page} from "./page.js" */
+
+const REPORT_LINES_MAX = 100;
 
 /** Every other state is trouble. @type {Map<string, import("./widgets.js").Tone>} */
 const TONES = new Map([
@@ -35,16 +37,30 @@ function createMirror(done) {
       field("Name", input("name", { required: true })),
       field("Brokers of the source", input("from", { required: true, placeholder: "kafka1:9092" })),
       field("Topics, as a regular expression", input("pattern", { placeholder: "all" })),
+      field("Leave out", input("exclude", { placeholder: "none" })),
       muted("For a source with TLS or a login, use ", h("code", {}, "kontiki mirror create --from-config"), "."),
     ],
     action: "Create",
-    change: async ({ name, from, pattern }, progress) => {
+    change: async ({ name, from, pattern, exclude }, progress) => {
       progress("Connecting to the source…");
-      await send("POST", "api/mirrors", { name, from, topic_pattern: pattern || undefined });
+      const patterns = { topic_pattern: pattern || undefined, exclude_pattern: exclude || undefined };
+      await send("POST", "api/mirrors", { name, from, ...patterns });
       return `The mirror ${name} is created.`;
     },
     done,
   });
+}
+
+/** The problems stand first. @param {MirrorReport} report */
+function reportLines({ lines, omitted_lines }) {
+  const shown = [...lines].reverse().slice(0, REPORT_LINES_MAX);
+  const more = lines.length - shown.length + omitted_lines;
+  return [
+    shown.map(({ verdict, message }) =>
+      verdict === "ok" ? h("p", {}, message) : notice(verdict === "problem" ? "bad" : "warn", message),
+    ),
+    more > 0 && muted(`The command kontiki mirror check shows ${plural(more, "more line")}.`),
+  ];
 }
 
 /** @param {string} name @param {() => void} done */
@@ -54,15 +70,24 @@ function promoteMirror(name, done) {
     fields: [
       h("p", {}, "The copies take the last messages and offsets, and become writable. This cannot be undone."),
       muted("Stop the producers and consumers of the source first."),
+      field("Topics, as a regular expression", input("pattern", { placeholder: "all" })),
       checkbox("force", "The source is gone: leave behind what has not arrived"),
     ],
     action: "Promote",
     destroys: true,
-    change: async ({ force }, progress) => {
+    preview: async ({ force, pattern }) => {
+      if (force !== undefined) return notice("warn", "The source is not asked. Messages may be left behind.");
+      /** @type {MirrorReport} */
+      const report = await get(`${mirrorPath(name)}/check`, { topic_pattern: pattern || undefined });
+      return reportLines(report);
+    },
+    change: async ({ force, pattern }, progress) => {
       progress("Promoting…");
+      const wanted = { force: force !== undefined, topic_pattern: pattern || undefined };
       /** @type {Mirror} */
-      const { state } = await send("POST", `${mirrorPath(name)}/promote`, { force: force !== undefined });
-      return state === "promoted" ? `The mirror ${name} is promoted.` : "The promotion goes on until the lag is gone.";
+      const { state } = await send("POST", `${mirrorPath(name)}/promote`, wanted);
+      if (state === "promoting") return "The promotion goes on until the lag is gone.";
+      return pattern ? `The topics ${pattern} are promoted.` : `The mirror ${name} is promoted.`;
     },
     done,
   });
@@ -84,13 +109,21 @@ function deleteMirror(name) {
 }
 
 /** @param {MirrorTopic} topic @param {string | null} reasonOfMirror */
-function remarksOn({ name, reason, lost_offsets, may_lack_deletions, left_out_settings }, reasonOfMirror) {
+function remarksOn(topic, reasonOfMirror) {
+  const { name, reason, lost_offsets, may_lack_deletions, left_out_settings, stopped_partitions } = topic;
   return [
     reason !== reasonOfMirror && reason,
+    stopped_partitions.length > 0 && `Only these partitions have stopped: ${stopped_partitions.join(", ")}.`,
     lost_offsets > 0 && `The source deleted ${plural(lost_offsets, "offset")} before they were copied.`,
     may_lack_deletions && "The copy was behind for longer than delete.retention.ms. Deletions of keys may be missing.",
     left_out_settings.length > 0 && `This cluster refuses the settings ${left_out_settings.join(", ")}.`,
   ].flatMap((remark) => (remark ? [notice("warn", named(name), `: ${remark}`)] : []));
+}
+
+/** @param {MirrorTopic} topic */
+function cutOf({ name, promoted_at_offsets }) {
+  const cut = promoted_at_offsets.map((offset, partition) => `${partition}:${offset ?? "unknown"}`).join(" ");
+  return cut !== "" && h("p", { class: "muted" }, named(name), ` was promoted at these offsets, by partition: ${cut}`);
 }
 
 /** @param {MirrorTopic} topic */
@@ -154,6 +187,7 @@ function showMirror(page, name) {
           order,
         ),
         mirror.topics.flatMap((topic) => remarksOn(topic, mirror.reason)),
+        mirror.topics.map(cutOf),
       ],
     };
   });

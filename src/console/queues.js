@@ -48,9 +48,10 @@ function createQueue(done) {
 }
 
 /** @param {Queue} queue */
-function nameCell({ name, paused, has_workers, limited_by, blocking_key }) {
+function nameCell({ name, copy, paused, has_workers, limited_by, blocking_key }) {
   return [
     link(routes.queue("queues", name), name),
+    copy && [" ", badge("plain", "copy")],
     paused && [" ", badge("warn", "paused")],
     has_workers === false && [" ", badge("plain", "no workers")],
     limited_by && [" ", badge("plain", `at its ${limited_by} limit`)],

@@ -30,8 +30,11 @@ await test("a mirror shows each topic's state, and is promoted", () =>
     });
     assert.ok(narrowed.ok);
     await tab.press("Promote");
+    await tab.press("Preview");
+    await tab.sees("The topic 'taken' stays behind");
     await tab.confirm("Promote");
     await tab.figure("State", "promoted").waitFor();
+    await tab.sees("by partition: 0:1");
     await tab.press("Delete");
     await tab.confirm("Delete");
     await tab.sees("There are no mirrors");

@@ -143,6 +143,8 @@ class OpenApi(ConsoleTest):
         self.call("PATCH /api/mirrors/{mirror}", {"bytes_per_second": 1_000_000, "config": None}, mirror="old")
         self.filled("mirrors", "GET /api/mirrors", filter="ol", skip=0, limit=1)
         self.filled("topics", "GET /api/mirrors/{mirror}", mirror="old", filter="cop", sort="-lag")
+        self.filled("lines", "GET /api/mirrors/{mirror}/check", mirror="old", topic_pattern="cop.*")
+        self.call("POST /api/mirrors/{mirror}/copy-access", {"dry_run": True}, mirror="old")
         self.assertEqual(self.call("POST /api/mirrors/{mirror}/promote", {"force": False}, mirror="old")["state"],
                          "promoted")
         self.call("DELETE /api/mirrors/{mirror}", mirror="old")

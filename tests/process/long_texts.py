@@ -88,11 +88,11 @@ class LongTexts(CommandTest):
             code, _, error = self.attempt(line)
             self.assertNotEqual(code, 0)
             self.assertIn(f'{name}" has more than 32767 bytes', error.replace(long, ""))
-        bundles = {"security.protocol": "SSL", "ssl.ca.pem": long[:30_000], "ssl.crl.pem": long[:10_000]}
+        bundles = {"security.protocol": "SSL", "ssl.ca.pem": "x" * 300_000, "ssl.crl.pem": "x" * 250_000}
         for path, body, words in (
                 ("topics", {"name": "t", "settings": {"cleanup.policy": long}}, '"cleanup.policy" has more than'),
                 ("topics", b'{"name": "t", "settings": {"cleanup.policy": "caf\xe9"}}', '"value" is not UTF-8'),
-                ("mirrors", {"name": "m", "from": self.at[1], "config": bundles}, "ssl.ca.pem has 30000 bytes")):
+                ("mirrors", {"name": "m", "from": self.at[1], "config": bundles}, "ssl.ca.pem has 300000 bytes")):
             status, answer = self.http.ask("POST", f"/api/{path}", body)
             self.assertEqual(status, 400, answer)
             self.assertIn(words, answer["message"])

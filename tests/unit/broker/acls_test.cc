@@ -334,6 +334,7 @@ TEST_F(AclTest, NoApiIsForgotten) {
   refuses<kafka::DescribeClientQuotasRequest>(nothing);
   refuses<kafka::DescribeClientsRequest>(nothing);
   refuses<kafka::MirrorProgressRequest>(nothing);
+  refuses<kafka::InspectSourceRequest>(nothing);
   refuses<kafka::AlterClientQuotasRequest>([](auto& r) { r.entries.resize(1); });
   refuses<kafka::DescribeUserScramCredentialsRequest>(nothing);
   refuses<kafka::AlterUserScramCredentialsRequest>([](auto& r) { r.deletions.push_back({"admin", 1}); });
