@@ -68,7 +68,7 @@ class MirrorLogins(MirrorTest):
 
         http = Http(target)
         by_http = {"security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-256", "sasl.username": "copier",
-                   "sasl.password": SECOND, "ssl.ca.pem": Path(made.file("ca")).read_text(),
+                   "sasl.password": SECOND, "ssl.ca.pem": Path(made.file("ca")).read_text() * 300,
                    "ssl.certificate.pem": Path(made.file("puller")).read_text(),
                    "ssl.key.pem": Path(made.key("puller")).read_text()}
         status, answer = http.ask("PATCH", "/api/mirrors/old", {"config": {**by_http, "ssl.ca.location": "ca.pem"}})

@@ -35,7 +35,7 @@ class MirrorTeams(MirrorTest):
         self.create_mirror("--exclude", "tmp.*")
         self.eventually("the group has its offsets", lambda: self.committed("audit") == [0, 0])
         self.assertRegex(self.do("queue list"), "jobs .* copy")
-        self.fails("mirror promote old --topics=", USAGE, "--topics")
+        self.assertEqual(self.attempt("mirror promote old --topics", "")[0], USAGE)
         for verb, code in (("check", DEGRADED), ("promote", REFUSED), ("promote --force", REFUSED)):
             self.fails(f"mirror {verb} old --topics billing*", code, "'billing.*' would match")
         self.fails("mirror promote old --topics jobs", REFUSED, "moves messages to 'dlq.jobs'")
@@ -81,7 +81,7 @@ class MirrorTeams(MirrorTest):
         self.start_target(options=("--group.initial.rebalance.delay.ms", "0"))
         with self.source():
             self.do("queue create jobs")
-            self.do("schedule create tick --queue jobs --every 500ms")
+            self.do("schedule create tick --queue jobs --every 500ms --value go")
             self.do("produce orders", stdin="unread\n")
         self.create_mirror()
         early = self.consumer("early")

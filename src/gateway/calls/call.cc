@@ -32,10 +32,12 @@ Outcome<> check_name(std::string_view kind, std::string_view name, std::optional
 }
 
 // Refuses a text that no request to a broker could carry. A worker's reason may have any length, since it is shortened.
+// The PEM texts of a mirror travel as bytes, and have their own bound.
 Outcome<> check_text_sizes(std::string_view name, const json::value& value) {
   if (name.size() > kafka::kTextBytesMax)
     return check_body(fmt::format("the name of a field has more than {} bytes", kafka::kTextBytesMax));
-  if (value.is_string() && value.get_string().size() > kafka::kTextBytesMax && name != "reason")
+  if (value.is_string() && value.get_string().size() > kafka::kTextBytesMax && name != "reason" &&
+      !name.ends_with(".pem"))
     return check_body(fmt::format("\"{}\" has more than {} bytes", name, kafka::kTextBytesMax));
   if (const json::array* array = value.if_array())
     for (const json::value& element : *array)
