@@ -7,6 +7,7 @@ import urllib.request
 from confluent_kafka import Consumer, KafkaError, TopicPartition
 
 from _cluster import HANG_SECONDS, ProcessTest, wait_until
+from _wal import empty_wal
 
 GO_ON = "at offset 2: no broker has a sound copy. Go on from offset 4."
 
@@ -20,6 +21,8 @@ class LostOffsetReaders(ProcessTest):
         self.kcat(self.broker, "-P", "-t", "t", "-X", "batch.num.messages=1",
                   stdin=b"".join(b"<message %d>%s\n" % (number, b"x" * size) for number in range(6)))
         self.broker.stop()
+        if size > 0:
+            empty_wal(self, self.broker)
         for path in self.broker.files():
             if path.suffix == ".seg" or size == 0:
                 path.write_bytes(re.sub(b"<(message [23])", rb"=\1", path.read_bytes()))

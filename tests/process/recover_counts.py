@@ -24,7 +24,8 @@ class RecoverCounts(ProcessTest):
         brokers = self.cluster(1, 2, 3, options=("--shards", "2", "--offsets.topic.num.partitions", "2"))
         self.survivor = brokers[0]
         self.wait_for_queues(brokers)
-        for line in ("topic create t -p 1", "topic create empty -p 2", "queue create jobs -p 1"):
+        for line in ("topic create t -p 1", "topic create empty -p 2", "queue create jobs -p 1",
+                     "topic create later -p 1 -c delivery.topic=t"):
             self.do(line)
         self.do("produce t", stdin="a\n")
         self.do("consume t -g readers -e --from beginning")
@@ -45,7 +46,7 @@ class RecoverCounts(ProcessTest):
     def check_plans(self):
         words = ("recover", "--data", str(self.survivor.data))
         undecided = self.kontiki(*words)
-        self.assertIn("cannot serve the metadata and 7 partitions", undecided)
+        self.assertIn("cannot serve the metadata and 8 partitions", undecided)
         self.assertNotIn("Nothing needs", undecided)
         plan = self.kontiki(*words, "--abandon", "--yes")
         losses = plan.split("\n\n")[0]
@@ -60,6 +61,7 @@ class RecoverCounts(ProcessTest):
         shown = {one["name"]: (one["messages"], one["written"]) for one in self.page("/api/topics")["topics"]}
         self.assertEqual((shown["t"], shown["empty"]), ((3, 3), (0, 0)))
         self.assertEqual(self.ask("topic trim t --all --dry-run")["messages"], 3)
+        self.assertEqual(self.ask("topic delayed later")["unread"], 0)
 
     def check_lags(self):
         self.assertIn("total lag: 2\n", self.do("group describe readers"))

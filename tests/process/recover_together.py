@@ -75,7 +75,7 @@ class RecoverTogether(ProcessTest):
         plan = self.try_kontiki("recover", "--data", str(brokers[0].data), "--data", str(brokers[1].data),
                                 "--report", report, "--json")[1]
         self.assertTrue(json.loads(plan)["folders_may_save_more"])
-        self.assertNotIn("are lost", self.follow_advice(brokers, health))
+        self.assertNotRegex(self.follow_advice(brokers, health), r"\d (is|are) lost")
         self.assertEqual(self.numbers(brokers, 40), list(range(40)))
 
     def test_only_the_offset_without_any_sound_copy_is_lost(self):
@@ -91,7 +91,7 @@ class RecoverTogether(ProcessTest):
         self.stop(brokers)
         for broker in brokers:
             self.flip(broker, value(3 + 2 * broker.node_id))
-        self.assertEqual(re.findall(r"offsets \d+ to \d+ are lost", self.follow_advice(brokers, health)),
+        self.assertEqual(re.findall(r"offsets? \d[^;.]* lost", self.follow_advice(brokers, health)),
                          ["offset 2 is lost"])
         self.assertEqual(self.numbers(brokers, 299), [number for number in range(300) if number != 2])
 

@@ -6,6 +6,7 @@ from kafka import KafkaAdminClient, admin
 
 from _cluster import ProcessTest, wait_until
 from _metrics import series
+from _wal import empty_wal
 
 COUNT = 300
 SLOW_SECONDS = 90  # on a busy machine
@@ -86,8 +87,9 @@ class Scrubbing(ProcessTest):
         self.assertEqual(self.read(brokers[0], 0, COUNT), [message(n) for n in range(COUNT)])
 
     def test_a_single_broker_names_a_lost_offset_and_serves_the_rest(self):
-        broker = self.one_broker("--scrub-every", "5s")
+        broker = self.one_broker("--scrub-every", "5s", "--shards", "1")
         self.fill([broker])
+        empty_wal(self, broker)
         self.flip(broker, 100)
         for _ in range(2):  # the second start has a snapshot, and remembers the damage
             self.start([broker])
@@ -99,7 +101,7 @@ class Scrubbing(ProcessTest):
             self.assertEqual(self.read(broker, 0, 100), [message(n) for n in range(100)])
             self.assertEqual(self.read(broker, 101, COUNT - 101), [message(n) for n in range(101, COUNT)])
             self.kcat(broker, "-P", "-t", "orders", stdin=b"more\n")
-            broker.options = ["--scrub-every", "0"]
+            broker.options = ["--scrub-every", "0", "--shards", "1"]
             self.assertEqual(broker.stop(), 0)
 
 

@@ -34,7 +34,7 @@ constexpr auto kFileKinds = std::to_array<FileKind>({
     {".wal", true},
     {".wal", true, true},
     {".kept", true},
-    {".list", true},
+    {".list", false},
     {".seg", true},
     {".seg", true, true},
     {"/1/00000000000000000001.seg", true},  // the oldest of the partition

@@ -141,7 +141,11 @@ TEST_F(SingleBroker, WithoutAnyTraceOfItsMetadataItFoundsNoClusterAndDeletesNoth
   EXPECT_THROW(world.sim().run_for(5 * kSecond), sim::ProcessExit);
   world.crash(0);
   EXPECT_TRUE(disk.exists(segment));
-  EXPECT_THAT(prepare(disk, folders, {}).error().message, HasSubstr("beginning of the cluster's metadata"));
+  const Plan plan = recover({0}, false);
+  ASSERT_EQ(plan.adopted.size(), 1U);
+  const std::string name = plan.forced.at(*plan.adopted.begin()).name.topic;
+  EXPECT_GT(read(name, 0).size(), 50U);
+  EXPECT_GT(produce(name, 0, "next"), kSkippedOffsets);
 }
 
 TEST_F(SingleBroker, APowerLossAtAnyStepIsMendedByTheNextRun) {
