@@ -52,7 +52,8 @@ class PastALoss(ProcessTest):
         for start in 1, OFFSET_BEGINNING, OFFSET_END:
             consumer = Consumer({"bootstrap.servers": broker.kafka, "group.id": "library", "log_level": 0})
             consumer.assign([TopicPartition("t", 0, start)])
-            self.assertEqual(consumer.poll(HANG_SECONDS).error().code(), KafkaError.INVALID_MSG, start)
+            wanted = KafkaError.UNKNOWN if start == OFFSET_END else KafkaError.INVALID_MSG
+            self.assertEqual(consumer.poll(HANG_SECONDS).error().code(), wanted, start)
             consumer.close()
         http, instance = Http(broker), "/consumers/web/instances/one"
         http.post("/consumers/web", {"name": "one"})

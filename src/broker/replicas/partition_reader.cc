@@ -244,7 +244,8 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
   if (answer.error_code != kafka::ErrorCode::kNone && is_stranded(shard(), host_.id())) {
     if (want.timestamp == kEarliest)
       return {.partition_index = want.partition_index, .offset = log_start().value};
-    answer.error_code = kafka::ErrorCode::kCorruptMessage;
+    // librdkafka passes this error of a lookup to the application.
+    answer.error_code = kafka::ErrorCode::kUnknownServerError;
   }
   if (answer.error_code != kafka::ErrorCode::kNone) return answer;
   if (!is_understood(want.timestamp, version)) {

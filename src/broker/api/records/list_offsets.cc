@@ -44,7 +44,9 @@ void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
       if (host->is_copy())
         lookup.answer.error_code = kafka::ErrorCode::kLeaderNotAvailable;  // its log lacks the promotion
     }
-    if (!lookup.is_confirmed && lookup.answer.error_code == kafka::ErrorCode::kNone) {
+    // A stranded partition has no lead to confirm. It names its start, so that a consumer gets as far as the fetch's error.
+    const bool is_stranded = !host->leads() && shard.stranded().contains(lookup.log_id);
+    if (!lookup.is_confirmed && !is_stranded && lookup.answer.error_code == kafka::ErrorCode::kNone) {
       lookup.search = {};
       lookup.answer = {.partition_index = lookup.want.partition_index};
       lookup.answer.error_code =
