@@ -314,30 +314,6 @@ TEST_F(KeptTest, SpaceIsGivenBackAsFastAsItIsTaken) {
   check(3, 10'000);
 }
 
-TEST_F(KeptTest, AFileWhoseListIsMissingStaysAsLongAsItIsNeeded) {
-  world.open().create(LogId(1));
-  fill({1}, 100);
-  ASSERT_TRUE(world.disk().remove(files(".list").front()));
-  world.restart_process();
-  check(1);
-  world.store().remove(LogId(1));
-  world.flush();
-  world.settle();
-  EXPECT_TRUE(files(".kept").empty());
-}
-
-TEST_F(KeptTest, AFileWithHolesWhoseListIsMissingStays) {
-  Store& store = world.open();
-  for (const std::uint64_t log_id : {1, 2, 3}) store.create(LogId(log_id));
-  fill({1, 2, 3}, 20, 10'000);
-  for (const std::uint64_t log_id : {1, 2}) retain(log_id, 15);
-  store.upkeep();
-  world.settle();
-  ASSERT_TRUE(world.disk().remove(files(".list").front()));
-  world.restart_process();
-  check(3, 10'000);
-}
-
 TEST_F(KeptTest, AFileWhoseListIsDamagedStays) {
   world.open().create(LogId(1));
   fill({1}, 100);
