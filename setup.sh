@@ -65,10 +65,11 @@ test_packages=(
 bench_packages=(
     python3-matplotlib
     redis-server libhiredis-dev rabbitmq-server librabbitmq-dev  # the peers
+    postgresql python3-celery python3-redis python3-gevent
 )
 command -v javac >/dev/null || bench_packages+=(default-jdk-headless)  # for Kafka and its producer, which tools/kafka.py fetches
 # What some of them start by themselves; the benchmarks start their own.
-unwanted_services=(prometheus redis-server rabbitmq-server)
+unwanted_services=(postgresql prometheus redis-server rabbitmq-server)
 client_packages=(
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev
     awscli python3-celery python3-pycurl  # clients of SQS

@@ -1,36 +1,7 @@
 // The workers of the scenario `jobs`, in one process: BullMQ's, or plain keep-alive sockets that speak HTTP or SQS.
-// Its argument is Options as JSON. It prints a run, as `kontiki_bench load` does.
-import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { connect } from "node:net";
-import { cpus } from "node:os";
-import { setTimeout as sleep } from "node:timers/promises";
-
-/**
- * @typedef {object} Options
- * @property {"two calls" | "one call" | "sqs" | "bullmq" | "fill" | "fill bullmq"} kind
- * @property {string} server HOST:PORT
- * @property {string} queue
- * @property {number} workers
- * @property {number} take jobs at once
- * @property {number} size of a job
- * @property {number} backlog the run ends before it has done so many jobs; a filling adds at least so many
- * @property {number} warmup seconds
- * @property {number} seconds
- * @property {number[]} watch the servers' processes
- * @property {string} modules the folder with BullMQ's node_modules
- */
-/** @type {Options} */
-const options = JSON.parse(process.argv[2]);
-const [host, port] = options.server.split(":");
-const TICKS_PER_SECOND = 100;
-const FILLED_AT_ONCE = 1000;
-const PERCENTILES = { min: 0, p50: 50, p90: 90, p95: 95, p99: 99, "p99.9": 99.9, "p99.99": 99.99, max: 100 };
-
-let done = 0;
-let isOver = false;
-/** The microseconds of each worker's rounds. @type {number[]} */
-let rounds = [];
+import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_meter.js";
 
 /** One connection with one request at a time. */
 class Connection {
@@ -88,22 +59,23 @@ class Connection {
   }
 }
 
-const queuePath = `/queues/${options.queue}/${options.queue}`;
+/** @param {number} number */
+const queueOf = (number) => options.queue + (options.queues ? number % options.queues : "");
 /** @param {{messages: {receipt: string}[]}} answer */
 const receiptsOf = (answer) => answer.messages.map((message) => message.receipt);
 
 /**
  * Each kind of round finishes some jobs, and returns their number. `held` has the worker's receipts between two rounds.
- * @type {Record<string, (connection: Connection, held: string[]) => Promise<number>>}
+ * @type {Record<string, (connection: Connection, queuePath: string, held: string[]) => Promise<number>>}
  */
 const ROUNDS = {
-  async "two calls"(connection) {
+  async "two calls"(connection, queuePath) {
     const receipts = receiptsOf(await connection.post(`${queuePath}/take?max=${options.take}&wait=1s`));
     if (receipts.length === 1) await connection.post(`${queuePath}/accept?receipt=${receipts[0]}`);
     if (receipts.length > 1) await connection.post(`${queuePath}/accept`, { receipts });
     return receipts.length;
   },
-  async "one call"(connection, held) {
+  async "one call"(connection, queuePath, held) {
     const answer = await connection.post(`${queuePath}/next?max=${options.take}&wait=1s`, { accept: held });
     if (answer.done !== held.length) connection.fail(JSON.stringify(answer).slice(0, 1000));
     held.splice(0, held.length, ...receiptsOf(answer));
@@ -116,29 +88,32 @@ const ROUNDS = {
   },
 };
 
-async function workOnSocket() {
+/** @param {string} queue */
+async function workOnSocket(queue) {
+  const queuePath = `/queues/${queue}/${queue}`;
   const connection = new Connection();
   const round = ROUNDS[options.kind];
   /** @type {string[]} */
   const held = [];
-  while (!isOver) {
+  while (!meter.isOver) {
     const since = performance.now();
-    const count = await round(connection, held);
-    done += count;
-    rounds.push((performance.now() - since) * 1000);
+    const count = await round(connection, queuePath, held);
+    meter.done += count;
+    meter.rounds.push((performance.now() - since) * 1000);
   }
   if (held.length > 0) await connection.post(`${queuePath}/accept`, { receipts: held });
-  done += held.length;
+  meter.done += held.length;
   connection.socket.destroy();
 }
 
 async function fill() {
   const connection = new Connection();
-  const records = Array(Math.min(options.backlog, FILLED_AT_ONCE)).fill({ value: btoa("x".repeat(options.size)) });
+  const records = Array(Math.ceil(Math.min(options.backlog, FILLED_AT_ONCE) / (options.queues ?? 1))).fill({ value: btoa("x".repeat(options.size)) });
   const body = JSON.stringify({ records });
   let added = 0;
   for (; added < options.backlog; added += records.length) {
-    await connection.post(`/topics/${options.queue}`, body, "Content-Type: application/vnd.kafka.binary.v2+json\r\n");
+    const queue = queueOf(added / records.length);
+    await connection.post(`/topics/${queue}`, body, "Content-Type: application/vnd.kafka.binary.v2+json\r\n");
   }
   connection.socket.destroy();
   return added;
@@ -163,8 +138,8 @@ async function workWithBullmq(over) {
   const settings = { ...BULLMQ, concurrency: options.workers, skipStalledCheck: true, skipLockRenewal: true };
   const worker = new (bullmq().Worker)(options.queue, async () => performance.now(), settings);
   worker.on("completed", (/** @type {unknown} */ _, /** @type {number} */ since) => {
-    done += 1;
-    rounds.push((performance.now() - since) * 1000);
+    meter.done += 1;
+    meter.rounds.push((performance.now() - since) * 1000);
   });
   worker.on("error", (/** @type {Error} */ error) => {
     throw error;
@@ -173,68 +148,10 @@ async function workWithBullmq(over) {
   await worker.close();
 }
 
-/** @param {number} pid */
-function cpuSeconds(pid) {
-  const fields = readFileSync(`/proc/${pid}/stat`, "latin1").split(") ")[1].split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
-}
-
-function sample() {
-  const [, , , idle, waiting, , , stolen] = readFileSync("/proc/stat", "latin1").split(/\s+/, 9).slice(1).map(Number);
-  const seconds = performance.now() / 1000;
-  return {
-    seconds,
-    done,
-    processes: [process.pid, ...options.watch].map(cpuSeconds),
-    machine: cpus().length * seconds - (idle + waiting + stolen) / TICKS_PER_SECOND,
-    stolen: stolen / TICKS_PER_SECOND,
-  };
-}
-
-/**
- * Ends early when so many jobs are done.
- * @param {number} seconds
- * @param {number} doneMax
- */
-async function pass(seconds, doneMax) {
-  const end = performance.now() + seconds * 1000;
-  while (performance.now() < end && done < doneMax) await sleep(10);
-}
-
-async function measure() {
-  while (done === 0) await sleep(10);
-  await pass(options.warmup, options.backlog / 4);
-  const first = sample();
-  rounds = [];
-  await pass(options.seconds, options.backlog * 0.9);
-  const last = sample();
-  isOver = true;
-  const seconds = last.seconds - first.seconds;
-  const messages = last.done - first.done;
-  const sorted = Float64Array.from(rounds).sort();
-  const at = (/** @type {number} */ share) => sorted[Math.floor(((sorted.length - 1) * share) / 100)] ?? 0;
-  const latency = Object.fromEntries(Object.entries(PERCENTILES).map(([name, share]) => [name, at(share)]));
-  const mean = sorted.reduce((sum, one) => sum + one, 0) / Math.max(sorted.length, 1);
-  return {
-    options,
-    seconds,
-    processes: last.processes.map((used, place) => ({ cpu_seconds: used - first.processes[place] })),
-    machine: { cpu_seconds: last.machine - first.machine, stolen_seconds: last.stolen - first.stolen },
-    consumed: {
-      messages,
-      messages_per_second: messages / seconds,
-      bytes_per_second: (messages * options.size) / seconds,
-      latency_us: { ...latency, mean, count: sorted.length },
-    },
-  };
-}
-
 if (options.kind.startsWith("fill")) {
   console.log(JSON.stringify({ added: await (options.kind === "fill" ? fill() : fillBullmq()) }));
+} else if (options.kind === "bullmq") {
+  await printRun((over) => [workWithBullmq(over)]);
 } else {
-  const measuring = measure();
-  const working =
-    options.kind === "bullmq" ? [workWithBullmq(measuring)] : Array.from({ length: options.workers }, workOnSocket);
-  const [run] = await Promise.all([measuring, ...working]);
-  console.log(JSON.stringify({ ...run, consumed: { ...run.consumed, messages_in_all: done } }));
+  await printRun(() => Array.from({ length: options.workers }, (_, number) => workOnSocket(queueOf(number))));
 }

@@ -7,7 +7,7 @@ from pathlib import Path
 from . import programs
 from ._process import Peer, free_ports
 
-PACKAGE = "bullmq@5"
+PACKAGES = ("bullmq@6", "ioredis", "pg")
 MODULES = programs.FOLDER / "bullmq"
 
 
@@ -15,14 +15,14 @@ def why_missing(may_install: bool) -> str:
     """Empty if Redis and BullMQ are there, perhaps after an installation."""
     if why := programs.why_missing("redis-server", may_install):
         return why
-    if (MODULES / "node_modules/bullmq").is_dir():
+    if (MODULES / "node_modules/pg").is_dir():
         return ""
-    command = ["npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", str(MODULES), PACKAGE]
+    command = ["npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", str(MODULES), *PACKAGES]
     if not may_install or not shutil.which("npm"):
         return f"BullMQ is not installed ({' '.join(command)})"
     MODULES.mkdir(parents=True, exist_ok=True)
     done = subprocess.run(command, capture_output=True, text=True, timeout=programs.INSTALL_SECONDS, check=False)
-    return "" if done.returncode == 0 else f"npm could not install {PACKAGE}: {done.stderr.strip()[-500:]}"
+    return "" if done.returncode == 0 else f"npm could not install BullMQ: {done.stderr.strip()[-500:]}"
 
 
 class SingleRedis(Peer):

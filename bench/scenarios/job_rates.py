@@ -5,7 +5,7 @@ import statistics
 import subprocess
 import tempfile
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import Any, Callable
@@ -28,7 +28,7 @@ KINDS = {TWO_CALLS: "two calls", ONE_CALL: "one call", SQS: "sqs", FLUSHING: "bu
 
 
 def run_node(**options: Any) -> Run:
-    command = ["node", str(ROOT / "bench/job_workers.js"),
+    command = ["node", str(ROOT / "bench" / ("library_workers.js" if "store" in options else "job_workers.js")),
                json.dumps({"size": JOB_BYTES, "modules": str(bullmq.MODULES), **options})]
     done = subprocess.run(command, capture_output=True, text=True, timeout=NODE_SECONDS_MAX,
                           preexec_fn=die_with_parent, check=False)
@@ -50,15 +50,21 @@ class Workers:
     take: int
     wanted: int  # the backlog at the start of a turn
     backlog: int = 0
+    more: dict[str, Any] = field(default_factory=dict)  # options of job_meter.js
+
+    def place(self) -> dict[str, Any]:
+        return {"server": self.server, "queue": self.queue, **self.more}
+
+    def fill(self) -> None:
+        if self.backlog < self.wanted:
+            filling = "fill bullmq" if self.kind == "bullmq" else "fill"
+            self.backlog += run_node(kind=filling, backlog=self.wanted - self.backlog, **self.place())["added"]
 
     def turn(self, bench: Any) -> Run:
         times = {"warmup": bench.warmup(WARMUP_SECONDS), "seconds": min(TURN_SECONDS, bench.seconds)}
-        place = {"server": self.server, "queue": self.queue}
-        if self.backlog < self.wanted:
-            filling = "fill bullmq" if self.kind == "bullmq" else "fill"
-            self.backlog += run_node(kind=filling, backlog=self.wanted - self.backlog, **place)["added"]
+        self.fill()
         run = run_node(kind=self.kind, workers=self.count, take=self.take, backlog=self.backlog, watch=self.watch,
-                       **times, **place)
+                       **times, **self.place())
         if not run["consumed"]["messages"]:
             raise RuntimeError(f"the workers of {self.queue} have done no job")
         self.backlog -= run["consumed"]["messages_in_all"]
@@ -75,9 +81,18 @@ def cpu_us(process: int, run: Run) -> float:
     return float(run["processes"][process]["cpu_seconds"] * 1e6 / run["consumed"]["messages"])
 
 
+def machine_us(run: Run) -> float:
+    return float(run["machine"]["cpu_seconds"] * 1e6 / run["consumed"]["messages"])
+
+
+def p99_ms(run: Run) -> float:
+    return float((run.get("produced") or run["consumed"])["latency_us"]["p99"] / 1000)
+
+
 server_us, workers_us = partial(cpu_us, 1), partial(cpu_us, 0)
 FIGURES: dict[Callable[[Run], float], tuple[str, str]] = {
-    rate: ("jobs", "1/s"), server_us: ("CPU of the server", "us/job"), workers_us: ("CPU of the workers", "us/job")}
+    rate: ("jobs", "1/s"), server_us: ("CPU of the server", "us/job"), workers_us: ("CPU of the workers", "us/job"),
+    machine_us: ("CPU of the machine", "us/job"), p99_ms: ("p99", "ms")}
 
 
 @dataclass
@@ -90,9 +105,11 @@ class Load:
     def values(self, side: str, figure: Callable[[Run], float]) -> list[float]:
         return [figure(run) for run in self.turns.runs.get(f"{self.name}, {side}", [])]
 
-    def rows_of(self, side: str) -> list[Row]:
+    def rows_of(self, side: str,
+                figures: tuple[Callable[[Run], float], ...] = (rate, server_us, workers_us)) -> list[Row]:
         rows = []
-        for figure, (what, unit) in FIGURES.items():
+        for figure in figures:
+            what, unit = FIGURES[figure]
             values = self.values(side, figure)
             digits = 0 if min(values) >= 10 else 1
             rows.append(Row(f"{self.name}, {side}: {what} ({min(values):,.{digits}f} to {max(values):,.{digits}f})",

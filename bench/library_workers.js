@@ -1,0 +1,101 @@
+// The loads of the scenario `libraries`, through Kontiki's library or BullMQ, each with its defaults.
+import { createRequire } from "node:module";
+import { setTimeout as sleep } from "node:timers/promises";
+import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_meter.js";
+
+/**
+ * @typedef {object} Library
+ * @property {(data: string) => Promise<unknown>} add
+ * @property {(jobs: {name: string, data: string}[]) => Promise<unknown>} addMany
+ * @property {(handler: (job: {data: string}) => Promise<void>, over: Promise<unknown>) => Promise<unknown>} work
+ * @property {() => Promise<unknown>} [close]
+ */
+
+/** @returns {Library} */
+function openKontiki() {
+  const { Client, Worker } = createRequire(new URL("../clients/typescript/", import.meta.url))("kontiki");
+  const client = new Client([`http://${options.server}`]);
+  const queue = client.queue(options.queue);
+  return {
+    add: (data) => queue.add("job", data),
+    addMany: (jobs) => queue.addMany(jobs),
+    work(handler, over) {
+      const worker = new Worker(client, [options.queue], { concurrency: options.workers });
+      worker.handle("job", handler);
+      return Promise.all([worker.run(), over.then(() => worker.stop())]);
+    },
+  };
+}
+
+/** @returns {Library} */
+function openBullmq() {
+  const { Queue, Worker, createPostgresBackend } = createRequire(`${options.modules}/`)("bullmq");
+  const backend = options.store === "postgres" ? createPostgresBackend : undefined;
+  const connection = { host, port: Number(port), ...(backend && { user: "postgres", migrate: true }) };
+  const queue = new Queue(options.queue, { connection }, backend);
+  return {
+    add: (data) => queue.add("job", data),
+    addMany: (jobs) => queue.addBulk(jobs),
+    async work(handler, over) {
+      const worker = new Worker(options.queue, handler, { connection, concurrency: options.workers }, backend);
+      await over;
+      await worker.close();
+    },
+    close: () => queue.close(),
+  };
+}
+
+const library = options.store === "kontiki" ? openKontiki() : openBullmq();
+const data = "x".repeat(options.size);
+
+async function keepAdding() {
+  while (!meter.isOver) {
+    await library.add(data);
+    meter.done += 1;
+  }
+}
+
+/** Each job has the time of its add. The load begins when the worker has had a first job. */
+async function addEachMillisecond() {
+  const add = () => library.add(String(performance.now()).padEnd(options.size));
+  const adds = [add()];
+  while (meter.done === 0) await sleep(10);
+  for (let due = performance.now(); !meter.isOver; await sleep(1)) {
+    for (; due <= performance.now(); due += 1) adds.push(add());
+  }
+  await Promise.all(adds);
+  while (meter.done < adds.length) await sleep(10);
+}
+
+/** @param {{data: string}} job */
+async function noteDelay(job) {
+  meter.rounds.push((performance.now() - Number(job.data)) * 1000);
+  meter.done += 1;
+}
+
+async function count() {
+  meter.done += 1;
+}
+
+/** @type {Record<string, () => Promise<unknown>>} */
+const KINDS = {
+  async fill() {
+    for (let left = options.backlog; left > 0; left -= FILLED_AT_ONCE) {
+      await library.addMany(Array(Math.min(left, FILLED_AT_ONCE)).fill({ name: "job", data }));
+    }
+    console.log(JSON.stringify({ added: options.backlog }));
+  },
+  work: () => printRun((over) => [library.work(count, over)]),
+  add: () => printRun(() => Array.from({ length: options.workers }, keepAdding)),
+  delay: () => printRun(() => [library.work(noteDelay, addEachMillisecond())]),
+  async memory() {
+    const samples = [options.backlog / 10, options.backlog].map(async (jobs) => {
+      while (meter.done < jobs) await sleep(10);
+      return process.memoryUsage.rss();
+    });
+    await library.work(count, samples[1]);
+    console.log(JSON.stringify({ resident_bytes: await Promise.all(samples) }));
+  },
+};
+await KINDS[options.kind]();
+await library.close?.();

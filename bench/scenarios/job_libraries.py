@@ -1,0 +1,128 @@
+"""Library beside library: TypeScript beside BullMQ, and Python beside Celery. Each side has one server."""
+import importlib.util
+import os
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from peers import bullmq, postgres
+from rig import ROOT, Kontiki, die_with_parent, kontiki, wait_until
+from scenarios import Result, Row, Run
+from scenarios.job_rates import DEFAULT, FLUSHING, ROUNDS, Load, Workers, machine_us, p99_ms, rate, run_node
+from turns import take_turns
+
+OURS, POSTGRES = "Kontiki", "BullMQ on PostgreSQL"
+STORES = {OURS: "kontiki", FLUSHING: "redis", DEFAULT: "redis", POSTGRES: "postgres"}
+CELERY_POOLS = ("solo", "prefork", "gevent")  # with Redis, the pool of threads rests for seconds after each few jobs
+WARMUP_SECONDS = 1.5
+TURN_SECONDS = 2
+MIB = 1 << 20
+
+
+def libraries(bench: Any) -> Result:
+    """The TypeScript library beside BullMQ, the Python library beside Celery, and a worker's memory."""
+    result = Result(plotted={"latency": [], "time": []})
+    subprocess.run([str(ROOT / "tools/libraries.sh"), "compile"], check=True)
+    with ExitStack() as running:
+        ours = running.enter_context(kontiki(1, binary=os.environ.get("KONTIKI_RELEASE")))
+        folder = Path(running.enter_context(tempfile.TemporaryDirectory()))
+        servers = {OURS: ours.brokers[0].http}
+        if why := "this run is tiny" if bench.tiny else bullmq.why_missing(True):
+            result.leave_out("BullMQ and Celery", why)
+        else:
+            peers = {FLUSHING: bullmq.SingleRedis(folder / "1", True), DEFAULT: bullmq.SingleRedis(folder / "2", False),
+                     POSTGRES: postgres.Postgres(folder / "3")}
+            servers |= {side: running.enter_context(peer).servers for side, peer in peers.items()}
+        beside = partial(typescript_load, bench, result, ours, servers)
+        beside("concurrency 64", "work", 64, DEFAULT, at_least=2)
+        beside("64 concurrent adds", "add", 64, DEFAULT, at_least=2)
+        beside("concurrency 1", "work", 1, FLUSHING, at_least=1)
+        beside("from add to handler at 1,000 jobs/s", "delay", 64, FLUSHING, at_most=1)
+        python_load(bench, result, servers, folder)
+        memory(bench, result, ours)
+    return result
+
+
+def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str, str], name: str, kind: str,
+                    count: int, rival: str, **target: float) -> None:
+    queue = f"{kind}-{count}"
+    ours.create_queue(queue)
+
+    def endless_turn(side: str) -> Run:
+        return run_node(kind=kind, store=STORES[side], server=servers[side], queue=queue, workers=count, backlog=1e9,
+                        watch=[], warmup=bench.warmup(WARMUP_SECONDS), seconds=min(TURN_SECONDS, bench.seconds))
+    backlog = 4000 if bench.tiny or count == 1 else 20_000
+    turns = take_turns(bench, ROUNDS, {
+        f"{name}, {side}": partial(endless_turn, side) if kind != "work" else
+        partial(Workers(kind, server, [], queue, count, 1, backlog, more={"store": STORES[side]}).turn, bench)
+        for side, server in servers.items()})
+    turns.add_to(result)
+    load, figure = Load(name, turns), p99_ms if kind == "delay" else rate
+    for side in servers:
+        if side != OURS:
+            result.rows += load.ratio(OURS, side, figure, **(target if side == rival else {}))
+        result.rows += load.rows_of(side, (figure, machine_us))
+
+
+def busy_seconds() -> float:
+    user, nice, system, _, _, *interrupts = map(int, Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + sum(interrupts)) / os.sysconf("SC_CLK_TCK")
+
+
+def python_turn(pool: str, server: str, jobs: int, tally: Path) -> tuple[float, float]:
+    """The jobs a second, and the machine's microseconds for each, behind the first tenth of the jobs."""
+    def sample_at(count: int) -> tuple[float, float]:
+        wait_until(f"{pool} has done {count} jobs", lambda: tally.stat().st_size >= count or worker.poll(), 120, 0.01)
+        if worker.poll():
+            raise RuntimeError(f"the worker {pool} has failed: {log.read_text()[-1000:]}")
+        return time.monotonic(), busy_seconds()
+    tally.touch()
+    log = tally.with_suffix(".log")
+    with log.open("w") as output:
+        worker = subprocess.Popen([sys.executable, "-B", "-P", str(ROOT / "bench/library_worker.py"), pool, server,
+                                   tally.name, str(jobs), str(tally)], stdout=output, stderr=output,
+                                  preexec_fn=die_with_parent, start_new_session=True)
+    try:
+        first, last = sample_at(jobs // 10), sample_at(jobs)
+    finally:
+        if worker.poll() is None:
+            os.killpg(worker.pid, signal.SIGKILL)
+        worker.wait()
+    return 0.9 * jobs / (last[0] - first[0]), 1e6 * (last[1] - first[1]) / (0.9 * jobs)
+
+
+def python_load(bench: Any, result: Result, servers: dict[str, str], folder: Path) -> None:
+    sides = {"kontiki": (servers[OURS], 500 if bench.tiny else 10_000)}
+    if DEFAULT in servers and importlib.util.find_spec("celery"):
+        sides |= dict.fromkeys(CELERY_POOLS, (servers[DEFAULT], 1500))
+    elif DEFAULT in servers:
+        result.leave_out("Celery", "it is not installed (./setup.sh bench)")
+    rounds = [{pool: python_turn(pool, *its, folder / f"{pool}-{number}") for pool, its in sides.items()}
+              for number in range(bench.repeats(ROUNDS))]
+    medians = {}
+    for pool in sides:
+        rates, costs = zip(*(one[pool] for one in rounds))
+        medians[pool] = statistics.median(rates)
+        result.rows += [Row(f"Python, {pool}: jobs ({min(rates):,.0f} to {max(rates):,.0f})", medians[pool], "1/s"),
+                        Row(f"Python, {pool}: CPU of the machine", statistics.median(costs), "us/job")]
+    our_rate = medians.pop("kontiki")
+    if medians:
+        result.rows.append(Row("Python, concurrency 16", our_rate, "1/s", max(medians.values()), "Celery's best pool",
+                               at_least=5))
+
+
+def memory(bench: Any, result: Result, ours: Kontiki) -> None:
+    jobs = bench.count(1_000_000)
+    ours.create_queue("memory")
+    place = {"store": "kontiki", "server": ours.brokers[0].http, "queue": "memory", "backlog": jobs}
+    run_node(kind="fill", **place)
+    early, late = run_node(kind="memory", workers=64, **place)["resident_bytes"]
+    result.rows.append(Row(f"a TypeScript worker after {jobs:,} jobs", late / MIB, "MiB", early / MIB,
+                           "after a tenth of them", at_most=1.1))
