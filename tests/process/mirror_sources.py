@@ -48,7 +48,7 @@ class MirrorSources(MirrorTest):
             self.do("queue create jobs -p 1 --tries 1")
             self.do("produce jobs", stdin="job\n")
             times = [int(time.time() * 1000)]
-            self.try_kontiki("queue", "work", "jobs", "-n", "1", *self.at, "--", "false")
+            self.attempt("queue work jobs --exec false --exit-at-end")
             self.eventually("the letter is there", lambda: self.ranges("dlq.jobs") == [(0, 1)])
             times.append(int(time.time() * 1000) + 1)
         self.create_mirror()

@@ -20,7 +20,8 @@ TEST(QueueLogs, EqualQueuesSpreadEvenlyOverAnyNumberOfShards) {
                                             {"dlq." + name, uuid(100 + number), {}, {nodes({1})}}},
                                 .shards = shards};
         built.apply(command);
-        for (const PartitionInfo& one : built.cluster.topic(name)->partitions) ++counts[one.log_id.value % shards];
+        for (const PartitionInfo& one : built.cluster.topic(name)->partitions)
+          ++counts[one.log_id.value % shards];
       }
       EXPECT_EQ(counts, std::vector(shards, 2 * partitions)) << shards << " shards";
       EXPECT_EQ(built.cluster.next_log_id().value, 1 + 2 * shards * (partitions + 1));

@@ -20,13 +20,15 @@ std::string big_endian(T number) {
 }
 
 std::string old_frame(std::int64_t offset, const std::string& body) {
-  const auto sum = static_cast<std::uint32_t>(crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size()));
+  const auto sum =
+      static_cast<std::uint32_t>(crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size()));
   return big_endian(offset) + big_endian<std::int32_t>(body.size() + 4) + big_endian(sum) + body;
 }
 
-std::string old_message(char format, std::int64_t offset, const std::string& value, std::int64_t ms = 5, char attributes = 0) {
-  return old_frame(offset, std::string{format, attributes} + (format == 1 ? big_endian(ms) : "") + big_endian(-1) +
-                               big_endian<std::int32_t>(value.size()) + value);
+std::string old_message(char format, std::int64_t offset, const std::string& value, std::int64_t ms = 5,
+                        char attributes = 0) {
+  return old_frame(offset, std::string{format, attributes} + (format == 1 ? big_endian(ms) : "") +
+                               big_endian(-1) + big_endian<std::int32_t>(value.size()) + value);
 }
 
 std::string packed_messages(Codec codec, const std::string& messages) {
@@ -53,7 +55,8 @@ std::string converted(const std::string& records) {
 TEST(OldMessages, OffsetsAndTimesStayBetweenNewBatches) {
   const RecordToBuild record{"k", "new", 3};
   const std::string batch(as_text(build_batch({&record, 1}).bytes()));
-  EXPECT_EQ(converted(batch + old_message(0, 4, "a") + old_message(1, 9, "b") + old_message(1, 10, "c", 6, 8) + batch),
+  EXPECT_EQ(converted(batch + old_message(0, 4, "a") + old_message(1, 9, "b") +
+                      old_message(1, 10, "c", 6, 8) + batch),
             "0@3=new |4@-1=a 9@5=b |10@6=c |0@3=new |");
 }
 
@@ -72,7 +75,8 @@ TEST(OldMessages, CompressedOnesGetTheirOffsetsAndTheTimeOfTheAppend) {
 TEST(OldMessages, ACutOneIsLeftOutButADamagedOneIsNotPassed) {
   const std::string first = old_message(1, 0, "a");
   std::string second = old_message(1, 1, "b");
-  for (std::size_t size = 0; size < second.size(); ++size) EXPECT_EQ(converted(first + second.substr(0, size)), "0@5=a |");
+  for (std::size_t size = 0; size < second.size(); ++size)
+    EXPECT_EQ(converted(first + second.substr(0, size)), "0@5=a |");
   second.back() ^= 1;
   EXPECT_EQ(converted(first + second + old_message(1, 2, "c")), "0@5=a |?");
 }

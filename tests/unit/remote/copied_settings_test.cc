@@ -22,14 +22,16 @@ TEST(CopiedSettings, EachNumberOfTheTableHasTheValueOfTheSource) {
   SettingValues source;
   for (const metadata::TopicConfig& config : metadata::topic_configs()) {
     if (metadata::is_queue_config(config.name) || config.name == "min.insync.replicas") continue;
-    source[std::string(config.name)] = config.min < config.max ? std::to_string(config.max - 1) : std::string(config.default_value);
+    source[std::string(config.name)] =
+        config.min < config.max ? std::to_string(config.max - 1) : std::string(config.default_value);
   }
   const SettingValues copy = copied_defaults(source);
   for (const auto& [name, value] : source) EXPECT_EQ(metadata::topic_config_value(copy, name), value) << name;
 }
 
 TEST(CopiedSettings, AnUnknownValueDeletesNothing) {
-  const SettingValues keeping{{"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
+  const SettingValues keeping{
+      {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
   EXPECT_EQ(copied_defaults({}), keeping);
   EXPECT_EQ(copied_defaults({{"cleanup.policy", "archive"}, {"retention.ms", "5"}}), keeping);
   EXPECT_EQ(copied_defaults({{"cleanup.policy", "delete"}, {"retention.ms", "infinite"}}), keeping);
