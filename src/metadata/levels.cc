@@ -26,7 +26,9 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "healing and balancing, repairs of single entries, seeds that are only addresses, leadership that avoids slow and cut links, "
     "salvage of the write-ahead log, changes that all brokers confirm",
     "limits and fairness of queues, jobs by id, schedules, mirrors",
-    "replicas that notice the loss of flushed data, counts without the gap of a recovery",
+    "replicas that notice the loss of flushed data, counts without the gap of a recovery, "
+    "adds that can be repeated, queue.unique.until, rates of any period, changes of many jobs, names of workers, "
+    "schedules that are run, skipped or replaced, checked promotions by topic, schemas, queues that use all shards",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 
