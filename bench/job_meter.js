@@ -1,4 +1,4 @@
-// Measures a load of jobs in this process. Its argument is Options as JSON. It prints a run, as `kontiki_bench load` does.
+// Measures a load of jobs. Its argument is Options as JSON. It prints a run, as `kontiki_bench load` does.
 import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -108,7 +108,9 @@ async function workOnSocket(queue) {
 
 async function fill() {
   const connection = new Connection();
-  const records = Array(Math.ceil(Math.min(options.backlog, FILLED_AT_ONCE) / (options.queues ?? 1))).fill({ value: btoa("x".repeat(options.size)) });
+  const records = Array(Math.ceil(Math.min(options.backlog, FILLED_AT_ONCE) / (options.queues ?? 1))).fill({
+    value: btoa("x".repeat(options.size)),
+  });
   const body = JSON.stringify({ records });
   let added = 0;
   for (; added < options.backlog; added += records.length) {

@@ -17,7 +17,7 @@ class Postgres(Peer):
         self.probe = [str(PROGRAMS.with_name("pg_isready")), "-q", "-h", "127.0.0.1", "-p", str(port), "-U", "postgres"]
         # It refuses to run as root.
         as_user = ["unshare", "--map-user=nobody"] if os.geteuid() == 0 else []
-        subprocess.run([*as_user, str(PROGRAMS.with_name("initdb")), "-U", "postgres", "-A", "trust", "--no-sync", "data"],
+        subprocess.run([*as_user, str(PROGRAMS.with_name("initdb")), "-U", "postgres", "--no-sync", "data"],
                        cwd=self.folder, capture_output=True, check=True)
         self.run("postgres", [*as_user, PROGRAMS, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", ""])
 

@@ -1,4 +1,4 @@
-"""A mirror's backlog over a slow and over a long link, beside a bare TCP stream. A relay on the loopback shapes both."""
+"""A mirror's backlog over a slow and a long link, beside a bare TCP stream. A relay on the loopback shapes both."""
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -31,7 +31,8 @@ def mirror_rate(size: int, shape: tuple[float, float]) -> float:
     with (closing(SlowLink(free_ports(1)[0], *shape)) as link, kontiki(1, *link.broker_options()) as source,
           kontiki(1) as target):
         source.create_topic("old", PARTITIONS)
-        checked(source.load(topic="old", messages=size // KIB, window=50_000, warmup=0, seconds=WAIT_SECONDS, **BATCHES))
+        checked(source.load(topic="old", messages=size // KIB, window=50_000, warmup=0, seconds=WAIT_SECONDS,
+                            **BATCHES))
         stored = source.metric("kontiki_produced_bytes_total")
         began = time.monotonic()
         command(target, "mirror", "create", "old", "--from", link.address)

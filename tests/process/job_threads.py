@@ -75,7 +75,7 @@ class JobThreads(CommandTest):
     def test_pipelined_requests_are_answered_in_order(self):
         stream = self.moved_connection().sock
         stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        head = " HTTP/1.1\r\nHost: localhost\r\nAuthorization: {Authorization}\r\n".format(**self.fields("admin:secret"))
+        head = " HTTP/1.1\r\nHost: localhost\r\nAuthorization: {}\r\n".format(*self.fields("admin:secret").values())
         take, live = f"POST {TAKE}?wait=50ms{head}\r\n", f"GET /live{head}"
         for piece in (take, live + "\r\n", take * 5 + live, "Connection: close\r\n\r\n"):
             stream.sendall(piece.encode())
