@@ -75,7 +75,7 @@ Task<Answer> show_dead_letters(Call& call) {
   }
   json::value shown = reasons.take(letters.is_over());
   if (letters.lost().count() > 0) shown.as_object()["lost_offsets"] = letters.lost().count();
-  co_return Answer(std::move(shown));
+  co_return Answer(shown);
 }
 
 remote::LetterChoice letter_choice_in(const JsonFields& fields, std::string& error) {
