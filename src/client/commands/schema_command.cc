@@ -6,6 +6,7 @@
 #include "client/terminal/json.h"
 #include "remote/schemas/schema_json.h"
 
+#include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -105,6 +106,22 @@ Outcome<void> run_schema_show(Io& io, Session& session, const SchemaOptions& opt
   return {};
 }
 
+// Other files end with .json, too. As a JSON Schema, a body of the API would accept all data.
+Outcome<void> check_is_json_schema(const std::string& file, const std::string& text) {
+  json::error_code left_to_the_parser;
+  const json::value whole = json::parse(text, left_to_the_parser);
+  const json::object* root = whole.if_object();
+  if (root == nullptr) return {};
+  const json::value* type = root->if_contains("type");
+  if (type == nullptr && root->contains("schema") && root->at("schema").is_string())
+    return failed(
+        ExitCode::kUsage,
+        fmt::format("{} is a body of the registry's API; save only the text of its field \"schema\"", file));
+  if (type != nullptr && (*type == "record" || *type == "enum" || *type == "fixed"))
+    return failed(ExitCode::kUsage, fmt::format("{} is Avro and not JSON Schema; give --type avro", file));
+  return {};
+}
+
 Outcome<remote::SchemaOffer> offer_in_file(const SchemaOptions& options) {
   const std::filesystem::path path(options.file);
   std::error_code unknown;
@@ -129,7 +146,25 @@ Outcome<remote::SchemaOffer> offer_in_file(const SchemaOptions& options) {
                                       : "";
   if (offer.type.empty())
     return failed(ExitCode::kUsage, "give --type, or a file that ends with .avsc, .proto or .json");
+  if (offer.type != "JSON") return offer;
+  if (const auto checked = check_is_json_schema(options.file, offer.text); !checked)
+    return unexpected(checked.error());
   return offer;
+}
+
+// A topic's name in place of its subject would pass every check.
+Outcome<void> check_is_no_topic(Session& session, const std::string& name) {
+  const remote::SchemaQuery by_prefix{.subject = name, .with_schemas = false};
+  const auto similar =
+      run_on_registry(session, remote::read_schemas(session.client(), by_prefix), "list the schemas");
+  if (!similar) return unexpected(similar.error());
+  std::string meant;  // -value comes after -key
+  for (const SchemaVersion& one : similar->listed(false))
+    if (one.subject != name && topic_of_subject(one.subject) == name) meant = one.subject;
+  if (meant.empty()) return {};
+  return failed(
+      ExitCode::kNotFound,
+      fmt::format("subject {} has no version; for the topic of that name, give --subject {}", name, meant));
 }
 
 Outcome<void> run_schema_register(Io& io, Session& session, const SchemaOptions& options) {
@@ -166,6 +201,8 @@ Outcome<void> run_schema_check(Io& io, Session& session, const SchemaOptions& op
   if (!subject) return unexpected(subject.error());
   const std::string level = subject->settings_for(offer->subject).level;
   const bool is_first = subject->listed(false).empty();
+  if (is_first)
+    if (auto named = check_is_no_topic(session, offer->subject); !named) return named;
   if (options.json) {
     print_json(io.out, {{"subject", offer->subject},
                         {"compatibility", level},

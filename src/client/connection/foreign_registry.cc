@@ -53,10 +53,11 @@ class ForeignRegistry {
     if (!answer || (answer->status == 404 && may_be_missing)) return nullptr;
     auto value = parse_json(answer->body);
     if (answer->status == 200 && value) return std::move(*value);
-    stop(fmt::format("{} answers {} with '{}'; {}", access_.url, answer->status,
-                     short_text(answer->body, kShownBytesMax),
-                     answer->status == 401 || answer->status == 403 ? "check --from-login"
-                                                                    : "check that it is a schema registry"));
+    stop(fmt::format(
+        "{} answers {} with '{}'; {}", access_.url, answer->status,
+        short_text(answer->body.substr(0, answer->body.find_last_not_of("\r\n") + 1), kShownBytesMax),
+        answer->status == 401 || answer->status == 403 ? "check --from-login"
+                                                       : "check that it is a schema registry"));
     return nullptr;
   }
 

@@ -23,6 +23,7 @@ class SchemaTrial {
     auto known = co_await find(false, false);
     if (known && (!imports || (known->stored.id == offer_.id && offer_.version == 0)))
       co_return std::move(*known);
+    co_await check_sees_subject();
     if (known && settings_.mode != "IMPORT" && known->stored.id != offer_.id)
       co_await refuse_schema(SchemaFault::kOtherId,
                              fmt::format("The schema has the id {}, not {}.", known->stored.id, offer_.id));
@@ -49,6 +50,7 @@ class SchemaTrial {
     co_await read(is_current);
     if (subject_.listed(with_deleted).empty()) co_await unknown_subject(offer_.subject);
     auto known = co_await find(with_deleted, true);
+    if (!known) co_await check_sees_subject();
     if (!known)
       co_await refuse_schema(SchemaFault::kNoSchema,
                              fmt::format("Schema not found in subject '{}'.", offer_.subject));
@@ -57,6 +59,7 @@ class SchemaTrial {
 
   Task<std::vector<std::string>> judge(std::int32_t version) {
     co_await read(true);
+    co_await check_sees_subject();
     std::vector<std::string> none;
     if (version == SchemaVersion::kAll) {
       const auto known = co_await find(false, false);
@@ -74,7 +77,14 @@ class SchemaTrial {
     co_await schema_outcome(metadata::check_subject_name(offer_.subject));
     co_await schema_outcome(metadata::check_form(offer_.references));
     const SchemaQuery query{.of = SchemaQuery::kSubject, .subject = offer_.subject, .is_current = is_current};
-    subject_ = co_await read_schemas(resolver_.client(), query);
+    const auto reading = read_schemas(resolver_.client(), query);
+    auto whole = co_await attempt(reading);
+    if (!whole && whole.error().error == kafka::ErrorCode::kTopicAuthorizationFailed) {
+      denial_ = whole.error();
+      co_await read_referenced_versions(is_current);
+    } else {
+      subject_ = co_await std::move(whole);
+    }
     settings_ = subject_.settings_for(offer_.subject);
     references_ = offer_.references;
     for (SchemaReference& one : references_) {
@@ -83,6 +93,19 @@ class SchemaTrial {
       one.version = target.version.version;
     }
     if (normalizes()) std::ranges::sort(references_, {}, &SchemaReference::name);
+  }
+
+  // A Protobuf serializer posts each import to its subject. The user may see only the versions that its schemas refer to.
+  Task<> read_referenced_versions(bool is_current) {
+    const SchemaQuery by_prefix{.subject = offer_.subject, .is_current = is_current};
+    subject_ = co_await read_schemas(resolver_.client(), by_prefix);
+    std::erase_if(subject_.versions,
+                  [this](const auto& one) { return one.second.subject != offer_.subject; });
+    if (subject_.listed(false).empty()) co_await check_sees_subject();
+  }
+  Outcome<> check_sees_subject() const {
+    if (denial_) return unexpected(*denial_);
+    return {};
   }
 
   bool normalizes() const { return offer_.normalizes || settings_.normalize == "true"; }
@@ -188,6 +211,7 @@ class SchemaTrial {
 
   // Set by read().
   SchemaSet subject_;
+  std::optional<Problem> denial_;  // with it, subject_ has only some versions
   SchemaSettings settings_;
   std::vector<SchemaReference> references_;  // each with a number
 

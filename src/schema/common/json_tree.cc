@@ -1,5 +1,7 @@
 #include "schema/common/json_tree.h"
 
+#include "base/utf8.h"
+
 #include <boost/json/parse.hpp>
 #include <boost/json/parser.hpp>
 
@@ -147,7 +149,9 @@ void check_json(std::string_view text, bool allows_comments) {
   advance_place(place, text.substr(0, read));
   if (error == boost::json::error::too_deep)
     throw Fault{fmt::format("the JSON is nested deeper than {} levels", kDepthMax), place};
-  throw Fault{fmt::format("this is not valid JSON ({})", error.message()), place};
+  throw Fault{
+      fmt::format("this is not valid JSON ({})", is_utf8(text) ? error.message() : "the text must be UTF-8"),
+      place};
 }
 
 Json read_json(std::string_view text, Allowance& values) {

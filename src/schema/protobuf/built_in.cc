@@ -79,6 +79,7 @@ std::map<std::string_view, std::string> built_in_bodies() {
       {"confluent/types/decimal",
        "import public 'confluent/type/decimal.proto';"},  // the path in Python and JavaScript
       {"confluent/type/variant", message("Variant", {"bytes metadata", "bytes value"})},
+      {"confluent/types/variant", "import public 'confluent/type/variant.proto';"},
   };
 }
 

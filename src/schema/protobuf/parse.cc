@@ -2,6 +2,7 @@
 #include "sasl/crypto.h"
 #include "schema/protobuf/bounds.h"
 #include "schema/protobuf/built_in.h"
+#include "schema/protobuf/newer_options.h"
 #include "schema/protobuf/proto_schema.h"
 
 #include <algorithm>
@@ -65,6 +66,11 @@ class ProtoLinker {
                               cited(imported)),
                   {place.line + 1, place.column + 1}};
     }
+    // Most pools need no descriptor.proto, and some bring their own under another path.
+    if (file.package() != "google.protobuf" &&
+        pool_.FindMessageTypeByName("google.protobuf.FileOptions") == nullptr &&
+        may_have_newer_options(text, file))
+      provide("google/protobuf/descriptor.proto");
     const pb::FileDescriptor* linked = pool_.BuildFileCollectingErrors(file, &errors);
     errors.check(linked != nullptr);
     return linked;
@@ -121,6 +127,7 @@ class ProtoLinker {
     }
     pb::FileDescriptorProto file;
     known->CopyTo(&file);
+    if (known == pb::FileOptions::descriptor()->file()) add_newer_options(file);
     for (const std::string& imported : file.dependency()) provide(imported);
     ProtoErrors errors;
     errors.check(pool_.BuildFileCollectingErrors(file, &errors) != nullptr);
