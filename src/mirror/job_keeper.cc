@@ -3,6 +3,7 @@
 #include "base/fnv.h"
 #include "kafka/dead_letter.h"
 #include "kafka/messages/alter_share_group_offsets.h"
+#include "kafka/messages/delete_share_group_offsets.h"
 #include "metadata/group_configs.h"
 #include "metadata/levels.h"
 #include "metadata/queue_rules.h"
@@ -39,6 +40,45 @@ bool has_setting(const Followed& topic, std::string_view name) {
 std::string late_target_text(const std::string& target) {
   return fmt::format(
       "The copy of '{}' is behind, so the jobs that move there stay unfinished in this cluster.", target);
+}
+
+// Frees the jobs that the group has in the copies `held`, if the source has deleted it. The ties also lack a group that the
+// mirror's user may not see, so each leader must confirm that. The topics that remain in `held` need another round.
+Task<> forget_deleted_group(Work& work, HistoryGuard& guard, const FollowedTopics& topics,
+                            const remote::TiesByTopic& ties, const std::string& group,
+                            std::map<std::string, TopicId>& held) {
+  std::erase_if(held,
+                [&](const auto& one) { return !ties.contains(one.first) || !topics.contains(one.first); });
+  kafka::DeleteShareGroupOffsetsRequest request;
+  request.group_id = group;
+  std::vector<TopicPartition> partitions;
+  for (auto& [name, id] : held) {
+    id = TopicId();  // a group that returns is made again
+    if (std::ranges::count(ties.at(name).readers, group) > 0 || !topics.at(name).stopped.empty()) continue;
+    request.topics.push_back({name});
+    for (TopicPartition& at : partitions_in(name, topics.at(name))) partitions.push_back(std::move(at));
+  }
+  if (partitions.empty()) co_return;
+  const remote::ShareRecords all =
+      co_await remote::describe_share_records(work.source.client(), group, partitions, 0);
+  const auto is_gone = [](const auto& one) {
+    return one.second.error_code == ErrorCode::kNone && one.second.start_offset < 0;
+  };
+  if (std::ranges::count_if(all, is_gone) != std::ssize(partitions)) co_return;
+  co_await guard.confirm(topics, partitions);
+  const ViewRef view = co_await work.current_view();  // a forced promotion may have come meanwhile
+  for (const auto& topic : request.topics)
+    if (!view->mirrors.at(work.id).copies.contains(topic.topic_name)) co_return;
+  const std::string action = fmt::format("free the jobs of the deleted group '{}'", group);
+  const auto asking = at_home(work.home.client().ask_coordinator(group, request, action));
+  const auto answer = co_await attempt(asking);
+  if (!answer && answer.error().passes()) co_await unexpected(answer.error());
+  if (!answer) work.journal.raise("the group " + group, {states::kFailing, answer.error().message});
+  if (!answer) co_return;
+  for (const auto& topic : answer->responses) {
+    co_await check(topic.error_code, action);
+    held.erase(topic.topic_name);
+  }
 }
 
 }  // namespace
@@ -98,7 +138,14 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<remote::
       late_letters_.push_back(fmt::format(
           "A copy is behind, so the redriven letters of '{}' stay open in this cluster.", spot.at.topic));
   std::erase_if(copied_, [this](const auto& one) { return one.second.round != round_; });
-  std::erase_if(holds_, [this](const auto& one) { return !readers_.contains(one.first); });
+  for (auto& one : holds_) {
+    if (readers_.contains(one.first)) continue;
+    if (!copies_facts_) one.second.clear();  // the ties need level 9
+    const Task<> forgetting = forget_deleted_group(work_, guard_, topics, ties_, one.first, one.second);
+    Outcome<> forgotten = co_await attempt(forgetting);
+    if (copied) copied = std::move(forgotten);
+  }
+  std::erase_if(holds_, [](const auto& one) { return one.second.empty(); });
   co_await copy_lineages();
   co_await std::move(found);
   co_await std::move(copied);
