@@ -5,9 +5,11 @@ import ssl
 from collections import deque
 from urllib.parse import quote, urlsplit
 
+from . import _checks
 from ._connection import Connection
 
 IDLE_CONNECTIONS_MAX = 32  # further ones are closed
+KAFKA_PORT = 9092
 UNFIT_FOR_URLS = re.compile(r"[^!-~]")
 
 
@@ -15,6 +17,8 @@ class Address:
     """A broker's URL and its idle connections. It has no lock, which a fork could copy while it is held."""
 
     def __init__(self, url: str, ca_file: str | os.PathLike[str] | None) -> None:
+        if _checks.text("A URL", url).count("://") > 1:
+            raise ValueError("Give several URLs as a list, not in one string.")
         if "@" in url:
             raise ValueError("A URL must not contain a login. Give user and password as arguments.")
         parts = urlsplit(url)
@@ -52,6 +56,10 @@ class Address:
         else:
             connection.close()
         return answer
+
+    def describe_failure(self, error: OSError) -> str:
+        hint = ". That port is usually for Kafka's clients. Use the HTTP port, by default 9094."
+        return f"{self.url} has not answered: {error}{hint if self._port == KAFKA_PORT else ''}"
 
     def close(self) -> None:
         while connection := self._pop_idle():

@@ -32,6 +32,6 @@ def count(name: str, value: int) -> int:
 
 
 def queue_name(name: str) -> str:
-    if not re.fullmatch(r"[A-Za-z0-9._-]+", name):
+    if not re.fullmatch(r"[A-Za-z0-9._-]+", text("The name of a queue", name)):
         raise ValueError(f"{name!r} is not the name of a queue. Use letters, digits, '.', '_' and '-'.")
     return name

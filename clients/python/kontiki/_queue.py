@@ -97,6 +97,7 @@ class Queue:
 
     def get(self, id: str) -> JobInfo | None:
         """Returns the newest job with this id, or None. A finished job is known for the queue's `keep_ms`."""
+        _checks.text("The id of a job", id)
         job = self._call_unless(self._show(f"id={quote(id, safe='')}"), NOT_FOUND)
         return cast(JobInfo | None, job)
 
@@ -105,6 +106,7 @@ class Queue:
 
         The handler of a running job is aborted at the next renewal of its lock.
         """
+        _checks.text("The id of a job", id)
         request = Request("POST", f"{self._path}/jobs/cancel", {"ids": [id]}, since="0.3.0")
         return self._call_unless(request, NOT_FOUND, CONFLICT) is not None
 
@@ -116,6 +118,8 @@ class Queue:
             WaitTimeout: The job has not ended after `timeout` seconds.
             KontikiError: With status 404 if the queue has forgotten the job.
         """
+        if not isinstance(added, Place):
+            raise TypeError(f"wait() takes the result of add() or a Place, not {type(added).__name__}.")
         deadline = time.monotonic() + _checks.seconds("timeout", timeout)
         request = self._show(f"partition={added.partition}&offset={added.offset}")
         subject = f"The job {added.partition}-{added.offset} of the queue '{self.name}'"

@@ -64,7 +64,7 @@ class Transport:
             message = f"The certificate of {address.url} is not trusted: {error.verify_message}. Check ca_file."
             answer = Answer({}, KontikiError(message))
         except OSError as error:
-            answer = Answer({}, Unavailable(f"{address.url} has not answered: {error}"))
+            answer = Answer({}, Unavailable(address.describe_failure(error)))
         if answer.error is not None and not is_final(answer.error) and self._current == index:
             self._current = (index + 1) % len(self._addresses)
         return answer

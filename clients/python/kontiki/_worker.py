@@ -115,6 +115,8 @@ def _checked_name(name: str | None) -> str:
 
 
 def _checked_queues(queues: list[str]) -> list[str]:
+    for queue in queues:
+        _checks.text("The name of a queue", queue)
     names = {_checks.queue_name(re.sub(r":[1-9][0-9]*\Z", "", queue)) for queue in queues}
     if not queues or len(names) < len(queues):
         raise ValueError("Name at least one queue, and each queue once.")

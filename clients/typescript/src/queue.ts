@@ -71,6 +71,7 @@ export class Queue {
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
     async ensure(rules: QueueRules = {}): Promise<void> {
+        if (typeof rules !== "object") throw new TypeError("Give the rules as an object, such as { tries: 7 }.");
         const given = Object.entries(rules).filter(([, value]) => value !== undefined);
         for (const [rule, value] of given) {
             // JSON would turn it into null, which lifts the limit.
@@ -105,6 +106,7 @@ export class Queue {
 
     /** Gives the newest job with this id, or `null`. A finished job is known for the queue's `keep_ms`. */
     async get(id: string): Promise<JobInfo | null> {
+        checkText("The id of a job", id);
         return this.#callUnless(this.#show(`id=${encodeURIComponent(id)}`), NOT_FOUND);
     }
 
@@ -113,6 +115,7 @@ export class Queue {
      * The handler of a running job is aborted at the next renewal of its lock.
      */
     async cancel(id: string): Promise<boolean> {
+        checkText("The id of a job", id);
         const request: Request = {
             method: "POST",
             path: `${this.#path}/jobs/cancel`,
@@ -130,6 +133,9 @@ export class Queue {
      * @throws {KontikiError} With status 404 if the queue has forgotten the job.
      */
     async wait(added: Place, options: WaitOptions = {}): Promise<void> {
+        if (added?.partition === undefined || added.offset === undefined) {
+            throw new TypeError("wait() takes the awaited result of add(), or an object with partition and offset.");
+        }
         const { timeoutMs = 60_000 } = checkOptions(options, ["timeoutMs"]);
         const deadline = nowMs() + checkMs("timeoutMs", timeoutMs);
         const request = this.#show(`partition=${added.partition}&offset=${added.offset}`);

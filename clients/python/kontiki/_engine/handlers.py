@@ -74,4 +74,7 @@ def _refuse(job: Job[Any]) -> None:
 
 def _reason_of(error: BaseException) -> str:
     trace = traceback.TracebackException.from_exception(error)  # it copes with a __str__ that raises
-    return f"{str(trace) or type(error).__name__}\n{''.join(trace.format())}"
+    message, kind = str(trace), type(error).__name__
+    if message and isinstance(error, (KeyError, SystemExit)):  # their message is only a key or a code
+        message += f" ({kind})"
+    return f"{message or kind}\n{''.join(trace.format())}"

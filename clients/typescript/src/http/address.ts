@@ -25,6 +25,7 @@ export class Address {
         readonly url: string,
         ca: string | undefined,
     ) {
+        if (/:\/\/.*:\/\//s.test(url)) throw new TypeError("Give several URLs as a list, not in one string.");
         if (/@/.test(url)) throw new TypeError("A URL must not contain a login. Give user and password as options.");
         if (!/^https?:\/\/[^?#]+$/i.test(url) || !URL.canParse(url)) {
             throw new TypeError("Each URL must have the form http://HOST:PORT or https://HOST:PORT.");

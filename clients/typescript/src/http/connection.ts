@@ -5,6 +5,7 @@ import { atDeadline, nowMs } from "../clock.js";
 import { KontikiError, Unavailable } from "../errors.js";
 import { AnswerReader, type Incoming } from "./answer-reader.js";
 
+const KAFKA_PORT = "9092";
 const IDLE_MS_MAX = 30_000; // a broker closes a connection after 60 s
 
 interface Exchange {
@@ -12,6 +13,11 @@ interface Exchange {
     resolve: (incoming: Incoming) => void;
     reject: (error: KontikiError) => void;
     cancelDeadline: () => void;
+}
+
+function portHint(url: string): string {
+    if (new URL(url).port !== KAFKA_PORT) return "";
+    return ". That port is usually for Kafka's clients. Use the HTTP port, by default 9094.";
 }
 
 /** Carries one request at a time. Only the deadline of a request keeps the process alive. */
@@ -69,7 +75,7 @@ export class Connection {
         this.#takeExchange()?.reject(
             (this.socket as TLSSocket).authorizationError
                 ? new KontikiError(`The certificate of ${this.url} is not trusted: ${reason}. Check caFile.`)
-                : new Unavailable(`${this.url} has not answered: ${reason}`),
+                : new Unavailable(`${this.url} has not answered: ${reason}${portHint(this.url)}`),
         );
         this.close();
     }
