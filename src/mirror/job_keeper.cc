@@ -364,6 +364,7 @@ Task<bool> JobKeeper::has_arrived(const std::string& target) {
   if (!is_followed) {
     const ViewRef view = co_await work_.current_view();
     const MirrorView& mirror = view->mirrors.at(work_.id);
+    if (view->moved.contains(target)) co_return true;
     if (!mirror.copies.contains(target) && !is_chosen_by(mirror.mirror, target)) co_return true;
   }
   Client& source = work_.source.client();
