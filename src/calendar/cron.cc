@@ -166,6 +166,8 @@ Result<void, std::string> Cron::add(std::size_t field, std::string_view part) {
   const std::size_t hash = part.find('#');
   if (field == kDayField && part == "l") {
     has_last_day_ = true;
+  } else if (field == kDayField && (part.contains('l') || part.ends_with('w'))) {
+    return unexpected(fmt::format("the day must be 1 to 31 or L alone, not '{}'", printable(part)));
   } else if (field == kWeekdayField && (hash != std::string_view::npos || part.ends_with('l'))) {
     if (part == "l")
       return unexpected("the weekday needs its name before L, such as friL for a month's last Friday");

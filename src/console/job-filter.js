@@ -10,7 +10,7 @@ import { actions, bar, button, changeButton, facts, muted, named, notice, sectio
 /** @typedef {import("#api").Job["state"] | "retrying" | "unfinished"} State */
 /**
  * An empty key is a key, and an empty error an unknown one.
- * @typedef {{state: State, why?: string, key?: string, error?: string, sort?: string}} Filter
+ * @typedef {{state: State, why?: string, key?: string, key_base64?: string, error?: string, sort?: string}} Filter
  */
 
 const JOBS_AT_ONCE = 1000;
@@ -41,14 +41,14 @@ export function filterQuery(query) {
 }
 
 /** @param {Filter} filter */
-export const isNarrowed = ({ why, key, error }) => (why ?? key ?? error) !== undefined;
+export const isNarrowed = ({ why, key, key_base64, error }) => (why ?? key ?? key_base64 ?? error) !== undefined;
 
 /** @param {string} error */
 const errorWords = (error) => (error ? named(error) : muted("not known"));
 
 /** The controls for the states that have a filter. @param {Filter} filter @param {(filter: Filter) => void} choose */
 export function filterForm(filter, choose) {
-  const { state, why, key, error, sort } = filter;
+  const { state, why, key, key_base64, error, sort } = filter;
   if (state !== "waiting" && state !== "retrying" && state !== "unfinished") return null;
   const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => {
     filter = { ...filter, [target.name]: target.value || undefined };
@@ -58,7 +58,9 @@ export function filterForm(filter, choose) {
     "form",
     { class: "job-filter", "aria-label": "Filter", onchange, onsubmit: (event) => event.preventDefault() },
     state === "waiting" && field("Waits for", select("why", WAITS, why)),
-    field("Only the key", input("key", { value: key, placeholder: key === "" ? "the empty key" : "any" })),
+    key_base64 !== undefined
+      ? field("Only the key, in base64", input("key_base64", { value: key_base64, placeholder: "any" }))
+      : field("Only the key", input("key", { value: key, placeholder: key === "" ? "the empty key" : "any" })),
     state !== "unfinished" &&
       field(
         "Order",
@@ -90,12 +92,13 @@ async function countAll(queue, where) {
 }
 
 /** @param {Filter} filter */
-function filterFacts({ state, why, key, error }) {
+function filterFacts({ state, why, key, key_base64, error }) {
   /** @type {[string, import("./dom.js").Child][]} */
   const entries = [
     ["State", state],
     ["Waits for", WAITS.find(([value]) => value === why)?.[1]],
     ["Key", key !== undefined && h("code", {}, named(key))],
+    ["Key in base64", key_base64 !== undefined && h("code", {}, key_base64)],
     ["Last error", error !== undefined && errorWords(error)],
   ];
   return facts(entries.filter(([, value]) => value));

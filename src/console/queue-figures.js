@@ -120,6 +120,9 @@ export function workerSection(name, stats) {
   );
 }
 
+/** @param {QueueKeys["keys"][number]} counted */
+const keyFilter = ({ key, key_base64 }) => (key_base64 === undefined ? { key } : { key_base64 });
+
 /** @param {string} name of the queue @param {QueueKeys | ApiError} found @param {() => void} done */
 export function keySection(name, found, done) {
   const title = "Keys with most jobs";
@@ -134,11 +137,20 @@ export function keySection(name, found, done) {
         {
           title: "Key",
           kind: "grow",
-          cell: ({ key }) => link(`${routes.jobs(name, "unfinished")}&${filterQuery({ key })}`, key),
+          cell: (one) =>
+            one.is_cut
+              ? named(`${one.key}…`)
+              : link(`${routes.jobs(name, "unfinished")}&${filterQuery(keyFilter(one))}`, one.key),
         },
         { title: "", cell: ({ jobs }) => bar(jobs, keys[0].jobs, "Jobs, beside those of the first key") },
         { title: "Unfinished jobs", kind: "number", cell: ({ jobs }) => count(jobs) },
-        { title: "", cell: ({ key }) => sweepButton("Cancel all", name, "cancel", { state: "unfinished", key }, done) },
+        {
+          title: "",
+          cell: (one) =>
+            one.is_cut
+              ? muted("key too long")
+              : sweepButton("Cancel all", name, "cancel", { state: "unfinished", ...keyFilter(one) }, done),
+        },
       ],
       "No unfinished job has a key.",
     ),

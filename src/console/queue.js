@@ -123,11 +123,11 @@ async function reasonSection(queue, topic, signal, done) {
 
 /** The filter in the page's address. @param {URLSearchParams} query @returns {Filter | undefined} */
 function askedFilter(query) {
-  const [name, why, key, error, sort] = ["state", "why", "key", "error", "sort"].map(
+  const [name, why, key, key_base64, error, sort] = ["state", "why", "key", "key_base64", "error", "sort"].map(
     (one) => query.get(one) ?? undefined,
   );
   const state = name === "unfinished" ? name : TABS.find(([, one]) => one === name)?.[1];
-  return state && { state, why, key, error, sort };
+  return state && { state, why, key, key_base64, error, sort };
 }
 
 /** A part of the page that is loaded less often than the rest, and again only if its subject has changed. */

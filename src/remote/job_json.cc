@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "records/json_record.h"
+#include "sasl/crypto.h"
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
@@ -34,6 +35,20 @@ std::optional<std::string_view> text_of_field(const std::optional<Slice>& field)
 
 double to_hundredths(double rate) {
   return std::round(rate * 100) / 100;
+}
+
+json::object counted_key_json(std::string_view key, std::int64_t jobs) {
+  constexpr std::size_t kWholeBytesMax = 1024;  // a broker sends one more byte of a longer key
+  constexpr std::size_t kCutBytes = 256;
+  json::object shown{{"key", text_or_hex(key)}, {"jobs", jobs}};
+  if (key.size() > kWholeBytesMax) {
+    const std::string text = short_text(key, kCutBytes);
+    shown["key"] = key.starts_with(text) ? text : text_or_hex(key.substr(0, kCutBytes));
+    shown["is_cut"] = true;
+  } else if (!is_utf8(key)) {
+    shown["key_base64"] = sasl::to_base64(key);
+  }
+  return shown;
 }
 
 }  // namespace
@@ -160,8 +175,7 @@ json::object stats_json(const Queue& queue, const QueueStats& stats) {
 
 json::object keys_json(const QueueKeys& keys) {
   json::array shown;
-  for (const auto& [key, jobs] : keys.keys)
-    shown.push_back(json::object{{"key", text_or_hex(key)}, {"jobs", jobs}});
+  for (const auto& [key, jobs] : keys.keys) shown.push_back(counted_key_json(key, jobs));
   return {{"keys", std::move(shown)}, {"is_estimate", keys.is_estimate}};
 }
 

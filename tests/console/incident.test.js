@@ -104,6 +104,26 @@ try {
     await tab.count("Waiting", "1,500").waitFor();
   });
 
+  await step("lists and cancels the jobs of a binary key and of a long one", async () => {
+    await kontiki("queue create odd");
+    const keys = [{ key_base64: "+/8A" }, { key: "ü".repeat(512) }, { key: "x".repeat(2000) }];
+    await produce(
+      "odd",
+      keys.map((key) => ({ ...key, value: "v" })),
+    );
+    await tab.go("queues/odd");
+    await tab.sees("key too long");
+    await tab.page.getByRole("link", { name: "0xfbff00" }).click();
+    await tab.press("Cancel all of these");
+    await tab.confirm("Cancel 1 job");
+    await tab.count("Ready", "2").waitFor();
+    await region("Keys with most jobs").scrollIntoViewIfNeeded();
+    await picture("keys");
+    await tab.press("Cancel all", region("Keys with most jobs").locator("tr", { hasText: "üü" }));
+    await tab.confirm("Cancel 1 job");
+    await tab.count("Ready", "1").waitFor();
+  });
+
   await step("changes a schedule, and runs it now", async () => {
     await kontiki("schedule create monthly --queue mail --every 30d --value", { words: ["two\r\nlines"] });
     await tab.go("schedules");

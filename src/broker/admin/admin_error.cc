@@ -71,7 +71,8 @@ AdminError explain(metadata::Error error) {
     case metadata::Error::kScheduleExists:
       return {
           kDuplicateResource,
-          "name: a schedule with another queue, other times or another value has this name; delete it first"};
+          "name: a schedule with another queue, other times or another value has this name; delete it first, "
+          "or replace it by --replace or PUT"};
     case metadata::Error::kUnknownSchedule:
       return {kResourceNotFound, "there is no such schedule; see `kontiki schedule list`"};
     case metadata::Error::kTooManySchedules:

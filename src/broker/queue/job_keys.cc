@@ -18,8 +18,8 @@ constexpr std::int64_t kKeyStrata = 32;  // equal stretches of the offsets
 constexpr std::int64_t kKeySamples = 2048;
 constexpr std::size_t kStratumBytesMax = 2u << 20;  // of batches
 constexpr std::int64_t kKeySamplesMin = 8;          // an estimate from fewer is noise
-constexpr std::size_t kCountedKeyBytesMax = 256;
-constexpr std::size_t kCountedKeysMax = 100;  // in the answer
+constexpr std::size_t kCountedKeyBytesMax = 1025;   // clients take a key of this size as cut
+constexpr std::size_t kCountedKeysMax = 100;        // in the answer
 
 const share::Window& own_window(const PartitionHost& host) {
   static const share::Window kNotBegun;

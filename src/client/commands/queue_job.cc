@@ -89,7 +89,9 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
   if (!queue) return unexpected(queue.error());
   Table table({"partition", "offset", "id", "key", "age", "tries", "detail", "last error", "value"});
   json::array jobs;
-  remote::JobSelection selection = options.selection;
+  auto stored = with_stored_error(io, session, *queue, options.selection);
+  if (!stored) return unexpected(stored.error());
+  remote::JobSelection& selection = *stored;
   if (selection.is_empty()) selection.state = "ready";
   std::string cursor = options.cursor;
   std::int64_t left = options.count;
@@ -213,7 +215,10 @@ void print_queue_stats(Io& io, const remote::QueueStats& stats, const remote::Qu
         {printable(one.id), or_dash(printable(one.client_id)), or_dash(one.host), number_text(one.locked)});
   if (!stats.workers.empty()) workers.print(io.out);
   Table top({"key", keys.is_estimate ? "unfinished jobs, about" : "unfinished jobs"});
-  for (const auto& [key, jobs] : keys.keys) top.add({printable(remote::text_or_hex(key)), number_text(jobs)});
+  const json::object shown = remote::keys_json(keys);
+  for (const json::value& one : shown.at("keys").as_array())
+    top.add({std::string(one.at("key").as_string()) + (one.as_object().contains("is_cut") ? "..." : ""),
+             number_text(one.at("jobs").as_int64())});
   if (!keys.keys.empty()) top.print(io.out);
 }
 

@@ -9,10 +9,13 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
+
 namespace kontiki::client {
 namespace {
 
 constexpr std::int64_t kJobsBetweenReports = 10'000;
+constexpr std::size_t kHintedErrorsMax = 5;
 
 struct SelectionOptions {
   std::string queue;
@@ -23,26 +26,56 @@ struct SelectionOptions {
 
 struct CountedSelection {
   remote::Queue queue;
+  remote::JobSelection selection;
   remote::JobTally tally = {};
 
   std::string text() const { return count_of(static_cast<std::size_t>(tally.jobs), "job"); }
 };
 
-Outcome<CountedSelection> count_selection(Session& session, const SelectionOptions& options) {
-  const std::string what = fmt::format("count the jobs of the queue '{}'", options.queue);
-  const auto queue = session.run(remote::find_queue(session.client(), options.queue), what);
-  if (!queue) return unexpected(queue.error());
-  CountedSelection counted{*queue};
+Outcome<CountedSelection> count_exactly(Session& session, const remote::Queue& queue,
+                                        const remote::JobSelection& selection) {
+  CountedSelection counted{queue, selection};
   do {
-    const auto step = session.run(
-        remote::count_selected_jobs(session.client(), *queue, options.selection, counted.tally), what);
+    const auto step =
+        session.run(remote::count_selected_jobs(session.client(), queue, selection, counted.tally),
+                    fmt::format("count the jobs of the queue '{}'", queue.name));
     if (!step) return unexpected(step.error());
   } while (!counted.tally.cursor.empty());
   return counted;
 }
 
+Outcome<CountedSelection> count_selection(Io& io, Session& session, const SelectionOptions& options) {
+  const auto queue = session.run(remote::find_queue(session.client(), options.queue),
+                                 fmt::format("count the jobs of the queue '{}'", options.queue));
+  if (!queue) return unexpected(queue.error());
+  const auto selection = with_stored_error(io, session, *queue, options.selection);
+  if (!selection) return unexpected(selection.error());
+  return count_exactly(session, *queue, *selection);
+}
+
+std::string visible_error(const std::string& error) {
+  std::string text = printable(error);
+  text.erase(text.find_last_not_of(' ') + 1);
+  text.erase(0, text.find_first_not_of(' '));
+  return text;
+}
+
+Syntax::Take take_hex_key(std::optional<std::string>& into) {
+  return [&into](const std::string& text) -> Syntax::Taken {
+    into.emplace();
+    for (std::size_t at = text.starts_with("0x") ? 2 : 0; at < text.size(); at += 2) {
+      const char* digits = text.data() + at;
+      unsigned char byte = 0;
+      if (at + 2 > text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2)
+        return unexpected(std::string("must have two hexadecimal digits for each byte, such as 0x00ff"));
+      into->push_back(static_cast<char>(byte));
+    }
+    return {};
+  };
+}
+
 Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& options) {
-  const auto counted = count_selection(session, options);
+  const auto counted = count_selection(io, session, options);
   if (!counted) return unexpected(counted.error());
   if (options.json) {
     print_json(io.out, remote::tally_json(counted->tally));
@@ -71,7 +104,9 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
   if (options.selection.is_empty())
     return failed(ExitCode::kUsage, "choose the jobs by --state, --why, --key or --error");
   const bool cancels = options.how == remote::Steer::kCancel;
-  const auto counted = count_selection(session, options);
+  if (const auto& why = options.selection.why; !cancels && why && why != "delay" && why != "backoff")
+    return failed(ExitCode::kUsage, "only a job that waits for a delay or a back-off can be run now");
+  const auto counted = count_selection(io, session, options);
   if (!counted) return unexpected(counted.error());
   const std::string action =
       fmt::format("{} {} of queue {}", cancels ? "cancel" : "run", counted->text(), options.queue);
@@ -80,7 +115,7 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
   if (auto confirmed = has_more ? confirm_sweep(io, action) : Outcome<void>{}; !confirmed) return confirmed;
   while (has_more) {
     auto step = session.run(remote::steer_selected_jobs(session.client(), counted->queue, options.how,
-                                                        options.selection, kJobsBetweenReports, sweep),
+                                                        counted->selection, kJobsBetweenReports, sweep),
                             action, "`kontiki queue job count` shows how many are left");
     has_more = !sweep.cursor.empty();
     if (has_more || !step)
@@ -121,9 +156,44 @@ void add_selection_flags(Syntax command, remote::JobSelection& into, const std::
       .on_value("--why REASON", take_optional(into.why),
                 "only jobs that wait for this: delay, backoff, key, key-limit or transaction")
       .one_of({remote::kJobWaits.begin() + 1, remote::kJobWaits.end()});
-  command.on_value("--key KEY", take_optional(into.key), "only unfinished jobs with this key");
+  const auto key =
+      command.on_value("--key KEY", take_optional(into.key), "only unfinished jobs with this key");
+  command
+      .on_value("--key-hex HEX", take_hex_key(into.key),
+                "the same for a binary key, as `queue stats` shows it")
+      .excludes(key);
   command.on_value("--error TEXT", take_optional(into.error),
                    "only waiting jobs with exactly this last error");
+}
+
+Outcome<remote::JobSelection> with_stored_error(Io& io, Session& session, const remote::Queue& queue,
+                                                remote::JobSelection selection) {
+  const std::string given = visible_error(selection.error.value_or(""));
+  if (given.empty()) return selection;
+  const auto exact =
+      session.run(remote::list_selected_jobs(session.client(), queue, selection, 1, ""), "find the error");
+  if (!exact) return unexpected(exact.error());
+  if (!exact->jobs.empty()) return selection;
+  const auto all =
+      count_exactly(session, queue, {selection.state.value_or("waiting"), selection.why, selection.key});
+  if (!all) return unexpected(all.error());
+  if (all->tally.by_error.contains(*selection.error)) return selection;
+  std::vector<std::string> alike, longer;
+  for (const auto& [error, jobs] : all->tally.by_error) {
+    const std::string visible = visible_error(error);
+    if (visible == *selection.error) alike.push_back(error);
+    if (visible.contains(given) && longer.size() < kHintedErrorsMax) longer.push_back(visible);
+  }
+  if (alike.size() > 1)
+    return failed(
+        ExitCode::kUsage,
+        "several errors look like --error; take the exact text from `kontiki queue job count --json`");
+  if (!alike.empty())
+    selection.error = alike.front();
+  else
+    for (const std::string& error : longer)
+      fmt::print(io.err, "kontiki: --error takes a whole error, such as: {}\n", error);
+  return selection;
 }
 
 void add_selected_job_commands(Syntax job) {

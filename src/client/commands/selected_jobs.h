@@ -1,6 +1,7 @@
 // The commands and flags of `kontiki queue job` that choose jobs by a filter.
 #pragma once
 
+#include "client/connection/session.h"
 #include "client/terminal/shared.h"
 #include "remote/job_selection.h"
 
@@ -11,10 +12,14 @@
 
 namespace kontiki::client {
 
-// --state, --why, --key and --error. `into` lives as long as the command line.
+// --state, --why, --key, --key-hex and --error. `into` lives as long as the command line.
 void add_selection_flags(Syntax command, remote::JobSelection& into, const std::vector<std::string>& states,
                          std::string_view state_help);
 Syntax::Take take_optional(std::optional<std::string>& into);
+// A table hides the control characters and outer blanks of an error. This finds the error that --error was copied from.
+// If there is none, it names errors that contain the text on standard error.
+Outcome<remote::JobSelection> with_stored_error(Io& io, Session& session, const remote::Queue& queue,
+                                                remote::JobSelection selection);
 // count, run-all and cancel-all.
 void add_selected_job_commands(Syntax job);
 

@@ -1,6 +1,7 @@
 // The single jobs of a queue, and its figures.
 #include "gateway/admin/handlers.h"
 #include "remote/job_json.h"
+#include "sasl/crypto.h"
 
 #include <fmt/format.h>
 
@@ -15,34 +16,48 @@ constexpr std::size_t kJobsAnswerBytes = 4u << 20;
 constexpr std::size_t kSteeredIdsMax = 100;
 constexpr std::size_t kSteeredPlacesMax = 1000;
 
-remote::JobSelection selection_in_query(const Call& call) {
+Outcome<remote::JobSelection> with_encoded_key(remote::JobSelection selection,
+                                               const std::optional<std::string>& base64) {
+  if (!base64) return selection;
+  if (selection.key) return refuse(Code::kBadRequest, "Give either key or key_base64.");
+  selection.key = sasl::from_base64(*base64);
+  if (!selection.key)
+    return refuse(Code::kBadRequest, "The value of key_base64 is not base64. In a URL, write + as %2B.");
+  return selection;
+}
+
+Outcome<remote::JobSelection> selection_in_query(const Call& call) {
   // An empty key or error is a filter, too.
   const auto exactly = [&call](std::string_view name) {
     const auto found = call.parameters().find(name);
     return found == call.parameters().end() ? std::nullopt : std::optional(found->second);
   };
-  return {call.parameter("state"), call.parameter("why"), exactly("key"), exactly("error"),
-          call.parameter("sort")};
+  return with_encoded_key({call.parameter("state"), call.parameter("why"), exactly("key"), exactly("error"),
+                           call.parameter("sort")},
+                          exactly("key_base64"));
 }
 
 Outcome<remote::JobSelection> selection_in_body(const json::value& where) {
   remote::JobSelection selection;
+  std::optional<std::string> base64;
   std::size_t known = 0;
   for (const auto& [name, into] : {std::pair("state", &selection.state), std::pair("why", &selection.why),
-                                   std::pair("key", &selection.key), std::pair("error", &selection.error)}) {
+                                   std::pair("key", &selection.key), std::pair("error", &selection.error),
+                                   std::pair("key_base64", &base64)}) {
     const json::value* field = where.is_object() ? where.get_object().if_contains(name) : nullptr;
     if (field == nullptr || !field->is_string()) continue;
     into->emplace(field->get_string());
     ++known;
   }
   // A field that is misspelled or null must not widen the selection.
-  if (known > 0 && known == where.get_object().size()) return selection;
-  return refuse(Code::kBadRequest,
-                "\"where\" must be an object with one or more of the texts state, why, key and error.");
+  if (known > 0 && known == where.get_object().size()) return with_encoded_key(std::move(selection), base64);
+  return refuse(
+      Code::kBadRequest,
+      "\"where\" must be an object with one or more of the texts state, why, key, key_base64 and error.");
 }
 
 Task<Answer> count_queue_jobs(Call& call) {
-  const remote::JobSelection selection = selection_in_query(call);
+  const remote::JobSelection selection = co_await selection_in_query(call);
   remote::JobTally tally{.cursor = call.parameter("cursor").value_or("")};
   const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
   co_await call.hold_for_answer(kJobsAnswerBytes);
@@ -70,7 +85,7 @@ Task<Answer> steer_all_queue_jobs(Call& call, remote::Steer how) {
 }
 
 Task<Answer> list_queue_jobs(Call& call) {
-  const remote::JobSelection selection = selection_in_query(call);
+  const remote::JobSelection selection = co_await selection_in_query(call);
   if (selection.is_empty()) co_await call.required("state");
   const std::int64_t limit = co_await call.number("limit", 50, 1, kafka::ListJobsRequest::kJobsMax);
   const std::string cursor = call.parameter("cursor").value_or("");
@@ -148,10 +163,10 @@ Task<Answer> show_queue_keys(Call& call) {
 }  // namespace
 
 void add_job_routes(Routes& routes) {
-  routes.add({"GET", "/api/queues/{}/jobs", Effect::kReads, "state why key error sort limit cursor",
-              list_queue_jobs});
-  routes.add(
-      {"GET", "/api/queues/{}/jobs/count", Effect::kReads, "state why key error cursor", count_queue_jobs});
+  routes.add({"GET", "/api/queues/{}/jobs", Effect::kReads,
+              "state why key key_base64 error sort limit cursor", list_queue_jobs});
+  routes.add({"GET", "/api/queues/{}/jobs/count", Effect::kReads, "state why key key_base64 error cursor",
+              count_queue_jobs});
   routes.add({"POST", "/api/queues/{}/jobs/cancel-all", Effect::kChanges, "",
               [](Call& call) { return steer_all_queue_jobs(call, remote::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run-all", Effect::kChanges, "",
