@@ -87,7 +87,7 @@ class PromotionCheck {
       list_.blocks(
           "topic", name,
           fmt::format("The topic '{}' has no copy. {}", name,
-                      view_->topics.contains(name) ? taken_name().reason
+                      view_->topics.contains(name) ? taken_name(mirror_.mirror).reason
                                                    : "Wait a moment, or see `kontiki mirror status`."));
     }
   }
@@ -195,14 +195,15 @@ class PromotionCheck {
               "The topic '{}' was promoted before. It is unknown whether the source has later messages.",
               name));
     for (const auto& [name, offsets] : left) {
-      const std::string text = fmt::format(
-          "The topic '{}' was promoted before, and the source has {} later offsets, which stay behind.", name,
-          offsets);
+      const std::string text =
+          fmt::format("The topic '{}' was promoted before, and the source has {} later {} behind.", name,
+                      offsets, offsets == 1 ? "offset, which stays" : "offsets, which stay");
       if (view_->moved.at(name).copy.mirror == work_.id)
         list_.warns("topic", name, text);
       else
         list_.blocks("topic", name,
-                     text + " Save them, and leave the topic out with `kontiki mirror alter --exclude`.");
+                     fmt::format("{} Save them, and leave the topic out with {}.", text,
+                                 excluding_command(mirror_.mirror)));
     }
   }
 

@@ -142,10 +142,14 @@ Trouble Source::trouble_of(const Problem& problem) const {
   if (cause.text.ends_with('.')) cause.text.pop_back();
   if (is_of_this_problem && (cause.kind == kLogin || cause.kind == kHandshake))
     return {states::kLoginRefused,
-            fmt::format("The source {} refuses the connection: {}. {}", from_, cause.text, kReplaceSettings)};
-  return {states::kSourceAway,
-          fmt::format("A broker of the source {} does not answer: {}.{}", from_, cause.text,
-                      cause.kind == kCloses ? " If it wants TLS or a login, give --from-config." : "")};
+            fmt::format("The source {} refuses the connection: {}. {}", from_, cause.text,
+                        cluster_id_.empty() ? "Correct the file of --from-config." : kReplaceSettings)};
+  return {
+      states::kSourceAway,
+      fmt::format("A broker of the source {} does not answer: {}.{}", from_, cause.text,
+                  cause.kind == kCloses
+                      ? " If it wants TLS or a login, give --from-config a file with its security.protocol."
+                      : "")};
 }
 
 }  // namespace kontiki::mirror

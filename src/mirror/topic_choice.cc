@@ -37,6 +37,9 @@ std::vector<std::string> pattern_warnings(const MirrorView& view, const kafka::M
   std::vector<std::string> names;
   for (const auto& listed : listing.topics)
     if (is_users_topic(listed)) names.push_back(*listed.name);
+  if (names.empty() && view.copies.empty())
+    return {
+        "The source shows no topic. If it has some, the mirror's user lacks the right to read them there."};
   std::vector<std::string> warnings;
   for (const auto& one : {broker::unmatched_pattern("--topics", view.mirror.topics, names),
                           broker::unmatched_pattern("--exclude", view.mirror.exclude, names)})
@@ -49,11 +52,20 @@ std::vector<std::string> pattern_warnings(const MirrorView& view, const kafka::M
   return warnings;
 }
 
-Trouble taken_name() {
-  return {
-      states::kNameTaken,
-      "This cluster has a topic of that name, which the mirror leaves alone. Leave it out with `kontiki mirror alter "
-      "--exclude`. Or save its messages with `kontiki backup --records`; the copy begins once the name is free."};
+std::string excluding_command(const metadata::Mirror& mirror) {
+  constexpr std::size_t kRepeatedBytesMax = 200;
+  if (mirror.exclude.empty()) return "`kontiki mirror alter --exclude TOPIC`";
+  const bool is_quotable = mirror.exclude.size() <= kRepeatedBytesMax && !mirror.exclude.contains('\'');
+  return fmt::format("`kontiki mirror alter --exclude '{}|TOPIC'`",
+                     is_quotable ? mirror.exclude : "PRESENT_PATTERN");
+}
+
+Trouble taken_name(const metadata::Mirror& mirror) {
+  return {states::kNameTaken,
+          fmt::format(
+              "This cluster has a topic of that name, which the mirror leaves alone. Leave it out with {}. "
+              "Or save its messages with `kontiki backup --records`; the copy begins once the name is free.",
+              excluding_command(mirror))};
 }
 
 Trouble topic_made_anew() {

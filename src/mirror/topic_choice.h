@@ -34,7 +34,9 @@ bool has_moved(const View& view, const metadata::Mirror& mirror,
                const kafka::MetadataResponse::Topic& listed);
 // Sentences about the mirror's expressions that match nothing, or that leave out a copy.
 std::vector<std::string> pattern_warnings(const MirrorView& view, const kafka::MetadataResponse& listing);
-Trouble taken_name();
+// The command that leaves out one more topic. A new expression replaces the present one, so it repeats that.
+std::string excluding_command(const metadata::Mirror& mirror);
+Trouble taken_name(const metadata::Mirror& mirror);
 Trouble topic_made_anew();
 
 }  // namespace kontiki::mirror

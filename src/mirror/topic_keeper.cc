@@ -144,7 +144,7 @@ void TopicKeeper::sort_listed(Round& now, const kafka::MetadataResponse& listing
     else if (has_copy)
       sort_copy(now, listed, copy->second);
     else if (now.view->topics.contains(name))
-      now.troubles[name] = taken_name();
+      now.troubles[name] = taken_name(now.mirror.mirror);
     else
       now.wanted[name].listed = &listed;
   }

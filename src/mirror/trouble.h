@@ -12,8 +12,8 @@
 namespace kontiki::mirror {
 
 inline constexpr std::string_view kSaveTheCopy =
-    "The copy may have messages that exist nowhere else. Keep them with `kontiki mirror promote --topics --force`. Or "
-    "save them with `kontiki backup --records`; the mirror copies the topic again once the copy is deleted.";
+    "The copy may have messages that exist nowhere else. Keep them with `kontiki mirror promote --topics TOPIC --force`. "
+    "Or save them with `kontiki backup --records`; the mirror copies the topic again once the copy is deleted.";
 
 struct Trouble {
   std::string_view state = states::kFailing;

@@ -269,10 +269,10 @@ Task<bool> await_promotion(Client& client, const WantedPromotion& wanted, std::i
         break;
       const std::string reason =
           mirror->refusal.empty() ? "Another promotion has followed this one. Try again." : mirror->refusal;
-      co_await refuse(
-          Code::kConflict,
-          fmt::format("The mirror '{}' is not promoted. {} A forced promotion takes what has arrived.",
-                      wanted.name, reason));
+      const bool matches_nothing = !wanted.only.empty() && mirror->copies.empty() && !mirror->hides_topics;
+      co_await refuse(Code::kConflict,
+                      fmt::format("The mirror '{}' is not promoted. {}{}", wanted.name, reason,
+                                  matches_nothing ? "" : " A forced promotion takes what has arrived."));
     }
     if (client.loop().now_us() >= until_us) co_return false;
     co_await client.loop().pause(kMirrorPollUs);

@@ -66,7 +66,7 @@ class MirrorTeams(MirrorTest):
             self.do("produce billing-in", stdin="forgotten\n")
             self.do("group reset-offsets audit -t billing-in -t shop --to-latest")
         said = self.do("mirror promote old")
-        self.assertLess(said.index("the source has 1 later offsets"), said.index("promoted mirror"))
+        self.assertLess(said.index("the source has 1 later offset,"), said.index("promoted mirror"))
         self.assertEqual(self.committed("audit"), [3, len(self.assert_same_messages("shop"))])
 
         self.do("mirror delete old")

@@ -47,13 +47,23 @@ void print_mirror_json(Io& io, const MirrorStatus& status) {
   print_json(io.out, shown);
 }
 
+// Topics with the same reason share a line.
+void print_mirror_reasons(Io& io, const MirrorStatus& status) {
+  std::map<std::string, std::vector<std::string>> topics_by_reason;
+  for (const auto& topic : status.topics)
+    if (!topic.reason.empty() && topic.reason != status.reason)
+      topics_by_reason[topic.reason].push_back(printable(topic.name));
+  for (const auto& [reason, topics] : topics_by_reason)
+    fmt::print(io.out, "{}: {}\n", fmt::join(topics, ", "), printable(reason));
+}
+
 // The sentences below the table.
 void print_mirror_remarks(Io& io, const MirrorStatus& status) {
+  print_mirror_reasons(io, status);
   for (const auto& topic : status.topics) {
     const auto remark = [&](const std::string& sentence) {
       fmt::print(io.out, "{}: {}\n", printable(topic.name), printable(sentence));
     };
-    if (!topic.reason.empty() && topic.reason != status.reason) remark(topic.reason);
     if (!topic.stopped_partitions.empty())
       remark(
           fmt::format("Only these partitions have stopped: {}.", fmt::join(topic.stopped_partitions, ", ")));
@@ -198,6 +208,9 @@ void print_mirror_status(Io& io, const MirrorStatus& status) {
   const auto& stored = status.stored;
   fmt::print(io.out, "mirror {} of {}: {}\n", stored.name, stored.from, status.state);
   if (!status.reason.empty()) fmt::print(io.out, "{}\n", printable(status.reason));
+  if (status.troubled_topics > 0 && !remote::is_mirror_trouble(status.state))
+    fmt::print(io.out, "with trouble: {} of {}\n", status.troubled_topics,
+               count_of(status.topics.size(), "topic"));
   if (!stored.topics.empty()) fmt::print(io.out, "topics: {}\n", printable(stored.topics));
   if (!stored.exclude.empty()) fmt::print(io.out, "without: {}\n", printable(stored.exclude));
   if (stored.omits_schemas) fmt::print(io.out, "schemas: not copied\n");

@@ -37,10 +37,25 @@ Syntax::Taken add_wanted_queue(std::vector<remote::Wanted::Queue>& queues, const
   return {};
 }
 
+// It runs beside the worker, and after its first takes, so that a missing leader or right holds back no job.
+tasks::Task<> name_copied_queues(Io& io, remote::Client& client, std::vector<remote::Queue> queues) {
+  co_await client.loop().pause(2 * tasks::kSecondUs);
+  for (remote::Queue& queue : queues) queue.rules.dead_letter_topic.clear();  // a worker needs no right to it
+  const auto counting = remote::count_jobs(client, queues);
+  const std::vector<remote::JobCounts> counts = co_await counting;
+  for (std::size_t i = 0; i < counts.size(); ++i)
+    if (counts[i].is_copy)
+      fmt::print(
+          io.err,
+          "kontiki: queue '{}' is a mirror's copy, and hands out no job until `kontiki mirror promote`\n",
+          queues[i].name);
+}
+
 Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& options) {
   if (auto checked = check_format(options.work.format); !checked) return checked;
   std::vector<remote::Wanted::Queue> queues = options.queues;
   const bool has_weights = std::ranges::any_of(queues, [](const auto& one) { return one.weight > 0; });
+  std::vector<remote::Queue> found;
   for (remote::Wanted::Queue& one : queues) {
     if (has_weights) one.weight = std::max(one.weight, 1);
     const auto queue = session.run(remote::find_queue(session.client(), one.name.topic));
@@ -48,7 +63,9 @@ Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& o
     if (queue->rules.is_paused)
       fmt::print(io.err, "kontiki: queue '{0}' is paused; `kontiki queue resume {0}` ends that\n",
                  queue->name);
+    found.push_back(*queue);
   }
+  const tasks::Task<> naming = name_copied_queues(io, session.client(), std::move(found));
   return work_on_queues(io, session, std::move(queues), options.work);
 }
 
