@@ -1,5 +1,6 @@
 #include "sim/disk_image.h"
 
+#include <ranges>
 #include <utility>
 
 namespace kontiki::sim {
@@ -9,6 +10,12 @@ constexpr std::uint64_t kSectorBytes = 512;
 bool below(const std::string& path, const std::string& dir) {
   return dir == "/" ? path.size() > 1 && path[0] == '/'
                     : path.size() > dir.size() && path.starts_with(dir) && path[dir.size()] == '/';
+}
+
+// The part of a sorted map or set that holds all paths below `dir`. '0' is the character behind '/'.
+auto part_below(auto& names, const std::string& dir) {
+  if (dir == "/" || dir == ".") return std::ranges::subrange(names.begin(), names.end());
+  return std::ranges::subrange(names.lower_bound(dir + '/'), names.lower_bound(dir + '0'));
 }
 }  // namespace
 
@@ -253,11 +260,14 @@ void DiskImage::remove(const std::string& path) {
 
 void DiskImage::remove_all(const std::string& path) {
   if (now_.files.contains(path)) return remove(path);
-  const Names before = now_;
+  const auto files = part_below(now_.files, path);
+  const auto dirs = part_below(now_.dirs, path);
+  const Names before{{files.begin(), files.end()}, {dirs.begin(), dirs.end()}};
   for (const auto& [file, inode] : before.files)
     if (below(file, path)) remove(file);
+  if (now_.dirs.contains(path)) change({NameOp::kRemoveDir, path, {}, nullptr});
   for (const std::string& dir : before.dirs)
-    if (dir == path || below(dir, path)) change({NameOp::kRemoveDir, dir, {}, nullptr});
+    if (below(dir, path)) change({NameOp::kRemoveDir, dir, {}, nullptr});
 }
 
 void DiskImage::rename(const std::string& from, const std::string& to) {
@@ -275,8 +285,8 @@ std::vector<std::string> DiskImage::list(const std::string& dir) const {
   const auto add = [&](const std::string& path) {
     if (path != dir && parent(path) == dir) names.insert(path.substr(path.rfind('/') + 1));
   };
-  for (const auto& [path, inode] : now_.files) add(path);
-  for (const std::string& path : now_.dirs)
+  for (const auto& [path, inode] : part_below(now_.files, dir)) add(path);
+  for (const std::string& path : part_below(now_.dirs, dir))
     if (path != "/" && path != ".") add(path);
   return {names.begin(), names.end()};
 }
