@@ -91,8 +91,10 @@ class RecoverTogether(ProcessTest):
         self.stop(brokers)
         for broker in brokers:
             self.flip(broker, value(3 + 2 * broker.node_id))
-        self.assertEqual(re.findall(r"offsets? \d[^;.]* lost", self.follow_advice(brokers, health)),
-                         ["offset 2 is lost"])
+        # The write-ahead logs may still have had the message. With a majority of them damaged, the end is unknown.
+        is_end_unknown = sum((broker.data / "shard-0.damaged").exists() for broker in brokers) >= 2
+        losses = re.findall(r"offsets? \d[^;.]* lost", self.follow_advice(brokers, health))
+        self.assertEqual(losses, ["offset 2 is lost"] + ["offset 300 on may be lost"] * is_end_unknown)
         self.assertEqual(self.numbers(brokers, 299), [number for number in range(300) if number != 2])
 
     def test_damaged_metadata_keeps_every_topic(self):
