@@ -1,183 +1,113 @@
 #include "partition/command.h"
 
-#include "base/bytes_io.h"
+#include "base/command_kinds.h"
+#include "base/fields.h"
 
 namespace kontiki::partition {
 namespace {
 
 constexpr std::uint8_t kCommandVersion = 1;
-enum class Kind : std::uint8_t {  // never renumber
-  kDeleteRecords = 1,
-  kExpireProducers = 2,
-  kBeginTransaction = 3,
-  kChangeShareGroup = 4,
-  kScheduleRecords = 5,
-  kPlanMove = 6,
-  kEndMove = 7,
-  kPlanRedrive = 8,
-  kCancelRecords = 9,
-  kKeepJobsInPlace = 10,
-  kCancelJobs = 11,
-  kUniqueJobs = 20,
-  kMoreUniqueJobs = 21,
-  kIdPage = 22,
-  kForgetSchedules = 30,
-  kSkipTime = 31,
-  kFollowSource = 40,
-  kPromoteCopy = 41,
-  kNoteJobs = 42,
-  kPromoteCopyWithCut = 49,
-  kNoteGaps = 50,
-  kAdoptNotes = 60,
-};
 
-void begin(ByteWriter& out, Kind kind) {
-  out.fixed(kCommandVersion);
-  out.fixed(static_cast<std::uint8_t>(kind));
+// The second forms of three commands.
+constexpr std::uint8_t kPlanRedrive = 8;
+constexpr std::uint8_t kMoreUniqueJobs = 21;
+constexpr std::uint8_t kPromoteCopyWithCut = 49;
+
+// Never renumber.
+using Kinds = CommandKinds<Command,                                    //
+                           KindRow<1, DeleteRecords>,                  //
+                           KindRow<2, ExpireProducers>,                //
+                           KindRow<3, BeginTransaction>,               //
+                           KindRow<4, share::Change>,                  //
+                           KindRow<5, ScheduleRecords>,                //
+                           KindRow<6, MovePlan>,                       //
+                           KindRow<7, EndMove>,                        //
+                           KindRow<kPlanRedrive, MovePlan>,            //
+                           KindRow<9, CancelRecords>,                  //
+                           KindRow<10, KeepJobsInPlace>,               //
+                           KindRow<11, CancelJobs>,                    //
+                           KindRow<20, UniqueJobs>,                    //
+                           KindRow<kMoreUniqueJobs, UniqueJobs>,       //
+                           KindRow<22, IdPage>,                        //
+                           KindRow<30, ForgetSchedules>,               //
+                           KindRow<31, SkipTime>,                      //
+                           KindRow<40, FollowSource>,                  //
+                           KindRow<41, PromoteCopy>,                   //
+                           KindRow<42, share::NoteJobs>,               //
+                           KindRow<kPromoteCopyWithCut, PromoteCopy>,  //
+                           KindRow<50, NoteGaps>,                      //
+                           KindRow<60, share::AdoptNotes>>;
+
+std::uint8_t kind_of_command(const Command& command) {
+  if (const auto* plan = std::get_if<MovePlan>(&command); plan && plan->is_redrive()) return kPlanRedrive;
+  if (const auto* jobs = std::get_if<UniqueJobs>(&command); jobs && jobs->has_more()) return kMoreUniqueJobs;
+  if (const auto* copy = std::get_if<PromoteCopy>(&command); copy && copy->notes_cut)
+    return kPromoteCopyWithCut;
+  return Kinds::number_of(command);
 }
+
+template <PlanForm kForm>
+void plan_fields(auto& io, auto& self) {
+  io.by(
+      self, [](ByteWriter& out, const MovePlan& plan) { write(out, plan, kForm); },
+      [](ByteReader& in, MovePlan& plan) { return read(in, plan, kForm); });
+}
+
+template <bool kHasMore>
+bool read_unique_jobs(ByteReader& in, UniqueJobs& jobs) {
+  return read(in, jobs, kHasMore);
+}
+
+struct CommandFields {
+  void fields(auto& io, Is<DeleteRecords> auto& self) const { io(self.offset); }
+  void fields(auto&, Is<ExpireProducers> auto&) const {}
+  void fields(auto& io, Is<BeginTransaction> auto& self) const {
+    io.by(self.event, write_event, read_event);
+    io.require(self.event.is_begin());
+  }
+  void fields(auto& io, Is<share::Change> auto& self) const { io.by(self, share::write, share::read); }
+  void fields(auto& io, Is<ScheduleRecords> auto& self) const { io.by(self, write, read); }
+  void fields(auto& io, Is<MovePlan> auto& self) const {
+    if (kind != kPlanRedrive) return plan_fields<PlanForm::kShort>(io, self);
+    plan_fields<PlanForm::kLong>(io, self);
+    io.require(self.is_redrive());
+  }
+  void fields(auto& io, Is<EndMove> auto& self) const { io(self.number); }
+  void fields(auto& io, Is<CancelRecords> auto& self) const { io.by(self, write, read); }
+  void fields(auto&, Is<KeepJobsInPlace> auto&) const {}
+  void fields(auto& io, Is<CancelJobs> auto& self) const { io.by(self, write, read); }
+  void fields(auto& io, Is<UniqueJobs> auto& self) const {
+    io.by(self, write, kind == kMoreUniqueJobs ? &read_unique_jobs<true> : &read_unique_jobs<false>);
+  }
+  void fields(auto& io, Is<ForgetSchedules> auto& self) const { io.by(self, write, read); }
+  void fields(auto& io, Is<SkipTime> auto& self) const { io.by(self, write, read); }
+  void fields(auto& io, Is<FollowSource> auto& self) const { io(self.start, self.epoch); }
+  void fields(auto&, Is<PromoteCopy> auto& self) const {
+    if constexpr (kIsRead<decltype(self)>) self.notes_cut = kind == kPromoteCopyWithCut;
+  }
+  void fields(auto& io, Is<share::NoteJobs> auto& self) const { io.by(self, share::write, share::read); }
+  void fields(auto& io, Is<NoteGaps> auto& self) const { io(self.gaps); }
+  void fields(auto& io, Is<share::AdoptNotes> auto& self) const { io.by(self, share::write, share::read); }
+
+  std::uint8_t kind = 0;
+};
 
 }  // namespace
 
 Slice encode(const Command& command) {
   ByteWriter out;
-  if (const auto* remove = std::get_if<DeleteRecords>(&command)) {
-    begin(out, Kind::kDeleteRecords);
-    out.fixed(remove->offset.value);
-  } else if (const auto* opened = std::get_if<BeginTransaction>(&command)) {
-    begin(out, Kind::kBeginTransaction);
-    write_event(out, opened->event);
-  } else if (const auto* change = std::get_if<share::Change>(&command)) {
-    begin(out, Kind::kChangeShareGroup);
-    share::write(out, *change);
-  } else if (const auto* schedule = std::get_if<ScheduleRecords>(&command)) {
-    begin(out, Kind::kScheduleRecords);
-    write(out, *schedule);
-  } else if (const auto* plan = std::get_if<MovePlan>(&command)) {
-    begin(out, plan->is_redrive() ? Kind::kPlanRedrive : Kind::kPlanMove);
-    write(out, *plan, plan->is_redrive() ? PlanForm::kLong : PlanForm::kShort);
-  } else if (const auto* cancel = std::get_if<CancelRecords>(&command)) {
-    begin(out, Kind::kCancelRecords);
-    write(out, *cancel);
-  } else if (std::holds_alternative<KeepJobsInPlace>(command)) {
-    begin(out, Kind::kKeepJobsInPlace);
-  } else if (const auto* cancelled = std::get_if<CancelJobs>(&command)) {
-    begin(out, Kind::kCancelJobs);
-    write(out, *cancelled);
-  } else if (const auto* note = std::get_if<share::NoteJobs>(&command)) {
-    begin(out, Kind::kNoteJobs);
-    share::write(out, *note);
-  } else if (const auto* adopted = std::get_if<share::AdoptNotes>(&command)) {
-    begin(out, Kind::kAdoptNotes);
-    share::write(out, *adopted);
-  } else if (const auto* jobs = std::get_if<UniqueJobs>(&command)) {
-    begin(out, jobs->has_more() ? Kind::kMoreUniqueJobs : Kind::kUniqueJobs);
-    write(out, *jobs);
-  } else if (const auto* ids = std::get_if<IdPage>(&command)) {
-    begin(out, Kind::kIdPage);
-    ids->write(out);
-  } else if (const auto* forget = std::get_if<ForgetSchedules>(&command)) {
-    begin(out, Kind::kForgetSchedules);
-    write(out, *forget);
-  } else if (const auto* skip = std::get_if<SkipTime>(&command)) {
-    begin(out, Kind::kSkipTime);
-    write(out, *skip);
-  } else if (const auto* follow = std::get_if<FollowSource>(&command)) {
-    begin(out, Kind::kFollowSource);
-    out.fixed(follow->start.value);
-    out.fixed(follow->epoch);
-  } else if (const auto* promotion = std::get_if<PromoteCopy>(&command)) {
-    begin(out, promotion->notes_cut ? Kind::kPromoteCopyWithCut : Kind::kPromoteCopy);
-  } else if (const auto* noted = std::get_if<NoteGaps>(&command)) {
-    begin(out, Kind::kNoteGaps);
-    noted->gaps.write(out);
-  } else if (const auto* end = std::get_if<EndMove>(&command)) {
-    begin(out, Kind::kEndMove);
-    out.fixed(end->number);
-  } else {
-    begin(out, Kind::kExpireProducers);
-  }
+  const std::uint8_t kind = kind_of_command(command);
+  write_fields(out, CommandFields{kind}, kCommandVersion, kind, command);
   return out.take();
 }
 
 std::optional<Command> decode(Bytes bytes) {
   ByteReader in(bytes);
   if (in.fixed<std::uint8_t>() != kCommandVersion) return std::nullopt;
-  std::optional<Command> command;
-  switch (static_cast<Kind>(in.fixed<std::uint8_t>())) {
-    case Kind::kDeleteRecords:
-      command = DeleteRecords{Offset(in.fixed<std::int64_t>())};
-      break;
-    case Kind::kExpireProducers:
-      command = ExpireProducers{};
-      break;
-    case Kind::kBeginTransaction: {
-      BeginTransaction opened;
-      if (!read_event(in, opened.event) || !opened.event.is_begin()) return std::nullopt;
-      command = opened;
-      break;
-    }
-    case Kind::kChangeShareGroup: {
-      share::Change change;
-      if (!share::read(in, change)) return std::nullopt;
-      command = std::move(change);
-      break;
-    }
-    case Kind::kScheduleRecords:
-      if (ScheduleRecords schedule; read(in, schedule)) command = std::move(schedule);
-      break;
-    case Kind::kPlanMove:
-      if (MovePlan plan; read(in, plan, PlanForm::kShort)) command = std::move(plan);
-      break;
-    case Kind::kPlanRedrive:
-      if (MovePlan plan; read(in, plan, PlanForm::kLong) && plan.is_redrive()) command = std::move(plan);
-      break;
-    case Kind::kCancelRecords:
-      if (CancelRecords cancel; read(in, cancel)) command = std::move(cancel);
-      break;
-    case Kind::kKeepJobsInPlace:
-      command = KeepJobsInPlace{};
-      break;
-    case Kind::kCancelJobs:
-      if (CancelJobs jobs; read(in, jobs)) command = std::move(jobs);
-      break;
-    case Kind::kAdoptNotes:
-      if (share::AdoptNotes adopted; share::read(in, adopted)) command = std::move(adopted);
-      break;
-    case Kind::kNoteJobs:
-      if (share::NoteJobs note; share::read(in, note)) command = std::move(note);
-      break;
-    case Kind::kUniqueJobs:
-      if (UniqueJobs jobs; read(in, jobs, false)) command = std::move(jobs);
-      break;
-    case Kind::kMoreUniqueJobs:
-      if (UniqueJobs jobs; read(in, jobs, true)) command = std::move(jobs);
-      break;
-    case Kind::kIdPage:
-      if (IdPage ids; ids.read(in)) command = std::move(ids);
-      break;
-    case Kind::kForgetSchedules:
-      if (ForgetSchedules forget; read(in, forget)) command = std::move(forget);
-      break;
-    case Kind::kSkipTime:
-      if (SkipTime skip; read(in, skip)) command = skip;
-      break;
-    case Kind::kFollowSource:
-      command = FollowSource{Offset(in.fixed<std::int64_t>()), in.fixed<std::int32_t>()};
-      break;
-    case Kind::kPromoteCopyWithCut:
-      command = PromoteCopy{.notes_cut = true};
-      break;
-    case Kind::kPromoteCopy:
-      command = PromoteCopy{};
-      break;
-    case Kind::kNoteGaps:
-      if (NoteGaps noted; noted.gaps.read(in)) command = std::move(noted);
-      break;
-    case Kind::kEndMove:
-      command = EndMove{in.fixed<std::uint64_t>()};
-      break;
-  }
-  return in.at_end() ? command : std::nullopt;
+  const auto kind = in.fixed<std::uint8_t>();
+  std::optional<Command> command = Kinds::blank(kind);
+  if (!command || !read_fields(in, CommandFields{kind}, *command) || !in.at_end()) return std::nullopt;
+  return command;
 }
 
 }  // namespace kontiki::partition

@@ -1,11 +1,22 @@
 #include "partition/leader_epochs.h"
 
 #include "base/check.h"
+#include "base/fields.h"
 #include "base/limits.h"
 
 #include <algorithm>
 
 namespace kontiki::partition {
+namespace {
+
+struct EpochFields {
+  static void fields(auto& io, Is<LeaderEpochs::Start> auto& self) {
+    io(self.term, self.offset);
+    io.require(self.offset >= Offset(0));
+  }
+};
+
+}  // namespace
 
 void LeaderEpochs::begin(Term term, Offset start) {
   CHECK(starts_.empty() || (starts_.back().term < term && starts_.back().offset <= start),
@@ -39,26 +50,16 @@ std::int32_t LeaderEpochs::at(Offset offset) const {
 }
 
 void LeaderEpochs::write(ByteWriter& out) const {
-  out.fixed(static_cast<std::uint32_t>(starts_.size()));
-  for (const Start& start : starts_) {
-    out.fixed(start.term.value);
-    out.fixed(start.offset.value);
-  }
+  write_fields(out, EpochFields{}, starts_);
 }
 
 bool LeaderEpochs::read(ByteReader& in) {
   starts_.clear();
-  const std::size_t count = in.count(16);
-  if (count > limits::kLeaderEpochsMax) return false;
-  starts_.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) {
-    const Term term(in.fixed<std::uint64_t>());
-    const Offset offset(in.fixed<std::int64_t>());
-    if (offset < Offset(0)) return false;
-    if (!starts_.empty() && (term <= starts_.back().term || offset <= starts_.back().offset)) return false;
-    starts_.push_back({term, offset});
-  }
-  return in.ok();
+  const auto does_not_rise = [](const Start& a, const Start& b) {
+    return b.term <= a.term || b.offset <= a.offset;
+  };
+  return read_fields(in, EpochFields{}, starts_) && starts_.size() <= limits::kLeaderEpochsMax &&
+         std::ranges::adjacent_find(starts_, does_not_rise) == starts_.end();
 }
 
 }  // namespace kontiki::partition

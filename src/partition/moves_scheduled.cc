@@ -24,11 +24,16 @@ ProducerId source_of_skips(Index schedule) {
   return move_stamp(LogId(kFirstSkipSource + schedule.value), 0).id;
 }
 
-struct SkipFields {
+struct ScheduleFields {
   void fields(auto& io, Is<SkipTime> auto& self) const {
     io(self.schedule, self.planned_ms);
     io.require(self.schedule != kForgottenSchedules && self.schedule.value < kFirstRunSource &&
                self.planned_ms > 0);
+  }
+  void fields(auto& io, Is<ForgetSchedules> auto& self) const {
+    io(self.up_to_ms, self.schedules);
+    for (const Index schedule : self.schedules)
+      io.require(schedule != kForgottenSchedules && schedule.value < kFirstScheduleSource);
   }
 };
 
@@ -43,26 +48,19 @@ ProducerStamp schedule_run_stamp(Index schedule, std::uint64_t run) {
 }
 
 void write(ByteWriter& out, const SkipTime& skip) {
-  write_fields(out, SkipFields{}, skip);
+  write_fields(out, ScheduleFields{}, skip);
 }
 
 bool read(ByteReader& in, SkipTime& skip) {
-  return read_fields(in, SkipFields{}, skip);
+  return read_fields(in, ScheduleFields{}, skip);
 }
 
 void write(ByteWriter& out, const ForgetSchedules& forget) {
-  out.fixed(forget.up_to_ms);
-  out.fixed(static_cast<std::uint32_t>(forget.schedules.size()));
-  for (const Index schedule : forget.schedules) out.fixed(schedule.value);
+  write_fields(out, ScheduleFields{}, forget);
 }
 
 bool read(ByteReader& in, ForgetSchedules& forget) {
-  forget.up_to_ms = in.fixed<std::int64_t>();
-  forget.schedules.resize(in.count(8));
-  for (Index& schedule : forget.schedules) schedule = Index(in.fixed<std::uint64_t>());
-  return in.ok() && std::ranges::all_of(forget.schedules, [](Index schedule) {
-           return schedule != kForgottenSchedules && schedule.value < kFirstScheduleSource;
-         });
+  return read_fields(in, ScheduleFields{}, forget);
 }
 
 std::int64_t Moves::last_time_of(Index schedule) const {

@@ -1,11 +1,35 @@
 #include "partition/producer_table.h"
 
 #include "base/check.h"
+#include "base/fields.h"
 
 #include <algorithm>
 #include <limits>
 
 namespace kontiki::partition {
+namespace {
+
+struct ProducerFields {
+  static void fields(auto& io, Is<ProducerBatch> auto& self) {
+    io(self.first_sequence, self.last_sequence, self.base_offset, self.last_offset, self.max_timestamp);
+  }
+  static void fields(auto& io, Is<Producer> auto& self) {
+    std::int16_t epoch = self.epoch();
+    auto count = static_cast<std::uint8_t>(self.batches().size());
+    io(epoch, count);
+    io.require(count >= 1 && count <= limits::kProducerBatchesRemembered);
+    if constexpr (kIsRead<decltype(self)>) {
+      for (ProducerBatch batch; count > 0; --count) {
+        io(batch);
+        self.record(epoch, batch);
+      }
+    } else {
+      io.rest(self.batches());
+    }
+  }
+};
+
+}  // namespace
 namespace {
 
 constexpr std::int64_t kSequences = std::int64_t{1} << 31;
@@ -91,45 +115,23 @@ void ProducerTable::write(ByteWriter& out) const {
   out.fixed(static_cast<std::uint32_t>(by_age_.size()));
   for (const auto& [offset, id] : by_age_) {
     const Known& known = producers_.at(id);
-    out.fixed(id.value);
-    out.fixed(known.round);
-    out.fixed(known.producer.epoch());
-    out.fixed(static_cast<std::uint8_t>(known.producer.batches().size()));
-    for (const ProducerBatch& batch : known.producer.batches()) {
-      out.fixed(batch.first_sequence);
-      out.fixed(batch.last_sequence);
-      out.fixed(batch.base_offset.value);
-      out.fixed(batch.last_offset.value);
-      out.fixed(batch.max_timestamp);
-    }
+    write_fields(out, ProducerFields{}, id, known.round, known.producer);
   }
 }
 
 bool ProducerTable::read(ByteReader& in) {
   *this = {};
   round_ = in.fixed<std::uint64_t>();
-  const std::size_t producers = in.count(8 + 8 + 2 + 1 + 32);
+  const std::size_t producers = in.count(1);
   if (producers > limits::kProducersPerPartitionMax) return false;
   std::uint64_t previous_round = 0;
   for (std::size_t i = 0; i < producers; ++i) {
-    const ProducerId id(in.fixed<std::int64_t>());
+    ProducerId id;
     Known known;
-    known.round = in.fixed<std::uint64_t>();
-    const auto epoch = in.fixed<std::int16_t>();
-    const auto batches = in.fixed<std::uint8_t>();
-    if (batches < 1 || batches > limits::kProducerBatchesRemembered) return false;
-    for (std::uint8_t b = 0; b < batches; ++b) {
-      ProducerBatch batch;
-      batch.first_sequence = in.fixed<std::int32_t>();
-      batch.last_sequence = in.fixed<std::int32_t>();
-      batch.base_offset = Offset(in.fixed<std::int64_t>());
-      batch.last_offset = Offset(in.fixed<std::int64_t>());
-      batch.max_timestamp = in.fixed<std::int64_t>();
-      known.producer.record(epoch, batch);
-    }
+    if (!read_fields(in, ProducerFields{}, id, known.round, known.producer)) return false;
     const Offset last = known.producer.last().last_offset;
     const bool in_order = is_newest(known.producer.last());
-    if (!in.ok() || !in_order || known.round < previous_round || known.round > round_) return false;
+    if (!in_order || known.round < previous_round || known.round > round_) return false;
     previous_round = known.round;
     if (!producers_.emplace(id, known).second) return false;
     by_age_.emplace(last, id);

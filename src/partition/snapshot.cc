@@ -1,5 +1,5 @@
 // Partition::snapshot and restore. Format: docs/format/partition-snapshot.md.
-#include "base/bytes_io.h"
+#include "base/fields.h"
 #include "partition/partition.h"
 
 namespace kontiki::partition {
@@ -47,12 +47,7 @@ Slice Partition::snapshot() const {
                                 : !transactions_->is_empty() ? kTransactionsVersion
                                                              : kPlainVersion;
   ByteWriter out = begin_saved_state(kMagic, version);
-  out.fixed(applied_.value);
-  out.fixed(started_term_.value);
-  out.fixed(high_watermark_.value);
-  out.fixed(log_start_.value);
-  epochs_.write(out);
-  producers_.write(out);
+  write_fields(out, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_, producers_);
   if (version >= kTransactionsVersion) transactions_->write(out);
   if (version >= kShareGroupsVersion) share_groups_->write(out, form_of_groups(version));
   if (version >= kMovesVersion) moves_->write(out, form);
@@ -78,11 +73,9 @@ Result<void, RestoreError> Partition::restore(Bytes snapshot) {
 }
 
 bool Partition::read_state(ByteReader& in, std::uint16_t version) {
-  applied_ = Index(in.fixed<std::uint64_t>());
-  started_term_ = Term(in.fixed<std::uint64_t>());
-  high_watermark_ = Offset(in.fixed<std::int64_t>());
-  log_start_ = Offset(in.fixed<std::int64_t>());
-  if (!epochs_.read(in) || !producers_.read(in)) return false;
+  if (!read_fields(in, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_,
+                   producers_))
+    return false;
   if (version >= kTransactionsVersion && !transactions_.edit().read(in)) return false;
   if (version >= kShareGroupsVersion && !share_groups_.edit().read(in, form_of_groups(version))) return false;
   const PlanForm form = version >= kRedriveVersion ? PlanForm::kLong : PlanForm::kShort;
