@@ -53,7 +53,7 @@ command -v npm >/dev/null || library_packages+=(npm)
 test_packages=(
     "${library_packages[@]}"
     libgtest-dev libgmock-dev libbenchmark-dev
-    clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev
+    clang-19 clang-tidy-19 clang-tools-19 clang-format-19 libclang-rt-19-dev
     flake8 mypy shellcheck lintian python3-markdown-it
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     kcat python3-kafka python3-lz4 python3-snappy python3-zstandard python3-confluent-kafka python3-boto3

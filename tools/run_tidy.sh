@@ -49,9 +49,8 @@ fi
 # Huge pages save time here as they do for the compiler (cmake/KontikiCompiler.cmake).
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864
 code=0
-printf '%s\0' "${files[@]}" |
-    timeout "${MINUTES:-30}m" xargs -0 -n 1 -P "${JOBS:-$(nproc)}" \
-        clang-tidy-19 -p "$folder" --quiet 2> >(grep -v 'warnings\? generated' >&2) || code=$?
+timeout "${MINUTES:-30}m" python3 -B tools/clang_tidy.py "$folder" "${JOBS:-$(nproc)}" "${files[@]}" \
+    2> >(grep -v 'warnings\? generated' >&2) || code=$?
 if [[ $code -eq 124 ]]; then
     echo "clang-tidy: not done after ${MINUTES:-30} minutes; look for the slow file, or raise MINUTES" >&2
 elif [[ $code -ne 0 ]]; then
