@@ -2,10 +2,12 @@
 
 That root has the machine's files, with all changes kept in a folder.
 """
+import functools
 import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parent.parent
@@ -27,6 +29,15 @@ def run(*words, **more):
     return done.stdout
 
 
+@functools.cache
+def debian_package():
+    """Its name and its bytes."""
+    quickly = {**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
+    with tempfile.TemporaryDirectory() as folder:
+        package = Path(run(PACKAGING / "deb.sh", KONTIKI, folder, env=quickly).strip())
+        return package.name, package.read_bytes()
+
+
 class PackageTest(ProcessTest):
     def setUp(self):
         super().setUp()
@@ -40,8 +51,10 @@ class PackageTest(ProcessTest):
                    f"lowerdir=/,upperdir={folders['upper']},workdir={folders['work']}")
         run("mount", "-t", "proc", "proc", self.root / "proc")
         self.addCleanup(run, "umount", "-l", self.root / "proc")
-        quickly = {**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
-        self.package = Path(run(PACKAGING / "deb.sh", KONTIKI, self.root / "packages", env=quickly).strip())
+        name, content = debian_package()
+        self.package = self.root / "packages" / name
+        self.package.parent.mkdir()
+        self.package.write_bytes(content)
 
     def inside(self, *words):
         return run("chroot", self.root, *words, env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
