@@ -10,7 +10,7 @@ image:
   repository: localhost/kontiki
   tag: ""  # the chart's appVersion
   pullPolicy: IfNotPresent
-  pullSecrets: []
+  pullSecrets: []  # names of Secrets
 
 storage:
   size: 20Gi  # docs/run/kubernetes.md says how to enlarge volumes that exist
@@ -23,6 +23,7 @@ settings: {}
 # add client.conf for the jobs that scale down, and for a seed with a new volume, which looks for its cluster.
 secretName: ""
 
+# Raise the limit of memory together with its request.
 resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
@@ -40,8 +41,8 @@ priorityClassName: ""
 # Kafka clients outside Kubernetes. Each broker gets a Service of its own.
 external:
   addresses: []  # HOST:PORT of each broker as those clients reach it, in the order of the pods
-  type: LoadBalancer  # or ClusterIP; or NodePort, which opens each PORT on the machines
-  annotations: {}
+  type: LoadBalancer  # or ClusterIP; or NodePort, which opens each PORT on the machines (usually 30000 to 32767)
+  annotations: {}  # the same on each Service
   allowWithoutLogins: false  # true: everybody who reaches an address may read and delete all data
 
 # Resources for the Prometheus Operator.
@@ -58,7 +59,9 @@ serviceAccount:
 
 # Further variables of the brokers, as in a container's `env`.
 env: []
+# Labels of all resources except the volumes.
 commonLabels: {}
+# These two are for the brokers' pods only.
 podLabels: {}
 podAnnotations: {}
 clusterDomain: cluster.local

@@ -24,7 +24,20 @@ REFUSALS = {
     "serviceAccount.annotations.a=b": "serviceAccount.create",
     r"podLabels.app\.kubernetes\.io/name=a": "selects its pods",
     "requireSeparateNodes=true,affinity.podAntiAffinity.a=b": "only one of them",
+    "image.repository=a:5000/kontiki:1": "two tags",
+    "env[0].name=DOMAIN": "Remove it from env",
+    "env[0].name=A,env[0].value=3": "string",
 }
+SLIPS = """
+requireThreezones: true
+image: {repository: "a:5000/kontiki", tag: 20270101, pullSecrets: [a, {name: b}]}
+storage: {size: 100, storageClass: fast}
+settings: {users: /etc/kontiki-secret/users}
+external: {addresses: ["a:1", "b:1", "c:1"]}
+podAnnotations: {port: 9094}
+commonLabels: {team: x}
+env: [{name: KONTIKI_RACK, value: r}]
+"""
 
 
 class ChartProduction(KubernetesTest):
@@ -72,6 +85,8 @@ class ChartProduction(KubernetesTest):
                           "serviceAccount.create=true,priorityClassName=high,commonLabels.team=x,podLabels.tier=y,"
                           "env[0].name=KONTIKI_HEAL_AFTER,env[0].value=1h")
         self.assertIn("https://kontiki.default:9094", notes)
+        self.assertIn("produce voyages -b kontiki:9092 -F /etc/kontiki-secret/client.conf", notes)
+        self.assertNotIn("WARNING: ", notes)
 
         template = self.get("statefulset", "kontiki")["spec"]["template"]
         self.assertCountEqual([self.schedule(f"kontiki-{number}", template) for number in range(3)], ["a", "b", None])
@@ -87,6 +102,19 @@ class ChartProduction(KubernetesTest):
         self.assertEqual(service["selector"]["statefulset.kubernetes.io/pod-name"], "kontiki-2")
         ports = {one["name"]: one["containerPort"] for one in pod["spec"]["containers"][0]["ports"]}
         self.assertIn(f"external: 0.0.0.0:{ports[service['ports'][0]['targetPort']]} ", settings)
+
+    def test_slips_in_the_values_work_or_get_a_warning(self):
+        notes = self.tool("helm", "install", "kontiki", CHART, "-f", self.write("values.yaml", SLIPS))
+        for warning in ("values: requireThreezones, storage.storageClass.", "100 bytes", "secretName", "not encrypt"):
+            self.assertIn(warning, notes)
+        pod = self.get("statefulset", "kontiki")["spec"]["template"]
+        container, = pod["spec"]["containers"]
+        self.assertEqual(container["image"], "a:5000/kontiki:20270101")
+        self.assertEqual([one.get("value") for one in container["env"] if one["name"] == "KONTIKI_RACK"], ["r"])
+        self.assertEqual(pod["spec"]["imagePullSecrets"], [{"name": "a"}, {"name": "b"}])
+        self.assertEqual(pod["metadata"]["annotations"]["port"], "9094")
+        jobs = yaml.safe_load_all(self.tool("helm", "get", "hooks", "kontiki"))
+        self.assertEqual([job["spec"]["template"]["metadata"]["labels"] for job in jobs], [{"team": "x"}] * 2)
 
     def test_a_released_installation_takes_the_new_values(self):
         run("git", "-C", ROOT, "archive", "-o", f"{self.folder}/chart.tgz", f"{RELEASED}:packaging", "chart")

@@ -29,6 +29,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 {{- end }}
 
+{{/* A value that may lack its quotes. `toString` would print a large number with an exponent. */}}
+{{- define "kontiki.text" -}}
+{{ if kindIs "string" . }}{{ . }}{{ else }}{{ toJson . }}{{ end }}
+{{- end }}
+
 {{- define "kontiki.domain" -}}
 {{ include "kontiki.name" . }}-brokers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
@@ -44,7 +49,11 @@ securityContext:
   fsGroup: 10001
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
-imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+{{- $secrets := list }}
+{{- range .Values.image.pullSecrets }}
+{{- $secrets = append $secrets (ternary (dict "name" .) . (kindIs "string" .)) }}
+{{- end }}
+imagePullSecrets: {{ toJson $secrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 {{- with .Values.priorityClassName }}
@@ -61,7 +70,11 @@ volumes:
 
 {{/* The part of a container that they share. It ends with the list of mounts. */}}
 {{- define "kontiki.container" -}}
-image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- $image := printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion | include "kontiki.text") }}
+{{- if regexMatch ":[^/@]*:[^/]*$" $image }}
+{{- fail (printf "The image %s has two tags. Give only its name as image.repository, and the rest as image.tag." $image) }}
+{{- end -}}
+image: {{ quote $image }}
 imagePullPolicy: {{ quote .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false

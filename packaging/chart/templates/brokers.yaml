@@ -21,6 +21,17 @@
 {{- end }}
 {{- $settings := include "kontiki.settings" . | fromJson }}
 {{- $external := (.Values.external).addresses }}
+{{- $has_rack := or (hasKey $settings "rack") (hasKey $settings "broker.rack") }}
+{{- range .Values.env }}
+{{- if has .name (list "KONTIKI_RACK" "KONTIKI_BROKER_RACK") }}{{ $has_rack = true }}{{ end }}
+{{- if has .name (list "POD" "DOMAIN" "SEEDS" "EXTERNAL_ADDRESSES") }}
+{{- fail (printf "The chart sets the variable %s itself. Remove it from env." .name) }}
+{{- end }}
+{{- end }}
+{{- $annotations := dict }}
+{{- range $key, $value := .Values.podAnnotations }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $annotations $key (include "kontiki.text" $value) }}{{ end }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -37,7 +48,7 @@ spec:
   template:
     metadata:
       labels: {{ merge dict (.Values.podLabels | default dict) (include "kontiki.all-labels" . | fromYaml) | toJson }}
-      annotations: {{ merge (dict "kontiki/settings" (include "kontiki.settings" . | sha256sum)) .Values.podAnnotations | toJson }}
+      annotations: {{ merge (dict "kontiki/settings" (include "kontiki.settings" . | sha256sum)) $annotations | toJson }}
     spec:
       {{- include "kontiki.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
@@ -53,7 +64,7 @@ spec:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: DOMAIN, value: {{ quote $domain }}}
             - {name: SEEDS, value: {{ join "," $seeds | quote }}}
-            {{- if not (or (hasKey $settings "rack") (hasKey $settings "broker.rack")) }}
+            {{- if not $has_rack }}
             # Kubernetes 1.35 and later copy this label from the machine. An empty variable counts as not set.
             - name: KONTIKI_RACK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}

@@ -15,6 +15,10 @@ metadata:
 spec:
   backoffLimit: 3
   template:
+    {{- with $.Values.commonLabels }}
+    metadata:
+      labels: {{ toJson . }}  # not the chart's own labels, by which the Services find brokers
+    {{- end }}
     spec:
       {{- include "kontiki.pod" $ | nindent 6 }}
       restartPolicy: Never
