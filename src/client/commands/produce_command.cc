@@ -156,14 +156,14 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
     return failed(ExitCode::kUsage, "--key-delimiter and --input json exclude each other");
   const auto file = options.file.empty() ? OpenFile() : open_input(options.file);
   if (!file) return unexpected(file.error());
-  const auto connected =
-      connect_sender({.brokers = options.brokers,
-                      .topic = options.topic,
-                      .acks = static_cast<std::int16_t>(is_all ? -1 : std::stoi(options.acks)),
-                      .is_idempotent = options.idempotent.value_or(is_all),
-                      .compression = options.compression,
-                      .timeout_ms = options.timeout_ms},
-                     io.err);
+  const SendOptions sending{.brokers = options.brokers,
+                            .topic = options.topic,
+                            .acks = static_cast<std::int16_t>(is_all ? -1 : std::stoi(options.acks)),
+                            .is_idempotent = options.idempotent.value_or(is_all),
+                            .compression = options.compression,
+                            .timeout_ms = options.timeout_ms};
+  warn_of_overruled_settings(io, sending);
+  const auto connected = connect_sender(sending, io.err);
   if (!connected) return unexpected(connected.error());
   Sender& sender = **connected;
   const TopicInfo& topic = sender.topic();

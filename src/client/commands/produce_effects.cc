@@ -2,6 +2,7 @@
 
 #include "cli/text_file.h"
 #include "cli/times.h"
+#include "client/connection/client_config.h"
 #include "client/connection/session.h"
 #include "client/terminal/table.h"
 #include "kafka/job_headers.h"
@@ -60,6 +61,26 @@ bool resembles_own_header(std::string_view name) {
 }
 
 }  // namespace
+
+void warn_of_overruled_settings(Io& io, const SendOptions& options) {
+  struct Flag {
+    std::string_view key;
+    std::string_view other_key;
+    std::string_view name;
+    std::string value;
+  };
+  const Flag flags[] = {
+      {"acks", "request.required.acks", "--acks", std::to_string(options.acks)},
+      {"compression.type", "compression.codec", "--compression", options.compression},
+      {"message.timeout.ms", "delivery.timeout.ms", "--timeout-ms", std::to_string(options.timeout_ms)},
+      {"enable.idempotence", "", "--idempotent or --no-idempotent",
+       options.is_idempotent ? "true" : "false"}};
+  for (const auto& [key, value] : client_config().settings)
+    for (const Flag& flag : flags)
+      if ((key == flag.key || key == flag.other_key) && (value == "all" ? "-1" : value) != flag.value)
+        fmt::print(io.err, "kontiki: warning: {} in the client file has no effect on this command; use {}\n",
+                   key, flag.name);
+}
 
 const IdleInputs::Topic& IdleInputs::topic() {
   if (topic_) return *topic_;

@@ -4,6 +4,7 @@
 
 #include "client/commands/produce_options.h"
 #include "client/records/record_format.h"
+#include "client/sending/sender.h"
 #include "client/terminal/shared.h"
 #include "metadata/topic_configs.h"
 
@@ -15,6 +16,9 @@
 #include <string_view>
 
 namespace kontiki::client {
+
+// Names each setting of the client file for which a flag, or its default, has another value.
+void warn_of_overruled_settings(Io& io, const SendOptions& options);
 
 class IdleInputs {
  public:

@@ -35,8 +35,13 @@ std::byte* put_content(std::byte* out, const records::RecordView& record) {
 
 }  // namespace
 
-BatchBuffer::BatchBuffer(const env::Clock& clock, std::int64_t linger_us, std::function<void()> wake)
-    : clock_(clock), linger_us_(linger_us), wake_(std::move(wake)), turn_(std::random_device()()) {}
+BatchBuffer::BatchBuffer(const env::Clock& clock, std::int64_t linger_us, std::function<void()> wake,
+                         std::size_t batch_bytes_max)
+    : clock_(clock),
+      linger_us_(linger_us),
+      wake_(std::move(wake)),
+      batch_bytes_max_(batch_bytes_max),
+      turn_(std::random_device()()) {}
 
 std::int32_t BatchBuffer::partition_in_turn(std::int64_t now_us, std::size_t bytes) {
   turn_bytes_ += bytes;
@@ -66,7 +71,7 @@ std::size_t BatchBuffer::add(const records::RecordView& record) {
   auto& [batches, latest_bytes] = partitions_[number];
   const auto has_room = [&](const PackedBatch& batch) {
     return batch.records.count() < kPackedRecordsMax && now_us - batch.first_us < kPackingUsMax &&
-           batch.records.bytes_with(timestamp_ms, bytes) <= kPackedBytesMax;
+           batch.records.bytes_with(timestamp_ms, bytes) <= batch_bytes_max_;
   };
   bool wakes = false;
   if (batches.empty() || !has_room(batches.back())) {

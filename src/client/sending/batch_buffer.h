@@ -29,7 +29,8 @@ struct StreamCondition {
 class BatchBuffer {
  public:
   // `wake` runs on the command's thread when the stream has to call take().
-  BatchBuffer(const env::Clock& clock, std::int64_t linger_us, std::function<void()> wake);
+  BatchBuffer(const env::Clock& clock, std::int64_t linger_us, std::function<void()> wake,
+              std::size_t batch_bytes_max = kPackedBytesMax);
 
   // ---- the command's thread
   // Returns the record's content_bytes.
@@ -60,6 +61,7 @@ class BatchBuffer {
   const env::Clock& clock_;
   const std::int64_t linger_us_;
   const std::function<void()> wake_;
+  const std::size_t batch_bytes_max_;
   std::atomic<bool> has_report_ = false;  // saves a lock for each record
 
   std::mutex mutex_;  // guards what is below

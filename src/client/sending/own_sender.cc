@@ -2,14 +2,32 @@
 
 #include "client/sending/batch_buffer.h"
 #include "client/sending/batch_stream.h"
+#include "metadata/names.h"
 #include "posix/side_thread.h"
+#include "remote/settings.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <charconv>
 #include <thread>
 
 namespace kontiki::client {
 namespace {
+
+// Only an idempotent producer can always halve a batch that was too large. Any other keeps below the topic's limit, if it
+// has the right to read that setting.
+std::size_t batch_bytes_max(Session& session, const SendOptions& options) {
+  if (options.is_idempotent) return kPackedBytesMax;
+  const auto settings =
+      session.wait(remote::read_settings(session.client(), remote::SettingsOf::kTopic, options.topic));
+  if (!settings) return kPackedBytesMax;
+  const std::string text = remote::values_of(*settings)["max.message.bytes"];
+  std::size_t limit = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), limit).ec != std::errc())
+    return kPackedBytesMax;
+  return std::min(kPackedBytesMax, limit - limit / 8);  // compression may make a batch larger
+}
 
 class OwnSender final : public Sender {
  public:
@@ -20,8 +38,9 @@ class OwnSender final : public Sender {
         connected_(std::move(connected)),
         spare_(std::move(spare)),
         brokers_(connected_->dialer().brokers()),
-        buffer_(connected_->loop().clock, options.linger_ms * tasks::kMillisecondUs,
-                [this] { stream_.wake(); }),
+        buffer_(
+            connected_->loop().clock, options.linger_ms * tasks::kMillisecondUs, [this] { stream_.wake(); },
+            batch_bytes_max(*connected_, options)),
         stream_(*connected_, buffer_, to, options),
         sending_(
             posix::start_side_thread("sender", [this](const std::stop_token& stop) { stream_.run(stop); })) {}
@@ -74,7 +93,10 @@ Outcome<TopicInfo> topic_to_write(Session& session, const std::string& name) {
   const auto topic = session.wait(await_topic_to_write(session.client(), name));
   if (topic) return info_of(**topic);
   if (topic.error().code == tasks::Code::kNoTopic) return unexpected(session.unknown_topic(name));
-  return unexpected(session.without_metadata(topic.error(), fmt::format("use topic '{}'", name)));
+  Failure failure = session.without_metadata(topic.error(), fmt::format("use topic '{}'", name));
+  if (!metadata::is_valid_topic_name(name))
+    failure.message += "; a topic's name is 1 to 249 of a-z, A-Z, 0-9, '.', '_' and '-'";
+  return unexpected(std::move(failure));
 }
 
 }  // namespace

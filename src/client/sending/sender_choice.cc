@@ -81,6 +81,10 @@ std::optional<std::string> key_for_librdkafka(const LibrarySettings& settings) {
 Outcome<std::unique_ptr<Sender>> connect_sender(const SendOptions& options, std::FILE* err) {
   const auto settings = library_settings(client_config());
   if (!settings) return failed(ExitCode::kUsage, settings.error());
+  for (const auto& [key, value] : *settings)
+    if (key == "transactional.id" && !value.empty())
+      return failed(ExitCode::kUsage,
+                    "this command sends no transactions; remove transactional.id from the client file");
   if (const auto key = key_for_librdkafka(*settings)) return connect_library_sender(options, *key, err);
   return connect_own_sender(options, err);
 }
