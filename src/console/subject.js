@@ -42,7 +42,7 @@ function differenceSection(old, shown) {
       notice("plain", `These are the first ${count(drawn.length)} of ${count(lines.length)} lines.`),
     lines.length === 0
       ? h("p", { class: "card empty" }, "The two versions are the same.")
-      : h("pre", { class: "card lines" }, drawn),
+      : h("pre", { class: "card differences" }, drawn),
   );
 }
 

@@ -76,6 +76,7 @@ try {
     await tab.page.reload();
     await tab.press("Next");
     await tab.sees("0:1479", rows.first());
+    assert.equal(await rows.first().locator(".narrow").first().isVisible(), false, "only a phone shows this line");
     await region("Jobs").locator("header").scrollIntoViewIfNeeded();
     await picture("waiting");
   });
