@@ -70,7 +70,7 @@ help:
 	@echo 'make format FILES=...    reformat;   make clean: remove build/'
 
 run: setup-build
-	@test -x build/release/kontiki || echo 'The first build compiles for some minutes: about eight on two cores. Later starts are quick.'
+	@test -x build/release/kontiki || echo 'The first build compiles for some minutes: eight to twenty on two cores. Later starts are quick.'
 	@$(call build,release,kontiki)
 	@exec build/release/kontiki server --data $(DATA) $(ARGS)
 
