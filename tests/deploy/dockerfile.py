@@ -19,7 +19,8 @@ class Dockerfile(DeployTest):
             run("buildah", *STORE, "commit", "--rm", container, BASE)
         cache = run("ccache", "--get-config", "cache_dir").strip()
         run("buildah", *STORE, "build", "--layers", "--format", "docker", "--isolation", "chroot", "--pull-never",
-            "--build-arg", f"BASE={BASE}", "--volume", f"{cache}:/root/.cache/ccache", *words, timeout=7200)
+            "--build-arg", f"BASE={BASE}", "--build-arg", "LANG", "--volume", f"{cache}:/root/.cache/ccache", *words,
+            timeout=7200)
 
     def test_the_service_is_built_and_serves_the_loopback_of_its_host(self):
         service = json.loads(run(conda_tool("docker-compose"), "-f", ROOT / "compose.yaml", "config",
