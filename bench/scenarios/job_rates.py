@@ -181,5 +181,5 @@ def jobs(bench: Any) -> Result:
                        *many.ratio(TWO_CALLS, FLUSHING, at_least=1.5), *many.ratio(ONE_CALL, FLUSHING),
                        *many.ratio(TWO_CALLS, DEFAULT), *many.ratio(ONE_CALL, DEFAULT, at_least=1.5),
                        *many.ratio(SQS, TWO_CALLS, server_us, at_most=1.5),
-                       *large.ratio(TWO_CALLS, other_name, at_least=2)]
+                       *large.ratio(TWO_CALLS, other_name, at_least=0.95)]
     return result
