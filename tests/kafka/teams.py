@@ -17,7 +17,7 @@ from kafka import prepare_servers
 TEAMS = ("billing", "shop", "mail")
 PASSWORD = "a-long-secret"
 PAGE = (HERE.parents[1] / "docs/learn/from-kafka.md").read_text()
-RIGHTS, BEGIN, USER, MOVE, END = re.findall(r"```sh\n(.*?)```", PAGE, re.S)
+RIGHTS, BEGIN, USER, MOVE, END, _IMPORT_SCHEMAS = re.findall(r"```sh\n(.*?)```", PAGE, re.S)
 
 
 def login(user):
