@@ -1,5 +1,5 @@
+// The bytes of a Change. Format: docs/format/partition-snapshot.md.
 #include "share/change.h"
-
 #include "share/fields.h"
 
 #include <algorithm>
