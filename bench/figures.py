@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes results of `make bench` into bench/figures.md. The sections of other scenarios stay as they are.
+"""Writes results of `make bench` into figures.md and queue-figures.md. The sections of other scenarios stay.
 
 Usage: bench/figures.py build/bench/results.json [build/compare/results.json...]
 """
@@ -13,6 +13,9 @@ import comparison
 from table import noise, number, target
 
 PAGE = Path(__file__).with_name("figures.md")
+QUEUE_PAGE = PAGE.with_name("queue-figures.md")
+OF_QUEUES = {"workers", "rounds", "waiting", "due", "ordered", "backlog", "http_rounds", "idle_worker", "sqs", "jobs",
+             "depth", "jobs_by_id", "limits", "job_cores", "libraries", "schedules", "many_queues"}
 
 
 def rows(result: dict[str, Any]) -> Iterator[str]:
@@ -60,12 +63,20 @@ def update(page: Path, report: dict[str, Any], folder: Path) -> None:
     page.write_text("\n\n".join(text.strip() for text in (head, *sections.values())) + "\n")
 
 
+def update_pages(report: dict[str, Any], folder: Path) -> None:
+    for page in PAGE, QUEUE_PAGE:
+        its = {name: one for name, one in report["scenarios"].items() if (name in OF_QUEUES) == (page == QUEUE_PAGE)}
+        if its:
+            update(page, {**report, "scenarios": its}, folder)
+            print(page)
+
+
 def main() -> None:
     paths = [Path(word) for word in sys.argv[1:]]
     if not paths or not all(path.is_file() for path in paths):
         sys.exit(__doc__)
     for path in paths:
-        update(PAGE, json.loads(path.read_text()), path.parent)
+        update_pages(json.loads(path.read_text()), path.parent)
 
 
 if __name__ == "__main__":

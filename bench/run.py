@@ -77,7 +77,7 @@ def parse():
     parser.add_argument("--scenario", action="append", choices=list(NAMED), help="only this one; may be given again")
     parser.add_argument("--seconds", type=float, default=10, help="of each measurement (default 10)")
     parser.add_argument("--minutes", type=float, default=15, help="of the scenario peers, with its warm-up (default 15)")
-    parser.add_argument("--figures", action="store_true", help="write the results into bench/figures.md")
+    parser.add_argument("--figures", action="store_true", help="write the results into the pages of figures")
     parser.add_argument("--tries", type=int, default=1, help="a noisy scenario is repeated until it has had so many (default 1)")
     parser.add_argument("--limit-seconds", type=float, default=0.5, help="of each measurement of the machine's limits")
     parser.add_argument("--peer", action="append", metavar="NAME", help="only those with this in their name; may be given again")
@@ -163,8 +163,7 @@ def run_all(options, out, scratch):
     if failed:
         print(f"failed: {', '.join(failed)}", file=sys.stderr)
     if options.figures:
-        figures.update(figures.PAGE, report, out)
-        print(figures.PAGE)
+        figures.update_pages(report, out)
     return 1 if failed else 0
 
 
