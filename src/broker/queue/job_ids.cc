@@ -1,5 +1,6 @@
 #include "broker/queue/job_ids.h"
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "broker/log/cursor.h"
 #include "broker/queue/delivery_id.h"
@@ -28,10 +29,6 @@ constexpr std::int64_t kIdGatherMs = 20;
 constexpr std::int64_t kIdProbeMs = 500;
 constexpr std::int64_t kIdReadAgainMs = 1'000;
 
-bool is_of_jobs_or_letters(const PartitionHost& host) {
-  return host.queue_settings().rules || host.queue_settings().keeps_unfinished;
-}
-
 // None: finished jobs stay for ever.
 std::optional<std::int64_t> keep_ms_in(const PartitionHost& host) {
   const auto [shorter, longer] =
@@ -47,6 +44,10 @@ std::optional<std::string> origin_of(const RecordBatchView::Record& record) {
   return kafka::letter_origin(letter.topic, letter.partition, letter.offset);
 }
 
+bool JobIds::is_kept_ready(const PartitionHost& host) {
+  return host.queue_settings().rules || host.queue_settings().keeps_unfinished;
+}
+
 JobIds::JobIds(ShardContext& shard, PartitionHost& host)
     : shard_(shard),
       host_(host),
@@ -54,29 +55,59 @@ JobIds::JobIds(ShardContext& shard, PartitionHost& host)
       timer_(shard.deadlines(), [this] { step(); }),
       wake_up_([this] {
         if (!shard_.is_stopped()) timer_.within(0);
-      }) {
-  const Offset end = host.partition().log_end_offset();
-  if (host.log_start() >= end) return;
-  unread_.push_back({host.log_start(), end});
-  if (!is_of_jobs_or_letters(host)) return;
-  probe_at_ = std::min(host.unfinished_from(), end - 1);
-  timer_.within(kIdProbeMs);
-}
+      }) {}
 
 JobIds::~JobIds() = default;
 
 void JobIds::appended(const RecordBatchView& batch) {
-  if (batch.base_offset() == host_.batch_without_ids() || batch.is_control()) return;
-  if (unread_.empty() || (unread_.back().end < batch.base_offset() && unread_.size() < kUnreadMax))
-    unread_.push_back({batch.base_offset(), batch.base_offset()});
-  unread_.back().end = offset_behind(batch);
+  const bool lacks_ids = batch.base_offset() == host_.batch_without_ids() || batch.is_control();
+  CHECK(noted_end_ <= batch.base_offset(), "the ids of a new batch are not known yet");
+  note_unread(lacks_ids ? batch.base_offset() : offset_behind(batch));
+  noted_end_ = offset_behind(batch);
+}
+
+void JobIds::applied() {
+  note_unread(host_.partition().high_watermark());
+}
+
+// The next leader may have other batches at the offsets that are not committed.
+void JobIds::lead_ended() {
+  start_over_if_log_is_replaced();
+  noted_end_ = std::min(noted_end_, host_.partition().high_watermark());
+  while (!unread_.empty() && unread_.back().from >= noted_end_) unread_.pop_back();
+  if (!unread_.empty()) unread_.back().end = std::min(unread_.back().end, noted_end_);
+  wanted_end_ = Offset(0);
+  waiters_.wake_ready();
+}
+
+void JobIds::note_unread(Offset end) {
+  if (end <= noted_end_) return;
+  const Offset from = std::exchange(noted_end_, end);
+  if (unread_.empty() || (unread_.back().end < from && unread_.size() < kUnreadMax))
+    unread_.push_back({from, end});
+  unread_.back().end = end;
   if (is_reading_) return timer_.within(kIdGatherMs);
-  if (probe_at_ || !is_of_jobs_or_letters(host_)) return;
-  probe_at_ = batch.base_offset();
-  timer_.within(kIdGatherMs);
+  if (probe_at_ || !is_kept_ready(host_)) return;
+  probe_at_ = std::clamp(host_.unfinished_from(), from, end - 1);
+  timer_.within(kIdProbeMs);
+}
+
+// A replica that is filled again may get offsets that it had passed.
+void JobIds::start_over_if_log_is_replaced() {
+  const Offset start = host_.log_start();
+  const Offset committed = host_.partition().high_watermark();
+  const bool is_replaced = start < seen_start_ || committed < seen_committed_;
+  seen_start_ = start;
+  seen_committed_ = committed;
+  if (!is_replaced) return;
+  index_ = {};
+  unread_.clear();
+  noted_end_ = Offset(0);
+  applied();
 }
 
 bool JobIds::has_read(Offset end) {
+  start_over_if_log_is_replaced();
   while (!unread_.empty()) {
     Unread& first = unread_.front();
     first.from = std::max(first.from, host_.log_start());
@@ -88,6 +119,7 @@ bool JobIds::has_read(Offset end) {
 
 bool JobIds::catch_up(Offset end) {
   is_reading_ = true;
+  note_unread(end);
   wanted_end_ = std::max(wanted_end_, end);
   if (!has_read(end)) read();
   waiters_.wake_ready();
@@ -95,19 +127,24 @@ bool JobIds::catch_up(Offset end) {
 }
 
 void JobIds::await(Offset end, std::int64_t deadline_us, env::Task task) {
-  const auto is_over = [this, end] { return has_read(end) || error_ != kafka::ErrorCode::kNone; };
+  const auto is_over = [this, end] {
+    return !host_.serves() || has_read(end) || error_ != kafka::ErrorCode::kNone;
+  };
   waiters_.add(deadline_us, is_over, std::move(task));
 }
 
 void JobIds::upkeep() {
-  if (index_.size() == 0) return;
+  if (index_.size() == 0 && error_ == kafka::ErrorCode::kNone) return;
+  error_ = kafka::ErrorCode::kNone;
+  start_over_if_log_is_replaced();
   index_.forget_below(host_.log_start());
   prune_from_ = Offset(0);
   timer_.within(kIdPauseMs);
 }
 
 void JobIds::step() {
-  if (!host_.serves()) return;
+  // Each failed read is logged, so a follower tries again only at its next upkeep.
+  if (shard_.is_stopped() || (!host_.serves() && error_ == kafka::ErrorCode::kKafkaStorageError)) return;
   if (prune_from_) prune();
   if (is_reading_)
     read();
@@ -118,11 +155,12 @@ void JobIds::step() {
 
 void JobIds::probe() {
   const Offset from = std::max(*probe_at_, host_.log_start());
-  if (from >= host_.partition().high_watermark() && from < host_.partition().log_end_offset())
-    return timer_.within(kIdProbeMs);
+  if (from >= host_.partition().high_watermark() && from < noted_end_) return timer_.within(kIdProbeMs);
   const Stretch stretch =
       Cursor(host_.partition_log(), from, Isolation::kReadUncommitted, &wake_up_).next_sound({kIdProbeBytes});
   if (stretch.pending) return;
+  error_ = stretch.error;
+  if (error_ == kafka::ErrorCode::kNotLeaderOrFollower) return timer_.within(kIdReadAgainMs);
   probe_at_.reset();
   const auto has_no_id = [this](const RecordBatchView::Record& record) {
     is_reading_ |= delivery_id(record) || origin_of(record);
@@ -135,6 +173,7 @@ void JobIds::probe() {
 }
 
 void JobIds::read() {
+  start_over_if_log_is_replaced();
   index_.forget_below(host_.log_start());
   const Offset committed = host_.partition().high_watermark();
   for (std::size_t work = 0; !has_read(committed); work += kIdRecordWork) {

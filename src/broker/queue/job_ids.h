@@ -1,7 +1,7 @@
-// JobIds: the leader's index of the ids in one partition, and the reader that fills it from the log. It reads nothing
+// JobIds: a replica's index of the ids in one partition, and the reader that fills it from the log. It reads nothing
 // but a probe until it knows that the partition has ids, or somebody asks for one. See docs/design/jobs-by-id.md.
 //
-// Owned by the ShareHost. Used only on the partition's shard.
+// Owned by Queues. Used only on the partition's shard.
 #pragma once
 
 #include "broker/log/wake_up.h"
@@ -31,12 +31,17 @@ class JobIds {
   // Beyond so many, the index forgets finished jobs although the log still has them.
   static constexpr std::size_t kIdsMax = 64u << 20;
 
+  // Whether each replica keeps the index before anybody asks: in a queue, and in a topic of dead letters.
+  static bool is_kept_ready(const PartitionHost& host);
+
   JobIds(ShardContext& shard, PartitionHost& host);
   ~JobIds();
   JobIds(const JobIds&) = delete;
   JobIds& operator=(const JobIds&) = delete;
 
   void appended(const RecordBatchView& batch);  // the leader has just proposed it
+  void applied();
+  void lead_ended();  // also after a snapshot has replaced the state
   // Whether the index has all ids and origins below `end`, which is committed. If not, it reads on at full speed.
   bool catch_up(Offset end);
   // Waits until catch_up() holds, or a read has failed. See Waiters.
@@ -50,6 +55,8 @@ class JobIds {
     Offset from;
     Offset end;
   };
+  void note_unread(Offset end);
+  void start_over_if_log_is_replaced();
   bool has_read(Offset end);
   void step();
   void probe();
@@ -60,7 +67,10 @@ class JobIds {
   ShardContext& shard_;
   PartitionHost& host_;
   share::IdIndex index_;
-  std::deque<Unread> unread_;  // Invariant: rising. Bounded by kUnreadMax
+  std::deque<Unread> unread_;  // Invariant: rising, and below noted_end_. Bounded by kUnreadMax
+  Offset noted_end_{0};        // Invariant: each id below it is in index_ or in unread_
+  Offset seen_start_{0};
+  Offset seen_committed_{0};  // Invariant: index_ has no offset from here on
   bool is_reading_ = false;
   std::optional<Offset> probe_at_;
   std::optional<Offset> prune_from_;

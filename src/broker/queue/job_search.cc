@@ -3,6 +3,7 @@
 #include "broker/queue/delivery_id.h"
 #include "broker/queue/job_ids.h"
 #include "broker/queue/page_walk.h"
+#include "broker/queue/queues.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -116,7 +117,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     PartitionHost* host = leader();
     if (host == nullptr) return fail(ErrorCode::kNotLeaderOrFollower);
     const Offset below = std::min(query_.cursor.value_or(end_), end_);
-    JobIds& ids = host->share()->ids();
+    JobIds& ids = shard_.queues().ids(*host);
     const bool has_all = ids.catch_up(below);
     if (leader() == nullptr) return fail(ErrorCode::kNotLeaderOrFollower);  // a read has found damage
     if (has_all) {

@@ -1,5 +1,6 @@
 #include "broker/queue/queues.h"
 
+#include "broker/queue/job_ids.h"
 #include "broker/queue/record_mover.h"
 #include "broker/queue/scheduler.h"
 #include "broker/queue/share_host.h"
@@ -41,6 +42,19 @@ RecordMover& Queues::mover(PartitionHost& host) {
   return *led.mover;
 }
 
+JobIds& Queues::ids(PartitionHost& host) {
+  std::unique_ptr<JobIds>& found = ids_[host.id()];
+  if (found == nullptr) found = std::make_unique<JobIds>(shard_, host);
+  return *found;
+}
+
+// The index of any other topic is read only when somebody asks.
+JobIds* Queues::kept_ids(PartitionHost& host) {
+  const bool is_kept = JobIds::is_kept_ready(host) && host.replica() != nullptr &&
+                       host.partition().log_end_offset() > Offset(0);
+  return is_kept ? &ids(host) : nullptr;
+}
+
 // Both tell those who wait, and these may look into the table. So nothing is destroyed by the table itself.
 void Queues::end(LogId partition) {
   const auto at = led_.find(partition);
@@ -52,13 +66,10 @@ void Queues::end(LogId partition) {
 }
 
 void Queues::appended(PartitionHost& host, const Slice& batch) {
+  if (JobIds* kept = kept_ids(host)) kept->appended(*RecordBatchView::parse(batch.bytes()));
   ShareHost* sharing = share_if_any(host);
-  if (sharing == nullptr) return;
-  // A mirror's copy hands out no jobs.
-  if (host.takes_copied())
-    sharing->ids().appended(*RecordBatchView::parse(batch.bytes()));
-  else
-    sharing->appended(batch);
+  if (sharing != nullptr && !host.takes_copied())
+    sharing->appended(batch);  // a mirror's copy hands out no jobs
 }
 
 bool Queues::applied(PartitionHost& host, const EntryHeader& header) {
@@ -82,6 +93,7 @@ void Queues::began_to_serve(PartitionHost& host) {
 
 void Queues::changed(PartitionHost& host) {
   const partition::Partition& state = host.partition();
+  if (JobIds* kept = kept_ids(host)) kept->applied();
   if (ShareHost* sharing = share_if_any(host)) sharing->changed();
   const bool has_jobs = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place() &&
                         host.serves() && mover(host).has_jobs_to_schedule();
@@ -96,7 +108,8 @@ void Queues::changed(PartitionHost& host) {
 void Queues::upkeep(PartitionHost& host) {
   begin_holding_groups(host);  // for which there was no room
   scheduler_->upkeep(host);
-  if (ShareHost* sharing = share_if_any(host)) sharing->ids().upkeep();
+  if (JobIds* kept = kept_ids(host)) kept->applied();
+  if (const auto at = ids_.find(host.id()); at != ids_.end()) at->second->upkeep();
 }
 
 void Queues::log_start_moved(PartitionHost& host) {
@@ -106,9 +119,14 @@ void Queues::log_start_moved(PartitionHost& host) {
 void Queues::lead_ended(PartitionHost& host) {
   scheduler_->lead_ended(host.id());
   end(host.id());
+  if (JobIds* kept = kept_ids(host))
+    kept->lead_ended();
+  else
+    ids_.erase(host.id());
 }
 
 void Queues::gone(PartitionHost& host) {
+  ids_.erase(host.id());
   shard_.share_index().remove(host.id());
   if (metadata::queue_named(shard_.cluster(), host.name().topic) == nullptr)
     job_totals_.erase(host.name().topic);

@@ -1,5 +1,6 @@
 // Queues: owns the leader's work for the partitions of one shard: a ShareHost from a partition's first share group
-// on, and a RecordMover from its first record to be moved. Both go when the lead ends. A part of the shard.
+// on, and a RecordMover from its first record to be moved. Both go when the lead ends. Each replica of a queue has
+// JobIds, so that a new leader has them already. A part of the shard.
 #pragma once
 
 #include "broker/queue/job_stats.h"
@@ -19,6 +20,7 @@
 
 namespace kontiki::broker {
 
+class JobIds;
 class RecordMover;
 class Scheduler;
 class ShardContext;
@@ -41,6 +43,7 @@ class Queues final : public QueueEvents {
   void redrive(PartitionHost& host, partition::MovePlan plan,
                std::move_only_function<void(kafka::ErrorCode)> done);
   RecordMover& mover(PartitionHost& host);  // requires host.serves()
+  JobIds& ids(PartitionHost& host);         // requires host.replica()
 
   Scheduler& scheduler() { return *scheduler_; }
 
@@ -68,13 +71,15 @@ class Queues final : public QueueEvents {
     std::shared_ptr<RecordMover> mover;  // its callbacks hold weak pointers
   };
   Led* find(const PartitionHost& host);
+  JobIds* kept_ids(PartitionHost& host);
   void end(LogId partition);
 
   ShardContext& shard_;
   const std::unique_ptr<Scheduler> scheduler_;
   std::size_t indexed_jobs_ = 0;
   std::map<std::string, JobTotals> job_totals_;
-  std::unordered_map<LogId, Led> led_;  // bounded by the partitions that the shard leads
+  std::unordered_map<LogId, Led> led_;                      // bounded by the partitions that the shard leads
+  std::unordered_map<LogId, std::unique_ptr<JobIds>> ids_;  // bounded by the shard's replicas
 };
 
 }  // namespace kontiki::broker

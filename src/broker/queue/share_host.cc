@@ -22,8 +22,7 @@ ShareHost::ShareHost(ShardContext& shard, PartitionHost& host)
            {.deadlines_changed = [this] { locks_.arm(); },
             .keys_freed = [this] { tending_.tend_in(0); },
             .made_anew = [this] { made_anew(); }}),
-      base_(shard, host, log_),
-      ids_(shard, host) {}
+      base_(shard, host, log_) {}
 
 ShareHost::~ShareHost() {
 #ifdef KONTIKI_DEBUG_CHECKS
@@ -42,7 +41,6 @@ void ShareHost::made_anew() {
 }
 
 void ShareHost::appended(const Slice& batch) {
-  ids_.appended(*RecordBatchView::parse(batch.bytes()));
   log_.appended(batch);
   members_.hand_out();
 }

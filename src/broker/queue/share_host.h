@@ -5,7 +5,6 @@
 // Owned by Queues, for as long as this broker leads and somebody shares the partition. Used only on the partition's shard.
 #pragma once
 
-#include "broker/queue/job_ids.h"
 #include "broker/queue/sharing/deleted_jobs.h"
 #include "broker/queue/sharing/letters.h"
 #include "broker/queue/sharing/members.h"
@@ -52,7 +51,6 @@ class ShareHost {
   QueueLimits& limits() { return limits_; }
   Members& members() { return members_; }
   Steering& steering() { return steering_; }
-  JobIds& ids() { return ids_; }
 
   // See QueueEvents.
   void appended(const Slice& batch);
@@ -79,7 +77,6 @@ class ShareHost {
   Members members_{base_, locks_, acquirer_};
   Rulings rulings_{base_, revocations_, journal_, locks_, tending_.parking(), limits_};
   Steering steering_{base_, revocations_, journal_, locks_, starts_, tending_};
-  JobIds ids_;
 };
 
 }  // namespace kontiki::broker

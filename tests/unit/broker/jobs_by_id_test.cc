@@ -1,5 +1,7 @@
 // ListJobs, SteerJobs and DescribeJobs, in a cluster whose budget is so small that most waiting jobs are parked.
 
+#include "broker/queue/job_ids.h"
+#include "broker/queue/queues.h"
 #include "broker/queue/share_host.h"
 #include "kafka/messages/describe_jobs.h"
 #include "kafka/messages/list_jobs.h"
@@ -232,13 +234,13 @@ TEST_F(JobsByIdTest, PlainJobsLeaveNoNoteAndNoId) {
   say(share::VerdictKind::kAccept, takes, all);
   EXPECT_EQ(ask(kafka::DescribeJobsRequest{.topic = "t"}).succeeded, 50);
   EXPECT_TRUE(host().partition().job_notes().is_empty());
-  EXPECT_EQ(host().share()->ids().index().size(), 0u);
+  EXPECT_EQ(world.broker(leader()).shard(0).queues().ids(host()).index().size(), 0u);
 }
 
 TEST_F(JobsByIdTest, ANewLeaderReadsTheIdsBeforeAnybodyAsks) {
   add(40);
   change_leaders();
-  EXPECT_EQ(host().share()->ids().index().size(), 40u);
+  EXPECT_EQ(world.broker(leader()).shard(0).queues().ids(host()).index().size(), 40u);
 }
 
 }  // namespace
