@@ -1,6 +1,7 @@
 """A lone survivor is an ordinary cluster: its counts leave the gap out, and it takes topics and transactions."""
 import json
 import unittest
+from contextlib import suppress
 
 from confluent_kafka import Producer
 
@@ -20,6 +21,11 @@ class RecoverCounts(ProcessTest):
     def counts_on(self, broker):
         return {one["topic"]: one["messages"] for one in self.look_up([broker], "topic", "list", "--sizes")}
 
+    def has_stored(self, value):
+        with suppress(FileNotFoundError):
+            return any(value in path.read_bytes() for path in self.survivor.files())
+        return False
+
     def test_the_last_of_three(self):
         brokers = self.cluster(1, 2, 3, options=("--shards", "2", "--offsets.topic.num.partitions", "2"))
         self.survivor = brokers[0]
@@ -29,8 +35,10 @@ class RecoverCounts(ProcessTest):
             self.do(line)
         self.do("produce t", stdin="a\n")
         self.do("consume t -g readers -e --from beginning")
-        self.do("produce t", stdin="b\n")
-        self.do("produce jobs", stdin="old\n")
+        self.do("produce t", stdin="<unread>\n")
+        self.do("produce jobs", stdin="<old job>\n")
+        # A copy that is a moment behind still counts as healthy.
+        wait_until("the survivor has the last messages", lambda: all(map(self.has_stored, (b"<unread>", b"<old job>"))))
         self.do("cluster health --wait")
         for broker in brokers:
             broker.stop()
