@@ -87,6 +87,7 @@ try {
     await tab.confirm("Run 50 jobs");
     await tab.count("Ready", "50").waitFor();
     await tab.count("Waiting", "3,000").waitFor();
+    await region("Errors").waitFor({ state: "detached" }); // it goes after the counts, and moves all below it
   });
 
   await step("cancels all jobs of a key, with a count before and progress during it", async () => {
@@ -118,6 +119,7 @@ try {
     await tab.press("Cancel all of these");
     await tab.confirm("Cancel 1 job");
     await tab.count("Ready", "2").waitFor();
+    await tab.page.getByRole("link", { name: "0xfbff00" }).waitFor({ state: "detached" }); // the keys come later
     await region("Keys with most jobs").scrollIntoViewIfNeeded();
     await picture("keys");
     await tab.press("Cancel all", region("Keys with most jobs").locator("tr", { hasText: "üü" }));

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from _certificates import Certificates, client_settings, write_settings
-from _cluster import HANG_SECONDS
+from _cluster import HANG_SECONDS, wait_until
 from _commands import CommandTest
 
 THREADS = 3
@@ -100,7 +100,9 @@ class JobThreads(CommandTest):
         self.broker.process.send_signal(signal.SIGHUP)
         answer = first.getresponse()
         self.assertEqual(answer.status, 401, answer.read())
-        second.request("POST", TAKE + "?wait=20s", headers=self.fields("admin:other"))
+        second.request("POST", TAKE + "?wait=20s&worker=second", headers=self.fields("admin:other"))
+        wait_until("the take has arrived",
+                   lambda: '"second"' in self.call(first, "/api/queues/q/stats", login="admin:other", method="GET")[1])
         self.call(first, TAKE + "?wait=500ms", login="admin:other")
         self.assertEqual(self.broker.stop(), 0)
         self.assertEqual(second.getresponse().status, 503)

@@ -30,7 +30,7 @@ def a_lost_answer_stores_one_job(scene):
     added = scene.caller([proxy.url, *scene.urls[1:]]).call("add_many", [{"name": "job", "data": n} for n in range(9)])
     same([job["is_repeat"] for job in added["value"]], [False] * 9)
     same((bool(proxy.requests), sorted(stored(scene))), (True, list(range(9))))
-    has(scene.caller([proxy.url], timeout=1).call("add", "job", 9), kind="Unavailable")
+    has(scene.caller([proxy.url], timeout=5).call("add", "job", 9), kind="Unavailable")
     until("the job is stored all the same", lambda: 9 in stored(scene))
     same(len(stored(scene)), 10)
 

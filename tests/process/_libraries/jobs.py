@@ -5,7 +5,7 @@ import time
 
 from _http import b64
 
-from .scene import SHORT_LOCK_MS, has, same
+from .scene import SHORT_LOCK_MS, has, same, until
 
 HOUR = 3600
 
@@ -179,6 +179,8 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
     scene.add("newer", unknown=None)
     worker = scene.worker(queues=queues, handlers={"job": {"tries": 9}, "twice": {"tries": 2}}, concurrency=12)
     scene.counts(dead=9, waiting=2)
+    # A job counts as dead before its letter is written.
+    until("the letters are written", lambda: len(scene.http.messages(f"dlq.{scene.queue}")) >= 9)
     has(scene.job("fine"), outcome="accepted")
     for id, tries, reason in (("failed", 3, "no mailbox"), ("later", 3, "no stamp"), ("odd", 3, ""), ("long", 3, "€€"),
                               ("rejected", 1, "spam"), ("half", 1, "a"), ("limited", 2, "again"), ("insisting", 2, ""),
