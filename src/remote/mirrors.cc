@@ -81,22 +81,40 @@ Outcome<MirrorsRequest> mirror_change_request(std::int8_t action, const std::str
   return request;
 }
 
-// A broker that does not answer leaves the lag of its partitions unknown.
-Task<std::vector<MirrorStatus>> read_mirror_status(Client& client, const std::string& name) {
+// While the metadata's leader changes, there is no steward or more than one.
+Task<StoredMirrors> list_at_steward(Client& client, const std::string& name,
+                                    const std::vector<std::int32_t>& stewards) {
   const MirrorsRequest listing{.name = name};
-  StoredMirrors stored = co_await ask_mirrors(client, listing, "show");
-  std::vector<std::int32_t> brokers;
-  if (!stored.empty()) brokers = co_await client.running_brokers();
+  if (stewards.size() == 1) {
+    const auto asking = client.call(stewards.front(), listing);
+    auto answer = co_await attempt(asking);
+    if (answer && answer->error_code == kafka::ErrorCode::kNone) co_return std::move(answer->mirrors);
+  }
+  co_return co_await ask_mirrors(client, listing, "show");
+}
+
+// A broker that does not answer leaves the lag of its partitions unknown. The copies are listed last, and by the broker that
+// makes them. An earlier list could lack copies that the progress counts as made, and their lag would be left out.
+Task<std::vector<MirrorStatus>> read_mirror_status(Client& client, const std::string& name) {
+  const MirrorsRequest naming{.name = name, .lists_copies = false};
+  StoredMirrors stored = co_await ask_mirrors(client, naming, "show");
+  std::vector<MirrorStatus> all;
+  if (stored.empty()) co_return all;
+  const std::vector<std::int32_t> brokers = co_await client.running_brokers();
   const kafka::MirrorProgressRequest request{name};
   std::vector<Task<kafka::MirrorProgressResponse>> asking;
   asking.reserve(brokers.size());
   for (const std::int32_t broker : brokers) asking.push_back(client.call(broker, request));
   std::vector<kafka::MirrorProgressResponse::Mirror> told;
-  for (const auto& one : asking) {
-    auto response = co_await attempt(one);
-    if (response) std::ranges::move(response->mirrors, std::back_inserter(told));
+  std::vector<std::int32_t> stewards;
+  for (std::size_t i = 0; i < brokers.size(); ++i) {
+    auto response = co_await attempt(asking[i]);
+    if (!response) continue;
+    if (std::ranges::any_of(response->mirrors, [](const auto& one) { return !one.state.empty(); }))
+      stewards.push_back(brokers[i]);
+    std::ranges::move(response->mirrors, std::back_inserter(told));
   }
-  std::vector<MirrorStatus> all;
+  stored = co_await list_at_steward(client, name, stewards);
   for (auto& mirror : stored) all.push_back(joined_status(std::move(mirror), told));
   co_return all;
 }
