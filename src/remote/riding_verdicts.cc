@@ -1,5 +1,6 @@
 #include "remote/riding_verdicts.h"
 
+#include "model/worker_name.h"
 #include "remote/job_errors.h"
 #include "remote/job_protocol.h"
 
@@ -12,7 +13,8 @@ bool RidingVerdicts::may_ride(const kafka::MetadataResponse::Topic& topic, std::
   const std::string marks = marked("", queue_.group, topic.topic_id);
   return std::ranges::all_of(verdicts_, [&](const Verdict& one) {
     const Receipt& receipt = one.receipt;
-    return !receipt.is_of_session && receipt.member.ends_with(marks) && receipt.partition >= 0 &&
+    const bool has_marks = receipt.member.ends_with(with_worker_name(marks, worker_name_in(receipt.member)));
+    return !receipt.is_of_session && has_marks && receipt.partition >= 0 &&
            receipt.partition < std::ssize(topic.partitions) &&
            topic.partitions[static_cast<std::size_t>(receipt.partition)].leader_id == leader;
   });

@@ -1,5 +1,6 @@
 #include "remote/riding_verdicts.h"
 
+#include "model/worker_name.h"
 #include "sim/simulation.h"
 
 #include <gtest/gtest.h>
@@ -84,6 +85,12 @@ TEST_F(RidingVerdictsTest, AVerdictForAnotherLeaderLeavesBesideTheTake) {
   verdicts_.front().receipt.partition = 1;
   EXPECT_FALSE(boards());
   EXPECT_EQ(dials_, 1);
+}
+
+TEST_F(RidingVerdictsTest, TheVerdictOfANamedWorkerRides) {
+  std::string& member = verdicts_.front().receipt.member;
+  member = with_worker_name(member, "mail-1.example:7");
+  EXPECT_TRUE(boards());
 }
 
 TEST_F(RidingVerdictsTest, AReceiptOfAnEarlierTopicDoesNotRide) {
