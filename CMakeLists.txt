@@ -46,7 +46,7 @@ kontiki_module(relay COLD *.cc)
 kontiki_module(mirror LIBS re2 xxhash zlib COLD *.cc)
 kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
   HOT gateway.cc calls/access.cc calls/body.cc calls/call.cc calls/json_spans.cc calls/json_text.cc calls/names.cc
-    calls/routes.cc cluster/clients.cc
+    calls/routes.cc cluster/applied_topics.cc cluster/clients.cc messages/add_jobs.cc
     messages/job_json.cc messages/produce.cc messages/queue.cc messages/screening.cc messages/v2_records.cc messages/verdicts.cc
     sqs/actions.cc sqs/form.cc sqs/front.cc sqs/message.cc sqs/message_calls.cc sqs/queue.cc sqs/recent_queues.cc
     sqs/shapes.cc sqs/signature.cc sqs/xml.cc)

@@ -37,6 +37,7 @@ void ShardBroker::follow_settings() {
   const BrokerOptions before = options_;
   copy_live_settings(process_options_, options_);
   apply_stored_settings(cluster_, options_);
+  broker_.metadata_changes().add();
   raft_.set_learner_bytes_per_second(learner_rate(options_));
   raft_.mending().set_scrub(
       {.period_ms = options_.scrub_every_ms,

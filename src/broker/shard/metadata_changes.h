@@ -1,5 +1,5 @@
-// MetadataChanges: a number that rises whenever a shard's copy of the metadata has changed. Another thread can so tell whether an
-// answer still holds, without waking a shard. Owned by the broker.
+// MetadataChanges: a number that rises whenever a shard's copy of the metadata or of the live settings has changed. Another thread
+// can so tell whether an answer still holds, without waking a shard. Owned by the broker.
 #pragma once
 
 #include <atomic>

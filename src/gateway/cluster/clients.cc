@@ -1,8 +1,5 @@
 #include "gateway/cluster/clients.h"
 
-#include "broker/broker.h"
-#include "broker/shard/live_settings.h"
-
 #include <fmt/format.h>
 
 #include <utility>
@@ -47,6 +44,7 @@ Client::Client(Clients& clients, const Identity& identity)
     : remote::Client(clients.loop_, std::make_unique<Clients::LocalDialer>(clients, identity),
                      clients.answers_),
       broker_(clients.broker_),
+      applied_topics_(clients.applied_topics_),
       identity_(identity) {}
 
 Task<bool> Client::is_user_deleted() {
@@ -56,14 +54,7 @@ Task<bool> Client::is_user_deleted() {
 }
 
 Task<AppliedTopic> applied_topic(Client& client, const std::string& name) {
-  return client.local_broker().ask<AppliedTopic>(
-      [name](broker::Broker& broker, const Setter<AppliedTopic>& set) {
-        const metadata::Topic* found = broker.shard(0).cluster().topic(name);
-        if (found == nullptr) return set({});
-        set({found->id, found->partitions.size(), found->configs,
-             broker::topic_settings(found->configs, broker.shard(0).options()),
-             broker.shard(0).cluster().level()});
-      });
+  return client.applied_topics().find(name);
 }
 
 Task<TopicToWrite> topic_to_write(Client& client, const std::string& name) {

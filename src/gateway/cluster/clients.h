@@ -2,6 +2,7 @@
 // durability are those of any Kafka client. Owned by Clients, and shared with the requests that use it.
 #pragma once
 
+#include "gateway/cluster/applied_topics.h"
 #include "gateway/cluster/imports.h"
 #include "metadata/topic_configs.h"
 #include "remote/client.h"
@@ -21,26 +22,16 @@ class Client : public remote::Client {
 
   const Identity& identity() const { return identity_; }
   LocalBroker& local_broker() const { return broker_; }
+  AppliedTopics& applied_topics() const { return applied_topics_; }
   Task<bool> is_user_deleted();
 
  private:
   LocalBroker& broker_;
+  AppliedTopics& applied_topics_;
   const Identity identity_;
 };
 using ClientRef = std::shared_ptr<Client>;
 
-// A topic as this broker applies it, whatever the user may describe.
-struct AppliedTopic {
-  TopicId id = {};
-  std::size_t partitions = 0;
-  metadata::Configs configs = {};
-  std::optional<metadata::TopicSettings> settings = {};  // none: the broker does not know the topic yet
-  std::uint32_t level = 0;                               // of the cluster, if the topic is known
-
-  bool is_described_by(const TopicRef& topic) const {
-    return topic != nullptr && topic->topic_id == id && topic->partitions.size() == partitions;
-  }
-};
 Task<AppliedTopic> applied_topic(Client& client, const std::string& name);
 
 struct TopicToWrite {
@@ -71,6 +62,7 @@ class Clients {
   Budget& answers_;
   const std::size_t links_max_;
   std::size_t links_ = 0;
+  AppliedTopics applied_topics_{broker_};
   std::map<Identity, ClientRef> all_;
   env::TimerId timer_ = env::TimerId::kNone;  // set while there are clients
 };

@@ -1,5 +1,5 @@
-// RecentQueues: the queues that receives and deletes have read a moment ago. Reading one takes a turn of a shard, and parses
-// its settings. A change through SQS at this broker shows at once. Any other shows after 10 ms, or after 50 ms to the
+// RecentQueues: the queues that receives and deletes have read a moment ago. Reading one parses its settings.
+// A change through SQS at this broker shows at once. Any other shows after 10 ms, or after 50 ms to the
 // requests that come while another one reads the queue anew. Owned by the Front.
 #pragma once
 
