@@ -7,6 +7,7 @@ import type { Place } from "./types.js";
 const JOBS_MAX = 1000; // of a request
 const CHARACTERS_MAX = 300_000; // of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
 const REQUESTS_MAX = 2; // of a queue
+const HALVED_CALLS_MIN = 32;
 const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a later repeat could store a second job
 
 /** The jobs of one caller. They fit into one request. */
@@ -66,8 +67,9 @@ export class Adder {
 
     #flush(lane: Lane): void {
         while (lane.requests < REQUESTS_MAX) {
-            const count = countFitting(lane.waiting, (call) => call.jobs, lane.keys);
+            let count = countFitting(lane.waiting, (call) => call.jobs, lane.keys);
             if (count === 0) break;
+            if (count === lane.waiting.length && gainsByHalves(lane)) count >>= 1;
             void this.#run(lane, lane.waiting.splice(0, count));
         }
         if (lane.requests === 0 && this.#lanes.get(lane.queue) === lane) this.#lanes.delete(lane.queue);
@@ -133,6 +135,12 @@ export class Adder {
             );
         }
     }
+}
+
+/** With two requests, the broker stores one half while the callers of the other half go on. A key could hold one back. */
+function gainsByHalves({ requests, waiting }: Lane): boolean {
+    const hasKey = ({ jobs }: Call) => jobs.some(({ key }) => key !== undefined);
+    return requests === 0 && waiting.length >= HALVED_CALLS_MIN && !waiting.some(hasKey);
 }
 
 /** The number of first items that fit into one request, and that have none of the keys. */

@@ -9,6 +9,9 @@ import { unpack, type Plan, type ThreadData, type ToDispatcher, type ToRunner } 
 import { Slots } from "./slots.js";
 import { ACCEPT, GIVE_BACK } from "./verdict.js";
 
+// V8 would let the space for new objects grow to 48 MB over the first million jobs.
+const THREAD_LIMITS = { maxYoungGenerationSizeMb: 6 };
+
 /** The half of a worker on the application's thread. It starts the Dispatcher's thread, and runs the jobs from it. */
 export class Runner {
     readonly #slots: Slots;
@@ -55,7 +58,7 @@ export class Runner {
         const settings = asksForTokens ? { ...this.settings, token: undefined } : this.settings;
         const workerData: ThreadData = { plan: this.plan, settings, asksForTokens, slots: this.#slots.memory };
         // Node refuses some of the application's flags for a thread, such as --input-type.
-        return new Thread(join(__dirname, "thread.js"), { workerData, execArgv: [] });
+        return new Thread(join(__dirname, "thread.js"), { workerData, execArgv: [], resourceLimits: THREAD_LIMITS });
     }
 
     #post(message: ToDispatcher): void {
