@@ -33,14 +33,15 @@ def libraries(bench: Any) -> Result:
     with ExitStack() as running:
         ours = running.enter_context(kontiki(1, binary=os.environ.get("KONTIKI_RELEASE")))
         folder = Path(running.enter_context(tempfile.TemporaryDirectory()))
-        servers = {OURS: ours.brokers[0].http}
+        servers, pids = {OURS: ours.brokers[0].http}, {OURS: ours.pids}
         if why := "this run is tiny" if bench.tiny else bullmq.why_missing(True):
             result.leave_out("BullMQ and Celery", why)
         else:
             peers = {FLUSHING: bullmq.SingleRedis(folder / "1", True), DEFAULT: bullmq.SingleRedis(folder / "2", False),
                      POSTGRES: postgres.Postgres(folder / "3")}
             servers |= {side: running.enter_context(peer).servers for side, peer in peers.items()}
-        beside = partial(typescript_load, bench, result, ours, servers)
+            pids |= {side: peer.pids for side, peer in peers.items()}
+        beside = partial(typescript_load, bench, result, ours, servers, pids)
         beside("concurrency 64", "work", 64, DEFAULT, at_least=2)
         beside("64 concurrent adds", "add", 64, DEFAULT, at_least=2)
         beside("concurrency 1", "work", 1, FLUSHING, at_least=1)
@@ -50,18 +51,19 @@ def libraries(bench: Any) -> Result:
     return result
 
 
-def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str, str], name: str, kind: str,
-                    count: int, rival: str, **target: float) -> None:
+def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str, str], pids: dict[str, list[int]],
+                    name: str, kind: str, count: int, rival: str, **target: float) -> None:
     queue = f"{kind}-{count}"
     ours.create_queue(queue)
 
     def endless_turn(side: str) -> Run:
         return run_node(kind=kind, store=STORES[side], server=servers[side], queue=queue, workers=count, backlog=1e9,
-                        watch=[], warmup=bench.warmup(WARMUP_SECONDS), seconds=min(TURN_SECONDS, bench.seconds))
+                        watch=pids[side], warmup=bench.warmup(WARMUP_SECONDS), seconds=min(TURN_SECONDS, bench.seconds))
     backlog = 4000 if bench.tiny or count == 1 else 20_000
     turns = take_turns(bench, ROUNDS, {
         f"{name}, {side}": partial(endless_turn, side) if kind != "work" else
-        partial(Workers(kind, server, [], queue, count, 1, backlog, more={"store": STORES[side]}).turn, bench)
+        partial(Workers(kind, server, pids[side], queue, count, 1, 4000 if side == POSTGRES else backlog,
+                        more={"store": STORES[side]}).turn, bench)
         for side, server in servers.items()})
     turns.add_to(result)
     load, figure = Load(name, turns), p99_ms if kind == "delay" else rate
