@@ -130,12 +130,16 @@ function askedFilter(query) {
   return state && { state, why, key, key_base64, error, sort };
 }
 
-/** A part of the page that is loaded less often than the rest, and again only if its subject has changed. */
+/**
+ * A part of the page that is loaded less often than the rest, and twice at most for one subject. The first answer may
+ * lag behind its subject: a job counts as dead before its letter is written.
+ */
 class SlowPart {
   element = h("div");
   #timeMs = -Infinity;
   /** @type {unknown} */
   #subject;
+  #isConfirmed = false;
 
   expire() {
     this.#timeMs = -Infinity;
@@ -144,8 +148,9 @@ class SlowPart {
 
   /** @param {string} subject @param {() => Promise<import("./dom.js").Child>} load */
   async show(subject, load) {
-    if (subject === this.#subject || Date.now() < this.#timeMs + READING_MS) return;
+    if ((subject === this.#subject && this.#isConfirmed) || Date.now() < this.#timeMs + READING_MS) return;
     update(this.element, await load());
+    this.#isConfirmed = subject === this.#subject;
     this.#subject = subject;
     this.#timeMs = Date.now();
   }
