@@ -94,5 +94,5 @@ def jobs_by_id(bench: Any) -> Result:
             servers.host.leader_of(servers.brokers, many).kill()
             words = ("queue", "job", "show", many, "job-7", "-b", servers.addresses)
             seconds = seconds_of(partial(servers.host.kontiki, *words))
-            result.rows.append(Row(f"{state} jobs: the first show after the leader's death", seconds, "s"))
+            result.rows.append(Row(f"{state} jobs: the first show after the leader's death", seconds, "s", at_most=1))
     return result
