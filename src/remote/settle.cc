@@ -13,6 +13,9 @@
 namespace kontiki::remote {
 namespace {
 
+// The broker that handed out a job may have learned of its partition before the broker of this client.
+constexpr std::int64_t kNewPartitionUs = 3 * kSecondUs;
+
 // Works in rounds: each asks all leaders at once for the verdicts that are still open.
 class Settlement {
  public:
@@ -93,8 +96,9 @@ class Settlement {
 
   Outcome<std::int32_t> leader_for(const kafka::MetadataResponse::Topic& topic,
                                    std::int32_t partition) const {
-    if (const auto known = partition_in(topic, partition); !known) return unexpected(known.error());
-    const std::int32_t leader = topic.partitions[static_cast<std::size_t>(partition)].leader_id;
+    const auto known = partition_in(topic, partition);
+    if (!known && client_.loop().now_us() - began_us_ >= kNewPartitionUs) return unexpected(known.error());
+    const std::int32_t leader = known ? topic.partitions[static_cast<std::size_t>(partition)].leader_id : -1;
     if (leader >= 0) return leader;
     return unexpected(check(kafka::ErrorCode::kLeaderNotAvailable,
                             fmt::format("reach partition {} of the topic '{}'", partition, queue_.topic))
@@ -112,6 +116,7 @@ class Settlement {
   const QueueName& queue_;
   const std::vector<Verdict>& verdicts_;
   JobProtocol* const protocol_;
+  const std::int64_t began_us_ = client_.loop().now_us();
   bool is_first_round_ = true;
 };
 

@@ -1,4 +1,4 @@
-"""The gateway keeps the settings of topics between requests. Each change still counts for the next request."""
+"""The gateway keeps the settings and partitions of topics between requests. Each change still counts for the next request."""
 import signal
 import unittest
 from pathlib import Path
@@ -31,6 +31,18 @@ class KeptSettings(CommandTest):
         self.assertEqual(status_of_add(1), 404)
         self.do("queue create mail")
         self.assertEqual((status_of_add(3000), status_of_add(5000)), (200, 413))
+
+    def test_a_job_of_a_new_partition_is_found_and_accepted_at_other_brokers(self):
+        taker, finder, judge = map(Http, self.use(*self.cluster(1, 2, 3, options=("--shards", "1"))))
+        self.do("queue create mail")
+        for partition in range(4):
+            if partition > 0:
+                self.do(f"queue alter mail --partitions {partition + 1}")
+            self.do(f"produce mail -p {partition} -H x-opt-delivery-id=job-{partition}", stdin="v\n")
+            job, = wait_until("the job is taken", lambda: taker.post("/queues/mail/mail/take?wait=0s")["messages"])
+            self.assertEqual(finder.get(f"/api/queues/mail/job?id=job-{partition}")["state"], "locked")
+            judge.post("/queues/mail/mail/accept", {"receipts": [job["receipt"]]})
+        self.assertEqual(self.ask("queue job show mail job-3")["state"], "finished")
 
 
 if __name__ == "__main__":

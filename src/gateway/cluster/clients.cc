@@ -53,6 +53,11 @@ Task<bool> Client::is_user_deleted() {
   co_return credentials.empty();
 }
 
+void Client::forget_topics_after_change() {
+  const std::uint64_t changes = broker_.metadata_changes();
+  if (std::exchange(metadata_changes_, changes) != changes) forget_topics();
+}
+
 Task<AppliedTopic> applied_topic(Client& client, const std::string& name) {
   return client.applied_topics().find(name);
 }
@@ -73,6 +78,7 @@ ClientRef Clients::of(const Identity& identity) {
   if (timer_ == env::TimerId::kNone) timer_ = loop_.executor.schedule(kSweepUs, [this] { sweep(); });
   ClientRef& client = all_[identity];
   if (client == nullptr) client = std::make_shared<Client>(*this, identity);
+  client->forget_topics_after_change();
   return client;
 }
 

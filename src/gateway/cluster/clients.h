@@ -24,11 +24,14 @@ class Client : public remote::Client {
   LocalBroker& local_broker() const { return broker_; }
   AppliedTopics& applied_topics() const { return applied_topics_; }
   Task<bool> is_user_deleted();
+  // A request must see each change that was answered before it, also through another gateway.
+  void forget_topics_after_change();
 
  private:
   LocalBroker& broker_;
   AppliedTopics& applied_topics_;
   const Identity identity_;
+  std::uint64_t metadata_changes_ = 0;
 };
 using ClientRef = std::shared_ptr<Client>;
 
