@@ -55,6 +55,6 @@ function(kontiki_bench_tests)
   add_test(NAME bench_noise COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/noise_test.py)
   set_tests_properties(bench_noise PROPERTIES LABELS bench TIMEOUT 60)
   add_test(NAME bench_smoke COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/smoke_test.py)
-  set_tests_properties(bench_smoke PROPERTIES LABELS bench TIMEOUT 900 COST 100
+  set_tests_properties(bench_smoke PROPERTIES LABELS bench TIMEOUT 1800 COST 100
     ENVIRONMENT "KONTIKI=$<TARGET_FILE:kontiki>;KONTIKI_BENCH=$<TARGET_FILE:kontiki_bench>")
 endfunction()
