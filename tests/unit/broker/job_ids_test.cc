@@ -33,7 +33,7 @@ TEST_F(JobIdsTest, AFormerLeaderReadsTheIdsThatReplaceItsUncommittedJobs) {
   const std::size_t former = leader();
   TestClient client = world.client(former);
   world.cut_off(former);
-  client.send(produce_of("t", 0, batch_from({record("without an id")})), kProduceVersion);
+  client.send(produce_of("t", 0, batch_from(std::vector{record("without an id")})), kProduceVersion);
   ASSERT_TRUE(
       world.wait([&] { return world.host(former, "t", 0)->partition().log_end_offset() == Offset(2); }));
   ASSERT_TRUE(world.wait([&] { return world.leader("t", 0).value_or(former) != former; }));
