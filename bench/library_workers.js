@@ -1,4 +1,5 @@
 // The loads of the scenario `libraries`, through Kontiki's library or BullMQ, each with its defaults.
+import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_meter.js";
@@ -89,12 +90,15 @@ const KINDS = {
   add: () => printRun(() => Array.from({ length: options.workers }, keepAdding)),
   delay: () => printRun(() => [library.work(noteDelay, addEachMillisecond())]),
   async memory() {
-    const samples = [options.backlog / 10, options.backlog].map(async (jobs) => {
-      while (meter.done < jobs) await sleep(10);
-      return process.memoryUsage.rss();
-    });
-    await library.work(count, samples[1]);
-    console.log(JSON.stringify({ resident_bytes: await Promise.all(samples) }));
+    const samples = /** @type {number[]} */ ([]);
+    const events = new EventEmitter();
+    const handle = async () => {
+      meter.done += 1;
+      if (meter.done === options.backlog / 10 || meter.done === options.backlog) samples.push(process.memoryUsage.rss());
+      if (meter.done === options.backlog) events.emit("over");
+    };
+    await library.work(handle, once(events, "over"));
+    console.log(JSON.stringify({ resident_bytes: samples }));
   },
 };
 await KINDS[options.kind]();
