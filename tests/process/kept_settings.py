@@ -1,4 +1,4 @@
-"""The gateway keeps the settings and partitions of topics between requests. Each change still counts for the next request."""
+"""The gateway keeps the settings and partitions of topics. Each change still counts for the next request."""
 import signal
 import unittest
 from pathlib import Path
