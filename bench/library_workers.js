@@ -91,10 +91,11 @@ const KINDS = {
   delay: () => printRun(() => [library.work(noteDelay, addEachMillisecond())]),
   async memory() {
     const samples = /** @type {number[]} */ ([]);
+    const sampledAt = [options.backlog / 10, options.backlog];
     const events = new EventEmitter();
     const handle = async () => {
       meter.done += 1;
-      if (meter.done === options.backlog / 10 || meter.done === options.backlog) samples.push(process.memoryUsage.rss());
+      if (sampledAt.includes(meter.done)) samples.push(process.memoryUsage.rss());
       if (meter.done === options.backlog) events.emit("over");
     };
     await library.work(handle, once(events, "over"));
