@@ -24,8 +24,7 @@ def cell(figures: dict[str, Any], name: str) -> str:
         return ""
     its = figures[name]
     ratio = "" if name == OURS else f"<br>**{figures[OURS]['rate'] / its['rate']:.2f}**"
-    rates = f"{rounded(its['rate'])} ({rounded(its['rate_min'])} to {rounded(its['rate_max'])})"
-    return f"{rates}{'' if its['is_quiet'] else ' †'}<br>{number(its['p99_ms'])} ms{ratio}"
+    return f"{rounded(its['rate'])}{'' if its['is_quiet'] else ' †'}<br>{number(its['p99_ms'])} ms{ratio}"
 
 
 def targets_by_load(result: dict[str, Any]) -> dict[str, list[str]]:
@@ -55,8 +54,7 @@ def markdown(result: dict[str, Any]) -> Iterator[str]:
     names = contenders(comparison)
     cells = [its for figures in comparison.values() for its in figures.values()]
     turns = sorted({its["turns"] for its in cells})
-    yield ("A cell has messages per second with their range, the p99 of a request, "
-           "and in bold Kontiki's rate divided by the peer's. "
+    yield ("A cell has messages per second, the p99 of a request, and in bold Kontiki's rate divided by the peer's. "
            f"The figures are medians. Turns for each cell: {', '.join(map(str, turns))}.\n")
     yield f"| load | {' | '.join(names)} | target |"
     yield "|---" * (len(names) + 2) + "|"
