@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Puts a peer that Debian 12 lacks into build/peers/bin. Needs no root, and changes nothing else.
-#   bench/peers/install.sh nats-server      from Debian 13's package
+#   bench/peers/install.sh nats-server      from Debian 14's package
 #   bench/peers/install.sh valkey-server    from conda-forge, by micromamba
 set -euo pipefail
 folder=$(realpath -m "$(dirname "$0")/../../build/peers")
@@ -16,16 +16,16 @@ install_nats() {
     local archive options
     # shellcheck disable=SC2016  # apt expands it
     archive=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
-    [[ -n $archive ]] || fail "apt knows no archive of Debian. Run apt-get update, or put nats-server 2.10 on the PATH"
+    [[ -n $archive ]] || fail "apt knows no archive of Debian. Run apt-get update, or put nats-server 2.15 on the PATH"
     scratch=$(mktemp -d)
     trap 'rm -rf "$scratch"' EXIT
     cd "$scratch"
     mkdir -p lists/partial
-    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $archive trixie main" >sources.list
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $archive forky main" >sources.list
     options=(-qq -o "Dir::Etc::SourceList=$scratch/sources.list" -o Dir::Etc::SourceParts=-
         -o "Dir::State::Lists=$scratch/lists" -o "Dir::Cache=$scratch" -o Acquire::Languages=none)
     apt-get "${options[@]}" update
-    apt-get "${options[@]}" download nats-server/trixie
+    apt-get "${options[@]}" download nats-server/forky
     dpkg-deb -x nats-server_*.deb unpacked
     install unpacked/usr/sbin/nats-server "$folder/bin"
 }

@@ -8,8 +8,8 @@ from pathlib import Path
 FOLDER = Path(__file__).resolve().parents[2] / "build" / "peers"
 INSTALL = Path(__file__).with_name("install.sh")
 INSTALL_SECONDS = 600
-# The first versions with `sync_interval` and with WAITAOF.
-VERSION_MIN = {"nats-server": (2, 10), "valkey-server": (7, 2)}
+# The first versions that flush in groups, and that have WAITAOF.
+VERSION_MIN = {"nats-server": (2, 15), "valkey-server": (7, 2)}
 
 
 def version(program: str) -> str:
