@@ -27,6 +27,13 @@ LIBRDKAFKA_LOADS: list[dict[str, Any]] = [
     {"partitions": 1, "size": 1024, "messages": 1000, "window": 1, "rounds": True, "consumers": 1, "take": 1},
 ]
 HTTP_LOAD: dict[str, Any] = {"partitions": PARTITIONS, "size": 1024, "messages": 20_000, "window": 2000}
+JOB_LOADS: list[dict[str, Any]] = [
+    {"messages": 1500, "window": 1, "rounds": True, "consumers": 1, "take": 1, "set": ["batch=1"]},
+    {"messages": 6000, "window": 32, "consumers": 32, "take": 1, "set": ["batch=1"]},
+    {"messages": 30_000, "window": 200, "consumers": 2, "take": 50, "set": ["batch=50"]},
+    {"messages": 3000, "window": 30, "consumers": 6, "take": 10, "driver": "sqs",
+     "set": ["batch=10", "key=any", "secret=any"]},
+]
 
 
 def train(broker: Path) -> None:
@@ -39,6 +46,11 @@ def train(broker: Path) -> None:
             servers.create_topic(topic, load["partitions"])
             if not run(topic=topic, **BOUNDS, **load)["produced"]["messages"]:
                 raise RuntimeError(f"no message was acknowledged in the load {load}")
+        for number, load in enumerate(JOB_LOADS):
+            queue = f"jobs-{number}"
+            servers.create_queue(queue)
+            if not servers.load_by_http(topic=queue, size=100, **BOUNDS, **load)["consumed"]["messages"]:
+                raise RuntimeError(f"no job was taken in the load {load}")
         for one in servers.brokers:
             if (code := one.stop()) != 0:
                 raise RuntimeError(f"broker {one.node_id} ended with code {code}")
