@@ -1,6 +1,7 @@
 """The comparison with the peers as a table and as a plot.
 
-A scenario's `comparison` has, for each load and contender: rate, rate_min, rate_max, p99_ms, turns and is_quiet.
+A scenario's `comparison` has, for each load and contender: rate, rate_min, rate_max, p99_ms, cpu_us, turns and is_quiet.
+It also has ratio_min and ratio_max: Kontiki's rate divided by the contender's, within one round.
 """
 from typing import Any, Iterator
 
@@ -23,8 +24,12 @@ def cell(figures: dict[str, Any], name: str) -> str:
     if name not in figures:
         return ""
     its = figures[name]
-    ratio = "" if name == OURS else f"<br>**{figures[OURS]['rate'] / its['rate']:.2f}**"
-    return f"{rounded(its['rate'])}{'' if its['is_quiet'] else ' †'}<br>{number(its['p99_ms'])} ms{ratio}"
+    if name == OURS:
+        span = f"({rounded(its['rate_min'])} to {rounded(its['rate_max'])})"
+    else:
+        span = f"**{figures[OURS]['rate'] / its['rate']:.2f}** ({its['ratio_min']:.2f} to {its['ratio_max']:.2f})"
+    return (f"{rounded(its['rate'])}{'' if its['is_quiet'] else ' †'}<br>{span}<br>"
+            f"{number(its['p99_ms'])} ms, {number(its['cpu_us'])} us")
 
 
 def targets_by_load(result: dict[str, Any]) -> dict[str, list[str]]:
@@ -54,8 +59,10 @@ def markdown(result: dict[str, Any]) -> Iterator[str]:
     names = contenders(comparison)
     cells = [its for figures in comparison.values() for its in figures.values()]
     turns = sorted({its["turns"] for its in cells})
-    yield ("A cell has messages per second, the p99 of a request, and in bold Kontiki's rate divided by the peer's. "
-           f"The figures are medians. Turns for each cell: {', '.join(map(str, turns))}.\n")
+    yield ("A cell has messages per second, and in bold Kontiki's rate divided by the peer's. "
+           "Its last line has the p99 of a request, and the CPU time of the three servers for a message. "
+           "The figures are medians. Brackets have the lowest and the highest round. "
+           f"Turns for each cell: {', '.join(map(str, turns))}.\n")
     yield f"| load | {' | '.join(names)} | target |"
     yield "|---" * (len(names) + 2) + "|"
     targets = targets_by_load(result)

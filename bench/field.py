@@ -10,6 +10,7 @@ from typing import Any, Iterator
 
 import machine
 import rig
+from peers import NODES
 from peers.contenders import Contender
 from scenarios import Run, checked
 from turns import TRIES, quietest
@@ -49,6 +50,14 @@ class Load:
     def flow(self, run: Run) -> Run:
         """The part of a run that the load is about."""
         return dict(run["consumed" if self.consumers else "produced"])
+
+    def rate(self, run: Run) -> float:
+        return float(self.flow(run)["messages_per_second"])
+
+    def servers_us(self, run: Run) -> float:
+        """CPU time for a message. The client is the first of the processes, and the servers that rest are the last."""
+        seconds = sum(one["cpu_seconds"] for one in run["processes"][1:1 + NODES])
+        return float(1e6 * seconds / self.flow(run)["messages"])
 
 
 def is_level(rates: list[tuple[float, float]]) -> bool:

@@ -32,7 +32,7 @@ class FakeField:
     def turn(self, contender, load):
         return {"seconds": 1, "processes": [{"cpu_seconds": 1}],
                 "machine": {"cpu_seconds": 1, "stolen_seconds": CORES / 2 if contender is self.disturbed else 0},
-                "produced": {"messages_per_second": 1000, "latency_us": {"p99": 2000}}}
+                "produced": {"messages": 1000, "messages_per_second": 1000, "latency_us": {"p99": 2000}}}
 
 
 def compare(disturbed=None, cold=None, load="connections"):

@@ -6,11 +6,11 @@ from contextlib import ExitStack
 from functools import partial
 from typing import Any
 
-from field import Field, Load
+from field import Field
 from peers import NODES
 from peers.contenders import KONTIKI, Contender
 from rig import kontiki
-from scenarios import Result, Row, Run
+from scenarios import Result, Row
 from scenarios.peers import LOADS
 from scenarios.sides import without_plots
 from turns import Turns, take_turns
@@ -30,16 +30,6 @@ def rows_of(what: str, unit: str, ours: list[float], others: list[float], other_
                 statistics.median(others), other_name, statistics.median(ratios), **target)]
 
 
-def rate(load: Load, run: Run) -> float:
-    return float(load.flow(run)["messages_per_second"])
-
-
-def brokers_us(load: Load, run: Run) -> float:
-    """The client is the first of the processes, and the brokers that rest are the last."""
-    seconds = sum(one["cpu_seconds"] for one in run["processes"][1:1 + NODES])
-    return float(1e6 * seconds / load.flow(run)["messages"])
-
-
 def other_build(bench: Any) -> Result:
     """The six loads of `peers` beside the binary $KONTIKI_OTHER, in turns of a second; without it, beside itself."""
     other = Contender(os.environ.get("KONTIKI_OTHER_NAME", "the other build"), "kafka",
@@ -53,8 +43,8 @@ def other_build(bench: Any) -> Result:
             for turn in [] if bench.tiny else sides.values():
                 turn(is_warm_up=True)
             turns.runs |= take_turns(bench, TURNS, dict(sides)).runs
-            ours, others = ([rate(load, run) for run in turns.runs[side]] for side in sides)
+            ours, others = ([load.rate(run) for run in turns.runs[side]] for side in sides)
             rows += rows_of(f"{load.name}, messages", "1/s", ours, others, other.name, at_least=0.95)
-            ours, others = ([brokers_us(load, run) for run in turns.runs[side]] for side in sides)
+            ours, others = ([load.servers_us(run) for run in turns.runs[side]] for side in sides)
             rows += rows_of(f"{load.name}, CPU of brokers", "us/message", ours, others, other.name, at_most=1.05)
     return without_plots(turns, rows)

@@ -59,13 +59,21 @@ def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) ->
     return turns, disk
 
 
-def figures_of(load: Load, runs: list[Run]) -> dict[str, Any]:
-    """The medians of the quiet turns; of all turns if none was quiet."""
-    quiet = [run for run in runs if stolen_share(run) <= STOLEN_SHARE_MAX]
-    flows = [load.flow(run) for run in quiet or runs]
-    rates = [flow["messages_per_second"] for flow in flows]
-    return {"rate": statistics.median(rates), "rate_min": min(rates), "rate_max": max(rates), "is_quiet": bool(quiet),
-            "p99_ms": statistics.median(flow["latency_us"]["p99"] for flow in flows) / 1000, "turns": len(flows)}
+def is_quiet(run: Run) -> bool:
+    return stolen_share(run) <= STOLEN_SHARE_MAX
+
+
+def figures_of(load: Load, runs: list[Run], our_runs: list[Run]) -> dict[str, Any]:
+    """The medians and ranges of the quiet turns; of all turns if none was quiet."""
+    counted = list(filter(is_quiet, runs)) or runs
+    rates = list(map(load.rate, counted))
+    rounds = list(zip(our_runs, runs))
+    quiet_rounds = [both for both in rounds if all(map(is_quiet, both))]
+    ratios = [load.rate(ours) / load.rate(its) for ours, its in quiet_rounds or rounds]
+    return {"rate": statistics.median(rates), "rate_min": min(rates), "rate_max": max(rates),
+            "ratio_min": min(ratios), "ratio_max": max(ratios), "is_quiet": is_quiet(counted[0]), "turns": len(counted),
+            "p99_ms": statistics.median(load.flow(run)["latency_us"]["p99"] for run in counted) / 1000,
+            "cpu_us": statistics.median(map(load.servers_us, counted))}
 
 
 def targets_of(load: Load) -> dict[str, float | None]:
@@ -113,7 +121,7 @@ def compare(bench: Any, loads: list[Load]) -> Result:
         warm_up(field, loads, 0 if bench.tiny else WARM_SHARE_MAX * seconds, result)
         turns, disk = take_rounds(bench, field, loads, deadline)
     for (load, one), runs in turns.items():
-        result.comparison.setdefault(load.title, {})[one.name] = figures_of(load, runs)
+        result.comparison.setdefault(load.title, {})[one.name] = figures_of(load, runs, turns[load, KONTIKI])
         result.runs.update({f"{load.name}, {one.name}, round {i}": run for i, run in enumerate(runs, 1)})
     for load in loads:
         result.rows += rows_of(load, result.comparison[load.title])
