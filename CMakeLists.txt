@@ -48,7 +48,7 @@ kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
   HOT gateway.cc calls/access.cc calls/body.cc calls/call.cc calls/json_spans.cc calls/json_text.cc calls/names.cc
     calls/routes.cc cluster/applied_topics.cc cluster/clients.cc messages/add_jobs.cc
     messages/job_json.cc messages/produce.cc messages/queue.cc messages/screening.cc messages/v2_records.cc messages/verdicts.cc
-    sqs/actions.cc sqs/form.cc sqs/front.cc sqs/message.cc sqs/message_calls.cc sqs/queue.cc sqs/recent_queues.cc
+    sqs/actions.cc sqs/form.cc sqs/front.cc sqs/message.cc sqs/message_calls.cc sqs/queue.cc sqs/request.cc
     sqs/shapes.cc sqs/signature.cc sqs/xml.cc)
 kontiki_module(client LIBS cli11 rdkafka json
   COLD *.cc HOT records/message_writer.cc records/record_format.cc

@@ -156,11 +156,7 @@ Task<Request> Front::admit(Call& call) {
   Form query;
   co_await parse_form(call.request.query, query);
   const Outcome<Signature> signature = read_signature(call.request, query);
-  Request request{.call = call,
-                  .takers = takers_,
-                  .move_tasks = move_tasks_,
-                  .unenforced = unenforced_,
-                  .recent_queues = recent_queues_};
+  Request request{.call = call, .takers = takers_, .move_tasks = move_tasks_, .unenforced = unenforced_};
   std::string body;
   if (services_.options.needs_login) {
     if (!signature) co_await unexpected(signature.error());
@@ -184,7 +180,6 @@ Task<Request> Front::admit(Call& call) {
 Task<Answer> Front::answer(Request& request) {
   const Action& action = *request.action;
   const json::object result = co_await action.handler(request);
-  if (action.effect == Effect::kChanges) request.recent_queues.forget();
   const std::string id = new_uuid(request.now_ms());
   co_return answer_of(request.call,
                       is_json(request.call.request)

@@ -6,7 +6,6 @@
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/form.h"
 #include "gateway/sqs/move_tasks.h"
-#include "gateway/sqs/recent_queues.h"
 #include "gateway/sqs/signature.h"
 #include "gateway/sqs/unenforced.h"
 
@@ -39,7 +38,6 @@ class Front {
   remote::Takers& takers_;
   MoveTasks move_tasks_;
   Unenforced unenforced_;
-  RecentQueues recent_queues_;
 };
 
 }  // namespace kontiki::gateway::sqs

@@ -1,7 +1,6 @@
 // The calls that send, receive and settle messages.
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
-#include "gateway/sqs/recent_queues.h"
 #include "metadata/sqs_configs.h"
 #include "remote/jobs.h"
 
@@ -151,8 +150,7 @@ Outcome<json::object> result_of(const Outcome<remote::Ruling>& ruling, const rem
 }
 
 Task<Results> settle_entries(Request& request, const Entries& entries) {
-  const QueueRef known = co_await request.recent_queues.find(request);
-  const Queue& queue = *known;
+  const Queue queue = co_await queue_of(request);
   Results results;
   std::vector<remote::Verdict> verdicts;
   for (const json::object* entry : entries) {
@@ -221,8 +219,7 @@ Task<json::object> settle_batch(Request& request) {
 }
 
 Task<json::object> receive_messages(Request& request) {
-  const QueueRef known = co_await request.recent_queues.find(request);
-  const Queue& queue = *known;
+  const Queue queue = co_await queue_of(request);
   const remote::Wanted wanted = co_await wanted_by(request.arguments, queue);
   co_await request.call.hold_for_answer(wanted.bytes_max);
   request.call.count_answer(0);  // most of a receive is waiting

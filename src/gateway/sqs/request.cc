@@ -66,7 +66,7 @@ Task<Queue> queue_or_letters_named(Client& client, std::string name) {
   if (!applied.settings) co_await no_such_queue(name);
   Queue queue{.name = name, .configs = std::move(applied.configs), .topic = described.value_or(nullptr)};
   if (!applied.is_described_by(queue.topic)) queue.topic = co_await client.current_topic(name);
-  const auto rules = metadata::queue_rules(queue.configs);
+  const auto& rules = applied.settings->queue.rules;
   if (!rules && queue.setting(metadata::kTakesDeadLetters) != "true")
     co_await fault(
         Fault::kQueueDoesNotExist,

@@ -15,7 +15,6 @@ namespace kontiki::gateway::sqs {
 
 struct Action;
 class MoveTasks;
-class RecentQueues;
 class Unenforced;
 
 struct Request {
@@ -23,7 +22,6 @@ struct Request {
   remote::Takers& takers;
   MoveTasks& move_tasks;
   Unenforced& unenforced;
-  RecentQueues& recent_queues;
   const Action* action = nullptr;
   json::object arguments = {};  // they conform to the action's shape
   std::string base_url = {};    // by which the client has reached the broker
