@@ -215,8 +215,7 @@ beside-kafka: setup-build setup-test setup-clients
 # Debian's own Python, for which python3-matplotlib is.
 bench: setup-test setup-bench $(PACKED)
 	@$(call build,release,kontiki_bench)
-	@KONTIKI_RELEASE=$${KONTIKI:-$(CURDIR)/build/release/kontiki} KONTIKI=$${KONTIKI:-$(CURDIR)/build/$(PACKED)/kontiki} \
-	  /usr/bin/python3 -B bench/run.py $(ARGS)
+	@KONTIKI=$${KONTIKI:-$(CURDIR)/build/$(PACKED)/kontiki} /usr/bin/python3 -B bench/run.py $(ARGS)
 
 demo: setup-build
 	@$(call build,release,kontiki kontiki_demo)

@@ -19,7 +19,7 @@ OURS = "this build"
 def job_cores(bench: Any) -> Result:
     """Sixteen queues and 64 connections: the CPU of each thread, and the cost of a job beside $KONTIKI_OTHER."""
     result = Result(plotted={"latency": [], "time": []})
-    binaries = {OURS: os.environ.get("KONTIKI_RELEASE")}
+    binaries = {OURS: os.environ["KONTIKI"]}
     other = os.environ.get("KONTIKI_OTHER_NAME", "the other build")
     if binary := os.environ.get("KONTIKI_OTHER"):
         binaries[other] = binary

@@ -31,7 +31,7 @@ def libraries(bench: Any) -> Result:
     result = Result(plotted={"latency": [], "time": []})
     subprocess.run([str(ROOT / "tools/libraries.sh"), "compile"], check=True)
     with ExitStack() as running:
-        ours = running.enter_context(kontiki(1, binary=os.environ.get("KONTIKI_RELEASE")))
+        ours = running.enter_context(kontiki(1))
         folder = Path(running.enter_context(tempfile.TemporaryDirectory()))
         servers, pids = {OURS: ours.brokers[0].http}, {OURS: ours.pids}
         if why := "this run is tiny" if bench.tiny else bullmq.why_missing(True):

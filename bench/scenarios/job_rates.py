@@ -147,7 +147,7 @@ def jobs(bench: Any) -> Result:
     """Jobs of 100 bytes from a backlog, at one broker: by HTTP and SQS beside BullMQ, and beside $KONTIKI_OTHER."""
     result = Result(plotted={"latency": [], "time": []})
     with ExitStack() as running:
-        servers = running.enter_context(kontiki(1, binary=os.environ.get("KONTIKI_RELEASE")))
+        servers = running.enter_context(kontiki(1))
         folder = Path(running.enter_context(tempfile.TemporaryDirectory()))
         redis: dict[str, bullmq.SingleRedis] = {}
         if why := bullmq.why_missing(not bench.tiny):
