@@ -24,11 +24,14 @@ def cell(figures: dict[str, Any], name: str) -> str:
     if name not in figures:
         return ""
     its = figures[name]
-    if name == OURS:
-        span = f"({rounded(its['rate_min'])} to {rounded(its['rate_max'])})"
+    ratio = "" if name == OURS else f"**{figures[OURS]['rate'] / its['rate']:.2f}** "
+    if its["turns"] == 1:
+        span = "one turn"
+    elif name == OURS:
+        span = f"{rounded(its['rate_min'])} to {rounded(its['rate_max'])}"
     else:
-        span = f"**{figures[OURS]['rate'] / its['rate']:.2f}** ({its['ratio_min']:.2f} to {its['ratio_max']:.2f})"
-    return (f"{rounded(its['rate'])}{'' if its['is_quiet'] else ' †'}<br>{span}<br>"
+        span = f"{its['ratio_min']:.2f} to {its['ratio_max']:.2f}"
+    return (f"{rounded(its['rate'])}{'' if its['is_quiet'] else ' †'}<br>{ratio}({span})<br>"
             f"{number(its['p99_ms'])} ms, {number(its['cpu_us'])} us")
 
 

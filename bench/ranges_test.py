@@ -30,6 +30,9 @@ class Ranges(unittest.TestCase):
         ours = [turn(2000), turn(100, is_disturbed=True), turn(2000)]
         self.assertIn("(2.00 to 2.00)", cells(ours, [turn(1000), turn(1000), turn(10, is_disturbed=True)])[1])
 
+    def test_one_turn_has_no_range(self):
+        self.assertIn("**2.00** (one turn)", cells([turn(2000)], [turn(1000)])[1])
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
