@@ -1,7 +1,7 @@
 """The comparison with the peers as a table and as a plot.
 
-A scenario's `comparison` has, for each load and contender: rate, rate_min, rate_max, p99_ms, cpu_us, turns and is_quiet.
-It also has ratio_min and ratio_max: Kontiki's rate divided by the contender's, within one round.
+A scenario's `comparison` has, for each load and contender: rate, rate_min, rate_max, p99_ms, cpu_us, turns, is_quiet,
+ratio_min and ratio_max. A ratio is Kontiki's rate divided by the contender's, within one round.
 """
 from typing import Any, Iterator
 
