@@ -14,7 +14,7 @@ from pathlib import Path
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
-from _libraries import WITH_PYTHON_LIBRARY, adding, calls, compile_typescript, jobs, outages
+from _libraries import WITH_PYTHON_LIBRARY, adding, calls, compile_typescript, jobs, outages, refusals
 from _libraries.scene import PROGRAMS, Scene, until
 from _provider import Provider
 
@@ -25,6 +25,8 @@ SITUATIONS = {
     outages.a_lost_verdict_is_sent_again: SHARED,
     outages.a_stop_needs_no_broker: SHARED,
     outages.the_leader_dies: ALONE,
+    refusals.a_later_failure_does_not_hide_the_reason: SHARED,
+    refusals.adds_that_wait_get_the_reason_and_later_ones_do_not: SHARED,
     jobs.long_jobs_share_renewals_and_run_once: SHARED,
     jobs.a_blocking_handler_stops_neither_renewals_nor_verdicts: SHARED,
     jobs.a_backlog_longer_than_the_lock_runs_once: SHARED,

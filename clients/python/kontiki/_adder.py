@@ -13,6 +13,7 @@ from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from ._errors import KontikiError, Unavailable
+from ._last_refusal import LastRefusal
 from ._new_job import Added, PackedJob
 from ._transport import Request, Transport
 
@@ -62,6 +63,7 @@ class Lane:
         self._transport = transport
         self._path = f"/queues/{queue}/add"
         self._patience = min(transport.timeout, PATIENCE_SECONDS_MAX)
+        self._refusal = LastRefusal()
         self._lock = threading.Lock()
         self._waiting: deque[Call] = deque()
         self._requests = 0
@@ -131,10 +133,11 @@ class Lane:
 
     def _request(self, calls: list[Call]) -> None:
         if time.monotonic() >= calls[0].deadline:
-            raise Unavailable(f"Earlier adds have held this one up for {self._patience:g} s.")
+            failure = Unavailable(f"Earlier adds have held this one up for {self._patience:g} s.")
+            raise self._refusal.explain(failure, calls[0].deadline - self._patience)
         body = '{"jobs":[' + ",".join(job.json for call in calls for job in call.jobs) + "]}"
         request = Request("POST", self._path, body.encode(), since="0.4.0")
-        places = self._transport.call(request, self._patience, calls[0].deadline)["jobs"]
+        places = self._transport.call(request, self._patience, calls[0].deadline, self._refusal)["jobs"]
         pairs = zip((job for call in calls for job in call.jobs), places, strict=True)
         added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"]) for job, place in pairs])
         for call in calls:

@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 from ._address import Address
 from ._errors import KontikiError, Unavailable, error_in, error_of, is_final
+from ._last_refusal import LastRefusal
 from ._login import Login
 
 PAUSE_SECONDS = 0.1
@@ -36,10 +37,12 @@ class Transport:
         self._login = login
         self._current = 0
 
-    def call(self, request: Request, timeout: float | None = None, deadline: float | None = None) -> Any:
+    def call(self, request: Request, timeout: float | None = None, deadline: float | None = None,
+             refusal: LastRefusal | None = None) -> Any:
         """Repeats the request until the timeout, and returns the answer's fields. It must be safe to repeat."""
         timeout = self.timeout if timeout is None else timeout
         deadline = time.monotonic() + timeout if deadline is None else deadline
+        refusal = refusal or LastRefusal()
         share = min(self.timeout / len(self._addresses), ATTEMPT_SECONDS_MAX)  # one silent broker must not use it all
         while True:
             fields, error = self.attempt(request, min(share, deadline - time.monotonic()))
@@ -47,10 +50,12 @@ class Transport:
                 return fields
             if not isinstance(error, Unavailable):
                 raise error
+            refusal.note(error)
             time.sleep(max(0, min(PAUSE_SECONDS, deadline - time.monotonic())))
             if time.monotonic() >= deadline:
                 message = f"No broker has served the call within {timeout:g} s. {error}"
-                raise Unavailable(message, error.status, error.code) from error.__cause__
+                failure = Unavailable(message, error.status, error.code)
+                raise refusal.explain(failure, deadline - timeout) from error.__cause__
 
     def attempt(self, request: Request, timeout: float) -> Answer:
         """Asks one broker. If that broker cannot serve, the next attempt goes to the next address."""

@@ -1,5 +1,6 @@
 import { nowMs } from "./clock.js";
 import { KontikiError, Unavailable } from "./errors.js";
+import { LastRefusal } from "./last-refusal.js";
 import type { Added, PackedJob } from "./new-job.js";
 import type { Request, Transport } from "./transport.js";
 import type { Place } from "./types.js";
@@ -25,6 +26,7 @@ interface Lane {
     requests: number;
     /** Of the jobs that are under way. A later job of such a key waits, so that it cannot overtake. */
     keys: Set<string | undefined>;
+    refusal: LastRefusal;
 }
 
 /** Sends the adds of a client. Those of one turn of the event loop share a request, as do those that wait for one. */
@@ -38,7 +40,13 @@ export class Adder {
 
     /** The jobs must fit into one request. */
     add(queue: string, jobs: PackedJob[]): Promise<Added[]> {
-        const lane = this.#lanes.get(queue) ?? { queue, waiting: [], requests: 0, keys: new Set() };
+        const lane = this.#lanes.get(queue) ?? {
+            queue,
+            waiting: [],
+            requests: 0,
+            keys: new Set(),
+            refusal: new LastRefusal(),
+        };
         this.#lanes.set(queue, lane);
         if (lane.waiting.length === 0) process.nextTick(() => this.#flush(lane));
         const deadline = nowMs() + this.#patienceMs;
@@ -80,18 +88,18 @@ export class Adder {
         for (const { jobs } of calls) for (const { key } of jobs) if (key !== undefined) keys.push(key);
         for (const key of keys) lane.keys.add(key);
         lane.requests += 1;
-        await this.#send(lane.queue, calls);
+        await this.#send(lane, calls);
         lane.requests -= 1;
         for (const key of keys) lane.keys.delete(key);
         process.nextTick(() => this.#flush(lane)); // after the callers that go on at once
     }
 
     /** Settles each call, and never rejects. */
-    async #send(queue: string, calls: Call[]): Promise<void> {
+    async #send(lane: Lane, calls: Call[]): Promise<void> {
         while (calls[0]) {
             const { deadline } = calls[0];
             try {
-                return await this.#request(queue, calls, deadline);
+                return await this.#request(lane, calls, deadline);
             } catch (error) {
                 if (
                     error instanceof KontikiError &&
@@ -99,7 +107,7 @@ export class Adder {
                     calls.length > 1
                 ) {
                     // One bad job must not fail the adds of other callers.
-                    await this.#send(queue, calls.splice(0, calls.length >> 1));
+                    await this.#send(lane, calls.splice(0, calls.length >> 1));
                     continue;
                 }
                 const failsUntil = error instanceof Unavailable ? Math.max(deadline, nowMs()) : Infinity;
@@ -108,9 +116,10 @@ export class Adder {
         }
     }
 
-    async #request(queue: string, calls: Call[], deadline: number): Promise<void> {
+    async #request({ queue, refusal }: Lane, calls: Call[], deadline: number): Promise<void> {
         if (nowMs() >= deadline) {
-            throw new Unavailable(`Earlier adds have held this one up for ${this.#patienceMs} ms.`);
+            const failure = new Unavailable(`Earlier adds have held this one up for ${this.#patienceMs} ms.`);
+            throw refusal.explain(failure, deadline - this.#patienceMs);
         }
         const texts = [];
         for (const { jobs } of calls) for (const { json } of jobs) texts.push(json);
@@ -124,6 +133,7 @@ export class Adder {
             request,
             this.#patienceMs,
             deadline,
+            refusal,
         );
         let next = 0;
         for (const call of calls) {

@@ -6,6 +6,7 @@ import { errorIn, errorOf, isFinal, KontikiError, Unavailable } from "./errors.j
 import { Address } from "./http/address.js";
 import type { Incoming } from "./http/answer-reader.js";
 import { parseObject } from "./json.js";
+import { LastRefusal } from "./last-refusal.js";
 import { Login, type Credentials } from "./login.js";
 
 const PAUSE_MS = 100;
@@ -44,18 +45,24 @@ export class Transport {
     }
 
     /** Repeats the request until the timeout. It must be safe to repeat. */
-    async call<Fields>(request: Request, timeoutMs = this.timeoutMs, deadline = nowMs() + timeoutMs): Promise<Fields> {
+    async call<Fields>(
+        request: Request,
+        timeoutMs = this.timeoutMs,
+        deadline = nowMs() + timeoutMs,
+        refusal = new LastRefusal(),
+    ): Promise<Fields> {
         // One silent broker must not use all the time.
         const shareMs = Math.min(this.timeoutMs / this.#addresses.length, ATTEMPT_MS_MAX);
         for (;;) {
             const { fields, error } = await this.attempt<Fields>(request, Math.min(shareMs, deadline - nowMs()));
             if (!error) return fields;
             if (!(error instanceof Unavailable)) throw error;
+            refusal.note(error);
             const leftMs = deadline - nowMs();
             await sleep(Math.max(0, Math.min(PAUSE_MS, leftMs)));
             if (leftMs <= PAUSE_MS) {
                 const message = `No broker has served the call within ${Math.round(timeoutMs)} ms. ${error.message}`;
-                throw new Unavailable(message, error);
+                throw refusal.explain(new Unavailable(message, error), deadline - timeoutMs);
             }
         }
     }

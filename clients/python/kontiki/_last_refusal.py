@@ -1,0 +1,25 @@
+"""Keeps a broker's reason for the error of a call whose time is over."""
+import time
+
+from ._errors import Unavailable
+
+
+class LastRefusal:
+    """A call's last attempt often gets no answer, because the deadline cuts it short. Threads may share this."""
+
+    def __init__(self) -> None:
+        self._noted: tuple[float, Unavailable] | None = None
+
+    def note(self, error: Unavailable) -> None:
+        if error.code is not None:
+            self._noted = time.monotonic(), error
+
+    def explain(self, error: Unavailable, since: float) -> Unavailable:
+        """Adds the refusal to an error without a broker's reason, unless the refusal is older than the call."""
+        if error.code is not None or self._noted is None:
+            return error
+        when, refusal = self._noted
+        if when < since:
+            return error
+        message = f"{str(error).removesuffix('.')}. An earlier request was refused: {refusal}"
+        return Unavailable(message, refusal.status, refusal.code)

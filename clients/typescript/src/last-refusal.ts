@@ -1,0 +1,20 @@
+// Keeps a broker's reason for the error of a call whose time is over.
+import { nowMs } from "./clock.js";
+import { Unavailable } from "./errors.js";
+
+/** A call's last attempt often gets no answer, because the deadline cuts it short. */
+export class LastRefusal {
+    #noted?: { whenMs: number; refusal: Unavailable };
+
+    note(error: Unavailable): void {
+        if (error.code !== undefined) this.#noted = { whenMs: nowMs(), refusal: error };
+    }
+
+    /** Adds the refusal to an error without a broker's reason, unless the refusal is older than the call. */
+    explain(error: Unavailable, sinceMs: number): Unavailable {
+        if (error.code !== undefined || !this.#noted || this.#noted.whenMs < sinceMs) return error;
+        const { message, status, code } = this.#noted.refusal;
+        const both = `${error.message.replace(/\.$/, "")}. An earlier request was refused: ${message}`;
+        return new Unavailable(both, { status, code, cause: error.cause });
+    }
+}

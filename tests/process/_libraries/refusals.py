@@ -1,0 +1,32 @@
+"""Situations in which the brokers refuse a call until its time is over."""
+from .proxy import SILENCE
+from .scene import has
+
+REASON = b'{"error_code":50301,"message":"The disk is full."}'
+REFUSAL = b"HTTP/1.1 503 No\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(REASON), REASON)
+
+
+def refusing_once(scene, then):
+    proxy = scene.proxy()
+    proxy.fate = lambda path: then if proxy.requests else REFUSAL
+    return scene.caller([proxy.url], timeout=5).call
+
+
+def has_the_reason(error):
+    has(error, kind="Unavailable", status=503, code=50301)
+    assert error["message"].count("The disk is full.") == 1, error
+
+
+def a_later_failure_does_not_hide_the_reason(scene):
+    for then in (SILENCE, 502):
+        has_the_reason(refusing_once(scene, then)("describe"))
+
+
+def adds_that_wait_get_the_reason_and_later_ones_do_not(scene):
+    call = refusing_once(scene, SILENCE)
+    jobs = [{"name": "job", "data": "x" * 400_000, "key": "one"}] * 5
+    for error, _ in zip(call("add_at_once", jobs)["value"], jobs, strict=True):
+        has_the_reason(error)
+    later = call("add", "job", 1)
+    has(later, kind="Unavailable")
+    assert "full" not in later["message"], later
