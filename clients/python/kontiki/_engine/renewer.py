@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import partial
 
-from .._errors import NO_QUEUE, KontikiError
+from .._errors import NO_QUEUE, KontikiError, is_final
 from .lease import Lease
 from .loop import Loop
 from .reporter import Reporter
@@ -43,9 +43,10 @@ class Renewer:
         for lease in leases:
             lease.is_renewing = False
             error = reply.refused.get(lease.receipt)
+            has_ended = sent_at >= lease.renewed_at + lease.lock_ms / 1000
             if error is None:
                 lease.renewed_at = sent_at
-            elif error.status == 409 or error.code == NO_QUEUE:
+            elif error.status == 409 or error.code == NO_QUEUE or (has_ended and is_final(error)):
                 lease.is_lost = True
                 self.on_lost(lease, error)
             else:

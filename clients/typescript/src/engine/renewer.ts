@@ -1,4 +1,4 @@
-import { NO_QUEUE, type KontikiError } from "../errors.js";
+import { isFinal, NO_QUEUE, type KontikiError } from "../errors.js";
 import { batchesBy, type Batch } from "./batches.js";
 import type { Lease } from "./lease.js";
 import type { Reporter } from "./reporter.js";
@@ -28,9 +28,10 @@ export class Renewer {
         for (const lease of leases) {
             lease.isRenewing = false;
             const error = reply.refusalOf(lease);
+            const hasEnded = sentAt >= lease.renewedAt + lease.lockMs;
             if (!error) {
                 lease.renewedAt = sentAt;
-            } else if (error.status === 409 || error.code === NO_QUEUE) {
+            } else if (error.status === 409 || error.code === NO_QUEUE || (hasEnded && isFinal(error))) {
                 lease.isLost = true;
                 this.onLost(lease, error);
             } else {
