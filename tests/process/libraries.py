@@ -25,6 +25,8 @@ SITUATIONS = {
     outages.a_lost_verdict_is_sent_again: SHARED,
     outages.a_stop_needs_no_broker: SHARED,
     outages.the_leader_dies: ALONE,
+    refusals.a_single_address_gets_a_second_attempt: SHARED,
+    refusals.a_refused_login_aborts_a_job_at_the_end_of_its_lock: SHARED,
     refusals.a_later_failure_does_not_hide_the_reason: SHARED,
     refusals.adds_that_wait_get_the_reason_and_later_ones_do_not: SHARED,
     jobs.long_jobs_share_renewals_and_run_once: SHARED,

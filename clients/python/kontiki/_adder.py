@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import NamedTuple
 from weakref import WeakValueDictionary
 
-from ._errors import KontikiError, Unavailable
+from ._errors import KontikiError, Unavailable, with_sentence
 from ._last_refusal import LastRefusal
 from ._new_job import Added, PackedJob
 from ._transport import Request, Transport
@@ -21,6 +21,7 @@ JOBS_MAX = 1000  # of a request
 BYTES_MAX = 900_000  # of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
 REQUESTS_MAX = 2  # of a queue
 PATIENCE_SECONDS_MAX = 100  # a broker knows a token for two minutes, so a later repeat could store a second job
+MAY_BE_STORED = "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe."
 
 
 class Call(NamedTuple):
@@ -150,6 +151,8 @@ def _collecting() -> Iterator[list[Added]]:
     try:
         yield added
     except KontikiError as error:
+        if isinstance(error, Unavailable):
+            error.args = (with_sentence(error, MAY_BE_STORED),)
         if added:
             error.args = (f"The first {len(added)} jobs are stored, and the next request has failed. {error}",)
         raise

@@ -53,6 +53,11 @@ def error_in(problem: dict[str, Any]) -> KontikiError:
     return error_of(problem["message"], problem["error_code"] // 100, problem["error_code"])
 
 
+def with_sentence(error: Exception, sentence: str) -> str:
+    """The error's message may lack its full stop."""
+    return f"{str(error).removesuffix('.')}. {sentence}"
+
+
 def is_final(error: KontikiError) -> bool:
     """True if a worker gains nothing by repeating the request. A proxy without brokers may give 404, with no code."""
     return error.code is not None if error.status == 404 else error.status in (400, 401, 403, 409)

@@ -1,7 +1,7 @@
 """Keeps a broker's reason for the error of a call whose time is over."""
 import time
 
-from ._errors import Unavailable
+from ._errors import Unavailable, with_sentence
 
 
 class LastRefusal:
@@ -21,5 +21,5 @@ class LastRefusal:
         when, refusal = self._noted
         if when < since:
             return error
-        message = f"{str(error).removesuffix('.')}. An earlier request was refused: {refusal}"
+        message = with_sentence(error, f"An earlier request was refused: {refusal}")
         return Unavailable(message, refusal.status, refusal.code)

@@ -11,6 +11,7 @@ from ._login import Login
 
 PAUSE_SECONDS = 0.1
 ATTEMPT_SECONDS_MAX = 60
+ATTEMPT_SHARE_MAX = 0.8  # of the timeout. A single address may be a load balancer, so it gets a second attempt
 ENCODER = json.JSONEncoder(separators=(",", ":"))
 
 
@@ -43,7 +44,8 @@ class Transport:
         timeout = self.timeout if timeout is None else timeout
         deadline = time.monotonic() + timeout if deadline is None else deadline
         refusal = refusal or LastRefusal()
-        share = min(self.timeout / len(self._addresses), ATTEMPT_SECONDS_MAX)  # one silent broker must not use it all
+        # One silent broker must not use all the time.
+        share = min(self.timeout * min(1 / len(self._addresses), ATTEMPT_SHARE_MAX), ATTEMPT_SECONDS_MAX)
         while True:
             fields, error = self.attempt(request, min(share, deadline - time.monotonic()))
             if error is None:

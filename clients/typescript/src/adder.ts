@@ -1,5 +1,5 @@
 import { nowMs } from "./clock.js";
-import { KontikiError, Unavailable } from "./errors.js";
+import { KontikiError, Unavailable, withSentence } from "./errors.js";
 import { LastRefusal } from "./last-refusal.js";
 import type { Added, PackedJob } from "./new-job.js";
 import type { Request, Transport } from "./transport.js";
@@ -10,6 +10,7 @@ const CHARACTERS_MAX = 300_000; // of a request with several jobs, which then pa
 const REQUESTS_MAX = 2; // of a queue
 const HALVED_CALLS_MIN = 32;
 const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a later repeat could store a second job
+const MAY_BE_STORED = "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe.";
 
 /** The jobs of one caller. They fit into one request. */
 interface Call {
@@ -111,7 +112,9 @@ export class Adder {
                     continue;
                 }
                 const failsUntil = error instanceof Unavailable ? Math.max(deadline, nowMs()) : Infinity;
-                while (calls[0] && calls[0].deadline <= failsUntil) calls.shift()?.reject(error);
+                const failure =
+                    error instanceof Unavailable ? new Unavailable(withSentence(error, MAY_BE_STORED), error) : error;
+                while (calls[0] && calls[0].deadline <= failsUntil) calls.shift()?.reject(failure);
             }
         }
     }

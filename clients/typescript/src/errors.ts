@@ -63,3 +63,8 @@ export function errorIn(problem: Problem): KontikiError {
 export function isFinal(error: KontikiError): boolean {
     return error.status === 404 ? error.code !== undefined : [400, 401, 403, 409].includes(error.status ?? 0);
 }
+
+/** The error's message may lack its full stop. */
+export function withSentence({ message }: Error, sentence: string): string {
+    return `${message.replace(/\.$/, "")}. ${sentence}`;
+}

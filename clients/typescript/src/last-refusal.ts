@@ -1,6 +1,6 @@
 // Keeps a broker's reason for the error of a call whose time is over.
 import { nowMs } from "./clock.js";
-import { Unavailable } from "./errors.js";
+import { Unavailable, withSentence } from "./errors.js";
 
 /** A call's last attempt often gets no answer, because the deadline cuts it short. */
 export class LastRefusal {
@@ -14,7 +14,7 @@ export class LastRefusal {
     explain(error: Unavailable, sinceMs: number): Unavailable {
         if (error.code !== undefined || !this.#noted || this.#noted.whenMs < sinceMs) return error;
         const { message, status, code } = this.#noted.refusal;
-        const both = `${error.message.replace(/\.$/, "")}. An earlier request was refused: ${message}`;
+        const both = withSentence(error, `An earlier request was refused: ${message}`);
         return new Unavailable(both, { status, code, cause: error.cause });
     }
 }

@@ -11,6 +11,7 @@ import { Login, type Credentials } from "./login.js";
 
 const PAUSE_MS = 100;
 const ATTEMPT_MS_MAX = 60_000;
+const ATTEMPT_SHARE_MAX = 0.8; // of the timeout. A single address may be a load balancer, so it gets a second attempt
 
 export interface Settings extends Credentials {
     urls: string[];
@@ -52,7 +53,10 @@ export class Transport {
         refusal = new LastRefusal(),
     ): Promise<Fields> {
         // One silent broker must not use all the time.
-        const shareMs = Math.min(this.timeoutMs / this.#addresses.length, ATTEMPT_MS_MAX);
+        const shareMs = Math.min(
+            this.timeoutMs * Math.min(1 / this.#addresses.length, ATTEMPT_SHARE_MAX),
+            ATTEMPT_MS_MAX,
+        );
         for (;;) {
             const { fields, error } = await this.attempt<Fields>(request, Math.min(shareMs, deadline - nowMs()));
             if (!error) return fields;

@@ -198,8 +198,8 @@ Task<Produced> Outbox::send_batch(Client& client, Delivery& delivery, OutgoingBa
   if (is_over_quota_) {
     delivery.may_be_written = false;
     auto denial = refuse(Code::kTooMany,
-                         "This client is above its quota (producer_byte_rate), and nothing is written. "
-                         "Send the messages again later.");
+                         "This client is above its quota (producer_byte_rate), so this request has "
+                         "written nothing. Repeat the request later.");
     denial.error().retry_after_s = std::max((denied_ms_ + 999) / 1000, 1);
     co_await std::move(denial);
   }

@@ -1,6 +1,6 @@
-"""Situations in which the brokers refuse a call until its time is over."""
+"""Situations in which the brokers refuse a request until its time is over."""
 from .proxy import SILENCE
-from .scene import has
+from .scene import SHORT_LOCK_MS, has
 
 REASON = b'{"error_code":50301,"message":"The disk is full."}'
 REFUSAL = b"HTTP/1.1 503 No\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(REASON), REASON)
@@ -27,6 +27,25 @@ def adds_that_wait_get_the_reason_and_later_ones_do_not(scene):
     jobs = [{"name": "job", "data": "x" * 400_000, "key": "one"}] * 5
     for error, _ in zip(call("add_at_once", jobs)["value"], jobs, strict=True):
         has_the_reason(error)
+        assert error["message"].count("may be stored all the same") == 1, error
     later = call("add", "job", 1)
     has(later, kind="Unavailable")
     assert "full" not in later["message"], later
+
+
+def a_single_address_gets_a_second_attempt(scene):
+    proxy = scene.proxy()
+    proxy.fate = lambda path: REFUSAL if proxy.requests else SILENCE
+    has_the_reason(scene.caller([proxy.url], timeout=20).call("add", "job", 1))
+
+
+def a_refused_login_aborts_a_job_at_the_end_of_its_lock(scene):
+    scene.create(lock_ms=SHORT_LOCK_MS)
+    scene.add(first=["obey"])
+    proxy = scene.proxy()
+    worker = scene.worker([proxy.url])
+    worker.awaits("start")
+    proxy.fate = lambda path: 401
+    worker.awaits("abort", id="first")
+    assert sum(request.fate == 401 for request in proxy.seen("/extend")) > 1, "one refusal has aborted the job"
+    has(worker.ends(), status=401)
