@@ -6,10 +6,10 @@ REASON = b'{"error_code":50301,"message":"The disk is full."}'
 REFUSAL = b"HTTP/1.1 503 No\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(REASON), REASON)
 
 
-def refusing_once(scene, then):
+def refusing(scene, count, then):
     proxy = scene.proxy()
-    proxy.fate = lambda path: then if proxy.requests else REFUSAL
-    return scene.caller([proxy.url], timeout=5).call
+    proxy.fate = lambda path: REFUSAL if len(proxy.requests) < count else then
+    return proxy, scene.caller([proxy.url], timeout=5).call
 
 
 def has_the_reason(error):
@@ -19,15 +19,17 @@ def has_the_reason(error):
 
 def a_later_failure_does_not_hide_the_reason(scene):
     for then in (SILENCE, 502):
-        has_the_reason(refusing_once(scene, then)("describe"))
+        _, call = refusing(scene, 1, then)
+        has_the_reason(call("describe"))
 
 
 def adds_that_wait_get_the_reason_and_later_ones_do_not(scene):
-    call = refusing_once(scene, SILENCE)
-    jobs = [{"name": "job", "data": "x" * 400_000, "key": "one"}] * 5
+    proxy, call = refusing(scene, 15, SILENCE)  # all adds have begun before the last refusal
+    jobs = [{"name": "job", "data": None, "key": "one"}] * 5
     for error, _ in zip(call("add_at_once", jobs)["value"], jobs, strict=True):
         has_the_reason(error)
         assert error["message"].count("may be stored all the same") == 1, error
+    proxy.fate = lambda path: SILENCE
     later = call("add", "job", 1)
     has(later, kind="Unavailable")
     assert "full" not in later["message"], later
