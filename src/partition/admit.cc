@@ -192,8 +192,9 @@ Admission Partition::admit_moved(const RecordBatchView& batch, std::int64_t now_
   admission.offset_count = static_cast<std::uint32_t>(batch.record_count());
   if (config_.timestamp_type == TimestampType::kLogAppendTime) admission.log_append_time_ms = now_ms;
   // Retention counts from now, however long the records have waited.
-  admission.max_timestamp =
-      admission.log_append_time_ms >= 0 ? now_ms : std::max(now_ms, batch.max_timestamp());
+  // A mirror knows a date of arrival only if it is later than all records (CopiedBatches::date_of).
+  const std::int64_t after_records_ms = std::min(batch.max_timestamp(), INT64_MAX - 1) + 1;
+  admission.max_timestamp = admission.log_append_time_ms >= 0 ? now_ms : std::max(now_ms, after_records_ms);
   admission.admitted_ms = now_ms;
   return admission;
 }
