@@ -34,7 +34,7 @@ bool Mender::begin_rewrite() {
 
 // With more damage than fits into memory, the copy begins early and takes the further entries as they come.
 bool Mender::is_ready(const Key& key, const SegmentDamage& damage) const {
-  if (store_.clock.monotonic_us() < damage.retry_us || store_.compactor.works_on(key.first)) return false;
+  if (store_.clock.monotonic_us() < damage.retry_us) return false;
   for (const auto& [last, gap] : damage.gaps)
     if (const auto missing = missing_in(key, gap, damage, Index(0)))
       return damage.patch_bytes >= kStreamedPatchBytes && missing->first > damage.patches.rbegin()->first;
@@ -53,6 +53,8 @@ bool Mender::begin_rewrite(const Found& found) {
     if (std::exchange(damage.lacks_room, !has_room) == has_room) note_change(target.key);
     if (!has_room || segment.last > found.log->durable.last.index) return false;
   }
+  // A compaction may take hours. The next one ends before the damaged segment.
+  store_.compactor.end_early(found.log->id);
   rewrite_ = std::make_unique<Rewrite>(target, segment, store_.rewriting);
   if (copies)
     rewrite_->copy = target.is_held ? store_.new_held_writer(found.log->id)

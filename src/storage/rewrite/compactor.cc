@@ -204,6 +204,10 @@ HeldDone Compactor::then(void (Compactor::*next)()) {
   return [this, next](Result<void, Error> result) { result ? (this->*next)() : end(std::move(result)); };
 }
 
+void Compactor::end_early(LogId log_id) {
+  if (active() && run_->log_id == log_id) end({});
+}
+
 void Compactor::end(Result<void, Error> result) {
   const auto run = std::exchange(run_, nullptr);
   drop_copy(*run);

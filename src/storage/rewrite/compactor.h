@@ -33,7 +33,8 @@ class Compactor {
   void start(Log& log, const CompactionReach& reach, std::int64_t wall_ms,
              std::unique_ptr<Compaction> compaction, CompactionDone done);
   bool active() const { return run_ != nullptr; }
-  bool works_on(LogId log_id) const { return run_ != nullptr && run_->log_id == log_id; }
+  // Ends a compaction of this log, if one runs. The segments that it has replaced stay.
+  void end_early(LogId log_id);
   void stop() { run_.reset(); }
 
  private:
