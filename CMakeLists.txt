@@ -40,8 +40,8 @@ kontiki_module(cli LIBS cli11 fmt COLD *.cc)
 kontiki_module(records LIBS json)
 kontiki_module(tasks)
 kontiki_module(remote COLD *.cc
-  HOT client.cc jobs.cc jobs_by_request.cc joined_calls.cc link.cc lost_takes.cc produce/producer.cc queue_counts.cc receipt.cc
-    riding_verdicts.cc settle.cc taken.cc topic_mark.cc)
+  HOT client.cc jobs/jobs.cc jobs/jobs_by_request.cc jobs/joined_calls.cc link.cc jobs/lost_takes.cc produce/producer.cc jobs/queue_counts.cc jobs/receipt.cc
+    jobs/riding_verdicts.cc jobs/settle.cc jobs/taken.cc topic_mark.cc)
 kontiki_module(relay COLD *.cc)
 kontiki_module(mirror LIBS re2 xxhash zlib COLD *.cc)
 kontiki_module(gateway LIBS json zlib pugixml COLD *.cc

@@ -102,7 +102,7 @@ function(kontiki_module name)
       # Not for tests: there, literals are converted all the time and nothing is lost by it.
       target_compile_options(kontiki_${name} PRIVATE -Wconversion -Wno-sign-conversion)
       # A coroutine is resumed in the middle of its loops. There GCC 12 may build a vector of two values before it has
-      # loaded them. At -O2 count_jobs() of remote/queue_counts.cc shows this, so that file is HOT: `queue list` would crash.
+      # loaded them. At -O2 count_jobs() of remote/jobs/queue_counts.cc shows this, so that file is HOT: `queue list` would crash.
       if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (name STREQUAL "tasks" OR "tasks" IN_LIST kontiki_deps_${name}))
         target_compile_options(kontiki_${name} PRIVATE -fno-tree-slp-vectorize)
       endif()

@@ -11,8 +11,8 @@
 #include "metadata/topic_configs.h"
 #include "mirror/job_pages.h"
 #include "mirror/source_ends.h"
-#include "remote/queues.h"
-#include "remote/share_records.h"
+#include "remote/jobs/queues.h"
+#include "remote/jobs/share_records.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "remote/schedules.h"
+#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "metadata/levels.h"
-#include "remote/schedules.h"
+#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 

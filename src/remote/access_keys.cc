@@ -1,7 +1,7 @@
 #include "remote/access_keys.h"
 
 #include "metadata/levels.h"
-#include "remote/jobs.h"
+#include "remote/jobs/jobs.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>

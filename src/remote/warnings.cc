@@ -2,8 +2,8 @@
 
 #include "kafka/dead_letter.h"
 #include "metadata/topic_configs.h"
-#include "remote/letters.h"
-#include "remote/schedules.h"
+#include "remote/jobs/letters.h"
+#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 

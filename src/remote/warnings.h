@@ -3,7 +3,7 @@
 // if there is nothing to say, or if the user may not read the facts. Arguments outlive the Tasks.
 #pragma once
 
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <cstdint>
 #include <string>

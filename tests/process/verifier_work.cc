@@ -1,7 +1,7 @@
 // The verifier as a member of a share group. It accepts every record, and logs what it took and what was confirmed.
 #include "cli/command.h"
 #include "client/connection/session.h"
-#include "remote/job_source.h"
+#include "remote/jobs/job_source.h"
 #include "verifier.h"
 
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 #include "client/commands/backlog_end.h"
 
-#include "remote/new_group.h"
+#include "remote/jobs/new_group.h"
+#include "remote/jobs/share_records.h"
 #include "remote/offsets.h"
-#include "remote/share_records.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 // those stay unfinished and the worker gets none, it says why. On the loop of the command's Session.
 #pragma once
 
-#include "remote/jobs.h"
+#include "remote/jobs/jobs.h"
 
 #include <cstdint>
 #include <cstdio>

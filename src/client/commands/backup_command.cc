@@ -18,8 +18,8 @@
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 #include "remote/copied_state.h"
+#include "remote/jobs/schedules.h"
 #include "remote/quotas.h"
-#include "remote/schedules.h"
 
 #include <fmt/format.h>
 

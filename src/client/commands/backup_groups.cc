@@ -3,8 +3,8 @@
 #include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "remote/copied_state.h"
+#include "remote/jobs/share_records.h"
 #include "remote/queue_state.h"
-#include "remote/share_records.h"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/job_worker.h"
 #include "remote/groups.h"
-#include "remote/new_group.h"
+#include "remote/jobs/new_group.h"
 #include "remote/offsets.h"
 
 #include <fmt/format.h>

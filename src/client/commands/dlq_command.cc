@@ -7,7 +7,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/letters.h"
+#include "remote/jobs/letters.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/terminal/json.h"
-#include "remote/share_records.h"
+#include "remote/jobs/share_records.h"
 
 #include <cstdio>
 

@@ -1,7 +1,7 @@
 #include "client/commands/job_run.h"
 
 #include "client/terminal/job_process.h"
-#include "remote/traces.h"
+#include "remote/jobs/traces.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/terminal/shared.h"
-#include "remote/job_source.h"
+#include "remote/jobs/job_source.h"
 
 #include <cstddef>
 #include <cstdint>

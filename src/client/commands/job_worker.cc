@@ -5,8 +5,8 @@
 #include "client/commands/job_run.h"
 #include "client/records/message_decoder.h"
 #include "client/records/message_writer.h"
-#include "remote/job_source.h"
-#include "remote/new_group.h"
+#include "remote/jobs/job_source.h"
+#include "remote/jobs/new_group.h"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #include "client/commands/work_options.h"
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
-#include "remote/jobs.h"
+#include "remote/jobs/jobs.h"
 
 #include <vector>
 

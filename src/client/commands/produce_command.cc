@@ -15,7 +15,7 @@
 #include "client/terminal/table.h"
 #include "kafka/job_headers.h"
 #include "records/json_record.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 #include "client/connection/session.h"
 #include "metadata/topic_configs.h"
 #include "model/time_headers.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 #include "remote/settings.h"
 
 #include <fmt/format.h>

@@ -7,7 +7,7 @@
 #include "client/terminal/table.h"
 #include "kafka/job_headers.h"
 #include "model/time_headers.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 #include "remote/settings.h"
 
 #include <fmt/format.h>

@@ -11,9 +11,9 @@
 #include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "remote/key_order.h"
-#include "remote/queue_json.h"
-#include "remote/schedules.h"
+#include "remote/jobs/key_order.h"
+#include "remote/jobs/queue_json.h"
+#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 

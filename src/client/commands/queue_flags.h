@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/commands/common_flags.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 namespace kontiki::client {
 

@@ -9,7 +9,7 @@
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
 #include "kafka/dead_letter.h"
-#include "remote/job_json.h"
+#include "remote/jobs/job_json.h"
 
 #include <fmt/format.h>
 

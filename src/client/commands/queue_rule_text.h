@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "metadata/queue_configs.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <string>
 

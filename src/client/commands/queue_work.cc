@@ -3,7 +3,7 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/job_worker.h"
 #include "client/records/record_format.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
 #include "remote/groups.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <fmt/format.h>
 

@@ -16,8 +16,8 @@
 #include "metadata/topic_configs.h"
 #include "model/time_headers.h"
 #include "remote/groups.h"
+#include "remote/jobs/schedules.h"
 #include "remote/quotas.h"
-#include "remote/schedules.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

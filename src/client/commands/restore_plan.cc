@@ -9,7 +9,7 @@
 #include "metadata/levels.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
-#include "remote/schedules.h"
+#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 

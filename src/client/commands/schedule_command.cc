@@ -7,7 +7,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/schedules.h"
+#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #include "client/connection/client_config.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "remote/job_json.h"
+#include "remote/jobs/job_json.h"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
-#include "remote/job_selection.h"
+#include "remote/jobs/job_selection.h"
 
 #include <optional>
 #include <string>

@@ -6,7 +6,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "metadata/key_partitioner.h"
-#include "remote/key_order.h"
+#include "remote/jobs/key_order.h"
 #include "remote/removal.h"
 
 #include <fmt/format.h>

@@ -8,8 +8,8 @@
 #include "metadata/group_configs.h"
 #include "metadata/names.h"
 #include "records/json_record.h"
+#include "remote/jobs/schedules.h"
 #include "remote/quotas.h"
-#include "remote/schedules.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 // The single jobs of a queue, and its figures.
 #include "gateway/admin/handlers.h"
-#include "remote/job_json.h"
+#include "remote/jobs/job_json.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>

@@ -2,7 +2,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/messages/search.h"
 #include "model/topic_name.h"
-#include "remote/letters.h"
+#include "remote/jobs/letters.h"
 
 #include <fmt/format.h>
 

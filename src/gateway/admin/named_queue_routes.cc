@@ -2,8 +2,8 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/warned.h"
-#include "remote/key_order.h"
-#include "remote/queue_json.h"
+#include "remote/jobs/key_order.h"
+#include "remote/jobs/queue_json.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
 #include "gateway/admin/survey.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <array>
 #include <map>

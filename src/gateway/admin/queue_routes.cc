@@ -2,8 +2,8 @@
 #include "gateway/admin/handlers.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/list_delayed.h"
-#include "remote/letters.h"
-#include "remote/share_records.h"
+#include "remote/jobs/letters.h"
+#include "remote/jobs/share_records.h"
 
 #include <fmt/format.h>
 

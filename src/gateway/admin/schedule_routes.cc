@@ -2,7 +2,7 @@
 #include "cli/interval.h"
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
-#include "remote/schedules.h"
+#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 

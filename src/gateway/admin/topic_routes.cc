@@ -5,7 +5,7 @@
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
 #include "gateway/admin/warned.h"
-#include "remote/key_order.h"
+#include "remote/jobs/key_order.h"
 #include "remote/offsets.h"
 #include "remote/removal.h"
 #include "remote/settings.h"

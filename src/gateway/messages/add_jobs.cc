@@ -8,7 +8,7 @@
 #include "kafka/partitioner.h"
 #include "metadata/levels.h"
 #include "model/time_headers.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <boost/json/monotonic_resource.hpp>
 #include <fmt/format.h>

@@ -5,7 +5,7 @@
 #include "gateway/messages/consumer_settings.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
-#include "remote/jobs.h"
+#include "remote/jobs/jobs.h"
 
 #include <fmt/format.h>
 

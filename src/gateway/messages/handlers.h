@@ -3,7 +3,7 @@
 #pragma once
 
 #include "gateway/calls/routes.h"
-#include "remote/jobs.h"
+#include "remote/jobs/jobs.h"
 
 namespace kontiki::gateway {
 

@@ -1,7 +1,7 @@
 // A job as a take shows it: the fields of records::to_json(), its delivery count and its receipt. Pure.
 #pragma once
 
-#include "remote/job.h"
+#include "remote/jobs/job.h"
 
 #include <string>
 

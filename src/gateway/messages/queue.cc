@@ -1,12 +1,12 @@
-// Work queues under /queues, on top of remote/jobs.h. The gateway keeps nothing about a message that is taken, so any
+// Work queues under /queues, on top of remote/jobs/jobs.h. The gateway keeps nothing about a message that is taken, so any
 // broker takes its receipt.
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_json.h"
 #include "gateway/messages/verdicts.h"
 #include "metadata/levels.h"
 #include "model/worker_name.h"
-#include "remote/jobs.h"
-#include "remote/taken.h"
+#include "remote/jobs/jobs.h"
+#include "remote/jobs/taken.h"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 #include "base/utf8.h"
 #include "cli/units.h"
 #include "kafka/messages/settle_jobs.h"
-#include "remote/traces.h"
+#include "remote/jobs/traces.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/calls/call.h"
-#include "remote/settle.h"
+#include "remote/jobs/settle.h"
 
 #include <cstddef>
 #include <cstdint>

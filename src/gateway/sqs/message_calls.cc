@@ -2,7 +2,7 @@
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
 #include "metadata/sqs_configs.h"
-#include "remote/jobs.h"
+#include "remote/jobs/jobs.h"
 
 #include <fmt/format.h>
 

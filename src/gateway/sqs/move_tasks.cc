@@ -7,7 +7,7 @@
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
 #include "metadata/sqs_configs.h"
-#include "remote/letters.h"
+#include "remote/jobs/letters.h"
 
 #include <fmt/format.h>
 

@@ -6,7 +6,7 @@
 #include "gateway/sqs/unenforced.h"
 #include "metadata/names.h"
 #include "metadata/sqs_configs.h"
-#include "remote/queues.h"
+#include "remote/jobs/queues.h"
 
 #include <fmt/format.h>
 

@@ -3,8 +3,8 @@
 
 #include "gateway/calls/call.h"
 #include "gateway/sqs/queue.h"
-#include "remote/jobs.h"
-#include "remote/queues.h"
+#include "remote/jobs/jobs.h"
+#include "remote/jobs/queues.h"
 
 #include <functional>
 #include <string>

@@ -1,7 +1,7 @@
 // One row of a queue's rule yields the values of its flag, its line in `queue describe`, and its field in JSON.
 #include "client/commands/queue_rule_text.h"
 
-#include "remote/queue_json.h"
+#include "remote/jobs/queue_json.h"
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "remote/joined_calls.h"
+#include "remote/jobs/joined_calls.h"
 
 #include "model/record_headers.h"
 #include "sim/simulation.h"

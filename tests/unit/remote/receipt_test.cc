@@ -1,5 +1,5 @@
 // A receipt comes back from its text, and no other text is a receipt.
-#include "remote/receipt.h"
+#include "remote/jobs/receipt.h"
 
 #include <gtest/gtest.h>
 

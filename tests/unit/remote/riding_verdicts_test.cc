@@ -1,4 +1,4 @@
-#include "remote/riding_verdicts.h"
+#include "remote/jobs/riding_verdicts.h"
 
 #include "model/worker_name.h"
 #include "sim/simulation.h"

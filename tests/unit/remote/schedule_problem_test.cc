@@ -1,5 +1,5 @@
 // A schedule that makes no jobs is marked, and a healthy one is not.
-#include "remote/schedules.h"
+#include "remote/jobs/schedules.h"
 
 #include <gtest/gtest.h>
 

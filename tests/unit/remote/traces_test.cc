@@ -1,5 +1,5 @@
 // The line of a trace that names its error.
-#include "remote/traces.h"
+#include "remote/jobs/traces.h"
 
 #include "base/utf8.h"
 

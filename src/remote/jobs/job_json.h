@@ -1,0 +1,34 @@
+// Jobs and the figures of a queue as JSON, the same for `kontiki queue --json` and the HTTP API. Pure.
+#pragma once
+
+#include "records/json_fields.h"
+#include "remote/jobs/job_selection.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace kontiki::remote {
+
+// Bytes that are not UTF-8 are shown in hexadecimal.
+std::string text_or_hex(std::string_view bytes);
+// "delay", "backoff", "key", "key-limit" or "transaction"; empty unless the job waits.
+std::string_view why_text(const QueueJob& job);
+// "accepted", "cancelled", "dropped", "redriven-or-dropped" (of a dead letter), or empty.
+std::string_view outcome_text(const QueueJob& job);
+
+// The field "name" if the value is a JSON object that begins with it, as the libraries write it. Otherwise empty.
+std::string handler_name(const QueueJob& job);
+// The hundred errors with most jobs, the most frequent first.
+std::vector<std::pair<std::string, std::int64_t>> frequent_errors(const JobTally& tally);
+
+records::json::object tally_json(const JobTally& tally);
+records::json::object sweep_json(const JobSweep& sweep);
+records::json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_ms);
+records::json::object steered_json(const SteeredJobs& steered);
+records::json::object stats_json(const Queue& queue, const QueueStats& stats);
+records::json::object keys_json(const QueueKeys& keys);
+
+}  // namespace kontiki::remote
