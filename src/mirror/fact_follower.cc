@@ -1,7 +1,7 @@
 #include "mirror/fact_follower.h"
 
 #include "mirror/work.h"
-#include "remote/queue_state.h"
+#include "remote/mirrors/queue_state.h"
 
 #include <utility>
 #include <vector>

@@ -5,8 +5,8 @@
 #include "kafka/messages/copy_jobs.h"
 #include "mirror/fact_follower.h"
 #include "mirror/history_guard.h"
-#include "remote/copied_state.h"
-#include "remote/queue_state.h"
+#include "remote/mirrors/copied_state.h"
+#include "remote/mirrors/queue_state.h"
 
 #include <array>
 #include <cstdint>

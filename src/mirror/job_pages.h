@@ -3,7 +3,7 @@
 
 #include "kafka/messages/copy_jobs.h"
 #include "kafka/messages/list_delayed.h"
-#include "remote/copied_state.h"
+#include "remote/mirrors/copied_state.h"
 
 #include <cstdint>
 #include <vector>

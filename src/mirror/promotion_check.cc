@@ -11,7 +11,7 @@
 #include "mirror/group_survey.h"
 #include "mirror/source_ends.h"
 #include "mirror/writer_watch.h"
-#include "remote/copied_state.h"
+#include "remote/mirrors/copied_state.h"
 
 #include <fmt/format.h>
 

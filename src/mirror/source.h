@@ -3,8 +3,8 @@
 
 #include "mirror/home.h"
 #include "mirror/trouble.h"
+#include "remote/mirrors/source_access.h"
 #include "remote/network_dialer.h"
-#include "remote/source_access.h"
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "mirror/stop_finding.h"
 
-#include "remote/mirrors.h"
+#include "remote/mirrors/mirrors.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,7 +1,7 @@
 #include "mirror/topic_choice.h"
 
 #include "broker/admin/topic_pattern.h"
-#include "remote/copied_state.h"
+#include "remote/mirrors/copied_state.h"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #include "metadata/levels.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
-#include "remote/copied_state.h"
+#include "remote/mirrors/copied_state.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -17,8 +17,8 @@
 #include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
-#include "remote/copied_state.h"
 #include "remote/jobs/schedules.h"
+#include "remote/mirrors/copied_state.h"
 #include "remote/quotas.h"
 
 #include <fmt/format.h>

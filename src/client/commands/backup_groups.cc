@@ -2,9 +2,9 @@
 
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "remote/copied_state.h"
 #include "remote/jobs/share_records.h"
-#include "remote/queue_state.h"
+#include "remote/mirrors/copied_state.h"
+#include "remote/mirrors/queue_state.h"
 
 #include <fmt/format.h>
 

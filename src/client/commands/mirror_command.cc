@@ -7,8 +7,8 @@
 #include "client/terminal/progress.h"
 #include "client/terminal/table.h"
 #include "metadata/levels.h"
-#include "remote/mirror_checks.h"
-#include "remote/mirrors.h"
+#include "remote/mirrors/mirror_checks.h"
+#include "remote/mirrors/mirrors.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

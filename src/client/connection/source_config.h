@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/terminal/shared.h"
-#include "remote/source_access.h"
+#include "remote/mirrors/source_access.h"
 
 #include <string>
 

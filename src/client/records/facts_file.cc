@@ -4,7 +4,7 @@
 #include "client/terminal/json.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "remote/queue_state.h"
+#include "remote/mirrors/queue_state.h"
 
 #include <boost/json/serialize.hpp>
 

@@ -5,7 +5,7 @@
 #include "client/connection/session.h"
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
-#include "remote/copied_state.h"
+#include "remote/mirrors/copied_state.h"
 
 #include <cstdint>
 #include <map>

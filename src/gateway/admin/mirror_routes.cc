@@ -1,8 +1,8 @@
 // Mirrors: their list and state; making, changing, promoting and deleting them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
-#include "remote/mirror_checks.h"
-#include "remote/mirrors.h"
+#include "remote/mirrors/mirror_checks.h"
+#include "remote/mirrors/mirrors.h"
 
 #include <string>
 #include <utility>

@@ -5,7 +5,7 @@
 #include "remote/groups.h"
 #include "remote/jobs/queues.h"
 #include "remote/jobs/share_records.h"
-#include "remote/queue_state.h"
+#include "remote/mirrors/queue_state.h"
 
 #include <fmt/format.h>
 

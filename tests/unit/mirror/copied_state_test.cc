@@ -1,7 +1,7 @@
 #include "base/prng.h"
 #include "mirror/group_keeper.h"
 #include "mirror/job_pages.h"
-#include "remote/source_access.h"
+#include "remote/mirrors/source_access.h"
 
 #include <gtest/gtest.h>
 

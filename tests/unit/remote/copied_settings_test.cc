@@ -1,4 +1,4 @@
-#include "remote/copied_settings.h"
+#include "remote/mirrors/copied_settings.h"
 
 #include "metadata/topic_configs.h"
 

@@ -1,5 +1,5 @@
 // Each stored member of a queue has a row that says how backups and mirrors carry it.
-#include "remote/queue_state.h"
+#include "remote/mirrors/queue_state.h"
 
 #include "support/source_dir.h"
 
@@ -66,7 +66,7 @@ TEST(QueueState, EachStoredMemberHasOneRow) {
     for (std::string member; members >> member;) listed.insert(member);
   }
   EXPECT_THAT(stored, testing::ContainerEq(listed))
-      << "Carry the new state, and name it in src/remote/queue_state.cc. See docs/design/queue-state.md.";
+      << "Carry the new state, and name it in src/remote/mirrors/queue_state.cc. See docs/design/queue-state.md.";
 }
 
 }  // namespace

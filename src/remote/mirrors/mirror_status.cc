@@ -1,8 +1,8 @@
-// The pure functions of remote/mirrors.h.
+// The pure functions of remote/mirrors/mirrors.h.
 #include "base/printable.h"
 #include "metadata/types.h"
 #include "records/json_fields.h"
-#include "remote/mirrors.h"
+#include "remote/mirrors/mirrors.h"
 
 #include <algorithm>
 #include <map>

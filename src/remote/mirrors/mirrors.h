@@ -4,7 +4,7 @@
 #include "kafka/messages/mirror_progress.h"
 #include "kafka/messages/mirrors.h"
 #include "remote/client.h"
-#include "remote/source_access.h"
+#include "remote/mirrors/source_access.h"
 
 #include <boost/json/object.hpp>
 

@@ -1,4 +1,4 @@
-#include "remote/inspection.h"
+#include "remote/mirrors/inspection.h"
 
 #include "metadata/levels.h"
 

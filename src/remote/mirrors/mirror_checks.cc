@@ -1,4 +1,4 @@
-#include "remote/mirror_checks.h"
+#include "remote/mirrors/mirror_checks.h"
 
 #include <fmt/format.h>
 

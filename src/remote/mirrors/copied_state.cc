@@ -1,4 +1,4 @@
-#include "remote/copied_state.h"
+#include "remote/mirrors/copied_state.h"
 
 #include "kafka/dead_letter.h"
 #include "metadata/names.h"

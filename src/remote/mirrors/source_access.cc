@@ -1,4 +1,4 @@
-#include "remote/source_access.h"
+#include "remote/mirrors/source_access.h"
 
 #include "base/printable.h"
 #include "base/utf8.h"

@@ -1,9 +1,9 @@
-#include "remote/mirrors.h"
+#include "remote/mirrors/mirrors.h"
 
 #include "kafka/messages/list_offsets.h"
 #include "metadata/levels.h"
 #include "metadata/types.h"
-#include "remote/inspection.h"
+#include "remote/mirrors/inspection.h"
 #include "remote/network_dialer.h"
 #include "remote/offsets.h"
 #include "sasl/crypto.h"

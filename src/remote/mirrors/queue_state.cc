@@ -1,4 +1,4 @@
-#include "remote/queue_state.h"
+#include "remote/mirrors/queue_state.h"
 
 #include <fmt/format.h>
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "kafka/messages/list_delayed.h"
-#include "remote/copied_settings.h"
 #include "remote/groups.h"
+#include "remote/mirrors/copied_settings.h"
 
 #include <cstdint>
 #include <string>

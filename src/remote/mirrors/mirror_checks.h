@@ -1,8 +1,8 @@
 // `mirror check` and `mirror copy-access`, for the commands and the HTTP API alike. Arguments outlive the Tasks.
 #pragma once
 
-#include "remote/inspection.h"
-#include "remote/mirrors.h"
+#include "remote/mirrors/inspection.h"
+#include "remote/mirrors/mirrors.h"
 
 #include <string>
 
