@@ -27,15 +27,6 @@ void LocalBroker::post(std::move_only_function<void(broker::Broker&)> work) {
   broker_->shard(0).executor().post([&broker = *broker_, work = std::move(work)]() mutable { work(broker); });
 }
 
-Task<bool> LocalBroker::lacks_hold(const std::string& group, const std::string& topic) {
-  return ask<bool>([group, topic](broker::Broker& broker, const Setter<bool>& set) {
-    const metadata::Cluster& cluster = broker.shard(0).cluster();
-    const metadata::Topic* known = cluster.topic(topic);
-    set(cluster.level() >= metadata::kLevelOfHeldTopics && known != nullptr &&
-        !cluster.holds_of(known->id).contains(group));
-  });
-}
-
 Task<bool> LocalBroker::is_cut_off() {
   return ask<bool>([](broker::Broker& broker, const Setter<bool>& set) {
     set(broker::view_of(broker.shard(0)).is_cut_off());

@@ -55,8 +55,6 @@ class LocalBroker {
   void post(std::move_only_function<void(broker::Broker&)> work);
 
   Task<bool> is_cut_off();  // it reaches no majority of the brokers
-  // Whether the share group does not hold the topic, in a cluster that has holds.
-  Task<bool> lacks_hold(const std::string& group, const std::string& topic);
   // Empty if no user has this name.
   Task<ScramCredentials> credentials_of(const std::string& user);
   // A Kafka connection to any broker, on which `client` is logged in. `links` counts it.

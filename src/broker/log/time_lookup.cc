@@ -43,10 +43,6 @@ TimeLookup::Step TimeLookup::search(const PartitionLog& partition_log) {
 // False if the next batch has to be found as well. A deletion may have cut this one, and taken the record that it
 // was found for.
 bool TimeLookup::look_into(ShardContext& shard, const storage::TimestampOffset& batch) {
-  if (wanted_ == Wanted::kNewestBatch) {
-    best_ = whole_batch(batch, from_);
-    return true;
-  }
   const Effort effort{shard.options().limits.decompressed_bytes_max, shard.decompression(),
                       shard.clock().monotonic_us()};
   const bool is_newest = wanted_ == Wanted::kNewestRecord;

@@ -17,8 +17,6 @@ class TimeLookup {
   static TimeLookup since(std::int64_t time_ms) { return {Wanted::kSince, time_ms}; }
   // The first record with the largest timestamp.
   static TimeLookup newest_record() { return {Wanted::kNewestRecord, kNewest}; }
-  // The first batch with the largest timestamp. It is not unpacked.
-  static TimeLookup newest_batch() { return {Wanted::kNewestBatch, kNewest}; }
 
   struct Step {
     kafka::ErrorCode error = kafka::ErrorCode::kNone;  // as of a Stretch
@@ -30,7 +28,7 @@ class TimeLookup {
   Step next(const PartitionLog& partition_log, WakeUp* wake_up = nullptr);
 
  private:
-  enum class Wanted : std::uint8_t { kSince, kNewestRecord, kNewestBatch };
+  enum class Wanted : std::uint8_t { kSince, kNewestRecord };
   static constexpr std::int64_t kNewest = -1;
 
   TimeLookup(Wanted wanted, std::int64_t time_ms) : wanted_(wanted), time_ms_(time_ms) {}
