@@ -5,7 +5,7 @@
 #include "fuzz/fuzzer.h"
 #include "kafka/all_messages.h"
 #include "kafka/codec.h"
-#include "kafka/printer.h"
+#include "support/kafka_printer.h"
 
 #include <array>
 

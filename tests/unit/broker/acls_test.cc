@@ -44,8 +44,8 @@
 #include "kafka/messages/txn_offset_commit.h"
 #include "kafka/messages/unregister_broker.h"
 #include "kafka/messages/write_txn_markers.h"
-#include "kafka/printer.h"
 #include "login.h"
+#include "support/kafka_printer.h"
 #include "world.h"
 
 #include <gmock/gmock.h>

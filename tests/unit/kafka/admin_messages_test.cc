@@ -6,7 +6,7 @@
 #include "kafka/messages/describe_quorum.h"
 #include "kafka/messages/describe_topic_partitions.h"
 #include "kafka/messages/elect_leaders.h"
-#include "kafka/printer.h"
+#include "support/kafka_printer.h"
 #include "unit/kafka/hex.h"
 
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 #include "unit/kafka/all_messages.h"
 
 #include "kafka/all_messages.h"
-#include "kafka/printer.h"
+#include "support/kafka_printer.h"
 #include "support/source_dir.h"
 #include "unit/kafka/filler.h"
 #include "unit/kafka/hex.h"

@@ -7,7 +7,7 @@
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/offset_for_leader_epoch.h"
 #include "kafka/messages/produce.h"
-#include "kafka/printer.h"
+#include "support/kafka_printer.h"
 #include "unit/kafka/hex.h"
 
 #include <gtest/gtest.h>

@@ -5,7 +5,7 @@
 #include "kafka/messages/leave_group.h"
 #include "kafka/messages/offset_commit.h"
 #include "kafka/messages/offset_fetch.h"
-#include "kafka/printer.h"
+#include "support/kafka_printer.h"
 #include "unit/kafka/allocation_watch.h"
 #include "unit/kafka/hex.h"
 

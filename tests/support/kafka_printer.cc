@@ -1,4 +1,4 @@
-#include "kafka/printer.h"
+#include "support/kafka_printer.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-// Printer: the visitor that writes a message as one line of text for logs and tests:
+// Printer: the visitor that writes a message as one line of text for tests:
 // {topics: [{name: "a", partitions: [{index: 0, records: <61 bytes>}]}]}. Bounded: a long array or string
 // shows its beginning and its size. Lives on the stack of one to_text() call.
 #pragma once
