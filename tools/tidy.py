@@ -7,6 +7,7 @@ Usage: tidy.py [--warn] [root]     exit code 0 when every rule holds, 1 when one
 import os
 import re
 import sys
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -118,6 +119,12 @@ def check_header(path, text):
         yield f"{path}:1: include guard: add '#pragma once' after the opening comment"
 
 
+def check_notices(path: str, code: str) -> Iterator[str]:
+    for found in re.finditer(r"\bfmt::print\(\s*[\w.>-]*err_?,", code):
+        yield (f"{path}:{code.count(chr(10), 0, found.start()) + 1}: standard error: use cli::print_notice;"
+               " fmt::print throws when the reader has ended")
+
+
 def check_size(path, text):
     lines = text.count("\n")
     if lines > LINES_MAX and not path.startswith("docs/format/"):
@@ -152,6 +159,8 @@ def check_file(path, text):
         yield from check_header(path, text)
     if suffix in CODE:
         yield from check_functions(path, text)
+    if path.startswith("src/") and "fmt::print" in text:
+        yield from check_notices(path, without_comments_and_strings(text))
     if suffix in CODE and "co_await" in text:
         yield from coroutine_rules.check(path, without_comments_and_strings(text))
 

@@ -1,6 +1,7 @@
 #include "cli/command.h"
 
 #include "cli/colour.h"
+#include "cli/notice.h"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -25,9 +26,7 @@ void add_json_option(CLI::App& app, bool& json) {
 int fail(Io& io, const Failure& failure) {
   std::fflush(io.out);
   if (failure.message.empty()) return static_cast<int>(failure.code);
-  const std::string line =
-      fmt::format("{} {}\n", coloured(io.err, Colour::kRed, "kontiki:"), failure.message);
-  std::fputs(line.c_str(), io.err);  // if nobody listens, the code says it
+  print_notice(io.err, "{} {}\n", coloured(io.err, Colour::kRed, "kontiki:"), failure.message);
   return static_cast<int>(failure.code);
 }
 

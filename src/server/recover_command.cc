@@ -1,4 +1,5 @@
 // `kontiki recover`: the last resort. Works on the data folders of stopped brokers, and needs no cluster.
+#include "cli/notice.h"
 #include "cli/syntax.h"
 #include "posix/data_folder.h"
 #include "posix/posix_disk.h"
@@ -150,7 +151,7 @@ cli::Outcome<void> write_report(cli::Io& io, const RecoverOptions& options) {
 bool answers_yes(cli::Io& io) {
   if (::isatty(io.in) != 1 || ::isatty(fileno(io.err)) != 1) return false;
   std::fflush(io.out);
-  fmt::print(io.err, "Go on? [y/N] ");
+  cli::print_notice(io.err, "Go on? [y/N] ");
   std::string answer;
   for (char c = 0; answer.size() < 8 && ::read(io.in, &c, 1) == 1 && c != '\n';) answer += c;
   return answer == "y" || answer == "Y" || answer == "yes";

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "broker/broker.h"
 #include "broker/cluster/identity.h"
+#include "cli/notice.h"
 #include "cli/version.h"
 #include "env/loopback.h"
 #include "http/pages.h"
@@ -367,14 +368,14 @@ class Server {
         config_.node_id.value, address, external ? " and " + external->text() : "",
         (clock_.monotonic_us() - started_us_) / 1000, http_->address().text(), cli::kVersion);
     if (config_.log_format == LogFormat::kJson) return;  // containers merge the two streams
-    fmt::print(
-        "produce: echo hello | kontiki produce my-topic --brokers {0}{1}\n"
-        "consume: kontiki consume my-topic --from beginning --brokers {0}{1}\n",
-        config_.advertised ? config_.advertised->text() : address,
-        config_.is_locked() ? " --client-config FILE" : "");
+    cli::print_notice(stdout,
+                      "produce: echo hello | kontiki produce my-topic --brokers {0}{1}\n"
+                      "consume: kontiki consume my-topic --from beginning --brokers {0}{1}\n",
+                      config_.advertised ? config_.advertised->text() : address,
+                      config_.is_locked() ? " --client-config FILE" : "");
     if (env::is_loopback(config_.http.host))
-      fmt::print("console: http{}://{}\n", config_.client_tls.certificate.empty() ? "" : "s",
-                 http_->address().text());
+      cli::print_notice(stdout, "console: http{}://{}\n", config_.client_tls.certificate.empty() ? "" : "s",
+                        http_->address().text());
     std::fflush(stdout);
   }
 

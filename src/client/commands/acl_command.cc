@@ -1,4 +1,5 @@
 // `kontiki acl`: the access rules of users (kontiki server --acls true).
+#include "cli/notice.h"
 #include "client/commands/acl_rules.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -23,8 +24,9 @@ int add_rules(Io& io, const AclOptions& options, std::int8_t permission) {
   if (const std::size_t length = metadata::kGroupPrefix.size();
       !options.user.starts_with(metadata::kGroupPrefix) &&
       ::strncasecmp(options.user.c_str(), std::string(metadata::kGroupPrefix).c_str(), length) == 0)
-    fmt::print(io.err, "kontiki: '{}' names a user, not a group; for the group, write {}{}\n",
-               printable(options.user), metadata::kGroupPrefix, printable(options.user.substr(length)));
+    cli::print_notice(io.err, "kontiki: '{}' names a user, not a group; for the group, write {}{}\n",
+                      printable(options.user), metadata::kGroupPrefix,
+                      printable(options.user.substr(length)));
   return run_in_session(io, [&](Session& session) {
     auto created = session.run(remote::create_rules(session.client(), *rules), "add the rule",
                                "`kontiki acl list` shows which rules were added");
@@ -63,7 +65,7 @@ Outcome<void> remove_rules(Io& io, Session& session, const AclOptions& options) 
 Outcome<void> print_rules(Io& io, Session& session, const AclOptions& options) {
   const auto listed = session.run(remote::list_rules(session.client()), "list the rules");
   if (!listed) return unexpected(listed.error());
-  if (!listed->why_off.empty()) fmt::print(io.err, "kontiki: {}\n", listed->why_off);
+  if (!listed->why_off.empty()) cli::print_notice(io.err, "kontiki: {}\n", listed->why_off);
   json::array rules;
   for (const remote::AccessRule& rule : listed->rules)
     rules.push_back({{"user", metadata::without_user_prefix(rule.principal)},

@@ -1,5 +1,6 @@
 #include "client/commands/backlog_end.h"
 
+#include "cli/notice.h"
 #include "remote/jobs/new_group.h"
 #include "remote/jobs/share_records.h"
 #include "remote/offsets.h"
@@ -57,7 +58,7 @@ tasks::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
     left += shown.delayed;
   }
   if (left > 0)
-    fmt::print(
+    cli::print_notice(
         err_, "kontiki: not waiting for {} delayed job{} of '{}'; `kontiki topic delayed {}` shows {}\n",
         left, left == 1 ? "" : "s", backlog.queue.topic, backlog.queue.topic, left == 1 ? "it" : "them");
 }
@@ -72,13 +73,13 @@ tasks::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {
       co_await attempt(asking);  // a user who may not read the setting gets the second sentence
   backlog.has_named_letters = missing && !missing->empty();
   if (backlog.has_named_letters)
-    fmt::print(
+    cli::print_notice(
         err_,
         "kontiki: still waiting: the dead-letter topic '{0}' does not exist, so failed jobs stay unfinished; "
         "run `kontiki topic create {0} -c errors.deadletterqueue.group.enable=true`\n",
         *missing);
   else if (idle_us >= kLongIdleUs && !std::exchange(backlog.has_named_jobs, true))
-    fmt::print(
+    cli::print_notice(
         err_,
         "kontiki: still waiting: jobs of '{}' are locked, paused or waiting; `kontiki group describe` shows them\n",
         backlog.queue.topic);

@@ -1,4 +1,5 @@
 // `kontiki backup`: saves a running cluster into a folder, through Kafka's protocol.
+#include "cli/notice.h"
 #include "client/commands/backup_groups.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -102,13 +103,13 @@ Outcome<void> save_quotas(Io& io, Session& session, Manifest& manifest) {
     if (listed.error().code != tasks::Code::kForbidden &&
         listed.error().error != kafka::ErrorCode::kUnsupportedVersion)
       return unexpected(failure);
-    fmt::print(io.err, "kontiki: the backup has no quotas: {}\n", failure.message);
+    cli::print_notice(io.err, "kontiki: the backup has no quotas: {}\n", failure.message);
     return {};
   }
   manifest.quotas = std::move(listed->quotas);
   if (listed->others > 0)
-    fmt::print(io.err, "kontiki: the backup leaves out {} that only Kafka has\n",
-               count_of(listed->others, "quota"));
+    cli::print_notice(io.err, "kontiki: the backup leaves out {} that only Kafka has\n",
+                      count_of(listed->others, "quota"));
   return {};
 }
 
@@ -128,9 +129,10 @@ Outcome<void> save_schedules(Io& io, Session& session, Manifest& manifest) {
     if (schedule.value)
       manifest.schedules.push_back(schedule);
     else if (unreadable.insert(schedule.queue).second)
-      fmt::print(io.err,
-                 "kontiki: the backup lacks the schedules of queue '{}', because this user may not read it\n",
-                 schedule.queue);
+      cli::print_notice(
+          io.err,
+          "kontiki: the backup lacks the schedules of queue '{}', because this user may not read it\n",
+          schedule.queue);
   }
   return {};
 }
@@ -143,7 +145,7 @@ void warn_of_open_transactions(Io& io, const std::string& topic, const OffsetRan
     if (written.contains(partition))
       held += static_cast<std::size_t>(std::max<std::int64_t>(0, written.at(partition).end - range.end));
   if (held > 0)
-    fmt::print(
+    cli::print_notice(
         io.err,
         "kontiki: an open transaction keeps the last {} of topic '{}' out of the backup; see `kontiki transaction list`\n",
         count_of(held, "message"), topic);
@@ -177,9 +179,9 @@ Outcome<void> save_records(Io& io, Session& session, const std::string& folder, 
   remote::LostOffsets lost;
   const auto deleted = read_ranges(session, topic.name, *ranges, visit, remote::Isolation::kCommitted, &lost);
   if (!deleted) return unexpected(deleted.error());
-  if (lost.count() > 0) fmt::print(io.err, "kontiki: the backup has {}\n", lost.warning(topic.name));
+  if (lost.count() > 0) cli::print_notice(io.err, "kontiki: the backup has {}\n", lost.warning(topic.name));
   if (*deleted > 0)
-    fmt::print(
+    cli::print_notice(
         io.err,
         "kontiki: the backup lacks up to {} of topic '{}', which retention or a trim deleted meanwhile; "
         "to save all messages, raise the retention and make a new backup\n",

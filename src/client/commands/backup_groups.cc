@@ -1,5 +1,6 @@
 #include "client/commands/backup_groups.h"
 
+#include "cli/notice.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "remote/jobs/share_records.h"
@@ -63,7 +64,7 @@ class GroupSaver {
   template <class T>
   bool may_go_on(const Outcome<T>& step) const {
     if (step || !is_denied(step.error())) return step.has_value();
-    fmt::print(io_.err, "kontiki: the backup may lack settings of groups: {}\n", step.error().message);
+    cli::print_notice(io_.err, "kontiki: the backup may lack settings of groups: {}\n", step.error().message);
     return true;
   }
 

@@ -1,4 +1,5 @@
 // `kontiki client list`: the clients that are connected to the brokers.
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -45,7 +46,7 @@ Outcome<void> run_client_list(Io& io, Session& session, const ClientListOptions&
   }
   print_rows(io.out, options.json, all, table, "no such clients");
   if (listed->left_out > 0)
-    fmt::print(io.err, "kontiki: this list leaves out the {} quietest clients\n", listed->left_out);
+    cli::print_notice(io.err, "kontiki: this list leaves out the {} quietest clients\n", listed->left_out);
   if (listed->silent_brokers.empty()) return {};
   return failed(ExitCode::kUnreachable,
                 fmt::format("the list lacks the clients of broker {}, which did not answer",

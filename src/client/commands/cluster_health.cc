@@ -2,6 +2,7 @@
 #include "base/printable.h"
 #include "base/utf8.h"
 #include "cli/colour.h"
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/cluster_command.h"
 #include "client/commands/common_flags.h"
@@ -184,7 +185,7 @@ Outcome<void> take_restart_lock(Io& io, const HealthOptions& options, RestartLoc
     const auto attempt = lock.try_take();
     if (!attempt) return unexpected(attempt.error());
     if (*attempt == RestartLock::Attempt::kForbidden)
-      fmt::print(
+      cli::print_notice(
           io.err,
           "kontiki: warning: another broker may restart at the same time, because this user cannot take the "
           "lock. Run `kontiki acl allow USER read --group {}`.\n",
@@ -231,7 +232,7 @@ int run_restart(Io& io, const HealthOptions& options) {
     if (auto taken = take_restart_lock(io, options, lock); !taken) return taken;
     const auto restarted = restart_under_lock(io, options, lock);
     if (const auto released = lock.release(); !released)
-      fmt::print(io.err, "kontiki: warning: {}. It expires by itself.\n", released.error().message);
+      cli::print_notice(io.err, "kontiki: warning: {}. It expires by itself.\n", released.error().message);
     return restarted;
   });
 }

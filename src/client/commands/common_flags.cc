@@ -1,6 +1,7 @@
 #include "client/commands/common_flags.h"
 
 #include "cli/colour.h"
+#include "cli/notice.h"
 #include "cli/suggestion.h"
 #include "client/connection/client_config.h"
 #include "client/connection/profiles.h"
@@ -71,9 +72,9 @@ Outcome<void> confirm(Io& io, const std::string& action) {
   const ClientConfig& config = client_config();
   if (config.profile.empty()) return {};
   const bool asks = may_ask(io);
-  fmt::print(io.err, "kontiki: profile {} ({}): {}{}",
-             cli::coloured(io.err, cli::Colour::kYellow, config.profile), config.brokers, action,
-             asks ? "? [y/N] " : "\n");
+  cli::print_notice(io.err, "kontiki: profile {} ({}): {}{}",
+                    cli::coloured(io.err, cli::Colour::kYellow, config.profile), config.brokers, action,
+                    asks ? "? [y/N] " : "\n");
   return asks ? await_yes(io) : Outcome<void>{};
 }
 

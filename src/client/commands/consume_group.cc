@@ -1,5 +1,6 @@
 #include "client/commands/consume_group.h"
 
+#include "cli/notice.h"
 #include "client/connection/client.h"
 #include "client/connection/rdkafka.h"
 #include "client/connection/silence.h"
@@ -222,8 +223,8 @@ class Member {
         return {};
       case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
         if (!deleted_at_) deleted_at_ = Clock::now();
-        fmt::print(io_.err, "kontiki: topic '{}' was deleted; waiting {} minutes for a new one\n",
-                   options_.topic, kDeletedWait.count());
+        cli::print_notice(io_.err, "kontiki: topic '{}' was deleted; waiting {} minutes for a new one\n",
+                          options_.topic, kDeletedWait.count());
         return {};
       default:
         return unexpected(cannot_read(event.err));

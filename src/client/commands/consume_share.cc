@@ -1,5 +1,6 @@
 #include "client/commands/consume_share.h"
 
+#include "cli/notice.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/job_worker.h"
 #include "remote/groups.h"
@@ -57,8 +58,9 @@ tasks::Task<> prepare_share_group(std::FILE* err, remote::Client& client, const 
   const auto rules = co_await remote::rules_of_topic(client, queue.topic);
   if (rules) {
     if (start == "latest")
-      fmt::print(err, "kontiki: '{}' is a queue, so a new group starts at its first job, not at the end\n",
-                 queue.topic);
+      cli::print_notice(err,
+                        "kontiki: '{}' is a queue, so a new group starts at its first job, not at the end\n",
+                        queue.topic);
     co_return;
   }
   if (existing) {
@@ -67,10 +69,10 @@ tasks::Task<> prepare_share_group(std::FILE* err, remote::Client& client, const 
   }
   const remote::NewGroup made = co_await remote::set_up_group(client, queue, start);
   if (made.start_refusal) co_await unexpected(*made.start_refusal);
-  fmt::print(err, "kontiki: share group '{}' is new and starts at: {}\n", queue.group, made.start);
+  cli::print_notice(err, "kontiki: share group '{}' is new and starts at: {}\n", queue.group, made.start);
   if (!made.dead_letter_topic.empty())
-    fmt::print(err, "kontiki: its dead letters go to '{}'\n", made.dead_letter_topic);
-  for (const std::string& warning : made.warnings) fmt::print(err, "kontiki: {}\n", warning);
+    cli::print_notice(err, "kontiki: its dead letters go to '{}'\n", made.dead_letter_topic);
+  for (const std::string& warning : made.warnings) cli::print_notice(err, "kontiki: {}\n", warning);
 }
 
 Outcome<void> consume_shared(Io& io, Session& session, const ConsumeOptions& options) {

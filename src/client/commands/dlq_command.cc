@@ -1,4 +1,5 @@
 // `kontiki dlq`: looks at dead letters, sends them back, or drops them.
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/connection/session.h"
@@ -59,7 +60,7 @@ Outcome<remote::LetterChoice> letters_chosen(Session& session, const DlqOptions&
 }
 
 void warn_of_lost_letters(Io& io, const Letters& letters, const std::string& topic) {
-  if (letters.lost().count() > 0) fmt::print(io.err, "kontiki: {}\n", letters.lost().warning(topic));
+  if (letters.lost().count() > 0) cli::print_notice(io.err, "kontiki: {}\n", letters.lost().warning(topic));
 }
 
 Outcome<void> visit_letters(Io& io, Session& session, const DlqOptions& options, const LetterVisitor& visit) {

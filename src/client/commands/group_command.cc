@@ -1,5 +1,6 @@
 #include "client/commands/group_command.h"
 
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/group_records.h"
@@ -202,7 +203,7 @@ Outcome<void> warn_of_returning_letters(Io& io, Session& session, const std::str
   const auto warning =
       session.wait(remote::group_warning(session.client(), group, remote::GroupChange::kDelete));
   if (!print_warning(io, warning) || !may_ask(io)) return {};
-  fmt::print(io.err, "delete it? [y/N] ");
+  cli::print_notice(io.err, "delete it? [y/N] ");
   return await_yes(io);
 }
 

@@ -1,5 +1,6 @@
 #include "client/commands/idle_warnings.h"
 
+#include "cli/notice.h"
 #include "client/terminal/table.h"
 #include "metadata/group_configs.h"
 #include "metadata/idle_settings.h"
@@ -25,8 +26,8 @@ void warn_of_other_type(Io& io, Session& session, const std::string& name, const
     // A classic group can change to the consumer protocol, and only that protocol obeys consumer.*.
     const std::string_view needed = setting.starts_with("consumer.") ? "consumer" : "share";
     if (group->type != needed)
-      fmt::print(io.err, "kontiki: {}={} has no effect while the group's type is {}, not {}\n", setting,
-                 printable(value), group->type, needed);
+      cli::print_notice(io.err, "kontiki: {}={} has no effect while the group's type is {}, not {}\n",
+                        setting, printable(value), group->type, needed);
   }
 }
 
@@ -53,7 +54,7 @@ void warn_of_idle_settings(Io& io, Session& session, remote::SettingsOf kind, co
   all.insert(set.begin(), set.end());
   for (const std::string& sentence :
        is_topic ? metadata::idle_topic_settings(all, set) : metadata::idle_group_settings(all, set))
-    fmt::print(io.err, "kontiki: {}\n", printable(sentence));
+    cli::print_notice(io.err, "kontiki: {}\n", printable(sentence));
   if (!is_topic) warn_of_other_type(io, session, name, set);
 }
 

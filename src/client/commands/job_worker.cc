@@ -1,5 +1,6 @@
 #include "client/commands/job_worker.h"
 
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/commands/backlog_end.h"
 #include "client/commands/job_run.h"
@@ -73,8 +74,8 @@ class JobWorker {
     // A settled job counts for a moment beside the next job of its command.
     const auto shown = std::min(running_, static_cast<std::uint64_t>(options_.jobs));
     if (interrupted() && shown > 0)
-      fmt::print(io_.err, "kontiki: waiting for {} running job{}; a second signal kills {}\n", shown,
-                 shown == 1 ? "" : "s", shown == 1 ? "it" : "them");
+      cli::print_notice(io_.err, "kontiki: waiting for {} running job{}; a second signal kills {}\n", shown,
+                        shown == 1 ? "" : "s", shown == 1 ? "it" : "them");
     while (running_ > 0) co_await changed_.wait();
     co_await source_.close();
     if (!taken) co_await unexpected(taken.error());
@@ -126,7 +127,7 @@ class JobWorker {
       if (!remote::is_worth_waiting(stepped.error())) co_await unexpected(stepped.error());
       paused_until_us_ = std::max(paused_until_us_, loop_.now_us() + kInterruptCheckUs);
       if (loop_.now_us() - served_us_ >= kQuietOutageUs && !std::exchange(has_named_outage_, true))
-        fmt::print(io_.err, "kontiki: still waiting: {}\n", stepped.error().message);
+        cli::print_notice(io_.err, "kontiki: still waiting: {}\n", stepped.error().message);
     }
   }
 
@@ -273,8 +274,8 @@ class JobWorker {
                                                                                            : "released";
     const std::string of_queue =
         wanted_.queues.size() > 1 ? fmt::format(" of '{}'", held.job.record.topic) : "";
-    fmt::print(io_.err, "kontiki: {} offset {} of partition {}{}: {}\n", done, held.job.receipt.offset,
-               held.job.receipt.partition, of_queue, result.cause);
+    cli::print_notice(io_.err, "kontiki: {} offset {} of partition {}{}: {}\n", done, held.job.receipt.offset,
+                      held.job.receipt.partition, of_queue, result.cause);
   }
 
   tasks::Task<> settle(std::size_t queue, std::int32_t lock_ms,
@@ -293,7 +294,7 @@ class JobWorker {
     for (std::size_t i = 0; i < rulings.size(); ++i) {
       const tasks::Outcome<> done = rulings[i] ? remote::check(*rulings[i]) : unexpected(rulings[i].error());
       if (done) continue;
-      fmt::print(
+      cli::print_notice(
           io_.err,
           "kontiki: cannot acknowledge offset {} in partition {} of topic '{}', so the message may be delivered again. {}\n",
           verdicts[i].receipt.offset, verdicts[i].receipt.partition, wanted_.queues[queue].name.topic,
@@ -368,7 +369,7 @@ Outcome<void> work_on_queues(Io& io, Session& session, std::vector<remote::Wante
   }
   if (auto made = make_room_for(options.jobs); !made) return made;
   if (options.exec.empty() && is_pipe(io.out))
-    fmt::print(
+    cli::print_notice(
         io.err,
         "kontiki: a message is accepted once it is in the pipe, read or not; --exec accepts it after the work\n");
   JobWorker worker(io, session.shared_client(), wanted, options);

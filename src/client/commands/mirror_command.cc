@@ -1,4 +1,5 @@
 // `kontiki mirror`: copies the topics of another cluster with the same offsets, and makes the copies writable.
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -144,11 +145,11 @@ Outcome<void> print_mirror_warnings(Io& io, Session& session, const MirrorOption
   for (const auto& line : found->lines)
     if (line.verdict == remote::Inspection::Line::kWarns && (kind.empty() || line.kind == kind) &&
         ++counts[line.kind] <= kShownOfKindMax)
-      fmt::print(stream, "warning: {}\n", printable(line.message));
+      cli::print_notice(stream, "warning: {}\n", printable(line.message));
   for (const auto& [subject, count] : counts)
     if (count > kShownOfKindMax)
-      fmt::print(stream, "warning: `kontiki mirror check` has {} more about {}s.\n", count - kShownOfKindMax,
-                 subject);
+      cli::print_notice(stream, "warning: `kontiki mirror check` has {} more about {}s.\n",
+                        count - kShownOfKindMax, subject);
   return {};
 }
 

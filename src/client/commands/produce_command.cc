@@ -1,5 +1,6 @@
 #include "client/commands/produce_command.h"
 
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/produce_delay.h"
@@ -59,18 +60,20 @@ class LineParser {
 
   void print_warnings(bool drops_repeats) const {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
-      fmt::print(io_.err, "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
-                 options_.key_delimiter);
+      cli::print_notice(io_.err,
+                        "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
+                        options_.key_delimiter);
     if (lines_ > 1 && drops_repeats)
-      fmt::print(io_.err,
-                 "kontiki: all {} lines have the same --id, so the queue stores one at most; "
-                 "with --input json, each line can have its own \"unique_id\"\n",
-                 lines_);
+      cli::print_notice(io_.err,
+                        "kontiki: all {} lines have the same --id, so the queue stores one at most; "
+                        "with --input json, each line can have its own \"unique_id\"\n",
+                        lines_);
     if (has_only_returns_)
-      fmt::print(io_.err,
-                 "kontiki: the input is one line with carriage returns in it; `tr '\\r' '\\n'` splits it\n");
+      cli::print_notice(
+          io_.err,
+          "kontiki: the input is one line with carriage returns in it; `tr '\\r' '\\n'` splits it\n");
     if (has_folded_)
-      fmt::print(
+      cli::print_notice(
           io_.err,
           "kontiki: topic '{}' has fewer partitions than the input, so partition numbers were taken modulo {}\n",
           options_.topic, partitions_);
@@ -85,7 +88,7 @@ class LineParser {
     detects_ = false;
     is_json_ = is_record && json_.has_all_fields();
     if (!is_json_)
-      fmt::print(
+      cli::print_notice(
           io_.err,
           "kontiki: each whole line is sent as a value; add --input json to read its fields as a record\n");
   }
@@ -141,10 +144,10 @@ Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
                   fmt::format("--id needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
                               options.topic));
   if (queue->rules.drops_repeats()) return true;
-  fmt::print(io.err,
-             "kontiki: warning: --id names the job, but '{0}' drops no repeats; "
-             "see --unique-until and --unique-for of `kontiki queue alter {0}`\n",
-             options.topic);
+  cli::print_notice(io.err,
+                    "kontiki: warning: --id names the job, but '{0}' drops no repeats; "
+                    "see --unique-until and --unique-for of `kontiki queue alter {0}`\n",
+                    options.topic);
   return false;
 }
 

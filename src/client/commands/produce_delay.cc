@@ -1,5 +1,6 @@
 #include "client/commands/produce_delay.h"
 
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/connection/session.h"
 #include "metadata/topic_configs.h"
@@ -35,9 +36,9 @@ Outcome<void> check_topic_delays(Io& io, const ProduceOptions& options) {
   const auto settings =
       session.wait(remote::read_settings(client, client.home(), remote::SettingsOf::kTopic, options.topic));
   if (!settings && settings.error().code == tasks::Code::kForbidden) {
-    fmt::print(io.err,
-               "kontiki: topic '{}' is not a queue, so --delay works only if it has a delivery.topic\n",
-               options.topic);
+    cli::print_notice(
+        io.err, "kontiki: topic '{}' is not a queue, so --delay works only if it has a delivery.topic\n",
+        options.topic);
     return {};
   }
   if (!settings) return unexpected(session.failure(settings.error(), "read the settings of the topic"));

@@ -1,5 +1,6 @@
 #include "client/commands/produce_effects.h"
 
+#include "cli/notice.h"
 #include "cli/text_file.h"
 #include "cli/times.h"
 #include "client/connection/client_config.h"
@@ -78,8 +79,9 @@ void warn_of_overruled_settings(Io& io, const SendOptions& options) {
   for (const auto& [key, value] : client_config().settings)
     for (const Flag& flag : flags)
       if ((key == flag.key || key == flag.other_key) && (value == "all" ? "-1" : value) != flag.value)
-        fmt::print(io.err, "kontiki: warning: {} in the client file has no effect on this command; use {}\n",
-                   key, flag.name);
+        cli::print_notice(io.err,
+                          "kontiki: warning: {} in the client file has no effect on this command; use {}\n",
+                          key, flag.name);
 }
 
 const IdleInputs::Topic& IdleInputs::topic() {
@@ -106,15 +108,17 @@ void IdleInputs::check_header(std::string_view name) {
   checked_.emplace(name);
   const auto* own = std::ranges::find(kOwnHeaders, name, &OwnHeader::name);
   if (own == std::end(kOwnHeaders)) {
-    fmt::print(io_.err, "kontiki: warning: the header {} has no effect; brokers obey {}, {}, {}, {} and {}\n",
-               printable(std::string(name)), kDeliveryDelayHeader, kDeliveryTimeHeader, kDeliveryIdHeader,
-               kafka::kUniqueIdHeader, kTtlHeader);
+    cli::print_notice(io_.err,
+                      "kontiki: warning: the header {} has no effect; brokers obey {}, {}, {}, {} and {}\n",
+                      printable(std::string(name)), kDeliveryDelayHeader, kDeliveryTimeHeader,
+                      kDeliveryIdHeader, kafka::kUniqueIdHeader, kTtlHeader);
   } else if (!topic().is_known) {
-    fmt::print(io_.err, "kontiki: warning: the header {} needs {}, and the settings of '{}' cannot be read\n",
-               name, own->needs, options_.topic);
+    cli::print_notice(io_.err,
+                      "kontiki: warning: the header {} needs {}, and the settings of '{}' cannot be read\n",
+                      name, own->needs, options_.topic);
   } else if (!own->is_obeyed(topic().settings)) {
-    fmt::print(io_.err, "kontiki: warning: the header {} has no effect in '{}': it needs {}\n", name,
-               options_.topic, own->needs);
+    cli::print_notice(io_.err, "kontiki: warning: the header {} has no effect in '{}': it needs {}\n", name,
+                      options_.topic, own->needs);
   }
 }
 
@@ -134,10 +138,10 @@ void IdleInputs::check_headers(const RecordView& record) {
 
 void IdleInputs::note_blank_line(std::uint64_t line) {
   if (std::exchange(has_blank_line_, true) || !obeys_delays(topic().settings)) return;
-  fmt::print(io_.err,
-             "kontiki: warning: line {} is blank, and each blank line becomes an empty job; "
-             "`grep '[^[:space:]]'` leaves such lines out\n",
-             line);
+  cli::print_notice(io_.err,
+                    "kontiki: warning: line {} is blank, and each blank line becomes an empty job; "
+                    "`grep '[^[:space:]]'` leaves such lines out\n",
+                    line);
 }
 
 }  // namespace kontiki::client

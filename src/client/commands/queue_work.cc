@@ -1,5 +1,6 @@
 #include "client/commands/queue_work.h"
 
+#include "cli/notice.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/job_worker.h"
 #include "client/records/record_format.h"
@@ -45,7 +46,7 @@ tasks::Task<> name_copied_queues(Io& io, remote::Client& client, std::vector<rem
   const std::vector<remote::JobCounts> counts = co_await counting;
   for (std::size_t i = 0; i < counts.size(); ++i)
     if (counts[i].is_copy)
-      fmt::print(
+      cli::print_notice(
           io.err,
           "kontiki: queue '{}' is a mirror's copy, and hands out no job until `kontiki mirror promote`\n",
           queues[i].name);
@@ -61,8 +62,8 @@ Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& o
     const auto queue = session.run(remote::find_queue(session.client(), one.name.topic));
     if (!queue) return unexpected(queue.error());
     if (queue->rules.is_paused)
-      fmt::print(io.err, "kontiki: queue '{0}' is paused; `kontiki queue resume {0}` ends that\n",
-                 queue->name);
+      cli::print_notice(io.err, "kontiki: queue '{0}' is paused; `kontiki queue resume {0}` ends that\n",
+                        queue->name);
     found.push_back(*queue);
   }
   const tasks::Task<> naming = name_copied_queues(io, session.client(), std::move(found));

@@ -1,4 +1,5 @@
 // `kontiki quota`: sets, lists and deletes the quotas of users and client ids.
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -55,8 +56,8 @@ Outcome<void> run_quota_list(Io& io, Session& session, const QuotaOptions& optio
   }
   print_rows(io.out, options.json, remote::quotas_json(listed->quotas), table, "no quotas");
   if (listed->others > 0)
-    fmt::print(io.err, "kontiki: this list leaves out {} that only Kafka has\n",
-               count_of(listed->others, "quota"));
+    cli::print_notice(io.err, "kontiki: this list leaves out {} that only Kafka has\n",
+                      count_of(listed->others, "quota"));
   return {};
 }
 

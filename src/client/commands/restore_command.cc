@@ -1,5 +1,6 @@
 // `kontiki restore`: recreates the contents of a backup in a cluster that does not have its topics.
 #include "base/limits.h"
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/restore_plan.h"
 #include "client/commands/topic_command.h"
@@ -58,7 +59,7 @@ class Restore {
   }
 
   Outcome<void> run() {
-    if (!plan_.begun.empty()) fmt::print(io_.err, "kontiki: an interrupted restore is continued\n");
+    if (!plan_.begun.empty()) cli::print_notice(io_.err, "kontiki: an interrupted restore is continued\n");
     if (!options_.omits_schemas) {
       const auto schemas = restore_schemas(session_, options_.folder, options_.topics, manifest_.schemas);
       if (!schemas) return unexpected(schemas.error());
@@ -159,7 +160,7 @@ class Restore {
     if (!read) return read;
     if (auto flushed = loader.flush(); !flushed) return flushed;
     if (lost_letters > 0)
-      fmt::print(
+      cli::print_notice(
           io_.err,
           "kontiki: topic '{}' has {} without content whose original is not restored; a redrive refuses those\n",
           topic.name, count_of(lost_letters, "dead letter"));

@@ -1,6 +1,7 @@
 #include "client/commands/restore_plan.h"
 
 #include "base/limits.h"
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/records/facts_file.h"
 #include "client/records/unfinished_file.h"
@@ -286,11 +287,11 @@ class RestorePlanner {
     });
     if (!read || expired == 0) return read;
     if (options_.keeps_expired) topic.settings["retention.ms"] = "-1";
-    fmt::print(io_.err, "kontiki: topic '{}' has {} older than its retention of {}; {}\n", topic.name,
-               count_of(expired, "message"), cli::duration_text(retention_ms),
-               options_.keeps_expired
-                   ? "it gets retention.ms=-1"
-                   : "retention applies again after the restore, unless you add --keep-expired");
+    cli::print_notice(io_.err, "kontiki: topic '{}' has {} older than its retention of {}; {}\n", topic.name,
+                      count_of(expired, "message"), cli::duration_text(retention_ms),
+                      options_.keeps_expired
+                          ? "it gets retention.ms=-1"
+                          : "retention applies again after the restore, unless you add --keep-expired");
     return {};
   }
 

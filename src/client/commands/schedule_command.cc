@@ -1,6 +1,7 @@
 // `kontiki schedule`: creates, lists, runs, pauses, resumes and deletes schedules.
 #include "calendar/zone.h"
 #include "cli/interval.h"
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -49,8 +50,8 @@ void print_schedule_problems(Io& io, const std::vector<remote::Schedule>& schedu
   for (const remote::Schedule& one : schedules)
     if (one.problem != nullptr) by_advice[one.problem->advice].push_back(&one);
   for (const auto& [advice, its] : by_advice)
-    fmt::print(io.err, "kontiki: schedule {}{}: {}\n", its.front()->name,
-               its.size() > 1 ? fmt::format(" and {} more", its.size() - 1) : "", advice);
+    cli::print_notice(io.err, "kontiki: schedule {}{}: {}\n", its.front()->name,
+                      its.size() > 1 ? fmt::format(" and {} more", its.size() - 1) : "", advice);
 }
 
 Outcome<void> run_schedule_list(Io& io, Session& session, const ScheduleOptions& options) {

@@ -1,4 +1,5 @@
 // `kontiki schema`: lists, shows, registers, checks, deletes and imports schemas.
+#include "cli/notice.h"
 #include "cli/text_file.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -96,10 +97,12 @@ Outcome<void> run_schema_show(Io& io, Session& session, const SchemaOptions& opt
     return {};
   }
   const SchemaVersion& version = found->version;
-  fmt::print(io.err, "version {} of subject {}: {}, id {}{}\n", version.version, printable(version.subject),
-             found->stored.type, version.id, version.is_deleted ? ", deleted" : "");
+  cli::print_notice(io.err, "version {} of subject {}: {}, id {}{}\n", version.version,
+                    printable(version.subject), found->stored.type, version.id,
+                    version.is_deleted ? ", deleted" : "");
   for (const SchemaReference& one : found->stored.references)
-    fmt::print(io.err, "reference {}={}:{}\n", printable(one.name), printable(one.subject), one.version);
+    cli::print_notice(io.err, "reference {}={}:{}\n", printable(one.name), printable(one.subject),
+                      one.version);
   std::ranges::replace_if(
       *text, [](unsigned char c) { return c < ' ' && c != '\n' && c != '\t' && c != '\r'; }, '?');
   fmt::print(io.out, "{}{}", *text, text->ends_with('\n') ? "" : "\n");
@@ -281,9 +284,9 @@ Outcome<void> run_schema_import(Io& io, Session& session, const SchemaOptions& o
       !imported)
     return imported;
   if (const std::string mode = wanted->settings_for("").mode; mode != kSchemaModes.front())
-    fmt::print(io.err,
-               "kontiki: the mode is now {}, as at the source; PUT /mode on the HTTP port changes it\n",
-               mode);
+    cli::print_notice(
+        io.err, "kontiki: the mode is now {}, as at the source; PUT /mode on the HTTP port changes it\n",
+        mode);
   const std::size_t subjects = wanted->subjects.size() - 1;
   if (options.json)
     print_json(io.out, {{"subjects", subjects},

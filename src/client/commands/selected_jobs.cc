@@ -1,6 +1,7 @@
 #include "client/commands/selected_jobs.h"
 
 #include "base/printable.h"
+#include "cli/notice.h"
 #include "client/commands/common_flags.h"
 #include "client/connection/client_config.h"
 #include "client/terminal/json.h"
@@ -96,7 +97,7 @@ Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& op
 Outcome<void> confirm_sweep(Io& io, const std::string& action) {
   if (!client_config().profile.empty()) return confirm(io, action);
   const bool asks = may_ask(io);
-  fmt::print(io.err, "kontiki: {}{}", action, asks ? "? [y/N] " : "\n");
+  cli::print_notice(io.err, "kontiki: {}{}", action, asks ? "? [y/N] " : "\n");
   return asks ? await_yes(io) : Outcome<void>{};
 }
 
@@ -119,7 +120,7 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
                             action, "`kontiki queue job count` shows how many are left");
     has_more = !sweep.cursor.empty();
     if (has_more || !step)
-      fmt::print(io.err, "kontiki: {} of {} done\n", sweep.steered.found, counted->text());
+      cli::print_notice(io.err, "kontiki: {} of {} done\n", sweep.steered.found, counted->text());
     if (!step) return step;
   }
   const std::string jobs = count_of(static_cast<std::size_t>(sweep.steered.changed), "job");
@@ -192,7 +193,7 @@ Outcome<remote::JobSelection> with_stored_error(Io& io, Session& session, const 
     selection.error = alike.front();
   else
     for (const std::string& error : longer)
-      fmt::print(io.err, "kontiki: --error takes a whole error, such as: {}\n", error);
+      cli::print_notice(io.err, "kontiki: --error takes a whole error, such as: {}\n", error);
   return selection;
 }
 

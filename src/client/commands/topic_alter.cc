@@ -1,5 +1,6 @@
 #include "client/commands/topic_alter.h"
 
+#include "cli/notice.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/idle_warnings.h"
 #include "client/commands/warn.h"
@@ -29,7 +30,7 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
   const SettingChanges changes = changes_in(options);
   if (const auto rule = changes.find(std::string(metadata::kKeyPartitioner));
       rule != changes.end() && rule->second)
-    fmt::print(
+    cli::print_notice(
         io.err,
         "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
         rule->first);
@@ -42,17 +43,17 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
     return count_of(static_cast<std::size_t>(count), "message");
   };
   if (removal.removed > 0)
-    fmt::print(io.err, "kontiki: with these settings, retention can delete up to {} at once\n",
-               messages(removal.removed));
+    cli::print_notice(io.err, "kontiki: with these settings, retention can delete up to {} at once\n",
+                      messages(removal.removed));
   if (removal.compacted > 0)
-    fmt::print(
+    cli::print_notice(
         io.err,
         "kontiki: with these settings, compaction checks {}, and deletes each one whose key has a newer message\n",
         messages(removal.compacted));
   if (removal.removed < 0 && (counted || counted.error().code != ExitCode::kNotFound))
-    fmt::print(io.err, "kontiki: these settings may delete messages, which cannot be counted: {}\n",
-               counted ? "a partition has no leader, or this user may not describe the cluster"
-                       : counted.error().message);
+    cli::print_notice(io.err, "kontiki: these settings may delete messages, which cannot be counted: {}\n",
+                      counted ? "a partition has no leader, or this user may not describe the cluster"
+                              : counted.error().message);
   return removal;
 }
 

@@ -1,5 +1,6 @@
 #include "client/commands/topic_command.h"
 
+#include "cli/notice.h"
 #include "cli/units.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
@@ -118,7 +119,7 @@ void print_retention(Io& io, Session& session, const std::string& topic) {
       session.run(remote::read_settings(session.client(), remote::SettingsOf::kTopic, topic),
                   fmt::format("read the settings of topic '{}'", topic));
   if (!settings)
-    return fmt::print(io.err, "kontiki: its retention is not known: {}\n", settings.error().message);
+    return cli::print_notice(io.err, "kontiki: its retention is not known: {}\n", settings.error().message);
   remote::SettingValues values = remote::values_of(*settings);
   constexpr std::int64_t kDayMs = 86'400'000;
   const std::int64_t ms = cli::parse_duration_ms(values["retention.ms"]).value_or(-1);
@@ -158,7 +159,8 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
     print_retention(io, session, topic.name);
   } else {
     fmt::print(io.out, "created topic {}\n", topic.name);
-    fmt::print(io.err, "kontiki: its partitions and retention are not known: {}\n", info.error().message);
+    cli::print_notice(io.err, "kontiki: its partitions and retention are not known: {}\n",
+                      info.error().message);
   }
   return {};
 }

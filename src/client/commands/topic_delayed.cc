@@ -1,5 +1,6 @@
 // `kontiki topic delayed`: lists the messages that wait in a topic with delivery.topic, or cancels some.
 #include "base/utf8.h"
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/connection/offsets.h"
@@ -142,7 +143,7 @@ Outcome<void> cancel_delayed(Io& io, Session& session, const DelayedOptions& opt
   for (const auto& [partition, range] : partitions) {
     const auto cancelled = cancel_in_partition(session, options, partition, what);
     if (!cancelled && total > 0)
-      fmt::print(io.err, "cancelled {} in other partitions\n", count_of(total, "message"));
+      cli::print_notice(io.err, "cancelled {} in other partitions\n", count_of(total, "message"));
     if (!cancelled) return unexpected(cancelled.error());
     total += *cancelled;
   }

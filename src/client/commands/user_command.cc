@@ -1,4 +1,5 @@
 // `kontiki user`: the users that may log in, beside those of each broker's --users file.
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/terminal/json.h"
@@ -68,7 +69,7 @@ class Unseen {
 
 int run_add(Io& io, const UserOptions& options) {
   const Unseen unseen(io.in);
-  if (unseen.is_terminal()) fmt::print(io.err, "password for {} (not shown): ", options.name);
+  if (unseen.is_terminal()) cli::print_notice(io.err, "password for {} (not shown): ", options.name);
   LineReader lines(io.in);
   const auto line = lines.next();
   if (lines.error()) return fail(io, {ExitCode::kUsage, *lines.error()});

@@ -1,4 +1,5 @@
 // `kontiki user key`: the access keys with which users sign requests of SQS.
+#include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/connection/session.h"
@@ -30,7 +31,7 @@ Outcome<void> run_key_add(Io& io, Session& session, const KeyOptions& options) {
     print_json(io.out, json::object{{"id", key->id}, {"secret", key->secret}, {"user", options.user}});
   else
     fmt::print(io.out, "AWS_ACCESS_KEY_ID={}\nAWS_SECRET_ACCESS_KEY={}\n", key->id, key->secret);
-  fmt::print(io.err, "keep the secret now: no command shows it again\n");
+  cli::print_notice(io.err, "keep the secret now: no command shows it again\n");
   return {};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/printable.h"
+#include "cli/notice.h"
 #include "client/connection/session.h"
 #include "remote/warnings.h"
 
@@ -14,7 +15,7 @@ namespace kontiki::client {
 // Returns whether there was a warning.
 inline bool print_warning(Io& io, const tasks::Outcome<std::string>& warning) {
   if (!warning || warning->empty()) return false;
-  fmt::print(io.err, "kontiki: warning: {}\n", kontiki::printable(*warning));
+  cli::print_notice(io.err, "kontiki: warning: {}\n", kontiki::printable(*warning));
   return true;
 }
 

@@ -1,6 +1,7 @@
 #include "client/connection/foreign_registry.h"
 
 #include "base/utf8.h"
+#include "cli/notice.h"
 #include "client/terminal/json.h"
 #include "metadata/schemas/registry.h"
 #include "remote/schemas/schema_json.h"
@@ -31,8 +32,8 @@ class ForeignRegistry {
     if (!all_.schemas.empty()) read_highest_id();
     if (failure_) return unexpected(*failure_);
     if (with_metadata_ > 0)
-      fmt::print(err_, "kontiki: the field \"metadata\" of {} is left out\n",
-                 count_of(with_metadata_, "version"));
+      cli::print_notice(err_, "kontiki: the field \"metadata\" of {} is left out\n",
+                        count_of(with_metadata_, "version"));
     return std::move(all_);
   }
 

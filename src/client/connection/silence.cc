@@ -1,5 +1,7 @@
 #include "client/connection/silence.h"
 
+#include "cli/notice.h"
+
 #include <fmt/format.h>
 
 #include <string>
@@ -10,11 +12,11 @@ namespace kontiki::client {
 void Silence::lasts() {
   if (const std::string refusal = refused_login_();
       !refusal.empty() && !std::exchange(has_named_login_, true))
-    fmt::print(err_, "kontiki: the cluster refuses the login now; still trying: {}\n", refusal);
+    cli::print_notice(err_, "kontiki: the cluster refuses the login now; still trying: {}\n", refusal);
   if (is_over_ || std::chrono::steady_clock::now() - began_ < kReachTimeout) return;
   is_over_ = true;
   const std::string closed = out_of_reach_();
-  if (!closed.empty()) fmt::print(err_, "kontiki: still waiting: {}\n", closed);
+  if (!closed.empty()) cli::print_notice(err_, "kontiki: still waiting: {}\n", closed);
 }
 
 }  // namespace kontiki::client

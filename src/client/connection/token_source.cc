@@ -1,5 +1,6 @@
 #include "client/connection/token_source.h"
 
+#include "cli/notice.h"
 #include "cli/text_file.h"
 #include "cli/times.h"
 #include "posix/side_thread.h"
@@ -110,7 +111,7 @@ void TokenSource::keep_renewing(const std::stop_token& stop) {
     if (stop.stop_requested()) return;
     const auto renewed = renew(stop);
     if (!renewed && !is_failing && !stop.stop_requested())
-      fmt::print(stderr, "kontiki: {}; trying again\n", renewed.error().message);
+      cli::print_notice(stderr, "kontiki: {}; trying again\n", renewed.error().message);
     is_failing = !renewed;
   }
 }

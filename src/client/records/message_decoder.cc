@@ -1,6 +1,7 @@
 #include "client/records/message_decoder.h"
 
 #include "base/printable.h"
+#include "cli/notice.h"
 
 #include <fmt/format.h>
 
@@ -27,7 +28,7 @@ Outcome<records::Decoded> MessageDecoder::decode(Session& session, const records
     if (decoded) return std::move(*decoded);
     if (interrupted() || !decoded.error().passes())
       return unexpected(session.failure(decoded.error(), kAction));
-    if (is_first) fmt::print(err_, "kontiki: still waiting: {}\n", decoded.error().message);
+    if (is_first) cli::print_notice(err_, "kontiki: still waiting: {}\n", decoded.error().message);
   }
 }
 
@@ -36,7 +37,7 @@ void MessageDecoder::report(const records::RecordView& record, std::string_view 
   constexpr std::size_t kReportedMax = 1000;
   if (reported_.size() >= kReportedMax) reported_.clear();
   if (reason.empty() || !reported_.insert(reason).second) return;
-  fmt::print(
+  cli::print_notice(
       err_,
       "kontiki: the {} at offset {} of partition {} is not decoded, nor are later ones for this reason: {}\n",
       part, record.offset, record.partition, printable(reason));
